@@ -1,5 +1,6 @@
 // Statistics of a site for its owner: the sums of what all edges counted.
 
+import { mapConcurrently } from '../base/concurrency/map-concurrently.ts'
 import type { UsageResponse } from '../base/api/publisher.ts'
 import { publisherApi } from '../base/api/publisher.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
@@ -141,14 +142,9 @@ export async function statisticsOfSites(
   names: readonly string[],
 ): Promise<SiteStatistics[]> {
   const shared = request.holder && (await signGrant({ ...request, name: allSites }))
-  const found: SiteStatistics[] = []
-  const waiting = names.entries()
-  const work = async (): Promise<void> => {
-    for (const [i, name] of waiting)
-      found[i] = await askEdges({ ...request, name }, shared ?? (await signGrant({ ...request, name })))
-  }
-  await Promise.all(Array.from({ length: concurrentMax }, work))
-  return found
+  return mapConcurrently(names, concurrentMax, async name =>
+    askEdges({ ...request, name }, shared ?? (await signGrant({ ...request, name }))),
+  )
 }
 
 function signGrant({ wallet, holder, name, now }: StatisticsRequest): Promise<string> {

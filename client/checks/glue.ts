@@ -1,5 +1,6 @@
 // Compares the addresses of name servers that the registrars of connected domains have (glue) with those of the edges.
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
@@ -41,22 +42,19 @@ export async function checkGlue(
 ): Promise<GlueCheck> {
   const lookup = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 10_000 })
   const endsAt = realClock.now() + checkMs
-  const waiting = Map.groupBy(claims, ({ name }) => name).entries()
+  const byDomain = Map.groupBy(claims, ({ name }) => name)
   const glue: GlueChange[] = []
   const uncheckedDomains: string[] = []
-  const work = async (): Promise<void> => {
-    for (const [domain, ofDomain] of waiting) {
+  await mapConcurrently(byDomain, lookupsMax, async ([domain, ofDomain]) => {
       const found = realClock.now() < endsAt ? await lookup.find(domain) : undefined
       if (found === undefined || found.kind === 'unclear') uncheckedDomains.push(domain)
-      if (found?.kind !== 'delegated') continue
+      if (found?.kind !== 'delegated') return
       const servers = found.hosts.map(({ name, addresses }) => ({
         host: nameText(name).replace(/\.$/, ''),
         addresses,
       }))
       glue.push(...ofDomain.flatMap(claim => glueChanges(claim, servers, edges, suffix)))
-    }
-  }
-  await Promise.all(Array.from({ length: lookupsMax }, work))
+  })
   return {
     glue: glue.sort((a, b) => a.host.localeCompare(b.host)),
     uncheckedDomains: uncheckedDomains.sort(),

@@ -3,6 +3,7 @@
 // All files are read and checked first. Then one transaction adds the domains, and each is imported as by
 // import-domain.ts, parents before their subdomains. A domain that fails does not stop the others.
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { resolve } from 'node:path'
 import { Fault, isFault } from '../../base/fault.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
@@ -46,7 +47,6 @@ import { keepOldDs } from './parent-zone.ts'
 import { requireImportable } from './plan-import.ts'
 import { type ImportedZone, importRecords, notableChanges } from './read-export.ts'
 import { readExportOf } from './read-upload.ts'
-import { inParallel } from './scan-zone.ts'
 import { recordsOf } from './served-records.ts'
 import { zoneOf } from './zone-keys.ts'
 
@@ -236,7 +236,7 @@ class Addition {
     // The sites for origins need transactions, which a wallet sends one by one.
     const atOnce = this.#request.proxied?.startsWith('origin') ? 1 : domainsAtOnce
     for (const level of Map.groupBy(this.#pending(), depthOf).values())
-      await inParallel(level, job => action(job).catch(error => fail(job.outcome, error)), atOnce)
+      await mapConcurrently(level, atOnce, job => action(job).catch(error => fail(job.outcome, error)))
   }
 
   /** Compares a zone with those above and below it. */

@@ -1,10 +1,10 @@
 // Checks all domains of an account or its team, as check-domain.ts checks one.
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { type SignedRequest, signerAddress } from '../signed-request.ts'
 import { checkSession, type DomainCheck } from './check-domain.ts'
 import { type DomainError, domainErrorOf, domainsAtOnce, ownDomains, sessionOn } from './own-domains.ts'
-import { inParallel } from './scan-zone.ts'
 
 /** Has an error if the domain could not be checked. */
 export type CheckedDomain =
@@ -32,5 +32,5 @@ export async function checkDomains(
     }
   }
   const allowed = own.filter(({ mayChange }) => mayChange)
-  return await inParallel(allowed, check, domainsAtOnce)
+  return await mapConcurrently(allowed, domainsAtOnce, check)
 }

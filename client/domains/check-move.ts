@@ -1,6 +1,7 @@
 // Compares the answers of a domain's present name servers with those of the edges, and checks that validating
 // resolvers accept both while they use either (RFC 8901 §3).
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { equalBytes } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
@@ -25,7 +26,7 @@ import type { Parent } from './ask-parent.ts'
 import { isChallengeAlias, sitesByName } from './early-certificates.ts'
 import { hostOf } from './guard-domain.ts'
 import { isProxyAddress } from './provider-records.ts'
-import { answeringFirst, askServers, inParallel, scanZone } from './scan-zone.ts'
+import { answeringFirst, askServers, queriesAtOnce, scanZone } from './scan-zone.ts'
 
 /** Stands for the records of a server that did not respond. */
 const noAnswer = 'no answer'
@@ -219,7 +220,7 @@ async function compare(
     return (await answerOf(old, apex, { name, type: 'CNAME' })).length > 0
   }
   const [problems, notes] = [new Set<string>(), new Set<string>()]
-  await inParallel(questions, async question => {
+  await mapConcurrently(questions, queriesAtOnce, async question => {
     const before = await answerOf(old, apex, question)
     for (const edge of edges) {
       const after = await answerOf([edge], apex, question)
@@ -257,7 +258,7 @@ async function compare(
   const dsQuestions = [...new Set([...cuts, ...children])]
     .map(name => ({ name, type: 'DS' }))
     .filter(question => !questions.some(other => setKey(other) === setKey(question)))
-  await inParallel(dsQuestions, async question => {
+  await mapConcurrently(dsQuestions, queriesAtOnce, async question => {
     const theirs = await answerOf(old, apex, question)
     for (const edge of edges) {
       const ours = await answerOf([edge], apex, question)

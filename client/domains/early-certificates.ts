@@ -1,5 +1,6 @@
 // Certificates for the hosts of a domain whose name servers are still elsewhere.
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { wildcardFor } from '../../base/text/wildcard-names.ts'
 import { impliedNames, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
@@ -9,7 +10,8 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { challengeAlias, challengeName, isAliasLabel } from '../../resolver/zone/acme-challenges.ts'
 import { hasCertificate } from '../checks/visit-host.ts'
 import { hostOf } from './guard-domain.ts'
-import { inParallel } from './scan-zone.ts'
+
+const hostsAtOnce = 8
 
 export interface EarlyCertificate {
   /** Host name or wildcard. */
@@ -94,7 +96,7 @@ export async function checkCertificates(
 ): Promise<CheckedCertificate[]> {
   const checked = wanted.map(one => ({ ...one, missingAt: [] as string[] }))
   const withTls = edges.filter(({ httpsPort }) => httpsPort !== 0)
-  await inParallel(checked, async one => {
+  await mapConcurrently(checked, hostsAtOnce, async one => {
     const lacking = withTls.map(async ({ addresses: [address = ''], httpsPort }) =>
       (await hasCertificate(one.host.replace('*', 'any'), address, httpsPort)) ? [] : address,
     )

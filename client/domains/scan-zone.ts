@@ -1,6 +1,7 @@
 // Gets the records of a domain from its present name servers: by a transfer if they allow it, along the NSEC chain if
 // there is one, and otherwise by asking for common names.
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { randomBytes } from 'node:crypto'
 import { inTurn } from '../../base/concurrency/in-turn.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -49,7 +50,8 @@ const commonTypes = (['A', 'AAAA', 'MX', 'TXT', 'SRV', 'CAA', 'HTTPS', 'TLSA', '
 )
 const namesMax = 20_000
 const aliasesMax = 4
-const parallel = 8
+/** Concurrent queries to the servers of one zone. */
+export const queriesAtOnce = 8
 
 /** Asks the first server that answers with authority. Fault net/unreachable. */
 export async function askServers(
@@ -77,21 +79,6 @@ async function askServer({ address, port }: ListenAddress, name: Name, type: num
   throw new Fault('net/unreachable', `${address} answers ${rcodeText(rcode)} for ${nameText(name)}`, {
     meaning: 'The server does not serve this zone.',
   })
-}
-
-/** Runs `action` for all items, a few at a time. */
-export async function inParallel<T, R>(
-  items: readonly T[],
-  action: (item: T) => Promise<R>,
-  atOnce = parallel,
-): Promise<R[]> {
-  const results: R[] = []
-  const queue = items.entries()
-  const work = async (): Promise<void> => {
-    for (const [i, item] of queue) results[i] = await action(item)
-  }
-  await Promise.all(Array.from({ length: atOnce }, work))
-  return results
 }
 
 /**
@@ -153,7 +140,7 @@ async function recordsAt(servers: readonly ListenAddress[], chain: ReadonlyMap<N
   const questions = [...chain].flatMap(([name, present]) =>
     present.filter(type => type !== types.RRSIG && type !== types.NSEC).map(type => ({ name, type })),
   )
-  const answers = await inParallel(questions, ({ name, type }) => askServers(servers, name, type))
+  const answers = await mapConcurrently(questions, queriesAtOnce, ({ name, type }) => askServers(servers, name, type))
   return answers.flatMap(({ records }) => records)
 }
 
@@ -178,7 +165,7 @@ async function guessRecords(servers: readonly ListenAddress[], apex: Name, guess
       .join()
   const wildcard = await at(absoluteName(randomBytes(8).toString('hex'), apex))
   const top = await at(apex, [types.SOA, types.NS, ...commonTypes])
-  const found = await inParallel([...new Set(guesses)], guess => at(absoluteName(guess, apex)))
+  const found = await mapConcurrently(new Set(guesses), queriesAtOnce, guess => at(absoluteName(guess, apex)))
   const own = found.filter(records => textOf(records) !== textOf(wildcard)).flat()
   const records = [...top, ...own, ...wildcard.map(record => ({ ...record, name: absoluteName('*', apex) }))]
   // Mail servers and the targets of aliases are looked up whatever they are called.
@@ -189,7 +176,7 @@ async function guessRecords(servers: readonly ListenAddress[], apex: Name, guess
     )
     const hosts = [...new Set(named).difference(asked)].filter(host => isWithin(host, apex))
     for (const host of hosts) asked.add(host)
-    records.push(...(await inParallel(hosts, host => at(host))).flat())
+    records.push(...(await mapConcurrently(hosts, queriesAtOnce, host => at(host))).flat())
   }
   return records
 }

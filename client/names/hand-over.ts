@@ -1,5 +1,6 @@
 // Offers the data of a site to the account that will own its name next.
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { handoverApi, offerMs, offerText } from '../../base/api/handover.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge, endpointOf } from '../../base/io/edge-client.ts'
@@ -62,9 +63,7 @@ export async function offerHandOver(chain: OpenChain, wallet: Wallet, label: str
   const failures: string[] = []
   const unconfirmed: string[] = []
   let isShared = false
-  const waiting = edges.values()
-  const send = async (): Promise<void> => {
-    for (const edge of waiting) {
+  await mapConcurrently(edges, concurrentMax, async edge => {
       const address = edge.addresses[0]!
       const answer = await callEdge(endpointOf(edge), handoverApi.offer, {
         params: { name: label },
@@ -76,9 +75,7 @@ export async function offerHandOver(chain: OpenChain, wallet: Wallet, label: str
         unconfirmed.push(address)
       })
       if (answer?.isShared) isShared = true
-    }
-  }
-  await Promise.all(Array.from({ length: concurrentMax }, send))
+  })
   const head = `${failures.length} of ${edges.length} edges did not confirm.`
   const report = [head, ...failures.slice(0, listedMax)]
   if (failures.length > 0 && !isShared) {

@@ -3,6 +3,7 @@
 //   const pages = await pagesOfSite({ edges, label, suffix, authorization })   // or pagesOfEdge(edge)
 //   await withSmokeTest({ edges, pages }, { what: 'the rule', change, undo })
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { type Clock, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
@@ -130,16 +131,10 @@ async function withinBudget(
   visit: (page: Page) => Promise<PageResult>,
 ): Promise<PageResult[]> {
   const endAt = clock.now() + budgetMs
-  const results: PageResult[] = []
-  const waiting = pages.entries()
-  const work = async (): Promise<void> => {
-    for (const [i, page] of waiting) {
-      if (clock.now() > endAt) return
-      results[i] = await visit(page)
-    }
-  }
-  await Promise.all(Array.from({ length: concurrentMax }, work))
-  return results
+  const results = await mapConcurrently(pages, concurrentMax, async page =>
+    clock.now() > endAt ? undefined : visit(page),
+  )
+  return results.filter(result => result !== undefined)
 }
 
 export interface Change<Result> {
