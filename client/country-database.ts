@@ -35,7 +35,8 @@ export const oldDatabaseWarning = (database: CountryDatabase): string =>
 
 /** Warns of its age only if rules depend on it: statistics tolerate a few wrong countries. */
 export function checkCountryDatabase(database: CountryDatabase): CheckResult {
-  const [name, what] = ['countries', countryDatabaseText(database)]
+  const name = 'countries'
+  const what = countryDatabaseText(database)
   if (database.error !== undefined)
     return warning(
       name,

@@ -21,7 +21,8 @@ export async function lastPublication(
 
 const topicOf = (event: string): string =>
   [...eventsOf.NameRegistry].find(([, { name }]) => name === event)![0]
-const [publication, zonePublication] = [topicOf('ContenthashChanged'), topicOf('ZonehashChanged')]
+const publication = topicOf('ContenthashChanged')
+const zonePublication = topicOf('ZonehashChanged')
 
 /** Returns the names of a private network whose content one of the senders has set last. Faults of the chain. */
 export async function livePublications({ rpc }: Pick<OpenChain, 'rpc'>, senders: string[]) {

@@ -108,7 +108,9 @@ async function readZones(
   })
   const edges = claims.length + files.length === 0 ? [] : await edgesInRegistry(chain)
   const dnsKeys: InheritancePlan['dnsKeys'][number][] = []
-  const [signedDomains, unreadDomains, servedByLog]: [string[], string[], string[]] = [[], [], []]
+  const signedDomains: string[] = []
+  const unreadDomains: string[] = []
+  const servedByLog: string[] = []
   for (const claim of claims) {
     const domain = claim.name
     const log = (await openZone(chain, claim, edges).catch(withoutFault))?.log

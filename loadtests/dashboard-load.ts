@@ -24,7 +24,8 @@ const { values: flags } = parseArgs({
     rounds: { type: 'string', default: '5' },
   },
 })
-const [sites, rounds] = [Number(flags.sites), Number(flags.rounds)]
+const sites = Number(flags.sites)
+const rounds = Number(flags.rounds)
 if (!(sites >= 24 && rounds >= 1)) {
   console.error('--sites must be at least 24, and --rounds at least 1')
   process.exit(2)

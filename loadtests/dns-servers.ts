@@ -50,7 +50,8 @@ export function dnsServers(
   const zones = served.map((name, i) => ({ name, file: files[i]! }))
 
   const certificate = createTestCertificate(address)
-  const [chainFile, keyFile] = [written('chain.pem', certificate.chain), written('key.pem', certificate.key)]
+  const chainFile = written('chain.pem', certificate.chain)
+  const keyFile = written('key.pem', certificate.key)
   const limits = ['responsesPerS', 'prefixResponsesPerS'].flatMap(limit => [
     '--set',
     `dns.rrl.${limit}=${limitPerS}`,

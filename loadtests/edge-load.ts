@@ -55,7 +55,8 @@ await onDevnet(devnetFlags(95), devnet =>
 async function measure(devnet: Devnet, other?: Devnet): Promise<void> {
   await using network = new MeasuredNetwork(devnet)
   await using baseline = other && new MeasuredNetwork(other)
-  const [rows, baselineRows] = [rowsOf(network), baseline && rowsOf(baseline)]
+  const rows = rowsOf(network)
+  const baselineRows = baseline && rowsOf(baseline)
   const unknown = flags.row?.find(name => !rows.some(row => row.name === name))
   if (unknown !== undefined) {
     console.error(`${unknown} is none of the rows: ${rows.map(row => row.name).join(', ')}`)

@@ -28,7 +28,8 @@ async function measure(network: Devnet): Promise<void> {
   await delay(spanMs)
   const elapsedMs = performance.now() - startedAt
   const edges = network.edges.map(({ address, pid }, i) => {
-    const [residentBytes, sharedBytes] = [memoryBytes(pid, 'VmRSS'), memoryBytes(pid, 'RssFile')]
+    const residentBytes = memoryBytes(pid, 'VmRSS')
+    const sharedBytes = memoryBytes(pid, 'RssFile')
     const corePercent = (100 * (cpuTimeUs({ pid }) - before[i]!)) / (1000 * elapsedMs)
     return { address, residentBytes, sharedBytes, corePercent }
   })

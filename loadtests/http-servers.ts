@@ -19,7 +19,8 @@ export interface HttpServer extends ServerCommand {
 /** `site` is the served folder, `folder` another one for configurations. */
 export function httpServers(folder: string, site: string, address: string): HttpServer[] {
   const { chain, key } = createTestCertificate(address)
-  const [chainFile, keyFile] = [join(folder, 'chain.pem'), join(folder, 'key.pem')]
+  const chainFile = join(folder, 'chain.pem')
+  const keyFile = join(folder, 'key.pem')
   writeFileSync(chainFile, chain)
   writeFileSync(keyFile, key)
   const nginx = nginxWords(

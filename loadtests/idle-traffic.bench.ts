@@ -98,7 +98,8 @@ function countBytes({ bed }: OpenNetwork, machine: number): () => Record<string,
   const atLink = (): { rx: { bytes: number }; tx: { bytes: number } } =>
     JSON.parse(`${execFileSync('ip', ['-n', inside.at(-1)!, '-j', '-s', 'link', 'show', inside.at(-1)!])}`)[0]
       .stats64
-  const [before, startedAt] = [atLink(), performance.now()]
+  const before = atLink()
+  const startedAt = performance.now()
   return () => {
     const { rx, tx } = atLink()
     const bytes: Record<string, number> = {

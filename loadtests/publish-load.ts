@@ -61,7 +61,8 @@ const rtts = [
   [1, 1, 0, 100],
   [100, 100, 100, 0],
 ]
-const [serverMachine, distantMachine] = [1, 4]
+const serverMachine = 1
+const distantMachine = 4
 /** Pause after a command, whose CPU time counts for the servers. rsync also needs it: it compares times in seconds. */
 const settleMs = 1000
 

@@ -31,7 +31,8 @@ export async function registerNamesAt(
   owner = stranger,
 ): Promise<void> {
   const call = async (method: string, ...params: unknown[]) => (await callAll(url, [{ method, params }]))[0]
-  const [from, to] = [contracts.NameRegistrar.address, contracts.NameRegistry.address]
+  const from = contracts.NameRegistrar.address
+  const to = contracts.NameRegistry.address
   await call('anvil_impersonateAccount', from)
   await call('anvil_setBalance', from, `0x${(10n ** 24n).toString(16)}`)
   await call('evm_setAutomine', false)

@@ -44,7 +44,8 @@ export async function findEntranceSites(
   using blocks = readBlocksFrom(edges, chain)
   const sites: EntranceSite[] = []
   for (const entrance of entrances) {
-    const [site, target] = [`${name}-${entrance.name}`, `${entrance.name}.${name}`]
+    const site = `${name}-${entrance.name}`
+    const target = `${entrance.name}.${name}`
     const key = `x-inxt.entrances.${entrance.name}`
     if (!isApplicationName(site)) throw new Fault('config/invalid', `${key}: the name ${site} is too long`)
     const rights = await readRights(chain, site)

@@ -206,7 +206,8 @@ class Deployment {
     const { name, network, project } = this.#request
     await using chain = await openChainOf(this.#request, network.edges)
     const record = await readName(chain.reader, chain.addresses, name)
-    const [isOwned, entrances] = [record.expiresAt > Date.now(), project.compose.furtherEntrances]
+    const isOwned = record.expiresAt > Date.now()
+    const entrances = project.compose.furtherEntrances
     if (isOwned && entrances.length === 0) return { owner: record.owner, sites: [] }
     const address = (await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address
     const account = address.toLowerCase()
@@ -289,7 +290,8 @@ class Deployment {
   ): Promise<Application> {
     const { name, project, dropSilentMachines = false } = this.#request
     const { hasPrivateImages } = project.compose
-    const [before, hasVolumes] = [this.#before, volumesOf(described).length > 0]
+    const before = this.#before
+    const hasVolumes = volumesOf(described).length > 0
     const continued = this.#choice.isMove ? undefined : before
     const isInCluster = hasVolumes && isCluster(chosen[0]!)
     const machines = withData(isInCluster ? undefined : continued, chosen, dropSilentMachines)

@@ -46,7 +46,8 @@ export function limitNotes(
   const notes = [...groups].map(([text, all]) => `${all.map(({ name }) => name).join(', ')}: ${text}`)
   const least = (read: (machine: Machine) => number | undefined): number =>
     Math.min(...machines.flatMap(machine => read(machine) ?? []))
-  const [diskBytes, bytesPerS] = [least(one => one.diskBytes), least(one => one.bytesPerS)]
+  const diskBytes = least(one => one.diskBytes)
+  const bytesPerS = least(one => one.bytesPerS)
   const sharedBytes = least(one => one.terms?.memoryBytes)
   if (sharedBytes < Infinity && services.some(service => limitsOf(service).memoryBytes === undefined))
     notes.push(

@@ -39,7 +39,8 @@ export async function findFolderVolumes(
   const undecided: string[] = []
   for (const { service, path, source } of writable) {
     const name = volumeNameFor(relative(pathBeside(file, '.'), source).replaceAll(sep, '/'))
-    const [use, content] = [uses.get(source), await contentOf(source)]
+    const use = uses.get(source)
+    const content = await contentOf(source)
     const isKept = before !== undefined && volumesOf(before).includes(name)
     if (use === 'volume' && content === 'file') problems.push(`x-inxt.folders: ${path} is not a folder`)
     else if (use === 'volume' || (use === undefined && (isKept || content === 'nothing'))) {

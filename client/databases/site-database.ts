@@ -40,7 +40,8 @@ export class SiteDatabase {
     { replaces = false } = {},
   ): Promise<{ readonly changes: number }> {
     const id = randomUUID()
-    let [parts, isBlank] = [0, true]
+    let parts = 0
+    let isBlank = true
     for await (const part of inParts(typeof sql === 'string' ? [sql] : sql)) {
       if (parts === 0 && part.startsWith('SQLite format 3\0'))
         throw new Fault('input/invalid', 'this is a database file, and not SQL', {
@@ -77,7 +78,7 @@ export class SiteDatabase {
   async *exportParts(): AsyncGenerator<string> {
     await this.#requireExisting()
     const id = randomUUID()
-    for (let [index, parts] = [0, 1]; index < parts; index++) {
+    for (let index = 0, parts = 1; index < parts; index++) {
       const part = await runOperation(this.#access, this.name, 'export', { id, index })
       yield part.sql
       parts = part.parts

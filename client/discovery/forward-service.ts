@@ -199,7 +199,8 @@ class Tunnel {
 
   async #report(edge: NetworkEdge, works: boolean): Promise<void> {
     const { edges, network } = this.#opened
-    const [name, isFirst] = [this.#name, !this.#isShown]
+    const name = this.#name
+    const isFirst = !this.#isShown
     this.#isShown = true
     if (isFirst) await awaitEdges(edges, this.#kind, name, false, this.#opened.query)
     this.#request.onEdge?.(edge.address)

@@ -40,7 +40,8 @@ export function recordsIn(answer: ServicesResponse | undefined): SignedRecord[] 
 
 /** Returns the proof with which this machine sees private services too, if the owner has admitted its key. */
 export async function readerQuery(suffix: string, domain: string): Promise<{ reader?: string }> {
-  const [site, sequence] = [siteOf(domain), Date.now()]
+  const site = siteOf(domain)
+  const sequence = Date.now()
   if (!hasServiceKey()) return {}
   const { identity, kept } = await openServiceKey(suffix)
   const admission = await kept(site, sequence)

@@ -89,7 +89,8 @@ async function forOpenNetwork(chain: OpenChain, request: Request): Promise<Claim
       for (const domain of domains) {
         const { call } = await planClaim(chain, wallet, request, domain, site)
         if (call === undefined) continue
-        const [what, gas] = [`claim ${domain} for ${site}`, await wallet.estimate(call)]
+        const what = `claim ${domain} for ${site}`
+        const gas = await wallet.estimate(call)
         planned.push({ what, gas, bytes: call.data.length / 2, inxt: 0n, call })
       }
       await consentToExpenses(request, wallet, planned)

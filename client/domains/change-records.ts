@@ -100,7 +100,8 @@ export async function removeRecord(
   request: ChangeRequest & Pick<RecordRequest, 'name' | 'type'> & Partial<Pick<RecordRequest, 'data'>>,
 ): Promise<RecordChange> {
   const apex = apexOf(request)
-  const [name, type] = [typedName(request.name, apex), typedType(request.type)]
+  const name = typedName(request.name, apex)
+  const type = typedType(request.type)
   const { data } = request
   const all =
     data === undefined ? [undefined] : dataWords(type, data).map(text => typedData(type, text, apex))
@@ -184,7 +185,8 @@ function openFor(request: DomainRequest, set: RecordSet): Promise<DomainSession>
 
 function typedSet(request: RecordRequest): RecordSet {
   const apex = apexOf(request)
-  const [name, type] = [typedName(request.name, apex), typedType(request.type)]
+  const name = typedName(request.name, apex)
+  const type = typedType(request.type)
   const choice = choiceOf(request)
   const family = familyOf(type, request)
   const ttlS = request.ttlS ?? (Object.keys(choice).length > 0 ? chosenTtlS : defaultTtlS)
@@ -221,7 +223,8 @@ async function requireRightToSite(
 ): Promise<void> {
   const site = set.entries[0]!.data
   const isShown = session.zone.log.entriesOf(set.name, 'SITE').some(({ data }) => data === site)
-  const [chain, domain] = [await session.chain(), await session.claim()]
+  const chain = await session.chain()
+  const domain = await session.claim()
   if (isShown || session.key !== undefined || !domain.claim.isAdded) return
   const account = await signerAddress(request, chain).catch(withoutFault)
   if (account === undefined) return

@@ -219,7 +219,8 @@ async function compare(
     if (before.length > 0 === after.length > 0) return true
     return (await answerOf(old, apex, { name, type: 'CNAME' })).length > 0
   }
-  const [problems, notes] = [new Set<string>(), new Set<string>()]
+  const problems = new Set<string>()
+  const notes = new Set<string>()
   await mapConcurrently(questions, queriesAtOnce, async question => {
     const before = await answerOf(old, apex, question)
     for (const edge of edges) {

@@ -139,7 +139,8 @@ export async function planClaim(
   const existing = await ownClaim(chain, domain, wallet.address, chosen)
   const isByTeam = (roster?.member(wallet.address) ?? roster?.key(wallet.address)) !== undefined
   const claimant = chosen ?? existing?.claim.owner ?? (isByTeam ? owner : wallet.address)
-  const [claim, before] = [claimOf(addresses, domain, claimant, label), existing?.claim]
+  const claim = claimOf(addresses, domain, claimant, label)
+  const before = existing?.claim
   if (before?.site === claim.site) return { claim, before, call: undefined }
   if (existing !== undefined) await keepZoneOf(existing, chain, wallet, request.network)
   const call = existing?.isInherited

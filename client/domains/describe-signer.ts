@@ -52,9 +52,11 @@ export function signerOf(
     const team = await teamOf(chain, owner)
     const { endsAtS } = lifetimeOf(spansOf(keyRecords(log)), nowInS())
     const keys = keyOctets(log.settings.signing.keys)
-    const [ds, parentDnskey] = [dsTextsOf(log.apex, keys), entryKeyTextsOf(log.apex, keys)]
+    const ds = dsTextsOf(log.apex, keys)
+    const parentDnskey = entryKeyTextsOf(log.apex, keys)
     const roster = team.rosterOf(owner) ?? team.people
-    const [member, key] = [roster?.member(account), roster?.key(account)]
+    const member = roster?.member(account)
+    const key = roster?.key(account)
     const hasLeft =
       member?.isRemoved ?? (key ? stateOf(key, Date.now()) !== 'valid' : team.isRemoved(account))
     const holder = `The key-signing key is on the machine of ${nameOf(roster, account)}`

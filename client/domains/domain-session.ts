@@ -64,7 +64,8 @@ export async function openDomain(request: DomainRequest, names?: readonly string
   const addresses = await addressesOf(network)
   let author: Author | undefined = file && keyAuthor(file.key.secret)
   if (author !== undefined && addresses.builtIn !== undefined) {
-    const [{ sign }, keyId] = [author, `${author.by}:${file!.owner}:${domain}`]
+    const { sign } = author
+    const keyId = `${author.by}:${file!.owner}:${domain}`
     offerKey(keyId, async text => `${await sign(text)}:${keyId}`)
   }
   const claims = file === undefined ? await listClaims(await chain(), domain) : undefined

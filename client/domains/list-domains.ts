@@ -91,7 +91,8 @@ export async function fromLogs<T>(
   read: (log: ChangeLog, claim: ClaimEntry) => Promise<T[]>,
 ): Promise<{ found: T[]; unread: string[] }> {
   const edges = claims.length === 0 ? [] : await edgesInRegistry(chain)
-  const [found, unread]: [T[], string[]] = [[], []]
+  const found: T[] = []
+  const unread: string[] = []
   for (const waiting = [...claims]; waiting.length > 0; ) {
     const some = waiting.splice(0, together)
     const zones = await Promise.all(some.map(claim => openZone(chain, claim, edges).catch(withoutFault)))

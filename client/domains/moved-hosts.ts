@@ -58,7 +58,8 @@ export async function describeLostRules(
 
 /** Leaves out `httpsOnly`, which the options of the import decide. */
 async function protectionOf(session: DomainSession, name: string | undefined): Promise<Protection> {
-  const [chain, { edges }] = [await session.chain(), session.network]
+  const chain = await session.chain()
+  const { edges } = session.network
   if (name === undefined || (await readRights(chain, name)).isFree) return protectionOfFile()
   // The encrypted channel takes time to load, and most imports move no host.
   const { RuleEdges } = await import('../rules/rule-edges.ts')

@@ -60,7 +60,8 @@ async function atOldProvider(
   for (const { name, owner } of above.sort((a, b) => b.name.length - a.name.length)) {
     const upper = await askParent(zone.answering, { domain: name, owner })
     if (upper.otherServers.length === 0) continue
-    const [servers, apex] = [otherServersOf(upper), parseName(domain)]
+    const servers = otherServersOf(upper)
+    const apex = parseName(domain)
     const { referral } = await askServers(servers, apex, types.SOA)
     if (leadsToOwnHosts(referral, parent)) return parent
     const { records } = await askServers(servers, apex, types.DS)

@@ -54,8 +54,8 @@ export async function setUpTsig(chain: OpenChain, request: TsigRequest): Promise
     types: [],
     certificate: await wallet.sign(certificateText(network, by)),
   }
-  const readOwners = async () => (account: string) => account === wallet.address
-  const zone = await RemoteZone.open(id, await edgesInRegistry(chain), { claimMs, readOwners })
+  const isOwner = (account: string): boolean => account === wallet.address
+  const zone = await RemoteZone.open(id, await edgesInRegistry(chain), { claimMs, readOwners: async () => isOwner })
   await zone.change(
     { by: 'owner', sign: text => wallet.sign(text) },
     'give the secret to the edges',
@@ -63,6 +63,6 @@ export async function setUpTsig(chain: OpenChain, request: TsigRequest): Promise
       if (draft.log.keys.length === 0) Object.assign(draft.extras, { edges, grant })
     },
   )
-  const [name, algorithm] = [id.domain, keyAlgorithm]
-  return { name, algorithm, secret: secret.toString('base64'), fileText: keyStatement(name, secret) }
+  const name = id.domain
+  return { name, algorithm: keyAlgorithm, secret: secret.toString('base64'), fileText: keyStatement(name, secret) }
 }

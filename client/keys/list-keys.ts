@@ -94,7 +94,8 @@ export async function listKeys(session: KeySession, { site, hasEnded }: KeyFilte
 
 function teamKey(roster: Roster, key: TeamKey): ListedKey {
   const { name, account, sites, domains, scopes, untilAt = null, madeAt = null } = key
-  const [state, madeBy] = [stateOf(key, Date.now()), nameOf(roster, key.madeBy)]
+  const state = stateOf(key, Date.now())
+  const madeBy = nameOf(roster, key.madeBy)
   return { name, kind: 'key', account, sites, domains, scopes, state, untilAt, madeBy, madeAt, usedAt: null }
 }
 
@@ -160,19 +161,19 @@ async function withUses(
   warnings: string[],
 ): Promise<ListedKey[]> {
   const { rpc, addresses } = session.chain
-  const warn = (what: string) => (error: unknown) => {
+  const warn = (what: string, error: unknown): undefined => {
     if (!isFault(error)) throw error
     warnings.push(`${what}: ${error.message}`)
     return undefined
   }
   if (keys.every(({ account }) => account === null)) return [...keys]
-  const uses = await usesAtEdges(session, warnings).catch(warn('no edge has reported when keys were used'))
+  const uses = await usesAtEdges(session, warnings).catch(error => warn('no edge has reported when keys were used', error))
   return inBatches(keys, async key => {
     if (key.account === null) return key
     const usedAt =
       uses?.get(key.account) ??
       (await lastTransactionAt(rpc, key.account, addresses.deployedAtBlock).catch(
-        warn(`the last transaction of ${key.name} is unknown`),
+        error => warn(`the last transaction of ${key.name} is unknown`, error),
       ))
     return { ...key, usedAt: usedAt ?? null }
   })

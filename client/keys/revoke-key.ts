@@ -107,7 +107,8 @@ async function revokeTeamKey(session: KeySession, name: string): Promise<Outcome
   const labels = (await readLabels()).filter(label =>
     keys.some(({ sites }) => sites === 'all' || sites.includes(label)),
   )
-  const [accounts, scopes] = [keys.map(key => key.account), keys.flatMap(key => key.scopes)]
+  const accounts = keys.map(key => key.account)
+  const scopes = keys.flatMap(key => key.scopes)
   const canPin = scopes.includes('pin')
   const readLeft = async () => {
     const suspects = canPin
@@ -166,7 +167,8 @@ export async function leftBehind(
   const found = await inBatches(sites, async (site): Promise<LeftVersion[]> => {
     try {
       const { contenthash } = await readName(chain.reader, chain.addresses, site)
-      const [cid = null, follows] = [cidOf(contenthash), followsText(contenthash)]
+      const cid = cidOf(contenthash) ?? null
+      const follows = followsText(contenthash)
       if (cid === null && follows === undefined) return []
       const isOwn =
         (canPin && followsPins(contenthash)) ||

@@ -287,7 +287,8 @@ export class OwnerAccount {
     const { terms, approvers } = this.state
     if (edges.length === 0) return []
     const kept = choice.named?.length || choice.isKeeping ? terms : undefined
-    const [before, entries] = [kept?.caps ?? new Map<number, bigint>(), edges.map(({ entry }) => entry)]
+    const before = kept?.caps ?? new Map<number, bigint>()
+    const entries = edges.map(({ entry }) => entry)
     const { cap } = choice
     const caps =
       cap === undefined

@@ -263,7 +263,8 @@ function bundleOptionsOf(config: Wrangler | undefined): BundleOptions {
   const { define, alias, tsconfig, jsx_factory: jsxFactory, jsx_fragment: jsxFragment, rules = [] } = config
   const endings = rules.flatMap(({ type, globs }) =>
     globs.flatMap(glob => {
-      const [ending, loader] = [/\.\w+$/.exec(glob)?.[0], loaders[type]]
+      const ending = /\.\w+$/.exec(glob)?.[0]
+      const loader = loaders[type]
       return ending && loader ? [[ending, loader] as const] : []
     }),
   )

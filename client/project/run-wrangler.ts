@@ -68,7 +68,9 @@ export async function runWrangler(program: string, root: string, config: Wrangle
   await writeFile(copy, await configForBundle(root, config.file), { mode: 0o600 }).catch(cause => {
     throw new Fault('config/unreadable', `Wrangler needs to write into ${config.base}`, { cause })
   })
-  const [preload, outfile, outdir] = [join(home, 'offline.cjs'), join(home, 'upload'), join(home, 'out')]
+  const preload = join(home, 'offline.cjs')
+  const outfile = join(home, 'upload')
+  const outdir = join(home, 'out')
   await writeFile(preload, withoutNetwork)
   const words = [
     ...['--no-warnings', '--require', preload, program, 'deploy', '--dry-run'],

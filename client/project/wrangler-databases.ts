@@ -93,9 +93,10 @@ function migrationsOf(root: string, base: string, one: Infer<typeof database>): 
 /** The packages of a workspace may share migrations. Any other project reads none outside its own folder. */
 function repositoryOf(root: string): string {
   const own = realpathSync(root)
-  for (let [folder, below] = [own, '']; folder !== below; [folder, below] = [resolve(folder, '..'), folder])
+  for (let folder = own; ; folder = resolve(folder, '..')) {
     if (existsSync(join(folder, '.git'))) return folder
-  return own
+    if (resolve(folder, '..') === folder) return own
+  }
 }
 
 /** Returns the words of each `d1 migrations apply --remote` that the script "deploy" would run. */

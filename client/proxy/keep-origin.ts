@@ -46,7 +46,8 @@ async function mainOrigin({ get, root }: Version): Promise<string | undefined> {
 }
 
 function originText(origin: string): string {
-  const [application, tunnel] = [applicationIn(origin), tunnelIn(origin)]
+  const application = applicationIn(origin)
+  const tunnel = tunnelIn(origin)
   if (application !== undefined) return `the application ${application}`
   return tunnel === undefined ? `the origin ${origin}` : `the tunnel ${tunnel}`
 }

@@ -82,7 +82,8 @@ export async function compareVersions(before: SiteTree, after: SiteTree): Promis
   const compare = async (path: string, a: Link | undefined, b: Link | undefined): Promise<void> => {
     if (a && b && formatCid(a.cid) === formatCid(b.cid)) return
     const [left, right] = await Promise.all([read(before, path, a), read(after, path, b)])
-    const [isRemoved, isAdded] = [left && 'sizeBytes' in left, right && 'sizeBytes' in right]
+    const isRemoved = left && 'sizeBytes' in left
+    const isAdded = right && 'sizeBytes' in right
     if (isRemoved || isAdded) {
       const change = isRemoved && isAdded ? 'changed' : isAdded ? 'added' : 'removed'
       const sizeOf = (entry: Entry | undefined): number =>

@@ -52,7 +52,8 @@ export function awaitEdges(
     const current: Resolution[] = []
     const isLate = ({ address }: NetworkEdge): boolean => !current.some(edge => edge.address === address)
     const giveUpLate = async (): Promise<void> => {
-      const [live, waitedMs] = [monitor.live(), performance.now() - startedAt]
+      const live = monitor.live()
+      const waitedMs = performance.now() - startedAt
       if (current.length === 0 || waitedMs < lateMs) return
       const majorityMs = current[Math.floor(live.length / 2)]?.resolvedMs ?? waitedMs
       const isOverdue = !isPrivate && waitedMs - majorityMs > Math.min(strangerMs, deadlineMs / 2)

@@ -85,7 +85,8 @@ export async function requireSupported(
 ): Promise<void> {
   if (allowEarlierEdges) return
   const read = (name: string) => readSiteFile(get, root, name, redirectsBytesMax).catch(withoutFault)
-  const [redirects, proxy] = [await read('_redirects'), await read(proxyFileName)]
+  const redirects = await read('_redirects')
+  const proxy = await read(proxyFileName)
   const files = { ...(redirects && { _redirects: redirects }), ...(proxy && { [proxyFileName]: proxy }) }
   const feature = newFeatureOf(readRules(files).rules)
   if (feature === undefined) return

@@ -154,7 +154,8 @@ async function awaitVersion(
   name: string,
   source: string,
 ): Promise<EdgeState[]> {
-  let [progressAt, bytes] = [performance.now(), monitor.storedBytes()]
+  let progressAt = performance.now()
+  let bytes = monitor.storedBytes()
   for (; ; await delay(pollMs)) {
     const states = (await readStates(monitor.live(), name, source)).filter(state => state.source === source)
     const ready = states.filter(({ isCurrent }) => isCurrent)

@@ -105,7 +105,8 @@ export class ReplacedVersion implements Disposable {
   }
 
   async #compareFiles(): Promise<FileChange[] | undefined> {
-    const [root, next] = [this.#root, this.#next]
+    const root = this.#root
+    const next = this.#next
     if (this.#isSame) return []
     if (root === undefined && this.#name.contenthash !== '0x') return undefined
     // The files of an encrypted version are not those of its author.

@@ -68,7 +68,8 @@ export async function sealPrivateFiles(
   })
   const redirects = (await textOf(scan, '_redirects')) ?? ''
   const isGuarded = guardOf(routes, redirects)
-  const [code, guarded]: [PrivateEntry[], PrivateEntry[]] = [[], []]
+  const code: PrivateEntry[] = []
+  const guarded: PrivateEntry[] = []
   const own = await machineSecret()
   const secret = sender === undefined ? own : createHmac('sha256', own).update(`sender ${sender}`).digest()
   const encrypted: ScannedFile[] = []

@@ -120,7 +120,9 @@ class Copies {
       const isOnlyEdge = monitor.statusOf(source)?.serving.every(address => address === source.address)
       if (copies === 1 && isOnlyEdge) return true
       const startedAt = performance.now()
-      let [progressAt, bytes, shown] = [startedAt, monitor.storedBytes(), 0]
+      let progressAt = startedAt
+      let bytes = monitor.storedBytes()
+      let shown = 0
       for (let pauseMs = 20; ; pauseMs = Math.min(1.2 * pauseMs, 500)) {
         const call = { params: { cid: this.#root }, timeoutMs: 3000, signal }
         const found = await callEdge(source, edgeApi.holders, call).catch(withoutFault)

@@ -130,7 +130,8 @@ export function convertRewrites(filtering: Section, conversion: Conversion): str
   const areEnabled = filtering.flag('rewrites_enabled', true)
   const rules: string[] = []
   const rewrites = filtering.sections('rewrites').flatMap(entry => {
-    const [domain, answer] = [entry.text('domain'), entry.text('answer')]
+    const domain = entry.text('domain')
+    const answer = entry.text('answer')
     const name = hostNameIn(domain)
     const target = isIpAddress(answer) || /^(A|AAAA)$/.test(answer) ? answer : hostNameIn(answer)
     const isEnabled = entry.flag('enabled', true) && areEnabled

@@ -163,8 +163,10 @@ function settingsOf({ lists, rules }: Filter): Pick<ImportedSettings, 'block' | 
 /** A client that has all common lists and rules gets only the additional ones. Any other client gets all of its own. */
 function ownPart(filter: Filter, common: Filter): Omit<Client, keyof Device> {
   const keyOf = ({ source, isAllowList }: List): string => `${isAllowList} ${source}`
-  const [lists, rules] = [new Set(filter.lists.map(keyOf)), new Set(filter.rules)]
-  const [commonLists, commonRules] = [new Set(common.lists.map(keyOf)), new Set(common.rules)]
+  const lists = new Set(filter.lists.map(keyOf))
+  const rules = new Set(filter.rules)
+  const commonLists = new Set(common.lists.map(keyOf))
+  const commonRules = new Set(common.rules)
   const missing = common.rules.filter(rule => !rules.has(rule) && !rule.startsWith('#'))
   // Rewrites also reach a client without the common lists, so they are switched off one by one.
   const isRewrite = (rule: string): boolean => rankOf(rule) === ranks.rewrite

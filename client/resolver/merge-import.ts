@@ -102,7 +102,8 @@ class Merge {
   }
 
   result(): MergedImport {
-    const [before, imported] = [this.#before, this.#imported]
+    const before = this.#before
+    const imported = this.#imported
     const ownLists = listsOf(before)
     const after: Settings = {
       ...this.#values('', before, imported, [
@@ -179,7 +180,8 @@ class Merge {
 
   /** The resolver prefers the fastest forwarder, so a filtering one must not get company. */
   #forwarders(setting: 'forward' | 'fallback'): string[] {
-    const [before = [], imported = []] = [this.#before[setting], this.#imported[setting]]
+    const before = this.#before[setting] ?? []
+    const imported = this.#imported[setting] ?? []
     const domainOf = (text: string): string =>
       forwardRules([text])
         .map(({ domain }) => domain)
@@ -222,7 +224,8 @@ class Merge {
   }
 
   #allowed(): string[] {
-    const [before = [], imported = []] = [this.#before.allow, this.#imported.allow]
+    const before = this.#before.allow ?? []
+    const imported = this.#imported.allow ?? []
     const others = imported.length === 0 ? [] : before.filter(network => !imported.includes(network))
     const what = 'The resolver also keeps answering this network, which was not among the allowed clients.'
     for (const entry of others)
@@ -279,7 +282,8 @@ class Merge {
 
   /** Returns the rules that fit into one list with those `before`. */
   #usable(place: string, before: readonly string[], rules: readonly string[]): string[] {
-    const [isAccepted, known] = [createRuleTest(), new Set(before)]
+    const isAccepted = createRuleTest()
+    const known = new Set(before)
     before.forEach(isAccepted)
     return rules.filter(entry => {
       if (known.has(entry) || isAccepted(entry)) return true
@@ -308,7 +312,8 @@ class Merge {
   }
 
   #records(): Pick<Settings, 'localRecords' | 'hosts'> {
-    const [before = [], imported = []] = [this.#before.localRecords, this.#imported.localRecords]
+    const before = this.#before.localRecords ?? []
+    const imported = this.#imported.localRecords ?? []
     const isHostsLine = (line: string): boolean => isIpAddress(line.trim().split(/\s/)[0]!)
     const namesOf = (line: string): string[] => {
       const words = line

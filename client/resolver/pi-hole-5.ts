@@ -38,10 +38,8 @@ const domainFiles = {
 export function convertPiHole5(files: ExportFiles, archive: string): Converted {
   const conversion = new Conversion()
   const dnsmasq = new DnsmasqOptions(conversion)
-  const [setup, ftl] = [
-    variablesIn(files, 'setupVars.conf', conversion),
-    variablesIn(files, 'pihole-FTL.conf', conversion),
-  ]
+  const setup = variablesIn(files, 'setupVars.conf', conversion)
+  const ftl = variablesIn(files, 'pihole-FTL.conf', conversion)
   const generated = files.get('dnsmasq.d/01-pihole.conf')
   if (!generated && setup.keys().length === 0) reportMissing('forwarders', conversion)
   // Pi-hole generates the options of dnsmasq from these variables. If they differ, the options count.

@@ -40,12 +40,10 @@ export function convertPiHole6(
     top.section(key).ignore(ignored[key])
     return top.section(key)
   }
-  const [dns, dhcp, database, misc] = [
-    sectionOf('dns'),
-    sectionOf('dhcp'),
-    sectionOf('database'),
-    sectionOf('misc'),
-  ]
+  const dns = sectionOf('dns')
+  const dhcp = sectionOf('dhcp')
+  const database = sectionOf('database')
+  const misc = sectionOf('misc')
   const addOptions = (section: Section, key: string, prefix: string): void => {
     for (const value of section.texts(key)) dnsmasq.add(section.placeOf(key), prefix + value)
   }

@@ -36,7 +36,8 @@ const replyCodes = new Map([
 
 /** Returns a comment for a rule that is switched off. */
 export function readRule(row: Section, conversion: Conversion): string | undefined {
-  const [entry, type] = [row.text('domain'), row.number('type')]
+  const entry = row.text('domain')
+  const type = row.number('type')
   const isAllowed = type === domainTypes.allow || type === domainTypes.allowRegex
   const isRegex = type === domainTypes.allowRegex || type === domainTypes.denyRegex
   const place = `${isAllowed ? 'allowed' : 'denied'} ${isRegex ? 'expressions' : 'domains'}`

@@ -30,7 +30,8 @@ function* siteRulesOf({
   rate,
   passwordSecret,
 }: AccessRule): Generator<SiteRule> {
-  const [when, unless] = [{ paths: path, methods }, { paths: except }]
+  const when = { paths: path, methods }
+  const unless = { paths: except }
   const { addresses, countries } = visitorsOf(deny)
   if (addresses.length > 0) yield { action: 'block', when: { ...when, addresses }, unless }
   if (countries.length > 0) yield { action: 'block', when: { ...when, countries }, unless }

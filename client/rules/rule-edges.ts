@@ -170,7 +170,8 @@ export class RuleEdges implements AsyncDisposable {
     const outcomes = await Promise.all(
       able.map(({ edge }) => whenRegistered(() => call(edge)).catch(asFault)),
     )
-    const [answers, faults] = [[] as EdgeBans[], new Map<string, Fault>()]
+    const answers = [] as EdgeBans[]
+    const faults = new Map<string, Fault>()
     for (const [i, outcome] of outcomes.entries())
       if (isFault(outcome)) faults.set(able[i]!.edge.address, outcome)
       else answers.push({ ...outcome, edge: able[i]!.edge.address })

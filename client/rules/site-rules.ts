@@ -222,7 +222,8 @@ async function restoreRule(
   removed: RuleChange,
   onWarning: SiteRequest['onWarning'],
 ): Promise<void> {
-  const [rule, others] = [removed.rule!, inForce((await edges.read()).changes)]
+  const rule = removed.rule!
+  const others = inForce((await edges.read()).changes)
   const isBack = others.some(one => one.id !== removed.id && isSameRule(one.rule, rule))
   if (isBack || !isInForce(removed, Date.now())) return
   const id = newRuleId()

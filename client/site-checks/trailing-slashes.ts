@@ -131,7 +131,9 @@ async function followDeclaredUrls({ scan, pages: all, listed, folder }: Site): P
   const isGuarded = await guardOf(scan)
   const open = all.filter(page => !isGuarded(page))
   const summaryOf = await summariesOf(open, folder)
-  const [moved, held, exceptions]: [Page[], Page[], Page[]] = [[], [], []]
+  const moved: Page[] = []
+  const held: Page[] = []
+  const exceptions: Page[] = []
   for (const page of open) {
     const summary = summaryOf(page)
     const { atDefault, atOther } = workingLinks(scan, page, summary)
@@ -211,7 +213,8 @@ function workingLinks({ files }: FolderScan, { segments, directory }: Page, { re
     )
   }
   const counts = { atDefault: 0, atOther: 0 }
-  const [defaultUrl, otherUrl] = [urlOf(segments, directory), urlOf(segments, !directory)]
+  const defaultUrl = urlOf(segments, directory)
+  const otherUrl = urlOf(segments, !directory)
   for (const link of relative) {
     const fromDefault = pathOfLink(link, defaultUrl)
     const fromOther = pathOfLink(link, otherUrl)

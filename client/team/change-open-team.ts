@@ -100,7 +100,8 @@ export async function joinCode(wallet: Wallet, team: OpenTeam): Promise<string> 
 
 function readJoinCode(code: string, team: string): { account: string; consent: string } {
   const digits = Buffer.from(/^inxtj1_([\w-]{114})$/.exec(code)?.[1] ?? '', 'base64url').toString('hex')
-  const [account, consent] = [`0x${digits.slice(0, 40)}`, `0x${digits.slice(40)}`]
+  const account = `0x${digits.slice(0, 40)}`
+  const consent = `0x${digits.slice(40)}`
   if (signerOfText(consentText(team), consent) === account) return { account, consent }
   throw new Fault('input/invalid', 'this is not a code for joining this team', {
     hint: `The new member gets one with: inxt team join ${team}`,

@@ -55,7 +55,8 @@ interface Subjects {
 }
 
 const limitMax = 1000
-const [grantMs, timeoutMs] = [60_000, 10_000]
+const grantMs = 60_000
+const timeoutMs = 10_000
 
 /** Faults: input/invalid, edge/failed, and those of the chain. */
 export async function readHistory(chain: OpenChain, request: HistoryRequest): Promise<History> {

@@ -112,7 +112,8 @@ function exceedsSponsor(team: Team, { sponsor, sites, domains, scopes }: TeamKey
 
 /** A domain key is revoked unless another member has also created or adopted it. */
 async function readDomains(chain: OpenChain, team: Team, leavers: readonly string[], authors: string[]) {
-  const [signedDomains, servedByLog]: [string[], string[]] = [[], []]
+  const signedDomains: string[] = []
+  const servedByLog: string[] = []
   const files: NamedFile[] = (await liveZoneFiles(chain, authors)).map(({ node, root }) => ({
     site: team.labelOf(node) ?? node,
     root,
@@ -152,7 +153,8 @@ async function publishedBy(chain: OpenChain, team: Team, senders: string[]) {
   const liveVersions: RemovalPlan['liveVersions'][number][] = []
   const followedKeys: string[] = []
   for (const { by, node, contenthash } of await livePublications(chain, senders)) {
-    const [name, root] = [team.labelOf(node) ?? node, cidOf(contenthash)]
+    const name = team.labelOf(node) ?? node
+    const root = cidOf(contenthash)
     if (followsPins(contenthash)) followedKeys.push(name)
     else if (root !== undefined) liveVersions.push({ name, root, by: nameOf(team.people, by) })
   }

@@ -76,7 +76,8 @@ export async function readExposure(
 
 /** A server also knows the invitation with which it joined, which may have further uses. */
 export function admittedBy(roster: Roster, server: string): string[] {
-  const [accounts, invitations] = [new Set([server]), new Set<string>()]
+  const accounts = new Set([server])
+  const invitations = new Set<string>()
   for (const event of roster.history) {
     if (event.kind === 'opened' && accounts.has(roster.memberOf(event.by))) invitations.add(event.key)
     else if (event.kind === 'joined' && event.invitation !== undefined) {

@@ -26,13 +26,16 @@ export async function replaceTlsKeys(ask: AskAllEdges, removalBlock: number): Pr
     keys.filter(({ id }) => exposed.has(id)),
     ({ host }) => host,
   )
-  for (let [least, idleRounds] = [Number.POSITIVE_INFINITY, 0]; idleRounds < idleRoundsMax; idleRounds++) {
+  let least = Number.POSITIVE_INFINITY
+  let idleRounds = 0
+  while (idleRounds < idleRoundsMax) {
     const unused = exposed.difference(idsOf(keys.filter(({ isInUse }) => isInUse)))
     const answers = await ask({ removalBlock, exposed: [...exposed], unused: [...unused] })
     keys = answers.flatMap(list => list.keys.filter(({ id }) => exposed.has(id)))
     const left = keys.reduce((sum, key) => sum + Number(key.isInUse) + Number(key.state !== 'revoked'), 0)
     if (left === 0) break
-    if (left < least) [least, idleRounds] = [left, -1]
+    idleRounds = left < least ? 0 : idleRounds + 1
+    least = Math.min(least, left)
   }
   const byHost = Map.groupBy(keys, ({ host }) => host)
   return [...hosts.keys()]

@@ -163,23 +163,18 @@ export function withAddresses(
   const own = records.filter(
     ({ name, type }) => !(owners.includes(foldCase(name)) && addressTypes.some(own => own === type)),
   )
-  const record = (name: Name, type: number) => (data: RecordData) => ({
-    name,
-    type,
-    class: classes.IN,
-    ttlS: addressTtlS,
-    data,
-  })
+  const recordsOf = (name: Name, type: number, values: readonly RecordData[]) =>
+    values.map(data => ({ name, type, class: classes.IN, ttlS: addressTtlS, data }))
   const zone = createZone(own, apex)
   const links = owners.flatMap(owner => (owner.startsWith('\x01*') ? [] : (linkName(zone, owner) ?? [])))
   return [
     ...own,
     ...owners.flatMap(name => [
-      ...addressTypes.flatMap(type => firstAddresses(edges, type).map(record(name, type))),
+      ...addressTypes.flatMap(type => recordsOf(name, type, firstAddresses(edges, type))),
       // An HTTPS record makes browsers insist on a certificate, which a wildcard here does not get.
-      ...(has(name, types.HTTPS) || name.startsWith('\x01*') ? [] : https.map(record(name, types.HTTPS))),
+      ...(has(name, types.HTTPS) || name.startsWith('\x01*') ? [] : recordsOf(name, types.HTTPS, https)),
     ]),
-    ...links.flatMap(name => link.map(record(name, types.TXT))),
+    ...links.flatMap(name => recordsOf(name, types.TXT, link)),
   ]
 }
 

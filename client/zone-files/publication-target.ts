@@ -248,7 +248,8 @@ export class PublicationTarget {
 
   /** Reports what `records` change. Faults: dns/drops-mail, dns/bogus, content/missing. */
   async check(records: readonly ResourceRecord[], dropsMail: boolean): Promise<void> {
-    const [domain, parent] = [this.#domain, this.#parent]
+    const domain = this.#domain
+    const parent = this.#parent
     const after = setsOfRecords(records, this.apex)
     const before = this.#served.sets
     if (this.#served.file && before.length === 0)

@@ -11,7 +11,8 @@ import { PrivateNetwork, until } from '../steady/private-network.ts'
 
 enterPrivateNetwork()
 
-const [rttMs, megabytes] = [100, 200]
+const rttMs = 100
+const megabytes = 200
 
 await using stack = new AsyncDisposableStack()
 const machines = await openTestbed([

@@ -19,8 +19,10 @@ import { registerNames } from '../register-names.ts'
 const { values } = parseArgs({
   options: { names: { type: 'string', default: '100000' }, gb: { type: 'string', default: '10' } },
 })
-const [names, gigabytes] = [Number(values.names), Number(values.gb)]
-const [starts, fileBytes] = [4, 100_000_000]
+const names = Number(values.names)
+const gigabytes = Number(values.gb)
+const starts = 4
+const fileBytes = 100_000_000
 const chainPort = 8593
 /** An edge accepts sites of 4 GiB. */
 const filesPerSite = 40

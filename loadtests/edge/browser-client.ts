@@ -13,7 +13,8 @@ export interface BrowserLoad {
   readonly seconds: number
 }
 
-const [connections, streams] = [16, 8]
+const connections = 16
+const streams = 8
 const browserFields = {
   'sec-ch-ua-platform': '"Linux"',
   'user-agent': 'Mozilla/5.0 (X11; Linux x86_64) AppleWebKit/537.36 (KHTML, like Gecko) Chrome/140.0.0.0',

@@ -271,7 +271,8 @@ export class HttpRows {
     const ended = once(client, 'exit').then(() => [0])
     return async seconds => {
       const requests = zipfSequence(this.#random, urls, 50_000)
-      const [origin, servername] = [`https://${at.address}:${ports.https}`, urls[0]![0].split(':')[0]!]
+      const origin = `https://${at.address}:${ports.https}`
+      const servername = urls[0]![0].split(':')[0]!
       client.send({ origin, servername, requests, revalidates, seconds } satisfies BrowserLoad)
       const [answers] = await Promise.race([once(client, 'message'), ended])
       if (answers === 0) throw new Error(`${at.address} gave a wrong response`)

@@ -45,7 +45,8 @@ const coldS = 5
 /** Keeps JIT compilation out of the measurement. It runs per thread, so a fixed time would penalise more threads. */
 async function warmUp(contender: Contender): Promise<void> {
   for (let s = warmUpS.step; s <= warmUpS.max; s += warmUpS.step) {
-    const [engineBefore, allBefore] = [engineTimeUs(contender), ownTimeUs(contender)]
+    const engineBefore = engineTimeUs(contender)
+    const allBefore = ownTimeUs(contender)
     await contender.drive(warmUpS.step)
     const engineUs = engineTimeUs(contender) - engineBefore
     if (s >= warmUpS.min && engineUs <= warmEngineShare * (ownTimeUs(contender) - allBefore)) return
@@ -68,7 +69,8 @@ export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline
   const timeOf = row.omitsChildren ? ownTimeUs : cpuTimeUs
   const measure = async (contender: Contender) => {
     await contender.restart?.()
-    const [allBefore, mainBefore] = [timeOf(contender), mainThreadTimeUs(contender)]
+    const allBefore = timeOf(contender)
+    const mainBefore = mainThreadTimeUs(contender)
     const answers = await contender.drive(contender.restart ? coldS : seconds)
     const mainUs = mainThreadTimeUs(contender) - mainBefore
     const allUs = timeOf(contender) - allBefore

@@ -18,7 +18,10 @@ import { registerNames } from '../register-names.ts'
 enterPrivateNetwork()
 if (!isNetworkPrivate()) throw new Error('This benchmark needs root, for a network namespace.')
 const { values } = parseArgs({ options: { names: { type: 'string', default: '1000' } } })
-const [count, chainPort, questions, warmUpMs] = [Number(values.names), 8594, 200, 60_000]
+const count = Number(values.names)
+const chainPort = 8594
+const questions = 200
+const warmUpMs = 60_000
 const bytesSent = (): number => Number(/lo:\s*(\d+)/.exec(readFileSync('/proc/net/dev', 'utf8'))![1])
 const perMonth = (bytesPerDay: number): string => `${((30 * bytesPerDay) / 1e9).toFixed(2)} GB a month`
 
@@ -55,6 +58,7 @@ await onDevnet(['--chain-port', `${chainPort}`, '--no-examples'], async ({ folde
     while (!(await isDone())) await delay(5000)
   })
   console.log(`records of ${count} names: ${perMonth(publishing / edges.length)} for each edge`)
-  const [records, proofs] = [await total('names.published'), await total('chain.requests.eth_getProof')]
+  const records = await total('names.published')
+  const proofs = await total('chain.requests.eth_getProof')
   console.log(`all edges published ${records} records, with ${proofs} requests for proofs`)
 })

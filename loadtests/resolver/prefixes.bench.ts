@@ -36,7 +36,8 @@ for (let count = 0; count < prefixes; ) {
 }
 const bytes = bytesInUse() - before
 
-let [bestNs, found] = [Number.POSITIVE_INFINITY, 0]
+let bestNs = Number.POSITIVE_INFINITY
+let found = 0
 for (let round = 0; round < rounds; round++) {
   const asked = Array.from({ length: lookups }, randomAddress)
   const startedAt = realClock.now()

@@ -61,8 +61,11 @@ function measure(row: string, nameOf: () => string): void {
     for (const zone of counter.take()) usage.add('claim', structuredClone(zone))
     runToEnd(storeNames())
   }
-  const [plain, counting] = [responderWith(undefined), responderWith(counter)]
-  const [plainNs, addedNs, reportNs]: [number[], number[], number[]] = [[], [], []]
+  const plain = responderWith(undefined)
+  const counting = responderWith(counter)
+  const plainNs: number[] = []
+  const addedNs: number[] = []
+  const reportNs: number[] = []
   const packets = Array.from({ length: queryCount }, (_, i) => packetOf(nameOf(), i))
   let next = 0
   const timeOf = (respond: Respond): number => {
@@ -74,12 +77,15 @@ function measure(row: string, nameOf: () => string): void {
   for (let round = 1; round <= rounds; round++) {
     const order = below(2) === 0 ? [plain, counting] : [counting, plain]
     const times = new Map(order.map(respond => [respond, timeOf(respond)]))
-    const [withoutNs, withNs] = [times.get(plain)!, times.get(counting)!]
+    const withoutNs = times.get(plain)!
+    const withNs = times.get(counting)!
     plainNs.push(withoutNs)
     addedNs.push(withNs - withoutNs)
     if ((round * answersPerTurn) % answersPerReport === 0) reportNs.push(cpuNs(report) / answersPerReport)
   }
-  const [answer, added, reported] = [median(plainNs), median(addedNs), median(reportNs)]
+  const answer = median(plainNs)
+  const added = median(addedNs)
+  const reported = median(reportNs)
   const share = ((100 * (added + reported)) / answer).toFixed(1)
   const ns = (value: number): string => `${Math.round(value)} ns`
   console.log(

@@ -23,7 +23,10 @@ const everyMs = 100
 /** The C library waits as long. */
 const timeoutMs = 5000
 const address = '127.0.95.1'
-const [silentPort, upstreamPort, oursPort, unboundPort] = [5420, 5421, 5422, 5423]
+const silentPort = 5420
+const upstreamPort = 5421
+const oursPort = 5422
+const unboundPort = 5423
 const folder = mkdtempSync(join(tmpdir(), 'inxt-random-names-'))
 /** An A query for a.example.com with RD. */
 const probe = Buffer.from('000101000001000000000000016107' + '6578616d706c6503636f6d0000010001', 'hex')

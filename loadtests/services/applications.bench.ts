@@ -177,7 +177,8 @@ const rows = names.map((name, i) => {
 })
 // Each visit adds one to the count that it gets, so a count that two visits got was lost once.
 const counts = visits.flatMap(({ name, body, at }) => (name === 'web' && body ? [{ at, count: +body }] : []))
-const [before, after] = [counts.filter(({ at }) => at < killedAt), counts.filter(({ at }) => at >= killedAt)]
+const before = counts.filter(({ at }) => at < killedAt)
+const after = counts.filter(({ at }) => at >= killedAt)
 const kept = Math.min(...after.map(({ count }) => count)) - 1
 const lostWrites = before.filter(({ count }) => count > kept)
 const lostMs = Math.max(0, ...lostWrites.map(({ at }) => killedAt - at))

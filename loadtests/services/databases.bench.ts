@@ -14,7 +14,9 @@ import { onDevnet } from '../../test/harness/launcher.ts'
 import { inxtPath } from '../../test/harness/processes.ts'
 import { serveInMiniflare } from '../../test/miniflare.ts'
 
-const [rounds, queries, compatibilityDate] = [7, 100, '2026-12-01']
+const rounds = 7
+const queries = 100
+const compatibilityDate = '2026-12-01'
 const script = `const statements = {
   '/fill': \`CREATE TABLE t (id INTEGER PRIMARY KEY, text);
     WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 10000)

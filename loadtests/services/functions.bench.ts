@@ -22,7 +22,10 @@ import { startInxt } from '../../test/harness/launcher.ts'
 import { isInstalled } from '../server-process.ts'
 
 const code = 'export default { fetch: () => new Response("hello") }'
-const [rounds, sequential, connections, loadS] = [5, 100, 50, 2]
+const rounds = 5
+const sequential = 100
+const connections = 50
+const loadS = 2
 /** The edge prepares the sandbox while the visitor reads. */
 const preparationMs = 1000
 

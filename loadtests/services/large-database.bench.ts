@@ -65,8 +65,12 @@ async function load({ address, httpPort }: Edge, host: string, sql?: string): Pr
 }
 
 async function measure(what: string, edges: readonly Edge[], host: string, work: () => Promise<unknown>) {
-  const [startedAt, cpuBeforeMs] = [performance.now(), cpuMsOf(edges)]
-  let [isDone, waitMs, edgeMb, sqliteMb] = [false, 0, 0, 0]
+  const startedAt = performance.now()
+  const cpuBeforeMs = cpuMsOf(edges)
+  let isDone = false
+  let waitMs = 0
+  let edgeMb = 0
+  let sqliteMb = 0
   const reading = edges.map(async edge => {
     while (!isDone) {
       const at = performance.now()
@@ -90,7 +94,8 @@ async function run(megabytes: number, { folder, edges: all }: Devnet): Promise<v
     JSON.parse(
       (await promisify(execFile)(process.execPath, [inxtPath, ...words, '--data', folder, '--json'])).stdout,
     )
-  const [site, file] = [join(folder, 'site'), join(folder, 'export.sql')]
+  const site = join(folder, 'site')
+  const file = join(folder, 'export.sql')
   await writeWhole(join(site, 'index.html'), 'page')
   await writeWhole(join(site, 'functions/sql.js'), worker)
   await writeWhole(join(site, '_functions.json'), JSON.stringify({ databases: { DB: { name: 'main' } } }))

@@ -20,7 +20,8 @@ import { openFolder } from '../../daemon/standalone/site-folder.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 
 const owners = 16
-const [turns, turnMs] = [6, 1500]
+const turns = 6
+const turnMs = 1500
 const pauseMs = 50
 
 /** Functions that are called continuously, even after exceeding a limit. `port` is a server of this benchmark. */
@@ -138,7 +139,8 @@ async function measure(
   const url = `${urls[0]}/hello`
   await visit(url, agent)
   for (const name of attacks) {
-    const [alone, beside]: [number[], number[]] = [[], []]
+    const alone: number[] = []
+    const beside: number[] = []
     for (let i = 0; i < turns; i++) {
       alone.push(...(await visit(url, agent)))
       const end = new AbortController()
@@ -147,7 +149,8 @@ async function measure(
       end.abort()
       await attacking
     }
-    const [before, during] = [percentile(alone, 0.99), percentile(beside, 0.99)]
+    const before = percentile(alone, 0.99)
+    const during = percentile(beside, 0.99)
     const times = `${before.toFixed(1).padStart(6)} → ${during.toFixed(1).padStart(6)} ms`
     console.log(
       `${name.padEnd(10)} 99th percentile of a neighbour ${times}  × ${(during / before).toFixed(2)}`,

@@ -16,7 +16,8 @@ const count = 2000
 const limits = { path: ':memory:', bytesMax: 2 ** 26, siteBytesMax: 2 ** 26, now: Date.now, onBroken() {} }
 
 await using edges = new TestEdges()
-const [near, far] = [await edges.add(), await edges.add()]
+const near = await edges.add()
+const far = await edges.add()
 
 async function open({ peer, channel }: TestEdge) {
   const host = { date: Date.now, log: silentLog, peers: { channel } } as unknown as ExchangeHost
@@ -37,7 +38,8 @@ async function open({ peer, channel }: TestEdge) {
   return { values, bare: new PeerRequests(channel, { ...echo, onBug: console.error }) }
 }
 
-const [asking, storing] = [await open(near), await open(far)]
+const asking = await open(near)
+const storing = await open(far)
 for (let i = 0; i < count; i++)
   await storing.values.put('site', `${i}`, new Uint8Array(100), { metadata: undefined, expiresAt: undefined })
 

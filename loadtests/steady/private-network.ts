@@ -25,7 +25,8 @@ import { nowUs, type Target } from './probe.ts'
 export const suffix = 'cdn.test'
 /** The edges ask this address in place of the root servers. */
 export const rootAddress = '127.0.96.53'
-const [dnsPort, httpPort] = [5396, 8096]
+const dnsPort = 5396
+const httpPort = 8096
 
 type Machines = Pick<Testbed, 'address' | 'inside'>
 const loopback: Machines = { address: edge => `127.0.96.${edge}`, inside: () => [] }
@@ -160,7 +161,8 @@ export class PrivateNetwork implements AsyncDisposable {
    * another. Returns the time at which the last such work was seen.
    */
   async settle(): Promise<number> {
-    let [done, changedUs] = ['', 0]
+    let done = ''
+    let changedUs = 0
     await until('the edges are idle', async () => {
       const all = await Promise.all(Array.from({ length: this.#edgeCount }, (_, i) => this.status(i + 1)))
       const now = all.map(({ content }) => content.bytes).join()
@@ -187,7 +189,8 @@ export class PrivateNetwork implements AsyncDisposable {
   }
 
   async #setUp(command: string, edge: number, launch: Launch): Promise<Started> {
-    const [address, data] = [this.#machines.address(edge), join(this.folder, `edge-${edge}`)]
+    const address = this.#machines.address(edge)
+    const data = join(this.folder, `edge-${edge}`)
     const started = await startPrivateEdge(command, { ...launch, address, data, set: settings })
     this.#children.push(started.child)
     return started

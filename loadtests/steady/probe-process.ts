@@ -14,7 +14,9 @@ const warmUpMs = 500
 const patienceMs = 3000
 
 const waitSince = (dueUs: number): Wait => ({ dueUs, ms: (nowUs() - dueUs) / 1000 })
-const [dns, http, own]: [Wait[], Wait[], Wait[]] = [[], [], []]
+const dns: Wait[] = []
+const http: Wait[] = []
+const own: Wait[] = []
 /** Due times of the pending queries and requests. */
 const queries = new Map<number, number>()
 const requests = new Map<object, number>()
@@ -30,7 +32,9 @@ function packetFor(name: string, opt = ''): Buffer {
 const isForZone = (id: number): boolean => zone !== undefined && id % 2 === 1
 
 const udp = createSocket('udp4').on('message', answer => {
-  const [id, answers, authorities] = [answer.readUInt16BE(0), answer.readUInt16BE(6), answer.readUInt16BE(8)]
+  const id = answer.readUInt16BE(0)
+  const answers = answer.readUInt16BE(6)
+  const authorities = answer.readUInt16BE(8)
   const dueUs = queries.get(id)
   // A signed denial has the SOA and an NSEC record, each with a signature.
   const isRight = isForZone(id) ? answers >= 2 || authorities >= 4 : answers > 0

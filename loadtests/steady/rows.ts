@@ -83,7 +83,8 @@ async function newPages(network: PrivateNetwork): Promise<Work> {
   const each = (total: number): number => Math.round((100 * total) / count) / 100
   await network.publishPage('page-first')
   await network.settle()
-  const [startedAt, usedUs] = [performance.now(), cpuTimeUs(network.sequencer)]
+  const startedAt = performance.now()
+  const usedUs = cpuTimeUs(network.sequencer)
   await publishAll('timed')
   const siteS = each(secondsSince(startedAt))
   const siteCpuS = each((cpuTimeUs(network.sequencer) - usedUs) / 1e6)
@@ -167,12 +168,15 @@ async function zone(network: PrivateNetwork, records: number): Promise<Work> {
     const startedAt = performance.now()
     await network.command('domain', 'import', domain, file)
     await served(`host-${records - 1}.${domain}`)
-    const [importS, changedAt, changes] = [secondsSince(startedAt), performance.now(), 5]
+    const importS = secondsSince(startedAt)
+    const changedAt = performance.now()
+    const changes = 5
     for (let i = 0; i < changes; i++) {
       await network.command('dns', 'add', domain, `added-${i}`, 'A', '203.0.113.1')
       await served(`added-${i}.${domain}`)
     }
-    const [changeS, endUs] = [Math.round((100 * secondsSince(changedAt)) / changes) / 100, nowUs()]
+    const changeS = Math.round((100 * secondsSince(changedAt)) / changes) / 100
+    const endUs = nowUs()
     // The probe accepts a denial, because it also asks before the import.
     for (let i = 0; i < records; i += 97) await served(`host-${i}.${domain}`)
     return { importS, changeS, endUs }

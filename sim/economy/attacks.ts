@@ -57,7 +57,8 @@ const prices = { gb: 10n ** 16n }
 
 const inxt = (wei: bigint): number => Number(wei / 10n ** 9n) / 1e9
 const hexOf = (value: number, bytes: number): string => `0x${value.toString(16).padStart(2 * bytes, '0')}`
-const [payer, loot] = [hexOf(0xa11ce, 20), hexOf(0xbad, 20)]
+const payer = hexOf(0xa11ce, 20)
+const loot = hexOf(0xbad, 20)
 
 interface Edge extends Candidate {
   readonly peerKey: string
@@ -168,7 +169,8 @@ export class Economy {
   async #register(edges: Edge[], count: number, payout: string): Promise<void> {
     for (let i = 0; i < count; i++) {
       const number = 0x1000 + this.#older.length + this.#honest.length + this.#younger.length
-      const [peerKey, owner] = [hexOf(number, 32), hexOf(number, 20)]
+      const peerKey = hexOf(number, 32)
+      const owner = hexOf(number, 20)
       const endpoint = [hexOf(number, 4), hexOf(0, 16), 53, 80, 443, 4001]
       await this.#fund(owner, 'EdgeRegistry', stakes.stakeMin)
       await this.#call(owner, 'EdgeRegistry', 'register', peerKey, owner, payout, endpoint, stakes.stakeMin, [

@@ -37,7 +37,8 @@ export const growth: Section = {
     for (const node of doomed) world.kill(node)
     const healedMs = world.runUntil(() => lost(world, all) === 0 && emptyLevels(world) === 0, 10_000, 500)
     world.run(15_000)
-    const [lostAfter, emptyAfter] = [lost(world, all), emptyLevels(world)]
+    const lostAfter = lost(world, all)
+    const emptyAfter = emptyLevels(world)
     const churn = churned(world, all)
     return {
       figures: [

@@ -55,7 +55,11 @@ export function simulateGrowth(options: GrowthOptions): GrowthResult {
   }))
   const peers = machines.map(({ peer }) => peer)
   const minutes: number[] = []
-  let [changes, overloadedS, unanswered, all, most] = [0, 0, 0, 0, 0]
+  let changes = 0
+  let overloadedS = 0
+  let unanswered = 0
+  let all = 0
+  let most = 0
   for (let second = 0; second < durationS; second++) {
     const running = machines.filter(({ runsFrom }) => runsFrom <= second)
     const requests = requestsAt(second, options.requests) * (0.9 + 0.2 * random.next())

@@ -160,7 +160,8 @@ async function measure(
   }
   const sum = { requests: 0, tookMs: 0, received: 0 }
   trie.onSent = (_from, _to, { kind }) => void (kind === 'range' && sum.requests++)
-  let [found, expected] = [0, 0]
+  let found = 0
+  let expected = 0
   for (const question of questions) {
     const asker = trie.peers[integerBelow(trie.random, trie.peers.length)]!
     const result = await search((...range) => read(trie, asker, sum, range), question)

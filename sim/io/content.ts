@@ -30,7 +30,10 @@ export async function run(args: readonly string[]): Promise<void> {
   const large = { rttMs: 80, fileBytes: 8_000_000, folders: 0 }
   const { firstByteMs, wholeMs } = await coldStart(large, { isWarm: true, supportsCar: true })
   console.log(`8 MB at 80 ms: first byte ${firstByteMs.toFixed(0)} ms, whole ${wholeMs.toFixed(0)} ms`)
-  let [requests, blocks, mismatches, longestMs] = [0, 0, 0, 0]
+  let requests = 0
+  let blocks = 0
+  let mismatches = 0
+  let longestMs = 0
   for (let seed = 1; seed <= seeds; seed++) {
     const result = await readWithFaults(seed, seed % 2 === 0)
     requests += result.requests

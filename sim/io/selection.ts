@@ -36,7 +36,8 @@ export function run(args: readonly string[]): void {
 
 /** Only ratios matter for the selection, but coordinates need ms. A file in s or µs has another magnitude. */
 function inMs(matrix: Matrix): Matrix {
-  const [firstHalf, all] = [matrix.size >> 1, [...Array(matrix.size).keys()]]
+  const firstHalf = matrix.size >> 1
+  const all = [...Array(matrix.size).keys()]
   const rtts = all.flatMap(i => all.slice(0, Math.min(i, firstHalf)).map(j => matrix.rttMs(i, j)))
   const known = rtts.filter(rttMs => rttMs > 0).sort((a, b) => a - b)
   const median = known[known.length >> 1] ?? usualMs
@@ -72,7 +73,8 @@ function print(
     lines.push(`${head.padEnd(34)}mean ms  outside the limits`)
     for (const [name, method] of Object.entries(methods)) {
       const rows: Assignment[] = all.map(run => run[method])
-      const [costMs, error] = [mean(rows.map(row => row.costMs)), mean(rows.map(row => row.splitError))]
+      const costMs = mean(rows.map(row => row.costMs))
+      const error = mean(rows.map(row => row.splitError))
       lines.push(
         `  ${name.padEnd(30)}${costMs.toFixed(1).padStart(9)}${percent(error).toFixed(2).padStart(10)} %`,
       )

@@ -58,7 +58,8 @@ export async function simulateHistories({ seed, edges, seconds }: HistoryOptions
   const counts = { confirmed: 0, failed: 0 }
   let isOver = false
   const operate = async (number: number, kind: 'get' | 'put' | 'delete', key: string): Promise<boolean> => {
-    const [startAt, written] = [clock.now(), kind === 'put' ? `${number} ${clock.now()}` : undefined]
+    const startAt = clock.now()
+    const written = kind === 'put' ? `${number} ${clock.now()}` : undefined
     const result = await world.request(
       number,
       kind === 'put' ? { kind, key, value: Buffer.from(written!) } : { kind, key },
@@ -113,7 +114,8 @@ export async function simulateHistories({ seed, edges, seconds }: HistoryOptions
     await clock.wait(10_000)
     for (const key of keys) if (!(await operate(0, 'get', key))) return Number.POSITIVE_INFINITY
     await clock.wait(5000)
-    const [leader, killedAt] = [world.leader, clock.now()]
+    const leader = world.leader
+    const killedAt = clock.now()
     world.kill(leader)
     return (await operate((leader + 1) % edges, 'put', 'a'))
       ? clock.now() - killedAt

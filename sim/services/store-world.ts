@@ -72,7 +72,8 @@ export class StoreEdge {
 
   /** The edge must be off. */
   restore({ pointer, state, first, entries }: DiskImage): void {
-    const [log, { isFull }] = [this.logs.of(space), this]
+    const log = this.logs.of(space)
+    const { isFull } = this
     this.isFull = false
     log.erase()
     log.setPointer(pointer)

@@ -78,7 +78,8 @@ function rate(
   return createRatings(size, add => {
     for (let at = 0; at < from.length; at++) {
       const amount = Math.abs(transactions[at]!)
-      const [good, bad] = [satisfied[at]!, amount - satisfied[at]!]
+      const good = satisfied[at]!
+      const bad = amount - satisfied[at]!
       if (!isMalicious[from[at]!]) add(from[at]!, to[at]!, good, bad)
       else if (attack === 'independent') add(from[at]!, to[at]!, bad, good)
       else if (!isMalicious[to[at]!]) add(from[at]!, to[at]!, 0, amount)

@@ -74,7 +74,8 @@ export function simulateAudit(
   const lazy = new Set(others.slice(0, Math.round(lazyShare * auditors.length)))
   const all = edges.slice(1).map(id => createEdge(id, lazy.has(id), random))
   const board: Board = new Map()
-  let [records, bytes] = [0, 0]
+  let records = 0
+  let bytes = 0
   const publish = (edge: Edge, audit: AuditResult | undefined): void => {
     const before = board.get(edge.id)?.audit
     if (audit === undefined || (before?.kind === audit.kind && !Buffer.compare(before.bytes, audit.bytes)))

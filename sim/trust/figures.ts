@@ -20,7 +20,8 @@ export interface Figures {
 export function figuresOf(world: World, { scores, iterations }: Result, seed: number): Figures {
   const { isMalicious } = world
   const groups = groupsByScore(scores, isMalicious)
-  let [total, malicious] = [0, 0]
+  let total = 0
+  let malicious = 0
   scores.forEach((score, i) => {
     total += score
     if (isMalicious[i]) malicious += score
@@ -48,7 +49,9 @@ function groupsByScore(scores: Float64Array, isMalicious: readonly boolean[]): G
 }
 
 function rankingError(groups: readonly Group[]): number {
-  let [wrong, pairs, above] = [0, 0, 0]
+  let wrong = 0
+  let pairs = 0
+  let above = 0
   const honestCount = groups.reduce((sum, { honest }) => sum + honest, 0)
   for (const { honest, malicious } of groups) {
     wrong += malicious * (honestCount - above - honest / 2)
@@ -60,7 +63,8 @@ function rankingError(groups: readonly Group[]): number {
 
 /** Share of malicious peers among the `count` highest. Of a group that fits only partly, the expected number. */
 function maliciousAmong(groups: readonly Group[], count: number): number {
-  let [free, malicious] = [count, 0]
+  let free = count
+  let malicious = 0
   for (const group of groups) {
     const size = group.honest + group.malicious
     const taken = Math.min(free, size)

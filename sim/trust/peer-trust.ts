@@ -41,7 +41,8 @@ function viewOf(ratings: Ratings, viewer: number): Float64Array {
 
 /** 1 minus the root mean square difference over the peers that both rated; 0 without such peers. */
 function similarity({ starts, targets, good, bad }: Ratings, own: Float64Array, rater: number): number {
-  let [sum, count] = [0, 0]
+  let sum = 0
+  let count = 0
   for (let at = starts[rater]!; at < starts[rater + 1]!; at++) {
     const difference = good[at]! / (good[at]! + bad[at]!) - own[targets[at]!]!
     if (Number.isNaN(difference)) continue

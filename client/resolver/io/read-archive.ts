@@ -31,7 +31,8 @@ export async function readArchive(bytes: Buffer, file: string): Promise<Map<stri
     const entries = entriesOf(bytes)
     if (entries === undefined) return undefined
     const files = new Map<string, Buffer>()
-    let [bytesLeft, entriesLeft] = [archiveBytesMax, entriesMax]
+    let bytesLeft = archiveBytesMax
+    let entriesLeft = entriesMax
     for await (const { path, size, isFile, read } of entries) {
       if ((bytesLeft -= size) < 0 || --entriesLeft < 0) throw refusal(tooLarge)
       const content = await read()

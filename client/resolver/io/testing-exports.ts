@@ -79,9 +79,11 @@ export function piHole6Export(gravity: Gravity, toml: string, files: Files = {})
 /** With `declaredSize`, the archive lies about the size of its files. */
 export function zipOf(files: Files, declaredSize?: number): Buffer {
   const words = (...values: number[]): Buffer => Buffer.from(Uint32Array.from(values).buffer)
-  const [entries, directory]: [Buffer[], Buffer[]] = [[], []]
+  const entries: Buffer[] = []
+  const directory: Buffer[] = []
   for (const [path, content] of Object.entries(files)) {
-    const [name, bytes] = [Buffer.from(path), Buffer.from(content)]
+    const name = Buffer.from(path)
+    const bytes = Buffer.from(content)
     const packed = deflateRawSync(bytes)
     // Version 2.0 without flags, deflate at midnight, and a date.
     const start = Buffer.from('14000000080000002100', 'hex')
@@ -90,7 +92,8 @@ export function zipOf(files: Files, declaredSize?: number): Buffer {
     directory.push(Buffer.from('PK\x01\x02\x14\0'), ...head, Buffer.alloc(10), offset, name)
     entries.push(Buffer.from('PK\x03\x04'), ...head, name, packed)
   }
-  const [body, index] = [Buffer.concat(entries), Buffer.concat(directory)]
+  const body = Buffer.concat(entries)
+  const index = Buffer.concat(directory)
   const end = words(0, Object.keys(files).length * 0x10001, index.length, body.length)
   return Buffer.concat([body, index, Buffer.from('PK\x05\x06'), end, Buffer.alloc(2)])
 }

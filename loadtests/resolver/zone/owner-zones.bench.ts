@@ -20,7 +20,8 @@ const options = {
   edges: { type: 'string', default: '0' },
 } as const
 const { values } = parseArgs({ args: process.argv.slice(2), options })
-const [nameCount, edgeCount] = [Number(values.names), Number(values.edges)]
+const nameCount = Number(values.names)
+const edgeCount = Number(values.edges)
 const apex = parseName('site.inxt')
 const key = signingKey(apex, true, 13, new Uint8Array(32).fill(5))
 const nowS = Math.floor(Date.now() / 1000)

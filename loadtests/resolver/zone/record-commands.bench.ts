@@ -63,7 +63,8 @@ for (const records of [100, 100_000]) {
     const costs: CommandCost[] = []
     for (const run of [0, 1, 2])
       costs.push(await costOf(network, `domain dns ${name} ${domain} ${wordsOf(run)}`))
-    const [cpuMs, bytes] = [median(costs.map(one => one.cpuMs)), median(costs.map(one => one.bytes))]
+    const cpuMs = median(costs.map(one => one.cpuMs))
+    const bytes = median(costs.map(one => one.bytes))
     print(`${records}`, `dns ${name}`, `${cpuMs.toFixed(0)} ms`, `${(bytes / 1000).toFixed(1)} kB`)
   }
 }

@@ -62,7 +62,8 @@ const options: BuildOptions = {
 const msOf = ({ user, system }: NodeJS.CpuUsage): number => (user + system) / 1000
 
 async function longestTurnMs(work: () => Promise<unknown>): Promise<number> {
-  let [longest, isOver] = [0, false]
+  let longest = 0
+  let isOver = false
   const watching = (async () => {
     while (!isOver) {
       const before = process.threadCpuUsage()
