@@ -4,7 +4,7 @@ import { publicEndpoints, withoutKeys } from '../base/text/endpoint-url.ts'
 import { knownChain } from '../registry-contract/deployment/known-chains.ts'
 import type { Network } from './network-profile.ts'
 
-/** Returns the endpoints that the founder has published, or else the chain's public one. Never the user's own. */
+/** Returns the endpoints that the network's creator published, or the chain's public one. Never the user's own. */
 export function publishedEndpoints({ rpc, publishedRpc, addresses }: Network): string | undefined {
   return publicEndpoints(publishedRpc ?? rpc) || knownChain(addresses?.chainId ?? 0).publicRpc
 }

@@ -13,7 +13,7 @@ export interface ExplainRequest {
   readonly network: Pick<Network, 'edges'>
   /** A site or a host. */
   readonly name: string
-  /** The IP address of a reader or of its resolver. The default is that of this machine. */
+  /** The IP address of a visitor or of its resolver. The default is that of this machine. */
   readonly client?: string | undefined
 }
 
@@ -30,7 +30,7 @@ export async function explainAnswer(
   } = request
   if (client !== undefined && !isIpAddress(client))
     throw new Fault('input/invalid', `--client ${client}: this is not an IP address`, {
-      hint: 'Use the address of a reader or of its resolver, such as 198.51.100.7.',
+      hint: 'Use the address of a visitor or of its resolver, such as 198.51.100.7.',
     })
   const call = { query: { name, client }, timeoutMs }
   const ask = async (edge: NetworkEdge) => ({ edge, answer: await callEdge(edge, edgeApi.why, call) })

@@ -44,7 +44,7 @@ export interface Network {
   readonly rpc: string
   /** Endpoints of the published profile, which the user may have replaced in `rpc`. */
   readonly publishedRpc?: string | undefined
-  /** Contract addresses from `inxt network deploy`. Devnets of earlier versions have only `addressesFile`. */
+  /** Contract addresses from `inxt network deploy`. Devnets of earlier releases have only `addressesFile`. */
   readonly addresses?: Addresses
   readonly addressesFile: string
   /** Empty if the profile has no wallet. */

@@ -19,7 +19,7 @@ import { addressesOf, isDevnet, type Network, type NetworkEdge } from './network
 import { copiesNeeded } from './publish/store-copies.ts'
 import { type OpenChain, openEndpoints, type Patience } from './wallet/chain-access.ts'
 
-/** Edges that are queried at a time. Each of them knows the others, and can look up the holders of a root. */
+/** Edges that are queried at a time. Each of them knows the others, and can look up the holders of a CID. */
 const askedMax = 8
 
 type EdgeSource = Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>
@@ -141,7 +141,7 @@ export async function withRegisteredEdges(network: Network, patience?: Patience)
   }
 }
 
-/** Throws Fault content/missing unless enough edges store all of the content with this root. */
+/** Throws Fault content/missing unless enough edges store all of the content with this CID. */
 export async function requireStored(chain: OpenChain, root: string): Promise<void> {
   const edges = (await edgesInRegistry(chain)).slice(0, askedMax)
   const needed = copiesNeeded(edges.length)

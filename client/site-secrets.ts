@@ -81,7 +81,7 @@ export async function listSecrets(
 }
 
 /**
- * Sets or replaces secrets. If the edges of strangers could read them, `ask` must agree first. Faults: input/invalid,
+ * Sets or replaces secrets. If the edges of other operators could read them, `ask` must agree first. Faults: input/invalid,
  * input/declined, access/denied, name/taken, secret/refused, net/unreachable.
  */
 export async function setSecrets(request: SetSecretsRequest): Promise<void> {

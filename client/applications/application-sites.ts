@@ -1,4 +1,4 @@
-// The sites that lead to an application: its own name, and a name for each further entrance.
+// The sites that lead to an application: its own name, and a name for each further ingress.
 
 import { Fault } from '../../base/fault.ts'
 import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
@@ -13,7 +13,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface EntranceSite extends FurtherEntrance {
   readonly site: string
-  /** Undefined if the site already points to the entrance. The site is then kept, as its owner may have added rules. */
+  /** Undefined if the site already points to the ingress. The site is then kept, as its owner may have added rules. */
   readonly files: ReadonlyMap<string, string> | undefined
 }
 
@@ -57,8 +57,8 @@ export async function findEntranceSites(
         'name/taken',
         `${key}: the name ${site} has ${isForeign ? 'another owner' : 'other content'}`,
         {
-          meaning: 'Each additional entrance gets a name of its own. Nothing was changed.',
-          hint: `Give the entrance another name${isForeign ? '' : `, or run: inxt unpublish ${site}`}.`,
+          meaning: 'Each additional ingress gets a name of its own. Nothing was changed.',
+          hint: `Give the ingress another name${isForeign ? '' : `, or run: inxt unpublish ${site}`}.`,
         },
       )
     const refusal = root === undefined ? publishingRefusal(rights, account) : undefined

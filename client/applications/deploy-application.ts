@@ -80,7 +80,7 @@ export interface DeployRequest extends SessionOptions {
 }
 
 export interface DeployedApplication extends RunningApplication {
-  /** The main entrance is the first, and has an empty name. Without a service, any one may listen at its port. */
+  /** The main ingress is first, with an empty name. If it names no service, any service may listen at its port. */
   readonly entrances: readonly {
     readonly name: string
     readonly service: string | undefined
@@ -230,7 +230,7 @@ class Deployment {
     if (described.version === 3 || services.some(({ seeds }) => seeds !== undefined))
       throw new Fault('app/failed', earlier.what, {
         meaning:
-          'An application cannot have further entrances, access rules, volumes that begin with a folder, or more ' +
+          'An application cannot have further ingresses, access rules, volumes that begin with a folder, or more ' +
           'than 8 services or volumes there.',
         hint: earlier.hint,
       })
@@ -366,7 +366,7 @@ async function checkForCluster(
   furtherEntrances: number,
 ): Promise<{ notes: string[]; refusal?: Fault }> {
   if (furtherEntrances > 0)
-    return { notes: [], refusal: new Fault('config/invalid', 'x-inxt.entrances: a cluster has one entrance') }
+    return { notes: [], refusal: new Fault('config/invalid', 'x-inxt.entrances: a cluster has one ingress') }
   try {
     return { notes: checkPlan({ services, copies: await readCopies(folder, services) }) }
   } catch (error) {

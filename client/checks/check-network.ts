@@ -1,4 +1,4 @@
-// Finds out whether readers are served and changes can be made, for `inxt doctor` and `inxt status`.
+// Finds out whether visitors are served and changes can be made, for `inxt doctor` and `inxt status`.
 
 import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
@@ -26,7 +26,7 @@ import { type Viewpoint, ZonePath } from './zone-path.ts'
 
 export interface NetworkCheckOptions {
   readonly network: Network
-  /** Open chain, or the Fault from opening it. Edges serve readers without the chain. */
+  /** Open chain, or the Fault from opening it. Edges serve visitors without the chain. */
   readonly chain: OpenChain | Fault
   readonly viewpoint: Viewpoint
   /** By default, a sample of the sites is checked. */

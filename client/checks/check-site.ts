@@ -1,4 +1,4 @@
-// Checks a name and its site: on chain, in the stores of the edges, and along the reader's path.
+// Checks a name and its site: on chain, in the stores of the edges, and along the visitor's path.
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { targetKinds } from '../../base/api/health.ts'
@@ -33,7 +33,7 @@ export async function checkSite(options: NetworkCheckOptions, site: string): Pro
     isFault(chain) ? [] : checkName(chain, edges, site),
     checkNetwork({ ...options, site }),
   ])
-  // Without a version, the reader's path would only repeat that.
+  // Without a version, the visitor's path would only repeat that.
   const hasFailed = own.some(({ state }) => state === 'failed')
   const shown = checks.filter(
     ({ name }) => !hasFailed || [...targetKinds, 'edges', 'changes', 'chain'].includes(name),
@@ -109,7 +109,7 @@ async function checkPaths(edges: readonly NetworkEdge[], name: string): Promise<
   return (await Promise.all(edges.slice(0, 8).map(check))).flat()
 }
 
-/** Some edges may fail: readers are sent to the others. */
+/** Some edges may fail: visitors are sent to the others. */
 function edgesResult(
   name: string,
   edges: readonly NetworkEdge[],

@@ -42,7 +42,7 @@ export function suspectsIn(reports: readonly EdgeReport[], suffix: string): stri
   ])
 }
 
-/** The sites of an open network belong to strangers, so none is chosen there. Faults of the chain. */
+/** The sites of an open network belong to other people, so none is chosen there. Faults of the chain. */
 export async function sampleHosts(chain: OpenChain, suspects: readonly string[]): Promise<ChosenHosts> {
   const team = await readTeam(chain.rpc, chain.addresses)
   if (team === undefined) return noHosts

@@ -11,7 +11,7 @@ import { laggingEdges, type Obstacle } from './chain-progress.ts'
 import { isLeftOut } from './named-edges.ts'
 import { changesFail, readersFail, summarise } from './verdict.ts'
 
-/** An edge knows all its certificates, zones and files, of which the reader's path takes only a sample. */
+/** An edge knows all its certificates, zones and files, of which the visitor's path takes only a sample. */
 const kindsForReaders = ['certificate', 'signature', 'damage']
 /** Other checks cover these kinds of problems. */
 const coveredKinds = ['changes', 'split', 'edge', 'delegation']

@@ -41,7 +41,7 @@ export async function askForShares(edges: readonly EdgeEndpoint[], name: string)
   return agreedShares(2 * answers.length < asked.length ? [] : answers)
 }
 
-/** Returns the addresses of those `edges` to which DNS sends no readers of the site. */
+/** Returns the addresses of those `edges` to which DNS sends no visitors of the site. */
 export async function findUnnamed(edges: readonly EdgeEndpoint[], name: string): Promise<string[]> {
   if (edges.length < 2) return []
   const shares = await askForShares(edges, name)

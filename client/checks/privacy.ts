@@ -1,4 +1,4 @@
-// Says what a private network shows to strangers.
+// Says what a private network shows to unauthenticated clients.
 
 import { withoutFault } from '../../base/fault.ts'
 import { readAccess } from '../../registry-contract/built-in/public-methods.ts'

@@ -1,11 +1,11 @@
-// Checks what can go wrong between a reader and a working edge: a proxy's own answers for pages, and certificates.
+// Checks what can go wrong between a visitor and a working edge: a proxy's own answers for pages, and certificates.
 
 import { randomInt } from 'node:crypto'
 import { probeField } from '../../base/api/edge.ts'
 import type { HttpResponse } from '../../base/io/http-client.ts'
 import { type CertificateState, isDeferred, type ProbeClient, type Reply } from './probe-client.ts'
 
-/** `stored` is the response to an earlier probe, and `guarded` a proxy's refusal of strangers. */
+/** `stored` is the response to an earlier probe, and `guarded` a proxy's refusal of unauthenticated clients. */
 type PageState = 'current' | 'stale' | 'failing' | 'stored' | 'guarded'
 
 /** A cache has an entry for each value: that of browsers over HTTPS, that over HTTP, and none for programs. */
@@ -36,7 +36,7 @@ export async function probeStartPage(
   for (const way of isThorough && client.hasTlsFront
     ? (['get', 'getSecurely'] as const)
     : (['get'] as const)) {
-    // A cache that stores everything would give readers the response to a probe, so it is tried without a site first.
+    // A cache that stores everything would give visitors the response to a probe, so it is tried without a site first.
     for (let i = 0; i < 2; i++) if ((await stateAt(way, client.neutralHost)) === 'stored') return 'stored'
     const asked = isThorough ? codings : codings.slice(0, 1)
     const states = await Promise.all(asked.map(coding => stateAt(way, host, coding)))

@@ -1,4 +1,4 @@
-// Takes the reader's path to the suffix and to domains: DNS (zone-path.ts), then each edge that DNS names
+// Takes the visitor's path to the suffix and to domains: DNS (zone-path.ts), then each edge that DNS names
 // (visit-host.ts).
 
 import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
@@ -55,7 +55,7 @@ const localHint =
   'The local authority issues only for the suffix. Set certificates.authority to an ACME directory on the servers.'
 
 const edgesMax = 8
-/** Reasons that still let DNS return an edge to other readers or at other times. */
+/** Reasons that still let DNS return an edge to other clients or at other times. */
 const namedElsewhere = ['farther', 'takes turns', 'overloaded']
 
 export class ReaderPath {
@@ -172,7 +172,7 @@ export class ReaderPath {
     const delegated = parent.kind === 'delegated' ? parent.hosts : []
     const servers = delegated.map(host => ({ ...host, host: nameText(host.name).slice(0, -1) }))
     const claim = await this.#confirmedClaim({ domain, claims }, servers)
-    // Its readers may still be with another provider.
+    // Its visitors may still be with another provider.
     if (claim === undefined) {
       const isAdded = claims.some(({ isAdded }) => isAdded)
       return void this.#results.push(
@@ -301,7 +301,7 @@ export class ReaderPath {
   }
 }
 
-/** Only warns, because readers notice such a record only when a certificate expires. */
+/** Only warns, because visitors notice such a record only when a certificate expires. */
 function checkCaa(caa: CaaSet | undefined, hasWildcards: boolean, visits: readonly Visit[]): CheckResult {
   const issuers = visits.flatMap(({ issuer }) => issuer ?? [])
   const isUsual = issuers.length === 0 || issuers.some(issuer => issuer.includes("Let's Encrypt"))

@@ -1,4 +1,4 @@
-// What a list of checks means for readers and for changes. `inxt doctor` and `inxt status` begin with it.
+// What a list of checks means for visitors and for changes. `inxt doctor` and `inxt status` begin with it.
 
 import { type Affected, type CheckResult, ok, warning } from '../check-result.ts'
 

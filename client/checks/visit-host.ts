@@ -113,7 +113,7 @@ function issuerOf({ issuer = '' }: X509Certificate): string {
 
 const timeText = (date: Date): string => `${date.toISOString().slice(0, 16).replace('T', ' ')} UTC`
 
-/** `distrust` is the reason for which this machine rejects the chain. Readers may have other roots. */
+/** `distrust` is the reason for which this machine rejects the chain. Visitors may trust other roots. */
 export function checkCertificate(
   host: string,
   address: string,

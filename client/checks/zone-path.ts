@@ -117,7 +117,7 @@ export class ZonePath implements Disposable {
       .map(address => ({ address, port: 53 }))
   }
 
-  /** Queries all servers at once. Resolvers skip a failing server, so readers are affected only if all fail. */
+  /** Queries all servers at once. Resolvers skip a failing server, so clients are affected only if all fail. */
   async ask(
     zone: string,
     hosts: readonly string[],

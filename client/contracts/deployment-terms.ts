@@ -1,4 +1,4 @@
-// Checks what the founder of an open network has chosen: the preset, the source of INXT, and the accounts.
+// Checks what the creator of an open network has chosen: the preset, the source of INXT, and the accounts.
 
 import { Fault } from '../../base/fault.ts'
 import { readJson } from '../../base/io/file.ts'

@@ -37,7 +37,7 @@ export interface RecordRequest extends ChangeRequest {
   /** The name below the domain, such as `www`. `@` is the domain itself. */
   readonly name: string
   readonly type: string
-  /** The data as in a zone file. A list holds several addresses for A and AAAA, and else the words of one record. */
+  /** The data as in a zone file. A list holds several addresses for A and AAAA, or else the fields of one record. */
   readonly data: string | readonly string[]
   /** Defaults to 300, or to 30 if one of the following fields is set. */
   readonly ttlS?: number | undefined

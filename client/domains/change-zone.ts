@@ -77,6 +77,6 @@ export function unconfirmedWarnings({ unconfirmed }: ChangeResult): string[] {
   if (unconfirmed.length === 0) return []
   return [
     `These edges did not confirm the change: ${unconfirmed.join(', ')}. ` +
-      'An edge that is down gets it when it is back. One of an earlier version never does.',
+      'An edge that is down gets it when it is back. One of an earlier release never does.',
   ]
 }

@@ -340,7 +340,7 @@ async function answerOf(
 ): Promise<string[]> {
   try {
     const { records } = await askServers(servers, absoluteName(name, apex), parseType(type)!)
-    // Providers split long texts at different places, and readers join them.
+    // Providers split long texts at different places, and clients join them.
     const textOf = ({ data, type }: (typeof records)[number]): string =>
       data.kind === 'text'
         ? JSON.stringify(Buffer.concat(data.strings).toString('latin1'))

@@ -11,7 +11,7 @@ export interface DnsChange {
   readonly id: string
   /** Time by the author's clock, in ms since the epoch. */
   readonly at: number
-  /** Account of a member or a key for programs, or the creator of the DNS key `keyName`. */
+  /** Account of a member or an API token, or the creator of the DNS key `keyName`. */
   readonly by: string
   readonly keyName?: string
   readonly note: string

@@ -94,7 +94,7 @@ async function keysAt(edge: RegisteredEdge, domain: string): Promise<Uint8Array[
   return signingKeys(keys, dataOf(signed?.answers ?? [], types.RRSIG))
 }
 
-/** Without port 53, a team's own edges read the parent zone. Those of an open network are strangers. */
+/** Without port 53, a team's own edges read the parent zone. Those of an open network are not trusted. */
 export async function findParent(
   chain: OpenChain,
   domain: string,

@@ -77,7 +77,7 @@ test('an export carries the removal of an implied record into an empty zone', as
   assert.deepEqual(addedRecords('example.com', restored, 'home'), addedRecords('example.com', log, 'home'))
 })
 
-test('a stranger who has the label of a site neither gets its hosts nor stops the import', async () => {
+test('another owner who has the label of a site neither gets its hosts nor stops the import', async () => {
   const text = 'a A 198.51.100.1!'
   const { label } = (await plan(text)).origins[0]!
   assert.deepEqual((await plan(text, { [label]: '0xother' })).lines, [`a 300 SITE ${label}-2`])

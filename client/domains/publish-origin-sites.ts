@@ -26,7 +26,7 @@ export interface SiteOwners {
 
 const labelsMax = 10
 
-/** Anybody can work out a label and register it first, so a stranger's is skipped. Faults: name/taken, chain/*. */
+/** Anybody can work out a label and register it first, so another owner's is skipped. Faults: name/taken, chain/*. */
 export async function placeOriginSite(site: OriginSite, owners: SiteOwners): Promise<PlacedSite> {
   for (let count = 1; count <= labelsMax; count++) {
     const label = count === 1 ? site.label : `${site.label}-${count}`

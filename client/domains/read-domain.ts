@@ -87,7 +87,7 @@ export async function readDomain(
   const isSubdomain = state?.parent !== undefined
   const isConfirmedByText =
     evaluated.kind !== 'served' && !isAdded && !isSubdomain && (await answersFor(edges, domain))
-  // An edge knows which edges the domain admits. Those of an open network are strangers, and must not choose the names.
+  // An edge knows which edges the domain admits. Those of an open network are untrusted, and must not choose the names.
   const told = isAdded ? state?.servers : undefined
   const pending =
     served && evaluated.kind !== 'served' && !isSubdomain

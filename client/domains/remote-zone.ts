@@ -214,7 +214,7 @@ export class RemoteZone {
     this.#isClaimMissing = failures.some(({ code }) => code === 'name/invalid')
   }
 
-  /** Returns a draft with the edit, which may run twice. Nothing in its writes rests on the mere word of strangers. */
+  /** Returns a draft with the edit, which may run twice. Its writes rely on no unverified data of other operators. */
   async draft(edit: Edit): Promise<Draft> {
     const draft = new Draft(this.#log)
     await edit(draft)

@@ -1,4 +1,4 @@
-// Makes a team's key for programs one TSIG key for all its domains (resolver/changes/key-log.ts).
+// Gives a team's API token one TSIG key for all its domains (resolver/changes/key-log.ts).
 
 import { hkdfSync } from 'node:crypto'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'

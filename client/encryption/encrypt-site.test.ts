@@ -96,7 +96,7 @@ test('the key of a site is kept, or made from a passphrase of some length', asyn
   await assert.rejects(readSiteKey('mysite.inxt', file), error => isFault(error, 'input/invalid'))
 })
 
-test('a passphrase file gives the key that readers get by typing its text', async t => {
+test('a passphrase file gives the key that visitors get by typing its text', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-passphrase-'))
   t.after(() => rm(folder, { recursive: true }))
   const file = join(folder, 'passphrase')

@@ -1,4 +1,4 @@
-// Encrypts a folder before it is published, for readers who have its key or passphrase.
+// Encrypts a folder before it is published, for visitors who have its key or passphrase.
 //
 // The published folder contains a page that asks for the key and the service worker that decrypts (io/reader-page.ts,
 // io/reader-worker.ts), the index, and one file of encrypted bytes for each file of the site:

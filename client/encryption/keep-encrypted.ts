@@ -26,7 +26,7 @@ import type { SiteKey } from './site-key.ts'
 
 export interface NextVersion {
   readonly name: string
-  /** Local folder, or the root of a version stored on edges. */
+  /** Local folder, or the CID of a version stored on edges. */
   readonly version: Imported | CID
   /** Whether the owner has agreed to make the site public. */
   readonly makePublic: boolean | undefined

@@ -1,4 +1,4 @@
-// Lets a command read what a team keeps from strangers: it sends the grant of its wallet.
+// Lets a command read what a team hides from unauthenticated clients: it sends the grant of its wallet.
 
 import type { JsonRoute } from '../../base/api/response.ts'
 import type { ResponseOf } from '../../base/api/route.ts'

@@ -125,7 +125,7 @@ export class InvitingNetwork implements AsyncDisposable {
 
   /**
    * Makes the key in the file a member, unless it is one. A missing key is created. A new edge that is sure to
-   * have the place `own` replaces the edge that is registered there. Faults: access/denied, chain/unreachable, and
+   * have the address `own` replaces the edge that is registered there. Faults: access/denied, chain/unreachable, and
    * those of the file.
    */
   async join(keyFile: string, role: Role, wanted: WantedName, own?: Place): Promise<Membership> {

@@ -1,4 +1,4 @@
-// Lists, makes and revokes the keys that programs use in place of a member.
+// Lists, creates and revokes API tokens, and the keys of single sites and domains.
 
 import { Fault } from '../../base/fault.ts'
 import type { Sites } from '../../registry-contract/names/team-change.ts'
@@ -37,7 +37,7 @@ export async function listKeys(request: KeysRequest & listing.KeyFilter): Promis
   return withKeySession(request, session => listing.listKeys(session, { site, hasEnded: request.hasEnded }))
 }
 
-/** Makes a key of a team. Its token is stored nowhere. Faults: input/invalid, access/denied, wallet/*, chain/*. */
+/** Creates an API token for a team. The token is stored nowhere. Faults: input/invalid, access/denied, wallet/*, chain/*. */
 export async function createKey(request: KeyRequest): Promise<NewKey> {
   const { name, domains = [], untilAt = null, edges } = request
   const sites = request.sites === 'all' ? 'all' : await Promise.all(request.sites.map(labelOf))

@@ -1,4 +1,4 @@
-// Makes a key for programs. The chain stores its account and its rights, and only the caller gets its token.
+// Creates an API token. The chain stores its account and its rights, and only the caller gets its secret.
 
 import { randomBytes } from 'node:crypto'
 import { Fault, isFault } from '../../base/fault.ts'

@@ -99,7 +99,7 @@ function repositoryOf(root: string): string {
   }
 }
 
-/** Returns the words of each `d1 migrations apply --remote` that the script "deploy" would run. */
+/** Returns the args of each `d1 migrations apply --remote` that the script "deploy" would run. */
 function deploymentOf(root: string): string[][] {
   const scripts = scriptsOf(root)
   const reached = new Set(['predeploy', 'deploy', 'postdeploy'])

@@ -16,7 +16,7 @@ import { registrationWaiter } from './await-registration.ts'
 import { cidOf } from './point-name.ts'
 import type { Session } from './publication-session.ts'
 
-/** Time for the home edges of a site to learn of its new name, or to be replaced if they are down. */
+/** Time for the replicas of a site to learn of its new name, or to be replaced if they are down. */
 const awaitHomes = { withinMs: 20_000, pauseMs: 200, pauseMsMax: 2000 }
 
 /** Returns whether every edge of the network may read the key. Faults: net/unreachable, secret/refused, chain/*. */

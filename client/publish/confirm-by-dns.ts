@@ -1,4 +1,4 @@
-// Confirms a publication: queries each live edge over DNS until its answer contains the new root.
+// Confirms a publication: queries each live edge over DNS until its answer contains the new CID.
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
@@ -13,7 +13,7 @@ import type { Delivery } from './store-copies.ts'
 
 export interface Resolution {
   readonly address: string
-  /** Time from the confirmed transaction to this edge's first answer with the new root. */
+  /** Time from the confirmed transaction to this edge's first answer with the new CID. */
   readonly resolvedMs: number
 }
 
@@ -21,7 +21,7 @@ const checkMs = 1000
 const timeoutMs = 1000
 /** After this time, the other edges are asked whether DNS still names a late one. */
 const lateMs = 5000
-/** Time from the answer of most edges until a stranger's edge is given up. Probes need less to take it out of DNS. */
+/** Wait for another operator's edge after most edges have answered. Probes take it out of DNS sooner. */
 const strangerMs = 45_000
 
 interface Change {

@@ -62,7 +62,7 @@ export async function followPins(request: FollowRequest): Promise<Followed & { r
   return { ...(await follow(session, owned, source, note)), token: key.token(permit) }
 }
 
-/** Returns the root of a contenthash, which edges know if it names a source. Fault publish/conflict. */
+/** Returns the CID of a contenthash, which edges know if it names a source. Fault publish/conflict. */
 export async function liveVersion(
   edges: readonly NetworkEdge[],
   name: string,
@@ -113,7 +113,7 @@ async function requireSupport(edge: NetworkEdge, name: string): Promise<void> {
   await callEdge(edge, followingApi.state, { params: { name } }).catch(cause => {
     if (!isFault(cause, 'edge/failed')) return withoutFault(cause)
     throw new Fault('edge/failed', `the edge ${edge.address} cannot follow a source`, {
-      meaning: 'It runs an earlier version, and would show no site. Nothing was changed.',
+      meaning: 'It runs an earlier release, and would show no site. Nothing was changed.',
       hint: 'Ask its operator to upgrade. Until then, publish each version with `inxt publish ipfs://CID NAME`.',
       cause,
     })

@@ -1,5 +1,5 @@
 // The first part of a publication: hashes a folder, makes sure that the wallet may use the name, and uploads what the
-// edges lack. Nothing changes for readers.
+// edges lack. Nothing changes for visitors.
 
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'

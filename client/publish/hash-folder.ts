@@ -1,4 +1,4 @@
-// The first of two passes over a folder: computes the root and the list of blocks.
+// The first of two passes over a folder: computes the CID and the list of blocks.
 //
 // Blocks of files are not kept. The second pass (send-blocks.ts) reads those that an edge lacks, without hashing them
 // again. So memory use is about 100 bytes per block for a site of any size.

@@ -208,7 +208,7 @@ async function expensesOf(
 export interface PointedName {
   readonly nameExpiresAt: number
   readonly sequence: number
-  /** Undefined if the name already pointed to this root. */
+  /** Undefined if the name already pointed to this version. */
   readonly transaction: string | undefined
   readonly blockNumber: number
   /** Whether the owner has published a zone for the name. */
@@ -219,7 +219,7 @@ export interface PointedName {
 const checkAgeMsMax = 300
 
 /**
- * Sends a transaction unless the chain already names this root. Nothing is signed before `ready` resolves, but the
+ * Sends a transaction unless the chain already names this version. Nothing is signed before `ready` resolves, but the
  * chain is read meanwhile. Faults: publish/conflict, and that of `ready`.
  */
 export async function pointName(

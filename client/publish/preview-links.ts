@@ -16,7 +16,7 @@ import { describeVersions, type SitePreview } from './version-history.ts'
 
 type Chain = Pick<OpenChain, 'rpc' | 'addresses'>
 
-/** Whether the network is a team, which keeps previews and protected files from strangers. Faults: chain/*. */
+/** Whether the network is a team, which shows previews and protected files only to members. Faults: chain/*. */
 export async function keepsPrivate({ rpc, addresses }: Chain): Promise<boolean> {
   return addresses.builtIn !== undefined && (await readTeam(rpc, addresses))?.rosterOf('') !== undefined
 }
@@ -93,7 +93,7 @@ async function requireLinks(chain: Chain): Promise<void> {
   throw new Fault('input/invalid', 'the previews of this network are public, and have no links', {
     hint:
       chain.addresses.builtIn === undefined
-        ? '`inxt history` lists their addresses. On an open network, only --encrypt keeps strangers out.'
+        ? '`inxt history` lists their addresses. On an open network, only --encrypt keeps them private.'
         : '`inxt history` lists their addresses. They become private with: inxt network convert',
   })
 }

@@ -135,7 +135,7 @@ class StoredVersion {
     const { name, folder } = this.#request
     const { hasCodeKey, sendCodeKey } = await import('./code-key.ts')
     const isStored = await hasCodeKey(this.#session, this.#grant, keyId).catch(error => {
-      // While a home edge is silent, the key from the folder can be sent again.
+      // While a replica is silent, the key from the folder can be sent again.
       if (folder === undefined || !isFault(error, 'net/unreachable')) throw error
     })
     if (isStored) return

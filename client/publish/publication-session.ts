@@ -76,7 +76,7 @@ export interface LiveVersion extends Receipts {
   /** Expiry of the name, in ms since the epoch. */
   readonly nameExpiresAt: number
   readonly sequence: number
-  /** Undefined if the name already pointed to this root. */
+  /** Undefined if the name already pointed to this version. */
   readonly transaction: string | undefined
   readonly edges: readonly Resolution[]
   /** Addresses of the edges that failed during the publication. */
@@ -188,7 +188,7 @@ export class Session implements Delivery, AsyncDisposable {
   readonly confirm: ConfirmCost
   /** What all edges answered at the start. */
   readonly reports: readonly EdgeReport[]
-  /** Whether the network is a private team, which keeps its notes and previews from strangers. */
+  /** Whether the network is a private team, which shows its notes and previews only to members. */
   readonly isTeam: boolean
   /** Reads the blocks of stored versions, and those of the folder. */
   readonly blocks: { readonly get: GetBlock }

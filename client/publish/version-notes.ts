@@ -34,7 +34,7 @@ type NoteSession = Delivery & {
 /** Public metadata, except in a team. */
 export type VersionSource = Omit<NotedVersion, 'root'>
 
-/** The subject of the commit stands in for a missing message, but only where strangers cannot read it. */
+/** The subject of the commit stands in for a missing message, but only where it is not public. */
 export type GitSource = VersionSource & { readonly subject?: string }
 
 export function withSubjects(

@@ -10,7 +10,7 @@ export type TopKind = keyof RequestSummary['top']
 /** Visitors choose the values, and shells differ in how they read quotes and backslashes. */
 const quotable = /^(?!-)(?!.*['"\\])[ -~]{1,200}$/
 
-/** The words of `inxt rule add`. */
+/** The args of `inxt rule add`. */
 export interface RuleSuggestion {
   readonly action: 'block' | 'limit'
   readonly rate?: string

@@ -33,7 +33,7 @@ interface VersionChange {
   readonly chain: OpenChain
   readonly edges: readonly NetworkEdge[]
   readonly name: Pick<OwnedName, 'label' | 'contenthash' | 'isNew'>
-  /** A folder on this machine, or the root of a version that edges store. */
+  /** A folder on this machine, or the CID of a version that edges store. */
   readonly next: Imported | CID
   /** Reads the blocks of stored versions, in place of `edges`. */
   readonly blocks?: { readonly get: GetBlock }

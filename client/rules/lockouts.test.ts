@@ -6,7 +6,7 @@ import { createServer } from 'node:tls'
 import { applicationOrigin } from '../../edge/sites/redirects.ts'
 import { callersWarning, httpsWarning } from './lockouts.ts'
 
-test("only a rule on an entrance's own site affects its callers", () => {
+test("only a rule on an ingress's own site affects its callers", () => {
   const origins = ['https://example.com', applicationOrigin('app:shop')!, applicationOrigin('app:api.shop')!]
   assert.match(callersWarning('shop', origins)!, /app:shop only if x-inxt.callers/)
   assert.match(callersWarning('shop-api', origins)!, /app:api.shop /)

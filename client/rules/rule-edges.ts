@@ -260,7 +260,7 @@ export class RuleEdges implements AsyncDisposable {
     )
   }
 
-  /** An owner cannot repair or remove the dead edge of a stranger. */
+  /** An owner cannot repair or remove the dead edge of another operator. */
   #areLeftOut(faults: ReadonlyMap<string, Fault>): boolean {
     const statuses = this.#reports.map(({ status }) => status)
     return !this.isPrivate && [...faults.keys()].every(one => isLeftOut(one, statuses))

@@ -15,7 +15,7 @@ export interface VisitsRequest {
   readonly edges: readonly EdgeEndpoint[]
   readonly label: string
   readonly suffix: string
-  /** A grant for the statistics, the stored values or a trial of the site. Without one, no edge is asked. */
+  /** A grant for the statistics, the stored values or a smoke test of the site. Without one, no edge is asked. */
   readonly authorization: string | undefined
   readonly signal?: AbortSignal
 }

@@ -149,7 +149,7 @@ test('each grant of a publication names its holder, and a wallet signs once', as
   assert.equal(signed.length, 1)
 })
 
-test('without an encrypted channel, only the trial of release 0.5.0 gets a grant', async t => {
+test('without an encrypted channel, only the smoke test of release 0.5.0 gets a grant', async t => {
   const answers = { '/inxt/uploads/trial': { tried: { status: 200 } } }
   const { holders, signed, deploy } = await publishing(t, withFunctions, answers, { isPlain: true })
   await deploy()

@@ -150,7 +150,7 @@ export class PublicationTest implements Disposable {
     const trial = this.#trial
     const pages = choosePages({ ...(await this.#visits), named: (await this.#traits).named })
     const target: SmokeTarget = { edges: trial.edges, pages }
-    // The trial also sees what a password or a maintenance page hides.
+    // The test before going live also sees what a password or a maintenance page hides.
     const ofLive: SmokeTarget = {
       ...target,
       async visit(edge, page) {
@@ -178,7 +178,7 @@ export class PublicationTest implements Disposable {
     return this.#isLiveAlready ? goLive() : this.#goLiveOrUndo(target, before, goLive)
   }
 
-  /** Finds what no trial shows, such as an access rule whose secret is missing. */
+  /** Finds what no test before going live shows, such as an access rule whose secret is missing. */
   #goLiveOrUndo(
     target: SmokeTarget,
     before: readonly PageResult[],

@@ -37,7 +37,7 @@ export class VersionTrial {
   readonly #session: TrialSession
   readonly #label: string
   readonly #root: string
-  /** Edges that do not run trials: those up to release 0.5.0, and those that the site does not admit. */
+  /** Edges that do not run smoke tests: those up to release 0.5.0, and those that the site does not admit. */
   readonly #refusing = new Set<NetworkEdge>()
   #channel: Promise<PrivateEdges | undefined> | undefined
   #grant: Promise<string | undefined> | undefined
@@ -70,7 +70,7 @@ export class VersionTrial {
     return { authorization, edges: channel.wayTo(this.edges).edges }
   }
 
-  /** Access rules do not apply. Without an edge that can run the trial, the status is null. Faults: wallet/*. */
+  /** Access rules do not apply. Without an edge that can run the test, the status is null. Faults: wallet/*. */
   visit(version: 'live' | 'new', first: { readonly address: string }, page: Page): Promise<PageAnswer> {
     const isFirst = ({ address }: NetworkEdge): number => Number(address === first.address)
     return followRedirects(page, async path => {
@@ -94,7 +94,7 @@ export class VersionTrial {
           this.#refusing.add(edge)
         }
       }
-      return { status: null, about: 'no edge can run the trial' }
+      return { status: null, about: 'no edge can run the smoke test' }
     })
   }
 
@@ -129,7 +129,7 @@ export class VersionTrial {
   }
 
   /**
-   * Runs the trial of releases 0.4.0 and 0.5.0, which migrates and compares the start pages. Returns the answer of the
+   * Runs the test of releases 0.4.0 and 0.5.0, which migrates and compares the start pages. Returns the answer of the
    * new version if only that one fails. Faults: publish/broken for missing migrations, wallet/*.
    */
   async tryAtEarlierEdges(changes: DataChanges): Promise<PageAnswer | 'passed' | 'untested'> {
@@ -179,7 +179,7 @@ export class VersionTrial {
     return (this.#channel ??= open())
   }
 
-  /** Asks the wallet once. Without a channel, the grant has no holder, and opens only the trial of release 0.5.0. */
+  /** Asks the wallet once. Without a channel, the grant has no holder, and opens only the test of release 0.5.0. */
   async #signOnce(): Promise<string | undefined> {
     const { wallet } = this.#session.account
     const holder = (await this.#provenChannel())?.holder

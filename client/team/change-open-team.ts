@@ -43,7 +43,7 @@ function requireMemberName(name: string): string {
   })
 }
 
-/** `name` is the founder's name in the team. Faults: input/invalid, chain/mismatch. */
+/** `name` is the creator's name in the team. Faults: input/invalid, chain/mismatch. */
 export function foundingCall(addresses: Addresses, name: string): Call {
   return createTeamCall(addresses, requireMemberName(name))
 }

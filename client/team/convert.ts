@@ -1,4 +1,4 @@
-// Makes a team of a private network that release 0.3.0 has founded. It takes one transaction, and nothing moves.
+// Makes a team of a private network that release 0.3.0 has created. It takes one transaction, and nothing moves.
 
 import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'

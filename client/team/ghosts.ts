@@ -1,4 +1,4 @@
-// Tells which edges of a private network answer with their keys. A ghost does not, and another server has its address.
+// Finds the stale registrations of a private network: edges at whose address a server with another key answers.
 
 import { withoutFault } from '../../base/fault.ts'
 import { askEdge } from '../../registry-contract/built-in/io/edge-rpc.ts'
@@ -17,7 +17,7 @@ export async function answeringEdges({ rpc, addresses }: TeamChain): Promise<Set
   return new Set((await Promise.all(asked)).filter(key => key !== undefined))
 }
 
-/** As `findMember`, but the address or name of a reinstalled server means its ghost. */
+/** As `findMember`, but the address or name of a reinstalled server means its stale registration. */
 export async function findLeaver(
   chain: TeamChain,
   members: readonly ListedMember[],

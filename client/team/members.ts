@@ -23,7 +23,7 @@ export interface ListedMember {
   /** Undefined, like `address`, until the member has registered an edge. */
   readonly peerKey: string | undefined
   readonly address: string | undefined
-  /** In ms since the epoch. Undefined for the founder, or if the network is not a team. */
+  /** In ms since the epoch. Undefined for the creator, or if the network is not a team. */
   readonly joinedAt: number | undefined
 }
 

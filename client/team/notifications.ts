@@ -22,7 +22,7 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** Longer than the expected clock skew. */
 const grantMs = 10 * 60_000
-/** An edge waits for two trials, and then for the other edges. */
+/** An edge waits for two attempts, and then for the other edges. */
 const timeoutMs = 40_000
 
 /** Fault input/invalid, which does not quote the text. */

@@ -52,7 +52,7 @@ export interface OpenTeamMember extends Grant {
   readonly name: string
 }
 
-/** Founds a team. The signer is its administrator, under `name`. Faults: input/invalid, wallet/*, chain/*. */
+/** Creates a team. The signer is its administrator, under `name`. Faults: input/invalid, wallet/*, chain/*. */
 export async function createTeam(
   request: SignedRequest & { readonly name: string },
 ): Promise<{ team: string; transaction: string }> {

@@ -12,7 +12,7 @@ import { requireAtAllEdges } from './survey-edges.ts'
 const consequences = [
   'Members, history, lists of sites, whole zones and container images will need a key.',
   'Commands, libraries and resolvers of release 0.4.0 will stop working, also on build servers. Upgrade them first.',
-  'Readers notice nothing. This cannot be undone, and no edge can return to release 0.4.0.',
+  'Visitors notice nothing. This cannot be undone, and no edge can return to release 0.4.0.',
 ]
 
 const effectAtEarlierEdge = 'Such an edge would keep showing everything to non-members.'

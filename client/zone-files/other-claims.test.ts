@@ -13,7 +13,7 @@ test('a zone file is refused for a domain without a site', () => {
   })
 })
 
-test('a claim for another site gets a warning, unless a stranger made it', () => {
+test('a claim for another site gets a warning, unless another owner made it', () => {
   assert.match(otherClaimWarnings([{ ...claim, isAdded: true }], shop).join(), /claim example\.com shop/)
   assert.equal(otherClaimWarnings([{ ...claim, owner: '0xme' }], shop).length, 1)
   assert.deepEqual(otherClaimWarnings([claim], shop), [])

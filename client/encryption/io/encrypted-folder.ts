@@ -119,11 +119,11 @@ export async function readSiteKey(
 ): Promise<SiteKey> {
   if (passphraseFile === undefined) return (isNew ? undefined : await storedSiteKey(host)) ?? newSiteKey(host)
   const text = (await readTextFile(passphraseFile, fileLimits.secret)).trim()
-  // No reader could type such a passphrase.
+  // No visitor could type such a passphrase.
   if (/[\0\r\n\ufffd]/.test(text))
     throw new Fault('input/invalid', `${passphraseFile} must contain one line of text in UTF-8`)
   if (text.length < passphraseLengthMin) {
-    throw new Fault('input/invalid', `the passphrase for readers has ${text.length} characters`, {
+    throw new Fault('input/invalid', `the passphrase for visitors has ${text.length} characters`, {
       hint: `Choose at least ${passphraseLengthMin} characters; several words are best.`,
     })
   }

@@ -23,7 +23,7 @@ export async function storedSiteKey(host: string): Promise<SiteKey | undefined> 
   if (stored === undefined) return undefined
   if (v.is(keyFile, stored)) return { key: Buffer.from(stored.key, 'base64url') }
   throw new Fault('state/broken', `${file} contains no site key`, {
-    hint: 'Restore the file, or publish with --new-key: then readers need a new link.',
+    hint: 'Restore the file, or publish with --new-key: then visitors need a new link.',
   })
 }
 
