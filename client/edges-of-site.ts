@@ -1,4 +1,4 @@
-// The edges that may read what the owner of a site entrusts to it, nearest first.
+// The edges that may read the private data of a site, nearest first.
 //
 // Their keys come from the registry, and the admitted ones from the zone whose hash is on chain, so no edge can
 // make itself a recipient. Which of them are near, and in the countries of `_edges`, is known from the edges.

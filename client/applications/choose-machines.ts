@@ -95,6 +95,6 @@ export function withData(
 export function volumeEpochAfter(before: Published | undefined, dropSilentMachines: boolean): number {
   const epoch = before?.volumeEpoch ?? 0
   if (before !== undefined && volumesOf(before).length > 0 && !dropSilentMachines) return epoch
-  // The date outranks the epochs of an application that was removed. Each election adds one.
+  // Starts from the date, so that it exceeds the epochs of a removed application. Each election adds one.
   return Math.max(Date.now(), epoch + 1_000_000)
 }

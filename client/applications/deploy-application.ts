@@ -179,7 +179,7 @@ class Deployment {
     const { compose } = project
     const isPrivate = isPrivateNetwork(await addressesOf(network))
     const { priceMaxInxt, countries, bytesPerS } = compose
-    // Images of this machine run on machines of its kind.
+    // Locally built images need machines with the same architecture.
     const architecture = compose.architecture ?? imageArchitecture(process.arch)
     const needsWith = (terms: Terms) => {
       const services = compose.services.map(service => withTerms(unpackedService(service), terms))

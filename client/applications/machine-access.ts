@@ -1,4 +1,4 @@
-// The owner's private way to a machine that runs an application: signed requests, and sessions with streams.
+// The owner's encrypted access to a machine that runs an application: signed requests, and sessions with streams.
 
 import { createHash } from 'node:crypto'
 import type { Writable } from 'node:stream'

@@ -77,7 +77,7 @@ export function delegationRecords(suffix: string, servers: readonly NameServer[]
   return [...servers.map(({ host }) => `${suffix}. 86400 IN NS ${host}.`), ...glue]
 }
 
-/** Asks the servers of the parent zone, which it finds from the `roots`. So no cache delays the result. */
+/** Queries the parent zone's servers directly, starting at the `roots`, so that no cache delays the result. */
 export async function checkDelegation(
   suffix: string,
   edges: readonly Edge[],

@@ -122,7 +122,7 @@ function chainObstacle(live: readonly EdgeStatus[]): Obstacle | undefined {
       }
     return own && (own.chain.sequencer === undefined ? problemOf(own, 'changes') : own.chain.obstacle)
   }
-  // The sequencer knows best.
+  // The sequencer's own report is the most accurate, so it comes first.
   const isSequencer = ({ address, chain }: EdgeStatus): number => Number(chain.sequencer === address)
   const obstacles = live.toSorted((a, b) => isSequencer(b) - isSequencer(a)).map(obstacleAt)
   return obstacles.every(Boolean) ? obstacles[0] : undefined

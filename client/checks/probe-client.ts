@@ -37,7 +37,7 @@ export class ProbeClient {
   /** Host without a site or certificate, so that a probe triggers no certificate order or key transfer. */
   readonly neutralHost: string
   /**
-   * Whether a front terminates TLS; undefined before `tlsPort`. Only a front can be asked for any certificate for free.
+   * Whether a front terminates TLS; undefined before `tlsPort`. Only at a front does no handshake start an order.
    */
   hasTlsFront: boolean | undefined
   readonly #target: () => WebServer

@@ -54,7 +54,7 @@ function stateOf(reply: Reply | undefined, number: string, sequence: number): Pa
   if (!('x-inxt-edge' in headers) && [401, 403].includes(reply.status)) return 'guarded'
   // A proxy may replace the bodies and fields of errors.
   if (!('x-inxt-edge' in headers)) return reply.status === 412 ? 'current' : 'failing'
-  // What a function or an origin has answered names no version, and its errors are the site's own.
+  // Responses of functions and origins carry no version, and their errors are not the edge's fault.
   const served = /;sequence=(\d+)$/.exec(`${headers['x-inxt-site']}`)?.[1]
   return Number(served ?? sequence) < sequence ? 'stale' : 'current'
 }

@@ -24,7 +24,7 @@ export interface DeploymentTarget
   readonly walletFile?: string | undefined
 }
 
-/** A minute or two of a busy chain for each contract. */
+/** On a busy chain, each contract takes a minute or two. */
 const receiptPatienceMs = 300_000
 
 export async function openTarget(

@@ -31,7 +31,7 @@ export interface DeploymentTerms extends Roles {
   readonly largePurchase?: number
 }
 
-/** On a development chain nobody chooses where INXT comes from, unless they say so. */
+/** On a development chain, the source of INXT is optional. */
 export function presetOf(options: DeploymentTerms, chainId: number): string {
   const isChosen = sourcesIn(options).length > 0
   return options.preset ?? (chainId === devnetChainId && !isChosen ? 'devnet' : 'production')
@@ -76,7 +76,7 @@ async function readSale(file: string, largePurchase: number | undefined): Promis
   return largePurchase === undefined ? terms : { ...terms, largeWei: BigInt(largePurchase) * 10n ** 18n }
 }
 
-/** Money and power go to accounts that somebody named; on a development chain to the deployer. */
+/** Accounts that get funds or control must be named. On a development chain they default to the deployer. */
 export function receiversOf(options: DeploymentTerms, { token }: Parameters): Roles {
   const roles = ['governor', 'treasury', 'team', 'company', 'bounty'] as const
   const required = roles.filter((_, i) => token.kind === 'sale' || (token.kind !== 'deployer' && i < 2))

@@ -1,4 +1,4 @@
-// Registers a server behind a router, whose clients two edges carry.
+// Registers a server behind a router. Two edges forward its clients through tunnels.
 
 import { createHash } from 'node:crypto'
 import { targetOf } from '../../base/api/route.ts'

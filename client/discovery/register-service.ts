@@ -66,7 +66,7 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
     requireFeature(await readFeatures(edges), 'health-checks', { meaning: 'Nothing was registered.' })
   const keeps = request.keep || isScript
   // Edges cannot run a script or check a private address. A short lease shows them that this machine does.
-  // Where they check, a machine that cannot reach its own public address must not remove the service.
+  // If edges run the check, a machine that cannot reach its own public address must not remove the service.
   const ownCheck =
     isScript || hosts.every(isPrivateAddress) ? localCheck(check, hosts[0]!, request.port) : undefined
   const leaseMs = Math.min(

@@ -59,7 +59,7 @@ export async function openFor(request: OfferRequest): Promise<Opened> {
   return { ...(await openRegistrar(request)), network, query: () => readerQuery(network.suffix, domain) }
 }
 
-/** Returns the one spelling of the value of --check. Fault input/invalid. */
+/** Returns the canonical form of the value of --check. Fault input/invalid. */
 export function checkOf(text: string): string {
   if (text === 'none' || text.startsWith(scriptPrefix)) return text
   const check = parseCheck(text)

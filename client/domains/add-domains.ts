@@ -68,7 +68,7 @@ export interface AddDomainsRequest
 }
 
 export interface AddedDomain {
-  /** Undefined if the file does not tell. */
+  /** Undefined if the file does not name its zone. */
   readonly domain: string | undefined
   readonly file: string | undefined
   /** A domain is `unchanged` if it had these records already, and `ready` if a dry run found no obstacle. */
@@ -179,7 +179,7 @@ async function readSource(
 }
 
 /**
- * Nothing tells which of two exports of a zone is the present one. A failed one counts too, or an old copy or a part
+ * Two exports of one zone are ambiguous: either may be current. A failed one counts too, or an old copy or a part
  * that it includes would become the zone.
  */
 function refuseRepeated(outcomes: readonly Outcome[]): void {
@@ -310,7 +310,7 @@ class Addition {
       domain,
       openWallet: () => this.#chain.usedWallet(),
       onWarning: text => later.push(text),
-      // An empty zone is what was asked for.
+      // The user asked for an empty zone.
       ...(zone === undefined && { dropMx: true }),
     }
     const imported = zone ?? importRecords([], zoneOf(domain))

@@ -215,7 +215,7 @@ async function requireServable(
   if (family !== undefined) await requireOfEdges(session, 'single-family-aliases')
 }
 
-/** Makes the check of the edges for a dry run, if a wallet tells who would sign. Fault access/denied. */
+/** In a dry run, checks the change as the edges would, if a wallet identifies the signer. Fault access/denied. */
 async function requireRightToSite(
   session: DomainSession,
   set: RecordSet,
@@ -233,7 +233,7 @@ async function requireRightToSite(
   if (refusal !== undefined) throw new Fault('access/denied', refusal)
 }
 
-/** Returns the one spelling of a check, which for a record names its port. Fault input/invalid. */
+/** Returns the canonical form of a check, which for a record names its port. Fault input/invalid. */
 function recordCheckOf(text: string): string {
   const check = parseCheck(text)
   const port = check.port ?? { http: 80, https: 443, tcp: undefined, udp: undefined }[check.protocol]

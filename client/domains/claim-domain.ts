@@ -149,7 +149,7 @@ export async function planClaim(
   return { claim, before, call }
 }
 
-/** Spares the domain of a private network its token, if the account may and all edges can. Returns whether it did. */
+/** Lets a private network's domain work without a token, if rights and releases allow. Returns whether it did. */
 async function addToTeam(chain: OpenChain, wallet: Wallet, request: SignedRequest, domain: string) {
   const team = wallet.print === undefined ? await readTeam(chain.rpc, chain.addresses) : undefined
   const change = { kind: 'domainsAdded' as const, domains: [domain] }

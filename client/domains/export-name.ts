@@ -54,7 +54,7 @@ export function nameInFileName(file: string): string | undefined {
   // BIND's own files, such as db.local and named.empty, look like domains.
   if (/^(db|named)\.[^.]+$/.test(whole)) return undefined
   let name = whole.replace(/^db\.(?=.+\.)(?![^.]+\.(txt|json|ya?ml)$)/, '')
-  // Some extensions are top-level domains too, so a further one goes only if a domain remains.
+  // Some extensions are top-level domains too, so another is stripped only if a domain remains.
   if (name === whole) name = name.replace(extension, '')
   while (extension.test(name) && name.split('.').length > 2) name = name.replace(extension, '')
   // A file name cannot have the slash of RFC 2317.

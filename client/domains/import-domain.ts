@@ -129,7 +129,7 @@ export async function importDomain(request: ImportRequest): Promise<DomainImport
   requireImportOptions(request)
   await using session = await openDomain(request)
   const { domain } = session
-  // An upload makes another machine work, so even its dry run needs the right.
+  // An upload is parsed on the server, so even its dry run needs permission.
   if (!request.dryRun || request.content !== undefined) await session.author()
   const parent = await parentForSigning(session, text => request.onWarning?.(text))
   const imported =

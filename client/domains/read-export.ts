@@ -55,9 +55,9 @@ interface Row {
 
 /** Cloudflare writes 1 for "automatic", and answers with this TTL. */
 const automaticTtlS = 300
-/** Route 53 gives an alias the TTL of its target, which is this for its load balancers. */
+/** TTL of Route 53's load balancers, which an alias inherits from its target. */
 const aliasTtlS = 60
-/** Older exports of Cloudflare have its name nowhere, but begin with this notice. */
+/** Older Cloudflare exports never mention Cloudflare, but begin with this notice. */
 const cloudflareNotice = /^;;\W+This\W+file\W+is\W+intended\W+for\W+use\W+for\W+informational/m
 /** Matches exports that put the SOA at the root and name the zone as its server. */
 const rootSoa = /^(\$ORIGIN[ \t]+\.\s+)@([ \t]+\d+[ \t]+IN[ \t]+SOA[ \t]+(\S+\.)[ \t]+root\.\3)/m

@@ -14,7 +14,7 @@ import type { Parent } from './ask-parent.ts'
 import { dsTextsOf, entryKeyTextsOf } from './check-move.ts'
 import { keyOctets } from './guard-domain.ts'
 
-/** A signing has room for four secrets, and one is the new key. */
+/** A signing record holds four secrets, of which one is the new key. */
 const inheritedMax = 3
 
 const dateText = (atS: number): string =>

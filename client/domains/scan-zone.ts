@@ -115,7 +115,7 @@ export async function answeringFirst(
   return [first, ...servers.filter(server => server !== first)]
 }
 
-/** Returns the types at each name, or undefined if the zone has no NSEC chain, makes it up, or has a delegation. */
+/** Returns the types at each name, or undefined if the zone has no NSEC chain, synthesises it, or has a delegation. */
 async function walkChain(
   servers: readonly ListenAddress[],
   apex: Name,

@@ -1,4 +1,4 @@
-// Prevents that a readable version replaces an encrypted site by accident, or one that has another key.
+// Stops an unencrypted version, or one with another key, from replacing an encrypted site by accident.
 //
 // The site's last version decides, so the check works on any machine. Its root block is checked by hash, and all edges
 // are asked for it. If none has it, nobody can tell whether the site was encrypted, and the publisher must decide.
@@ -53,7 +53,7 @@ export async function keepEncrypted(
   const rights = known?.rights ?? (await readRights(chain, name))
   const { owner, contenthash } = rights.record
   if (makePublic && (publisher === undefined || rights.refusal(publisher, 'manage') === undefined)) return
-  // An expired name is new to everybody but its last owner.
+  // An expired name counts as unused, except for its last owner.
   if (rights.isFree && publisher?.toLowerCase() !== owner) return
   using reader = readBlocksFrom(edges, chain)
   const stored = known ?? reader

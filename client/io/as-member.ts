@@ -19,7 +19,7 @@ const ways = new WeakMap<OpenChain, Promise<WayTo | undefined>>()
 /** Sends the grant from now on, without waiting for a refusal. `edges` must stay open as long as the chain. */
 export function actAsMember(chain: OpenChain, wallet: Wallet, edges: Promise<PrivateEdges>): void {
   const way = edges.then(opened => signWay(wallet, opened))
-  // The error is thrown if the way is needed.
+  // The error is thrown later, if the channel is used.
   way.catch(() => {})
   ways.set(chain, way)
 }

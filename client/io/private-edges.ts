@@ -1,4 +1,4 @@
-// The way to edges for everything that is private. Only keys that the chain confirms count.
+// Encrypted connections to edges, for private data. Trusts only the keys that the chain confirms.
 //
 // Grants name the key of this process, so an edge that receives one cannot use it at other edges. An edge of 0.4.0 has
 // no pinned TLS, and is reached over libp2p (overlay/io/peer-channel.ts).

@@ -35,7 +35,7 @@ export async function prove(chain: OpenChain, label: string): Promise<ProvenName
   const { reader, addresses, endpoints } = chain
   const { address: registry, codeHash } = addresses.contracts.NameRegistry
   const target = { registry, codeHash, node: childNode(addresses.suffixNode, label) }
-  // People want the present state, so this is the newest block that most endpoints have, not a final one.
+  // Uses the newest block that most endpoints have. A finalised block would show an outdated state.
   const headers = createQuorumHeaders({ endpoints, depth: 0 })
   let block: number | undefined
   try {

@@ -1,4 +1,4 @@
-// The two files of a site that is nothing but its origin.
+// The two files of a site that only forwards to its origin.
 
 import { Fault } from '../../base/fault.ts'
 import { originNameOf, parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'

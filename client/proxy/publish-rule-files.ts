@@ -1,4 +1,4 @@
-// Publishes a site that is nothing but files with rules, from their texts.
+// Publishes a site that consists only of rule files, from their texts.
 
 import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'

@@ -70,7 +70,7 @@ export async function purgeSite(request: PurgeRequest): Promise<Purged> {
   await using chain = await openChainOf(request, edges)
   const key = await createPurgeKey(chain, await chain.openWallet(), name, Date.now() + ownKeyMs)
   await using channel = await PrivateEdges.open(chain)
-  // The edge that proves its key first is running, and near.
+  // The first edge to prove its key is alive, and probably the nearest.
   const first = await Promise.any(edges.map(edge => channel.prove(edge).then(() => edge))).catch(
     () => undefined,
   )

@@ -1,4 +1,4 @@
-// Gives the key of a version's private files to the edges that run the site, in the way of a secret.
+// Gives the key of a version's private files to the edges that run the site, as a site secret.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { publisherApi } from '../../base/api/publisher.ts'
@@ -48,7 +48,7 @@ export function sendCodeKey(
   })
 }
 
-/** Asks the first edge that may know. Faults: net/unreachable, secret/refused. */
+/** Asks the first edge that may have the key. Faults: net/unreachable, secret/refused. */
 export async function hasCodeKey({ monitor }: Session, authorization: string, id: string): Promise<boolean> {
   const call = { authorization, params: { id } }
   const answer = await askInTurn(

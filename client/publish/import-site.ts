@@ -57,7 +57,7 @@ async function fetchSite(
     })
   const path = parseContentPath(/^(Qm|baf)/.test(typed) ? `/ipfs/${typed}` : typed)
   const { gateway = [], router = [], providerNetwork = [] } = options
-  // Whoever names a source does not want the public ones to learn the CID.
+  // With an explicit source, the CID is not disclosed to public ones.
   const named = namesSources(options)
   const settings = settingsFrom([
     { source: '--gateway', values: named ? { 'ipfs.gateways': gateway.join() } : {} },

@@ -1,5 +1,5 @@
 // Refuses a publication whose public files contain a private value of `.env` or `.dev.vars`. Bundlers copy such values
-// into their output without a word.
+// into their output silently.
 
 import { createReadStream } from 'node:fs'
 import { readdir } from 'node:fs/promises'

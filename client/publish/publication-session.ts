@@ -192,7 +192,7 @@ export class Session implements Delivery, AsyncDisposable {
   readonly isTeam: boolean
   /** Reads the blocks of stored versions, and those of the folder. */
   readonly blocks: { readonly get: GetBlock }
-  /** Returns the way to the edges for grants that name a holder. Throws the Faults of the chain. */
+  /** Returns the channel to the edges for grants that name a holder. Throws the Faults of the chain. */
   readonly channel: () => Promise<PrivateEdges>
   readonly #options: SessionOptions
   readonly #rights: SiteRights

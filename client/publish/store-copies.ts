@@ -1,7 +1,7 @@
 // Makes sure that enough edges store a version before a name points to it.
 //
 // One edge gets the version and asks others to copy it. If that edge refuses, fails, or finds no other edge that makes
-// a copy, the next edge gets the version from the publisher. So one sick edge stops no publication, and each edge
+// a copy, the next edge gets the version from the publisher. So one faulty edge stops no publication, and each edge
 // without a copy has given its reason.
 
 import { edgeApi } from '../../base/api/edge.ts'

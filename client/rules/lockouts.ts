@@ -1,4 +1,4 @@
-// Warns of those whom a new rule keeps out although its conditions do not name them.
+// Warns of clients that a new rule locks out although its conditions do not name them.
 
 import { keepsOut, type SiteRule } from '../../base/api/rules.ts'
 import { withoutFault } from '../../base/fault.ts'

@@ -1,4 +1,4 @@
-// Compares two sets of rules, and names the protection that the second one lacks. In doubt, a rule counts as lost.
+// Compares two sets of rules, and names the protection that the second one lacks. Unclear cases count as lost.
 
 import type { RuleConditions, SiteRule } from '../../base/api/rules.ts'
 import { addressText, isInNetworks, parseIpNetwork } from '../../base/ip-address.ts'

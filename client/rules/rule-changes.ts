@@ -1,4 +1,4 @@
-// Merges the changes of rules that several edges report, and tells them as a history.
+// Merges the changes of rules that several edges report, and lists them as a history.
 
 import type { RuleChange } from '../../base/api/rules.ts'
 import { printableText } from '../../base/text/printable-text.ts'

@@ -14,7 +14,7 @@ import { changedFile, type EncryptionFiles, encryptSite } from '../encrypt-site.
 import { keyFromLink, keyFromPassphrase, type SiteKey } from '../site-key.ts'
 import { newSiteKey, storedSiteKey } from './stored-site-key.ts'
 
-/** A passphrase of a few words; the cost of PBKDF2 cannot replace them. */
+/** Length of a few words. PBKDF2 alone cannot protect a shorter passphrase. */
 const passphraseLengthMin = 12
 
 /**
