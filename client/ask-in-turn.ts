@@ -17,6 +17,6 @@ export function askInTurn<Edge, Answer>(
   return inTurn(edges, ask, { isPassedOver, nobody, saysLittle: isSilence })
 }
 
-/** An edge that cannot reach other edges answers with the same code as a timeout, but sets `meaning`. */
+/** An edge that cannot reach other edges answers with this code too, but overrides the default `meaning`. */
 const isSilence = (error: unknown): boolean =>
   isFault(error, 'net/unreachable') && error.meaning === faultCodes['net/unreachable'][0]

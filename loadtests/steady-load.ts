@@ -1,4 +1,4 @@
-// `npm run load -- steady`: how long readers wait for an edge while it does other work.
+// `npm run load -- steady`: how long visitors wait for an edge while it does other work.
 //
 //   npm run load -- steady [--json] [--row files] [--records 15000] [--sites 1000] [--profile FOLDER]
 //

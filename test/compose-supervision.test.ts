@@ -13,7 +13,7 @@ import { TestClock } from '../services/testing-clock.ts'
 interface Row {
   readonly clause: string
   readonly what: string
-  /** Holds the keys of each service in the Compose file. `web` is the entrance, and always there. */
+  /** Holds the keys of each service in the Compose file. `web` is the ingress, and always there. */
   readonly file: Readonly<Record<string, string>>
   readonly options?: string
   /** The image of `db` has this HEALTHCHECK. */

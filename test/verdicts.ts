@@ -1,4 +1,4 @@
-// `npm run test:long -- verdicts`: what owners and operators see when one of three edges fails its readers.
+// `npm run test:long -- verdicts`: what owners and operators see when one of three edges fails its visitors.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
@@ -76,7 +76,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     return readFileSync(join(network.folder, `${name}.pem`), 'utf8')
   }
 
-  /** Puts nginx before the careless edge. With a certificate, it ends TLS and redirects the readers of sites there. */
+  /** Puts nginx before the careless edge. With a certificate, it ends TLS and redirects the visitors of sites there. */
   function proxy({ pages = '', all = '', certificate = '' }): Disposable {
     const { bed, folder } = network
     const pass = `proxy_pass http://${careless.plan.address};`

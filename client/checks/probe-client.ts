@@ -37,7 +37,7 @@ export class ProbeClient {
   /** Host without a site or certificate, so that a probe triggers no certificate order or key transfer. */
   readonly neutralHost: string
   /**
-   * Whether a front terminates TLS; undefined before `tlsPort`. Only at a front does no handshake start an order.
+   * Whether a front terminates TLS; undefined before `tlsPort`. A handshake with a front orders no certificate.
    */
   hasTlsFront: boolean | undefined
   readonly #target: () => WebServer

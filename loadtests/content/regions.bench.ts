@@ -1,9 +1,9 @@
-// What readers in twelve cities notice while the edge nearest to some of them dies, while another one falsifies one in
+// What visitors in twelve cities notice while the edge nearest to some of them dies, while another one falsifies one in
 // a hundred responses, and while a third one gets more requests than it should have.
 //
 //     npm run bench -- regions
 //
-// Twelve edges in network namespaces have the round trips of cities. In each city a reader loads a page four times a
+// Twelve edges in network namespaces have the round trips of cities. In each city a visitor loads a page four times a
 // second. Takes three minutes.
 
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -31,7 +31,7 @@ const everyMs = 250
 const crowdEveryMs = 25
 const requestsPerSMax = 30
 const liesEvery = 100
-/** Pages per phase: what all readers load in half a minute. */
+/** Pages per phase: what all visitors load in half a minute. */
 const pagesEach = (size * 30_000) / everyMs
 const deadlineMs = 240_000
 const { rtts } = testbedRtts(size)
@@ -88,7 +88,7 @@ const loaded = (count: number): Promise<true> => {
 const count = (from: number, result: PageLoad['result']): number =>
   visits.filter(visit => visit.at >= from && visit.result === result).length
 const rows: object[] = []
-/** Adds what readers noticed since `from`. */
+/** Adds what visitors noticed since `from`. */
 function report(what: string, from: number, figures: object): void {
   const own = visits.filter(({ at }) => at >= from).length
   const row = { what, pages: own, lost: count(from, 'lost'), wrong: count(from, 'wrong'), ...figures }
@@ -161,7 +161,7 @@ const firstShare = (from: number, to: number): number => {
   )
   return Math.round((100 * own.filter(({ named }) => named[0] === busy.address).length) / own.length)
 }
-report('ten times as many readers in one city', startedAt, {
+report('ten times as many visitors in one city', startedAt, {
   firstNamedPercentAtFirst: firstShare(startedAt, startedAt + 10_000),
   firstNamedPercentAtLast: firstShare(Date.now() - 20_000, Date.now()),
 })

@@ -1,4 +1,4 @@
-// What name records and witnesses cost an edge: `npm run bench -- name-records [--names 1000]`, as root.
+// What name records and questions to peers cost an edge: `npm run bench -- name-records [--names 1000]`, as root.
 //
 // Counts all bytes on the loopback interface of a network namespace with a devnet of five edges.
 // Publishing every name once is the work of a day, because records are renewed daily. The count also includes the
@@ -41,7 +41,7 @@ await onDevnet(['--chain-port', `${chainPort}`, '--no-examples'], async ({ folde
       await callEdge(edges[0]!, witnessApi.view, { query: { nonce: 'x'.repeat(16) } })
   })
   console.log(
-    `questions to witnesses: ${perMonth(((asking / questions) * 86_400_000) / askMs)} for each edge`,
+    `questions to peers: ${perMonth(((asking / questions) * 86_400_000) / askMs)} for each edge`,
   )
   const before = await statuses()
   const root = before.flatMap(({ content }) => content.holds)[0]!

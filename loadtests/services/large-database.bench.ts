@@ -3,7 +3,7 @@
 //
 //   npm run bench -- large-database [--edges 4] [--megabytes 5,500]
 //
-// With four edges, the leader is killed at the end, and the edge without a copy takes its place as a member. A reader
+// With four edges, the leader is killed at the end, and the edge without a copy takes its place as a member. A client
 // loads a page from every edge throughout. CPU time covers all edges and their child processes. Memory is the resident
 // set of the largest edge.
 

@@ -72,7 +72,7 @@ export class PrivateNetwork implements AsyncDisposable {
     process.once('SIGINT', () => void this[Symbol.asyncDispose]().finally(() => process.exit(130)))
   }
 
-  /** Founds the network, and joins it as a publisher. */
+  /** Creates the network, and joins it as a publisher. */
   async start(edges = 3): Promise<void> {
     const founder = await this.#setUp(
       `network create --domain ${suffix} --authority none`,

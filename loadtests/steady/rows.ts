@@ -1,4 +1,4 @@
-// The kinds of work during which the waits of readers are measured.
+// The kinds of work during which the waits of visitors are measured.
 
 import { randomBytes } from 'node:crypto'
 import { writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// What can stand between readers and a running edge on a test bed. Each function returns another that ends the fault.
+// What can stand between visitors and a running edge on a test bed. Each function returns another that ends the fault.
 
 import { execFileSync, spawn } from 'node:child_process'
 import { writeFileSync } from 'node:fs'

@@ -1,4 +1,4 @@
-// A reader in one city: asks the DNS servers near it for a site, as a stub resolver does, and loads a page from one of
+// A visitor in one city: asks the DNS servers near it for a site, as a stub resolver does, and loads a page from one of
 // the addresses in the answer. Like a browser, it takes the next address if one does not respond.
 //
 //     node test/bed/reader-process.ts TASK      a ReaderTask as JSON

@@ -1,4 +1,4 @@
-// The state of the edges right after one of them failed a reader: the providers of the site, the providers that the
+// The state of the edges right after one of them failed a visitor: the providers of the site, the providers that the
 // failed edge knows, and its counters and last log lines. This state is gone soon afterwards.
 
 import { readFile } from 'node:fs/promises'

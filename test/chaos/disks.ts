@@ -40,7 +40,7 @@ const ways: readonly ((file: string, random: Random) => Promise<void>)[] = [
   file => rm(file),
 ]
 const refillMs = 500
-/** Blocks damaged at the same time. One after the other took a minute beside the readers. */
+/** Blocks damaged at the same time. One after the other took a minute beside the visitors. */
 const atOnce = 16
 
 /** `canFailToRead` adds read errors to the kinds of damage. */

@@ -38,7 +38,7 @@ const { values } = parseArgs({
   },
 })
 /**
- * Enough for the assigned sites, three eighths on average, but not for all that readers request, so edges evict and
+ * Enough for the assigned sites, three eighths on average, but not for all that visitors request, so edges evict and
  * fetch all the time.
  */
 const storeShare = 0.9

@@ -72,7 +72,7 @@ export interface Replica {
 }
 
 export interface Published extends Site {
-  /** Returns the versions that readers may still be downloading. */
+  /** Returns the versions that visitors may still be downloading. */
   replicas(): readonly Replica[]
   /** Returns the files of each version that is a valid answer to a request made at that time, by `performance.now`. */
   versionsSince(requestedAt: number): readonly (readonly SiteFile[])[]

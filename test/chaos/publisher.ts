@@ -13,7 +13,7 @@ import { makeChapter, type Site, type SiteFile } from './sites.ts'
  * An edge that was frozen for the longest time reads the chain before it serves again, which takes a moment.
  */
 const staleMs = 30_000
-/** Time for readers of the previous version to finish. */
+/** Time for visitors of the previous version to finish. */
 const readingMs = 10_000
 /** One in this many publications is a new site. */
 const freshEvery = 3

@@ -1,4 +1,4 @@
-// Readers query DNS as a resolver does, then an edge as a browser does, and know every byte that they must receive.
+// Visitors query DNS as a resolver does, then an edge as a browser does, and know every byte that they must receive.
 //
 // A silent name server and an address that refuses connections are replaced by the next one. After that, a wrong status
 // or byte, a cut body and a silence are failures, unless the answering edge was killed or frozen meanwhile, which no
@@ -44,9 +44,9 @@ export interface ReaderOptions {
 /** The TTL of edge addresses in the devnet. */
 const ttlMs = 5000
 const queryMs = 2000
-/** Maximum pause between two requests of one reader. */
+/** Maximum pause between two requests of one visitor. */
 const restMs = 300
-/** Above this size, most readers request a range. */
+/** Above this size, most visitors request a range. */
 const largeBytes = 8_000_000
 const rangeBytesMax = 2_000_000
 
@@ -141,7 +141,7 @@ async function visit(
   return { what: `none of the targets that DNS named: ${vain.join('; ')}` }
 }
 
-/** Kept connections of one reader to one edge, which may all have ended together. */
+/** Kept connections of one visitor to one edge, which may all have ended together. */
 const staleMax = 4
 
 async function retry(

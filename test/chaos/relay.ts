@@ -1,7 +1,7 @@
 // A relay before the HTTP port of one edge, which other edges use instead of the port. It can delay and falsify
 // responses.
 //
-// Readers connect to the edge directly, so an edge can be a bad provider and still serve its own readers well. A lying
+// Visitors connect to the edge directly, so it can be a bad provider and still serve its own visitors well. A lying
 // relay changes the last byte of the first part of a body. Length and headers stay right; only the hash reveals it.
 
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// One request of a reader to one edge, with a check of every byte of the response.
+// One request of a visitor to one edge, with a check of every byte of the response.
 //
 // A site that changes while it is read may answer with its old or its new version, but a response must be one version
 // as a whole. Each byte leaves fewer versions that the response can belong to; none is a wrong byte.
@@ -24,7 +24,7 @@ export interface Wanted {
   readonly versionsSince: (requestedAt: number) => readonly Buffer[]
 }
 
-/** A version that a reader received, and its ETag. */
+/** A version that a visitor received, and its ETag. */
 export interface Seen {
   readonly etag: string
   readonly bytes: Buffer
@@ -137,7 +137,7 @@ function checkHead({ status, headers, versions }: Head, wanted: Wanted, before: 
   const isPart = status === 206
   const first = isPart ? wanted.first : 0
   const due = isPart ? wanted.last + 1 - first : status === 200 ? sizeBytes : 0
-  // A range that continues what the reader has belongs to the same version.
+  // A range that continues what the visitor has belongs to the same version.
   const isResumed = isPart && wanted.kind === 'resume' && before !== undefined
   let left = isResumed ? versions.filter(version => version === before.bytes) : versions
   let bytes = 0

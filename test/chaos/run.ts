@@ -1,4 +1,4 @@
-// A chaos run: readers without faults for a while, then the faults of a plan, then readers without faults again.
+// A chaos run: visitors without faults for a while, then the faults of a plan, then visitors without faults again.
 
 import { delay } from '../../base/io/clock.ts'
 import { seededRandom } from '../../base/random.ts'
@@ -101,7 +101,7 @@ export async function runFaults(setup: RunSetup, options: FaultRunOptions): Prom
     wasDown: faultCounts.wasDown,
     signal: over.signal,
   }
-  // Each reader reads two files at once, as browsers read several.
+  // Each visitor reads two files at once, as browsers read several.
   const readers = [...connections, ...connections].map((connections, r) =>
     readOn({ ...common, connections, random: seededRandom(1000 * seed + r), around: faultCounts.current }),
   )

@@ -1,4 +1,4 @@
-// The sites of a chaos run: files from 10 B to 64 MB whose bytes follow from their position, so that a reader knows
+// The sites of a chaos run: files from 10 B to 64 MB whose bytes follow from their position, so that a visitor knows
 // them.
 
 import { mkdir, writeFile } from 'node:fs/promises'

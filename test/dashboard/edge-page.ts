@@ -619,7 +619,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.equal(await refusalOf(viewer, { name: 'value.list', input: { site: 'shop' } }), 'access/denied')
   })
 
-  /** Sends a request to the edge's dashboard past the page, as its visitor or as a stranger. */
+  /** Sends a request to the edge's dashboard past the page, as its visitor or as an unauthenticated client. */
   async function send(page: Page | undefined, method: string, path: string, body?: RequestInit['body']) {
     const token = page && (await tokenOf(page))
     const headers = { authorization: `Bearer ${token}` }

@@ -85,7 +85,7 @@ describe('a browser', { skip: missing }, () => {
 
   let ownerPage: Page
 
-  test('an owner deposits and publishes on the dashboard, and readers load the site from all edges', async () => {
+  test('an owner deposits and publishes on the dashboard, and visitors load the site from all edges', async () => {
     ownerPage = await openAs(browser, shared, ownerAccount)
     await publishFrom(ownerPage, join(projectRoot, 'examples', 'sites', 'offline'), 'shop')
     // A wallet in the browser is asked only after a click.

@@ -189,7 +189,7 @@ describe('certificates of a network', { skip }, () => {
     })
   }
 
-  test('the first reader makes one edge order, and every edge serve', async () => {
+  test('the first visitor makes one edge order, and every edge serve', async () => {
     const { edges } = network
     const [queried] = edges.filter(edge => edge !== orderers.get(apex)) as [NetworkEdge]
     const { serialNumber } = await certificateAt(queried, apex)

@@ -27,7 +27,7 @@ describe('chaos', () => {
   let setup: RunSetup
 
   before(async () => {
-    // An edge adds what its readers request only while less than half of its store is taken: the film must fit there.
+    // An edge adds what its visitors request only while less than half of its store is taken: the film must fit there.
     const options = { edges: 6, sizeShare: 0.5, storeShare: 3, sites: ['film', 'pages'] }
     setup = await openRun({ ...options, writeLog: line => lines.push(line) }, stack)
   })
@@ -111,7 +111,7 @@ describe('chaos', () => {
       const response = await callEdge(edge, edgeApi.holders, { params: { cid: root }, timeoutMs: 5000 })
       return response.holders.map(({ address }) => address)
     }
-    // Its readers make an edge a provider.
+    // Its visitors make an edge a provider.
     for (const file of site.files) await buffer(await open(liar, site, file))
     await until('it is one of the providers', 120_000, async () => {
       return (await holdersAt(honest[0]!)).includes(liar.address) || undefined
@@ -130,7 +130,7 @@ describe('chaos', () => {
     t.diagnostic(`left out after ${seconds} s and ${liar.relay.lies()} wrong responses`)
   })
 
-  test('eight seconds of all faults: every reader is served', async () => {
+  test('eight seconds of all faults: every visitor is served', async () => {
     // A fault that would take the last provider is left out.
     for (const site of setup.sites) await parted(site)
     const options = {

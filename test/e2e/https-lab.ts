@@ -1,4 +1,4 @@
-// HTTPS for the move of a domain: an ACME server that edges take for a public one, the old web server, and a reader.
+// HTTPS for the move of a domain: an ACME server that edges take for a public one, the old web server, and a visitor.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -10,7 +10,7 @@ import { type DomainLab, privateRoot, providerAddress } from './domain-lab.ts'
 
 export const authorityAddress = '50.1.1.2'
 export const authorityUrl = `https://${authorityAddress}:14000/dir`
-/** The CA's own resolver. The readers' resolver may deny a new name from cached NSEC records (RFC 8198). */
+/** The CA's own resolver. The visitors' resolver may deny a new name from cached NSEC records (RFC 8198). */
 export const authorityResolver = '10.0.0.3'
 export const webHost = 'shop.example.com'
 

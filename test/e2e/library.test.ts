@@ -116,7 +116,7 @@ describe('the library', () => {
     assert.equal(await page(), 'second')
   })
 
-  test('a failed trial names the migrations that it has applied', async () => {
+  test('a failed smoke test names the migrations that it has applied', async () => {
     const migrations = { table: 'applied', files: [{ name: '1.sql', sql: 'CREATE TABLE items (a)' }] }
     await writeWhole(
       at('broken/_functions.json'),
@@ -364,7 +364,7 @@ describe('the library', () => {
     )
   })
 
-  test('a webhook gets a trial message, and is removed again', async () => {
+  test('a webhook gets a test message, and is removed again', async () => {
     let messages = 0
     await using server = createServer((_, response) => response.end(`${++messages}`)).listen(0, '127.0.0.1')
     await once(server, 'listening')

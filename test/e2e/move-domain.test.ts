@@ -1,5 +1,5 @@
 // Follows the guide "Move a domain" with a signed zone of 200 records, while a validating Unbound is asked for every
-// record each second and a reader uses HTTPS. test/domain-tools.ts tests further tools.
+// record each second and a visitor uses HTTPS. test/domain-tools.ts tests further tools.
 
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'

@@ -1,6 +1,6 @@
 // A short `npm run test:long -- chaos --neighbours` at a tenth of the rates, because other tests run beside it. In two
 // minutes of ordinary load the memory of the edges does not go on growing. Then misuse of all kinds breaks no request
-// of ordinary readers, the status of an edge names no client, and no edge returns a name that the registry does not
+// of ordinary visitors, the status of an edge names no client, and no edge returns a name that the registry does not
 // prove.
 
 import assert from 'node:assert/strict'
@@ -9,7 +9,7 @@ import { misuses } from '../chaos/neighbours/misuse.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
 import { ran } from '../harness/processes.ts'
 
-test('edges serve ordinary readers in constant memory, also beside clients that misuse them', {
+test('edges serve ordinary visitors in constant memory, also beside clients that misuse them', {
   skip: namespaceMissing(),
 }, async () => {
   const words = ['--minutes', '2.1', '--quiet', '0.95', '--rate', '0.1', '--json']

@@ -1,5 +1,5 @@
 // Six edges in network namespaces, with the round trips of six cities and 1 % packet loss. Coordinates converge,
-// content comes from the nearest provider, the network is split and healed, readers get edges near them, and several
+// content comes from the nearest provider, the network is split and healed, visitors get edges near them, and several
 // edges are killed at once. Every edge must still find the providers of every site.
 //
 // `npm run bench -- first-byte` measures how long content from other edges takes.

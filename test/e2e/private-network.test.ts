@@ -200,7 +200,7 @@ describe('a private network, from its guide alone', { skip: missing }, () => {
       })
   })
 
-  test('without the first server no page fails, and after a take-over the next publication works', async t => {
+  test('without the first server no page fails, and after a failover the next publication works', async t => {
     const [, publish, read] = await guide('Publish')
     const reading = new AbortController()
     const pages: string[] = []

@@ -1,4 +1,4 @@
-// What a stranger, or a member of another site, can read from a private network.
+// What an unauthenticated client, or a member of another site, can read from a private network.
 // Each thing that must stay private contains a marker.
 
 import assert from 'node:assert/strict'
@@ -102,7 +102,7 @@ const markedBlocks = Object.values(folders)
   .flatMap(files => Object.values(files))
   .flatMap(text => (text.includes(marker) && text.length < 1000 ? cidOf(text) : []))
 
-describe('a stranger at a private network', () => {
+describe('an unauthenticated client at a private network', () => {
   const stack = new AsyncDisposableStack()
   const client = createHttpClient({ connectionsMax: 4 })
   const roots: Record<string, string> = {}
@@ -305,7 +305,7 @@ describe('a stranger at a private network', () => {
     assert.equal((await visit(`http://${roots['open']}.ipfs.${network.suffix}/`)).text, 'for everybody')
   })
 
-  test('commands and the dashboard show versions to a member, and not to a stranger', async () => {
+  test('commands and the dashboard show versions to a member, and not to an unauthenticated client', async () => {
     for (const line of ['history open', `diff open ${preview.cid}`]) {
       assert.match(JSON.stringify(await network.json('ada', line)), new RegExp(marker), line)
       const { stdout, stderr } = await network.run('eve', `${line} --network ${network.suffix}`)
@@ -323,7 +323,7 @@ describe('a stranger at a private network', () => {
     assert.ok(!site.text.includes(marker))
   })
 
-  test('the resolver of a stranger checks public sites, and passes the others to an edge', async () => {
+  test('the resolver of an unauthenticated client checks public sites, and passes the others to an edge', async () => {
     const latest = (label: string) => ({ site: { contentCid: roots[label], sequence: 1 } })
     const meter = createMeter()
     const { handler } = await openSiteGateway(

@@ -86,7 +86,7 @@ test('deploy names its choices and limits, and refuses to lose what a service wr
   ])
 })
 
-test('each entrance gets the host and scheme of the visitor, at every edge and behind a site', async () => {
+test('each ingress gets the host and scheme of the visitor, at every edge and behind a site', async () => {
   await json('ada', 'publish site front')
   for (const edge of edges) {
     for (const [site, who] of Object.entries({ shop: 'web', 'shop-api': 'api', front: 'web' })) {
@@ -106,7 +106,7 @@ test('a volume begins with its folder, and keeps what was written', async () => 
   assert.equal((await exec('cat /uploads/new /data/new')).code, 0)
 })
 
-test('an entrance never replaces another site', async () => {
+test('an ingress never replaces another site', async () => {
   await json('ada', 'publish site shop-docs')
   await write({ 'other.yaml': composeWith(options.replace('api: api', 'docs: api')) })
   assert.match(

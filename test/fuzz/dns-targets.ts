@@ -1,4 +1,4 @@
-// The DNS code that processes input of strangers: messages, record data, the responder, zone transfer, master files and
+// The DNS code that processes untrusted input: messages, record data, the responder, zone transfer, master files and
 // presigned addresses.
 //
 // Not throwing is not enough. Each target also checks its result: what was read and written again is the same, and a

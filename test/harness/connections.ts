@@ -1,4 +1,4 @@
-// How readers connect: HTTP/1.1 with a new connection for each request, as scripts do, or with a kept one, as browsers
+// How visitors connect: HTTP/1.1 with a new connection for each request, as scripts do, or with a kept one, as browsers
 // do; HTTP/2 with all requests on one connection for each host. HTTP/1.1 runs with and without TLS.
 
 import * as http from 'node:http'
@@ -34,14 +34,14 @@ export interface ResponseEvents {
   failed(why: string): void
 }
 
-/** The connections of one reader. */
+/** The connections of one visitor. */
 export interface Connections {
   /** The returned function cancels the request. */
   sendRequest(question: Question, responseEvents: ResponseEvents): () => void
   close(): void
 }
 
-/** `localAddress` is the reader's own address, `authority` the PEM of the edges' certificate authority. */
+/** `localAddress` is the visitor's own address, `authority` the PEM of the edges' certificate authority. */
 export function openConnections(localAddress: string, authority: string): Connections {
   const kept = { plain: new http.Agent({ keepAlive: true }), secure: new https.Agent({ keepAlive: true }) }
   const sessions = new Map<string, http2.ClientHttp2Session>()

@@ -1,4 +1,4 @@
-// What readers ask of an edge or a resolver: HTTP, HTTPS and DNS. Each suite judges the answers by its own rules.
+// What visitors ask of an edge or a resolver: HTTP, HTTPS and DNS. Each suite judges the answers by its own rules.
 
 import type { ResolverOptions } from 'node:dns'
 import { Resolver } from 'node:dns/promises'

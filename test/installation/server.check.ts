@@ -74,7 +74,7 @@ describe('a server with the Debian package', () => {
     await guest.run('test ! -e /var/lib/inxt-trial')
   })
 
-  test('goes back from a release that passes the trial and then fails', async () => {
+  test('goes back from a release that passes the dry run and then fails', async () => {
     await refuses(upgradeWith('test "$3" != /var/lib/inxt || exit 1'), /The earlier release runs again/)
     await keepsNotes(notes)
   })

@@ -56,7 +56,7 @@ function section(route: RouteDefinition): string {
   const facts = [
     `Caller: ${route.caller}${route.action === undefined ? '' : `, with the right "${route.action}"`}.`,
     route.needsKey && 'A private network that requires keys refuses callers without one.',
-    route.isForTeam && 'A private network that is a team refuses strangers.',
+    route.isForTeam && 'A private network that is a team refuses unauthenticated clients.',
     rate && `Rate limit: ${rate.perS} requests per second, ${rate.burst} at once.`,
     body && `Body: ${typeof body === 'string' ? `\`${body}\`, ` : ''}at most ${sizeText(bytesMax!)}.`,
     typeof response === 'string' && `Response: \`${response}\`.`,

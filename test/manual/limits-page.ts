@@ -61,7 +61,7 @@ const rows: Record<Exclude<NamedAsLimit, Internal>, Row> & Partial<Record<Number
   'http.handshakesPerClientPerS': ['TLS handshakes of a client', 'the connection is closed'],
   'http.activeResponsesMax': ['concurrent responses', '503'],
   'http.headBytesMax': ['header of a request', '414 or 431'],
-  'http.rateMinBytesPerS': ['lowest speed of a reader', 'the connection is closed'],
+  'http.rateMinBytesPerS': ['lowest speed of a visitor', 'the connection is closed'],
   'origin.connectionsMax': ['concurrent requests to an origin', 'requests wait'],
   'origin.requestsPerSiteMax': [
     'concurrent requests to the origins of a site',

@@ -111,7 +111,7 @@ describe('Hardhat', { concurrency: true }, () => {
       })
       after(() => stack.disposeAsync())
 
-      test('a network is founded, and two edges register', async () => {
+      test('a network is created, and two edges register', async () => {
         const create = `network create --chain ${name} --domain ${suffix} --rpc ${url} --yes`
         await inxt(create)
         assert.match(await inxt(create), /Nothing was changed/)

@@ -1,5 +1,5 @@
 // The resolver of a household, installed as docs/resolver/installation.md says on an empty Debian 13 with
-// systemd-resolved. The network namespace of the test is the router, a laptop and a stranger.
+// systemd-resolved. The network namespace of the test is the router, a laptop and an unauthenticated client.
 
 import assert from 'node:assert/strict'
 import { mkdtemp, readFile, writeFile } from 'node:fs/promises'

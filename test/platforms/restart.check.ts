@@ -1,4 +1,4 @@
-// Restarts and upgrades edges under a real systemd, with the release archive. A reader counts what is refused, lost or
+// Restarts and upgrades edges under a real systemd, with the release archive. A visitor counts what is refused, lost or
 // answered wrongly, and measures its longest wait. It needs Debian's systemd-container and bubblewrap.
 
 import assert from 'node:assert/strict'
@@ -96,7 +96,7 @@ describe('a restart under systemd', () => {
     await serves()
   })
 
-  test('a stopped edge refuses readers, and stays stopped', async () => {
+  test('a stopped edge refuses visitors, and stays stopped', async () => {
     await first.run('systemctl stop inxt-edge')
     await until('it refuses', 5000, async () => (await outcomes()) === 'ECONNREFUSED' || undefined)
     assert.equal((await first.attempt('systemctl is-active inxt-edge')).stdout, 'inactive\n')
@@ -121,7 +121,7 @@ describe('a restart under systemd', () => {
     await first.run(`mv ${unit}.new ${unit}; systemctl daemon-reload`)
   })
 
-  test('one of two edges refuses its readers while it restarts, and lets none wait', async () => {
+  test('one of two edges refuses its visitors while it restarts, and lets none wait', async () => {
     await first.run(`echo later >site/later.txt; ${laptop} publish site mysite`)
     second = await boot('second')
     const join = `inxt edge join ${invitations.edge} --address 127.0.0.5 --as second`

@@ -1,4 +1,4 @@
-// A reader that asks an edge by every transport at a steady rate. It repeats nothing, so each loss shows.
+// A visitor that asks an edge by every transport at a steady rate. It repeats nothing, so each loss shows.
 
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'

@@ -1,4 +1,4 @@
-// Rule 7: `doctor` fails exactly when readers or changes do. Rule 8: following its hints repairs the fault.
+// Rule 7: `doctor` fails exactly when visitors or changes do. Rule 8: following its hints repairs the fault.
 
 import { delay } from '../../base/io/clock.ts'
 import type { CheckResult } from '../../client/check-result.ts'
@@ -30,7 +30,7 @@ export async function requirePassing(soak: Soak): Promise<void> {
     soak.report(new Violation(7, `doctor fails on ${server}, although all works: ${text(report)}`))
 }
 
-/** Compares the verdict with a reader and a publication. It is judged only if they fare alike before and after it. */
+/** Compares the verdict with a visitor and a publication. It is judged only if they fare alike before and after it. */
 export async function requireTrueVerdict(soak: Soak): Promise<void> {
   const server = soak.pick(soak.spared)
   if (server === undefined) return

@@ -75,7 +75,7 @@ export class Host {
     return callEdge({ address: this.address, httpPort: 80 }, edgeApi.status, { timeoutMs: 10_000 })
   }
 
-  /** Also has the stored versions, which a stranger does not see. */
+  /** Also has the stored versions, which an unauthenticated client does not see. */
   async ownStatus(): Promise<EdgeStatus> {
     return JSON.parse((await this.run('curl -sm 10 http://127.0.0.1:9480/status')).stdout)
   }

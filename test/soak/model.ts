@@ -1,4 +1,4 @@
-// What the network has confirmed. Each fact is one value that a reader can ask every edge for.
+// What the network has confirmed. Each fact is one value that a visitor can ask every edge for.
 //
 // A command that succeeds makes its value the only possible one. A refused command changes nothing. If a command ends
 // without a clear answer, it may take effect at any time until a later one succeeds, and cannot be undone afterwards.
@@ -19,7 +19,7 @@ export class Fact {
   readonly everPossible = new Set([absent])
   /** Whether a command has tried to change the fact since its last check. */
   isTouched = false
-  /** The commands for these values ended without a clear answer, and no reader has seen them yet. */
+  /** The commands for these values ended without a clear answer, and no visitor has seen them yet. */
   readonly #open = new Set<string>()
 
   constructor(name: string, read: Fact['read'], mayDiffer = false) {

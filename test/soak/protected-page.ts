@@ -1,6 +1,6 @@
 // Rule 11: no edge ever serves a protected page without its password. No fault is an excuse.
 //
-// The page gets its rule before the first fault. A stranger then keeps asking every edge for it, by each of its URLs
+// The page gets its rule before the first fault. An outsider then keeps asking every edge for it, by each of its URLs
 // in turn. Nothing here draws from the dice of the run.
 
 import { delay } from '../../base/io/clock.ts'
@@ -34,7 +34,7 @@ export class ProtectedPage {
     this.#site = site
   }
 
-  /** An edge that had lost the page would refuse the stranger too. Call it while no fault is in force. */
+  /** An edge that had lost the page would refuse the outsider too. Call it while no fault is in force. */
   requireOpening(): Promise<void> {
     const { browser, network } = this.#soak
     const fact = new Fact('the protected page', async address => {

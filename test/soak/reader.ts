@@ -1,6 +1,6 @@
-// Rule 2: a reader, through unbound and HTTPS, fails only while no edge that has the site can serve.
+// Rule 2: a visitor, through unbound and HTTPS, fails only while no edge that has the site can serve.
 //
-// Like a browser, the reader tries the next address if one accepts no connection, or dies during the request. An error
+// Like a browser, the visitor tries the next address if one accepts no connection, or dies during the request. An error
 // page or a failed handshake is a failure. During a fault, a replaced version may appear, but never a refused one.
 
 import { delay } from '../../base/io/clock.ts'

@@ -11,7 +11,7 @@ const memoryBytesMax = 400 * mebibyte
 const descriptorsMax = 300
 /** Pipes and sockets to the processes of one site's functions, values and database. */
 const siteDescriptorsMax = 12
-/** Allowance for each reader thread after the first. */
+/** Allowance for each worker after the first. */
 const threadMax = { memoryBytes: 80 * mebibyte, descriptors: 50 }
 /** An empty edge has the chain with its contracts, and its databases. */
 const emptyDiskBytesMax = 30 * mebibyte

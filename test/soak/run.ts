@@ -36,7 +36,7 @@ export interface SoakOptions extends RunOptions {
   readonly sites?: number
   /** Whether people also restore single things from backups. */
   readonly hasRestores?: boolean
-  /** Whether edges also restart with other numbers of reader threads. */
+  /** Whether edges also restart with other numbers of workers. */
   readonly variesThreads?: boolean
   /** Whether servers are also stolen, and keep running after their removal. */
   readonly hasThefts?: boolean
@@ -139,7 +139,7 @@ async function live(
   )
   while (soak.network.edges.length < servers) await addServer(soak)
   await soak.check('all')
-  // As in the guide. Its visit also orders the certificate of the suffix, which no reader of a site asks for.
+  // As in the guide. Its visit also orders the certificate of the suffix, which no visitor of a site asks for.
   await requirePassing(soak)
   await invite(soak, { role: 'administrator', sites: 'all' })
   for (const name of [...firstActions, ...(soak.network.hasHosting ? firstApplicationActions : [])]) {
@@ -147,7 +147,7 @@ async function live(
     assert.ok(soak.counts.has(name), `The action "${name}" was impossible, so its rules would go unchecked.`)
   }
   await page.protect()
-  // The founder of all sites, domains, keys and rules leaves first.
+  // The creator of all sites, domains, keys and rules leaves first.
   await invite(soak, { role: 'administrator', sites: 'all' })
   await remove(soak, soak.team.members[0]!, soak.team.members[1]!)
   for (const name of ['invite', 'make a key', 'preview']) await soak.act(name)

@@ -55,7 +55,7 @@ async function requireFact(edges: readonly Host[], fact: Fact): Promise<void> {
   }).catch(({ message }: Error) => Promise.reject(new Violation(1, message)))
 }
 
-/** Rule 5: until `change` ends, every edge gives each reader the same answer as before, at the first attempt. */
+/** Rule 5: until `change` ends, every edge gives each visitor the same answer as before, at the first attempt. */
 export async function requireSteady(
   edges: readonly Host[],
   facts: readonly Fact[],

@@ -196,7 +196,7 @@ async function changeRights(
   return soak.later(() => soak.insist(command).then(finish))
 }
 
-/** Removes a member with its keys and devices, or revokes one. Without a fault, readers check all answers meanwhile. */
+/** Removes a member with its keys and devices, or revokes one. Without a fault, visitors check all answers. */
 async function end(soak: Soak, actor: Actor, command: () => Promise<Outcome>): Promise<void> {
   const { team, network, endedKeys } = soak
   const ending: Actor[] = [...team.validKeys, ...team.validDevices].filter(({ maker }) => maker === actor)

@@ -1,4 +1,4 @@
-// The people of the soak test, their sites and domains, and how a reader finds out what an edge serves of each.
+// The people of the soak test, their sites and domains, and how a visitor finds out what an edge serves of each.
 
 import { createHash } from 'node:crypto'
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs'

@@ -1,5 +1,5 @@
 // The faults that are in force, and those that have ended since the network was last healthy. They are the only
-// excuses for a failed command or reader.
+// excuses for a failed command or visitor.
 
 import type { FaultCode } from '../../base/fault.ts'
 import type { Host } from './host.ts'
@@ -9,7 +9,7 @@ export interface Trouble {
   readonly codes: readonly FaultCode[]
   /** No other fault strikes these servers meanwhile. */
   readonly hosts: readonly Host[]
-  /** Whether the affected servers must still serve readers. */
+  /** Whether the affected servers must still serve visitors. */
   readonly isServing?: boolean
   /** Whether the affected servers are partitioned from the others. */
   readonly isCutOff?: boolean

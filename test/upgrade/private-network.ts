@@ -1,4 +1,4 @@
-// An earlier release founds a private network, whose three edges are then upgraded in turn. Visitors of a signed domain
+// An earlier release creates a private network, whose three edges are upgraded in turn. Visitors of a signed domain
 // notice nothing, and at each stage the commands and libraries of both releases work.
 
 import { projectRoot as present } from '../harness/processes.ts'
@@ -23,7 +23,7 @@ const lastCommands = [
 ]
 
 export async function upgradePrivateNetwork(earlier: string, stack: AsyncDisposableStack): Promise<void> {
-  beginStage('the earlier release founds a private network')
+  beginStage('the earlier release creates a private network')
   const servers = await Servers.open(stack)
   const create = `network create --domain ${suffix} --authority none --set hosting.run=on`
   await servers.startEdge(earlier, founder, create)
@@ -57,7 +57,7 @@ export async function upgradePrivateNetwork(earlier: string, stack: AsyncDisposa
 
   beginStage('the third edge is upgraded')
   await servers.startEdge(present, third, enter)
-  beginStage('the founder is upgraded')
+  beginStage('the first server is upgraded')
   await servers.startEdge(present, founder, create)
   await ada.checkNotes()
   await work(present, 'all-upgraded')

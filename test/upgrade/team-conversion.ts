@@ -19,7 +19,7 @@ const second = serverAt(2)
 const edges = [founder, second]
 
 export async function convertToTeam(earlier: string, stack: AsyncDisposableStack): Promise<void> {
-  beginStage('release 0.3.0 founds a private network')
+  beginStage('release 0.3.0 creates a private network')
   const servers = await Servers.open(stack)
   await servers.startEdge(earlier, founder, `network create --domain ${suffix} --authority none`)
   const enter = `edge join ${await servers.invite(earlier, founder, 'edge')}`

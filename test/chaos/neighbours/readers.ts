@@ -19,7 +19,7 @@ export interface Figures {
   failed: number
   /** Only the first failures are kept. */
   readonly failures: string[]
-  /** Queries and requests that were retried, as a resolver or a reader would. */
+  /** Queries and requests that were retried, as a resolver or a visitor would. */
   repeated: number
   /** Times to the last byte of the correct answer. */
   readonly ms: number[]
@@ -107,7 +107,7 @@ async function read(connections: Connections, edge: NetworkEdge, wanted: Wanted)
   }
 }
 
-/** A request without an answer in time, of the reader or of the origin. */
+/** A request without an answer in time, of the visitor or of the origin. */
 const timeoutStatus = new Set([408, 504])
 
 /**

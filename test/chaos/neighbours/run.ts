@@ -1,4 +1,4 @@
-// A neighbours run: ordinary readers and resolvers alone, then beside clients that misuse the edges in every known way.
+// A neighbours run: ordinary visitors and resolvers alone, then beside clients that misuse edges in every known way.
 //
 // Usage: `run.ts [--minutes N] [--quiet SHARE] [--only TEXT] [--rate FACTOR] [--costs] [--json]`.
 // SHARE is that of the time without misuse, and TEXT selects kinds of misuse. The exit code is 1 if an ordinary request

@@ -1,4 +1,4 @@
-// The readers, publishers and careless operators of one run, and its four rules (docs/internals/chaos.md).
+// The visitors, publishers and careless operators of one run, and its four rules (docs/internals/chaos.md).
 
 import { delay } from '../../../base/io/clock.ts'
 import { integerBelow, type Random, sample, seededRandom } from '../../../base/random.ts'

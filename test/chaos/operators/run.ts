@@ -71,7 +71,7 @@ async function live(
   const strike = async (): Promise<void> => {
     const random = seededRandom(seed)
     const drawn = drawFaults(names, random)
-    // Readers fill the caches of resolvers and edges first.
+    // Visitors fill the caches of resolvers and edges first.
     await delay(10_000)
     for (
       const endsAt = performance.now() + spanMs;

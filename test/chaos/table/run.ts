@@ -1,4 +1,4 @@
-// Runs the events of the table one after the other, and prints what the readers noticed of each. Healing belongs to
+// Runs the events of the table one after the other, and prints what the visitors noticed of each. Healing belongs to
 // the event: its row ends when all edges name each other and store the newest version again. All the while, Redis
 // clients check that the site's store is linearizable.
 

@@ -1,6 +1,6 @@
-// Readers that load a page again and again, as browsers behind a caching resolver do, and check what they get.
+// Visitors that load a page again and again, as browsers behind a caching resolver do, and check what they get.
 //
-// A reader asks the name servers in random order until one gives addresses, keeps them for their TTL, and tries the
+// A visitor asks the name servers in random order until one gives addresses, keeps them for their TTL, and tries the
 // next address only if a connection cannot be opened. A page is two files. Each must belong to a published version, and
 // to the newest one unless the response says otherwise.
 

@@ -1,4 +1,4 @@
-// What the events of the table share: a lab with one site, its readers, its publisher and a client of its values.
+// What the events of the table share: a lab with one site, its visitors, its publisher and a client of its values.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -47,7 +47,7 @@ export class Trial {
     return trial
   }
 
-  /** Lets the readers meet the present state. */
+  /** Lets the visitors meet the present state. */
   last(seconds: number): Promise<void> {
     return delay(1000 * seconds * this.#timeShare)
   }
