@@ -87,9 +87,7 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
   return {
     domains,
     deployKeys: owned.flatMap(({ label, delegate }) => (delegate === zeroAddress ? [] : label)),
-    followedKeys: names.flatMap(({ label, contenthash }) =>
-      followsPins(contenthash) ? label : [],
-    ),
+    followedKeys: names.flatMap(({ label, contenthash }) => (followsPins(contenthash) ? label : [])),
     ...(await readZones(chain, isRemoved ? touched : moved, leaver)),
     liveVersions: liveVersions.flat(),
     earlierEdges: edges.missing?.addresses.toSorted() ?? [],

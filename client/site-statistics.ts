@@ -1,8 +1,8 @@
 // Statistics of a site for its owner: the sums of what all edges counted.
 
-import { mapConcurrently } from '../base/concurrency/map-concurrently.ts'
 import type { UsageResponse } from '../base/api/publisher.ts'
 import { publisherApi } from '../base/api/publisher.ts'
+import { mapConcurrently } from '../base/concurrency/map-concurrently.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { counted } from '../base/text/counted.ts'
 import { dayOf, lastDays } from '../base/usage.ts'

@@ -1,7 +1,7 @@
 // Compares the addresses of name servers that the registrars of connected domains have (glue) with those of the edges.
 
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import {
@@ -46,14 +46,14 @@ export async function checkGlue(
   const glue: GlueChange[] = []
   const uncheckedDomains: string[] = []
   await mapConcurrently(byDomain, lookupsMax, async ([domain, ofDomain]) => {
-      const found = realClock.now() < endsAt ? await lookup.find(domain) : undefined
-      if (found === undefined || found.kind === 'unclear') uncheckedDomains.push(domain)
-      if (found?.kind !== 'delegated') return
-      const servers = found.hosts.map(({ name, addresses }) => ({
-        host: nameText(name).replace(/\.$/, ''),
-        addresses,
-      }))
-      glue.push(...ofDomain.flatMap(claim => glueChanges(claim, servers, edges, suffix)))
+    const found = realClock.now() < endsAt ? await lookup.find(domain) : undefined
+    if (found === undefined || found.kind === 'unclear') uncheckedDomains.push(domain)
+    if (found?.kind !== 'delegated') return
+    const servers = found.hosts.map(({ name, addresses }) => ({
+      host: nameText(name).replace(/\.$/, ''),
+      addresses,
+    }))
+    glue.push(...ofDomain.flatMap(claim => glueChanges(claim, servers, edges, suffix)))
   })
   return {
     glue: glue.sort((a, b) => a.host.localeCompare(b.host)),

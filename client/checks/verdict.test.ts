@@ -8,10 +8,7 @@ const address = '192.0.2.1'
 test('a fault of this machine comes first, and no failure advises anything else', () => {
   const cause = failed('address', 'the address is gone', 'Set it up again.')
   const waiting = changesFail('changes', 'the sequencer does not answer', 'Take over.')
-  const checks = causedBy(cause, [
-    ok('page', 'is served'),
-    waiting,
-  ])
+  const checks = causedBy(cause, [ok('page', 'is served'), waiting])
   assert.deepEqual(
     checks.map(({ name, state, hint }) => [name, state, hint]),
     [
@@ -37,7 +34,10 @@ test('a fault of this machine is left out only if a check of the network fails f
   assert.equal(isAmong([{ ...damage, what: 'in other words', edge: address }], damage, address), true)
   assert.equal(isAmong([{ ...damage, edge: '192.0.2.2' }], damage, address), false)
   const order = warning('certificate', 'the order was refused', 'Wait.')
-  assert.equal(isAmong([{ ...failed('certificate', 'has expired', ''), edge: address }], order, address), false)
+  assert.equal(
+    isAmong([{ ...failed('certificate', 'has expired', ''), edge: address }], order, address),
+    false,
+  )
   const split = failed('split', 'the edges have different chains', 'Repair it.')
   assert.equal(isAmong([changesFail('changes', 'in other words', '')], split, address), true)
   assert.equal(isAmong([ok('changes', 'can be made')], split, address), false)

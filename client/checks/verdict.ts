@@ -43,7 +43,10 @@ export function asWarning(result: CheckResult): CheckResult {
 
 /** Puts a fault of this machine first, and gives its hint to all failures: they may only follow from it. */
 export function causedBy(cause: CheckResult, others: readonly CheckResult[]): CheckResult[] {
-  return [asWarning(cause), ...others.map(one => (one.state === 'failed' ? { ...one, hint: cause.hint } : one))]
+  return [
+    asWarning(cause),
+    ...others.map(one => (one.state === 'failed' ? { ...one, hint: cause.hint } : one)),
+  ]
 }
 
 /** Checks that the network runs afresh, whereas an edge goes on reporting a corrected fault for minutes. */

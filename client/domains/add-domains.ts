@@ -3,8 +3,8 @@
 // All files are read and checked first. Then one transaction adds the domains, and each is imported as by
 // import-domain.ts, parents before their subdomains. A domain that fails does not stop the others.
 
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { resolve } from 'node:path'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { typedLine } from '../../base/io/shell.ts'

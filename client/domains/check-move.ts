@@ -1,8 +1,8 @@
 // Compares the answers of a domain's present name servers with those of the edges, and checks that validating
 // resolvers accept both while they use either (RFC 8901 §3).
 
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { equalBytes } from '../../base/bytes.ts'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { isFault } from '../../base/fault.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
 import { dnskeyText } from '../../resolver/changes/change-key.ts'

@@ -1,7 +1,7 @@
 // Certificates for the hosts of a domain whose name servers are still elsewhere.
 
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { wildcardFor } from '../../base/text/wildcard-names.ts'
 import { impliedNames, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
 import { targetOf } from '../../resolver/changes/name-index.ts'

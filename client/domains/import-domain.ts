@@ -180,7 +180,13 @@ export async function reviewImport(
   const { bound, warnings: mistakes } = await reviewZone(domain, sets, implied)
   const warnings = [...new Set([...planned.warnings, ...bound.map(({ text }) => text), ...mistakes])]
   const { edit, origins } = planned
-  return { plan: { domain, difference, changed, routine: imported.routine, warnings }, edit, origins, sets, bound }
+  return {
+    plan: { domain, difference, changed, routine: imported.routine, warnings },
+    edit,
+    origins,
+    sets,
+    bound,
+  }
 }
 
 /** Refuses what would break the domain, and stores the records unless it is a dry run. Faults as `importDomain`. */

@@ -1,9 +1,9 @@
 // Gets the records of a domain from its present name servers: by a transfer if they allow it, along the NSEC chain if
 // there is one, and otherwise by asking for common names.
 
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { randomBytes } from 'node:crypto'
 import { inTurn } from '../../base/concurrency/in-turn.ts'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
@@ -140,7 +140,9 @@ async function recordsAt(servers: readonly ListenAddress[], chain: ReadonlyMap<N
   const questions = [...chain].flatMap(([name, present]) =>
     present.filter(type => type !== types.RRSIG && type !== types.NSEC).map(type => ({ name, type })),
   )
-  const answers = await mapConcurrently(questions, queriesAtOnce, ({ name, type }) => askServers(servers, name, type))
+  const answers = await mapConcurrently(questions, queriesAtOnce, ({ name, type }) =>
+    askServers(servers, name, type),
+  )
   return answers.flatMap(({ records }) => records)
 }
 

@@ -55,7 +55,10 @@ export async function setUpTsig(chain: OpenChain, request: TsigRequest): Promise
     certificate: await wallet.sign(certificateText(network, by)),
   }
   const isOwner = (account: string): boolean => account === wallet.address
-  const zone = await RemoteZone.open(id, await edgesInRegistry(chain), { claimMs, readOwners: async () => isOwner })
+  const zone = await RemoteZone.open(id, await edgesInRegistry(chain), {
+    claimMs,
+    readOwners: async () => isOwner,
+  })
   await zone.change(
     { by: 'owner', sign: text => wallet.sign(text) },
     'give the secret to the edges',
@@ -64,5 +67,10 @@ export async function setUpTsig(chain: OpenChain, request: TsigRequest): Promise
     },
   )
   const name = id.domain
-  return { name, algorithm: keyAlgorithm, secret: secret.toString('base64'), fileText: keyStatement(name, secret) }
+  return {
+    name,
+    algorithm: keyAlgorithm,
+    secret: secret.toString('base64'),
+    fileText: keyStatement(name, secret),
+  }
 }

@@ -167,13 +167,15 @@ async function withUses(
     return undefined
   }
   if (keys.every(({ account }) => account === null)) return [...keys]
-  const uses = await usesAtEdges(session, warnings).catch(error => warn('no edge has reported when keys were used', error))
+  const uses = await usesAtEdges(session, warnings).catch(error =>
+    warn('no edge has reported when keys were used', error),
+  )
   return inBatches(keys, async key => {
     if (key.account === null) return key
     const usedAt =
       uses?.get(key.account) ??
-      (await lastTransactionAt(rpc, key.account, addresses.deployedAtBlock).catch(
-        error => warn(`the last transaction of ${key.name} is unknown`, error),
+      (await lastTransactionAt(rpc, key.account, addresses.deployedAtBlock).catch(error =>
+        warn(`the last transaction of ${key.name} is unknown`, error),
       ))
     return { ...key, usedAt: usedAt ?? null }
   })

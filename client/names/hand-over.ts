@@ -1,7 +1,7 @@
 // Offers the data of a site to the account that will own its name next.
 
-import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { handoverApi, offerMs, offerText } from '../../base/api/handover.ts'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge, endpointOf } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
@@ -64,17 +64,17 @@ export async function offerHandOver(chain: OpenChain, wallet: Wallet, label: str
   const unconfirmed: string[] = []
   let isShared = false
   await mapConcurrently(edges, concurrentMax, async edge => {
-      const address = edge.addresses[0]!
-      const answer = await callEdge(endpointOf(edge), handoverApi.offer, {
-        params: { name: label },
-        body,
-        timeoutMs,
-      }).catch(error => {
-        if (!isFault(error)) throw error
-        failures.push(`${address}: ${error.message}`)
-        unconfirmed.push(address)
-      })
-      if (answer?.isShared) isShared = true
+    const address = edge.addresses[0]!
+    const answer = await callEdge(endpointOf(edge), handoverApi.offer, {
+      params: { name: label },
+      body,
+      timeoutMs,
+    }).catch(error => {
+      if (!isFault(error)) throw error
+      failures.push(`${address}: ${error.message}`)
+      unconfirmed.push(address)
+    })
+    if (answer?.isShared) isShared = true
   })
   const head = `${failures.length} of ${edges.length} edges did not confirm.`
   const report = [head, ...failures.slice(0, listedMax)]

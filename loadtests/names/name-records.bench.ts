@@ -40,9 +40,7 @@ await onDevnet(['--chain-port', `${chainPort}`, '--no-examples'], async ({ folde
     for (let i = 0; i < questions; i++)
       await callEdge(edges[0]!, witnessApi.view, { query: { nonce: 'x'.repeat(16) } })
   })
-  console.log(
-    `questions to peers: ${perMonth(((asking / questions) * 86_400_000) / askMs)} for each edge`,
-  )
+  console.log(`questions to peers: ${perMonth(((asking / questions) * 86_400_000) / askMs)} for each edge`)
   const before = await statuses()
   const root = before.flatMap(({ content }) => content.holds)[0]!
   const publishing = await bytesOf(async () => {

@@ -49,7 +49,9 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
     const cause = own.find(
       ({ name, state }) => ['address', webServerCheck].includes(name) && state === 'failed',
     )
-    const additional = own.filter(one => one !== cause && !isAmong(network.checks, one, settings['edge.address']))
+    const additional = own.filter(
+      one => one !== cause && !isAmong(network.checks, one, settings['edge.address']),
+    )
     const checks = [...network.checks, ...additional.map(asWarning)]
     const role = await readRole(join(data, 'chain', 'role.json')).catch(withoutFault)
     const isOnlyServer = (role?.peers.length || opened.network.edges.length) <= 1
