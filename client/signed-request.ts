@@ -27,7 +27,7 @@ export async function withWallet<T>(
   return await use(chain, await chain.openWallet())
 }
 
-/** Opens the private way to all edges, for grants of the signer. Faults as `withWallet`. */
+/** Opens the encrypted channel to all edges, for grants of the signer. Faults as `withWallet`. */
 export async function openWayToEdges(request: SignedRequest, stack: AsyncDisposableStack) {
   const { network } = request
   const chain = stack.use(await openChainOf(request, network.edges))

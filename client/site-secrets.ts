@@ -81,7 +81,7 @@ export async function listSecrets(
 }
 
 /**
- * Sets or replaces secrets. If the edges of other operators could read them, `ask` must agree first. Faults: input/invalid,
+ * Sets or replaces secrets. If other operators could read them, `ask` must agree first. Faults: input/invalid,
  * input/declined, access/denied, name/taken, secret/refused, net/unreachable.
  */
 export async function setSecrets(request: SetSecretsRequest): Promise<void> {
@@ -123,7 +123,7 @@ function requireKey(key: string): void {
 }
 
 function requireValue(key: string, value: string): string {
-  // Reading has replaced bytes of another encoding by this character.
+  // Decoding turns invalid UTF-8 into this character.
   if (value.includes('\ufffd')) throw new Fault('input/invalid', `the value of ${key} is not in UTF-8`)
   const bytes = Buffer.byteLength(value)
   if (bytes === 0 || bytes > secretBytesMax)

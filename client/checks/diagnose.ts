@@ -26,7 +26,7 @@ export interface Diagnosis {
 
 export const usualRoots = settingDefinitions['domains.roots'].default.split(',')
 
-/** Says whether visitors are served and changes can be made. A failed check is a result, with a hint. Faults: name/*. */
+/** Says whether visitors are served and changes can be made. A failed check does not throw. Faults: name/*. */
 export async function diagnose(request: DiagnosisRequest): Promise<Diagnosis> {
   const { network, roots = usualRoots } = request
   const site =

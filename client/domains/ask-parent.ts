@@ -24,7 +24,7 @@ export interface Parent {
   readonly isDelegated: boolean
   /** Whether an edge answers for the domain, possibly because of its TXT record. */
   readonly isServed: boolean
-  /** Addresses of another provider's name servers. Partners are excluded: they have the zone and the keys of the edges. */
+  /** Addresses of another provider's name servers. Excludes partners, which have the edges' zone and keys. */
   readonly otherServers: readonly string[]
 }
 

@@ -259,7 +259,7 @@ export async function moveStepsOf(
   }
 }
 
-/** An earlier edge would answer with both families anyway, and so differently from the others. */
+/** An edge of an earlier release would answer with both families, unlike the others. */
 async function withKnownFamilies({ network }: DomainSession, imported: ImportedZone): Promise<ImportedZone> {
   const limited = imported.sets.filter(({ entries }) => entries.some(({ family }) => family))
   const missing =

@@ -37,7 +37,7 @@ export async function listKeys(request: KeysRequest & listing.KeyFilter): Promis
   return withKeySession(request, session => listing.listKeys(session, { site, hasEnded: request.hasEnded }))
 }
 
-/** Creates an API token for a team. The token is stored nowhere. Faults: input/invalid, access/denied, wallet/*, chain/*. */
+/** Creates an API token, which is stored nowhere. Faults: input/invalid, access/denied, wallet/*, chain/*. */
 export async function createKey(request: KeyRequest): Promise<NewKey> {
   const { name, domains = [], untilAt = null, edges } = request
   const sites = request.sites === 'all' ? 'all' : await Promise.all(request.sites.map(labelOf))

@@ -159,7 +159,7 @@ async function bundleByWrangler(
   entry: EntryOptions,
 ): Promise<Built | undefined> {
   const upload = await runWrangler(program, draft.root, config)
-  // A later Wrangler may read the configuration differently. What is refused already needs no second line.
+  // A later Wrangler may read the configuration differently. Skip what is already refused.
   const known = new Set([...bindingsOf(config), ...Object.keys(config.vars ?? {}), 'KV'])
   const others = upload.bindings.filter(
     ({ name, type, part }) => !(known.has(name) || part || type === 'inherit'),

@@ -32,7 +32,7 @@ export async function readConfig<S extends Schema>(root: string, file: string, s
   }
   if (Array.isArray(value)) throw new Fault('config/invalid', `${file} must be an object`)
   const config = parse(schema, value, 'config/invalid', file)
-  // Reading has replaced bytes of another encoding by this character. In comments they do no harm.
+  // Decoding turns invalid UTF-8 into this character, which is harmless in comments.
   if (JSON.stringify(config).includes('\ufffd'))
     throw new Fault('config/invalid', `${file} is not in UTF-8: save it in this encoding`)
   return config

@@ -19,7 +19,7 @@ export class ProjectSources {
     this.#ignored = ignored
   }
 
-  /** Runs the first build. Throws what that throws. */
+  /** Runs the first build. Rethrows its errors. */
   static async open(root: string, build: (() => Promise<void>) | undefined): Promise<ProjectSources> {
     const ignored = (await readOptionalText(join(root, '.gitignore'))) ?? ''
     const sources = new ProjectSources(root, ignored.split(/\r?\n/))

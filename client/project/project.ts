@@ -88,7 +88,7 @@ const toolFiles = [
 
 /**
  * For a project that names no output. A bare `functions/` two levels up may be unrelated, and must not be uploaded.
- * Wrangler takes that of the working folder, and leaving out a middleware could open the files behind it.
+ * Wrangler uses `functions/` of the working folder, and leaving out a middleware could open the files behind it.
  */
 function hasFunctionsFor(root: string, folder: string): boolean {
   const isRelated =

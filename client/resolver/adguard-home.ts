@@ -199,7 +199,7 @@ function convertAllowedClients(dns: Section, conversion: Conversion): void {
       return []
     }
     if (bits > 0) return text
-    // Otherwise the remaining entries could exclude the home.
+    // Otherwise the remaining entries could exclude the home network.
     conversion.omit(place, anyNetwork, text)
     return localNetworksWord
   })

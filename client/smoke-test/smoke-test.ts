@@ -22,7 +22,7 @@ export interface SmokeTarget {
   readonly overHttps?: boolean
   /** Counts a failed connection or handshake as a broken page. Otherwise it is the edge's fault, not the change's. */
   readonly testsEdge?: boolean
-  /** No page is begun after this time, in each round. The default is 20 s. */
+  /** Time limit of each round, after which no further page is requested. The default is 20 s. */
   readonly budgetMs?: number
   /** Time limit of one request. The default is 15 s. */
   readonly pageMs?: number
@@ -50,7 +50,7 @@ const defaultBudgetMs = 20_000
 const pausesMs = [250, 750, 2000]
 const namedMax = 10
 
-/** A block, a password and a maintenance page are what the owner wants. */
+/** A block, a password prompt and a maintenance page are intended, so they count as working. */
 const works = ({ status, isMaintenance, isLoop }: PageAnswer): boolean =>
   status !== null && !isLoop && (status < 500 || isMaintenance === true)
 

@@ -1,4 +1,4 @@
-// Has edges run a version before it is live, with the secrets and the data of the live site.
+// Asks edges to run a version before it is live, with the secrets and the data of the live site.
 //
 // The grant names this process as its holder, so an edge that receives it cannot use it at another one.
 

@@ -119,7 +119,7 @@ export function isHarmless(removal: Removal, choices: team.RemovalChoices): bool
   return [removal.names, removal.dnsKeys, removal.unreadDomains].every(list => list.length === 0)
 }
 
-/** Leaves out the chosen heir, the sites that were searched for services, and what an edge knew: none of it ends. */
+/** Leaves out the chosen heir, the sites that were searched for services, and what an edge knew: none is revoked. */
 const consequencesOf = (removal: Removal): object => ({
   ...removal,
   heir: undefined,

@@ -1,4 +1,4 @@
-// The limits of an invitation for which its maker names none.
+// The default limits of an invitation.
 
 export const usualInvitation = { hours: 24, uses: 20 } as const
 

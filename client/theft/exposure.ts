@@ -24,7 +24,7 @@ export interface Exposure {
   readonly secrets: readonly { readonly site: string; readonly key: string }[]
   /** Valid keys whose token or TSIG secret the server may have seen, named as for `revokeKey`. */
   readonly keys: readonly string[]
-  /** Members who got their place or their rights from the server, or from such a member. */
+  /** Members who got their membership or their rights from the server, or from such a member. */
   readonly members: readonly string[]
   /** Domains that the edges sign. */
   readonly signedDomains: readonly string[]

@@ -30,7 +30,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
-          description: Readers or changes are affected. `inxt doctor` names the cause and the solution.
+          description: Visitors or changes are affected. `inxt doctor` names the cause and the solution.
       - alert: EdgeNeedsAttention
         expr: inxt_warning{kind=~"space|limit|backup|endpoint|stalled|sandbox|application|partner|webhook|pages|ipv6|slow|repaired|file|account"} == 1 or inxt_problem{kind=~"stale"} == 1
         for: 5m
