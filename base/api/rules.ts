@@ -39,6 +39,30 @@ export const ruleLimits = {
 export const ruleActions = ['allow', 'block', 'maintenance', 'redirect', 'limit', 'password', 'auth'] as const
 export type RuleAction = (typeof ruleActions)[number]
 
+export interface RuleTraits {
+  /** Keeps some visitors from the content. */
+  readonly keepsOut: boolean
+  /** Protects the site, so commands warn when the rule is removed or weakened. */
+  readonly isProtective: boolean
+  /** Asks visitors to sign in, which needs HTTPS. */
+  readonly needsLogin: boolean
+  /** Added in emergencies, so the smoke test must not delay it. */
+  readonly isUrgent: boolean
+  /** Skipped for requests that match an `allow` rule without `skips`. */
+  readonly isSkippable: boolean
+}
+
+/** The compiler demands a row for each action. Classify actions here, not by comparing their names. */
+export const ruleTraits: Readonly<Record<RuleAction, RuleTraits>> = {
+  allow: { keepsOut: false, isProtective: false, needsLogin: false, isUrgent: false, isSkippable: true },
+  block: { keepsOut: true, isProtective: true, needsLogin: false, isUrgent: true, isSkippable: true },
+  maintenance: { keepsOut: true, isProtective: false, needsLogin: false, isUrgent: true, isSkippable: true },
+  redirect: { keepsOut: false, isProtective: false, needsLogin: false, isUrgent: false, isSkippable: false },
+  limit: { keepsOut: false, isProtective: true, needsLogin: false, isUrgent: false, isSkippable: true },
+  password: { keepsOut: true, isProtective: true, needsLogin: true, isUrgent: false, isSkippable: true },
+  auth: { keepsOut: true, isProtective: true, needsLogin: true, isUrgent: false, isSkippable: true },
+}
+
 /** A misspelt field would silently change what a rule protects. */
 const fields = <Entries extends v.ObjectEntries>(entries: Entries) =>
   v.strictObject(entries, ({ expected, input }) =>
@@ -267,6 +291,10 @@ export function featuresOf(rule: SiteRule): Feature[] {
 
 export const isNewerThan050 = (rule: SiteRule): boolean => featuresOf(rule).some(name => name !== 'rules')
 
-/** Whether a rule keeps some visitors from the content. */
-export const keepsOut = ({ action }: Pick<SiteRule, 'action'>): boolean =>
-  action !== 'allow' && action !== 'redirect' && action !== 'limit'
+export const keepsOut = ({ action }: Pick<SiteRule, 'action'>): boolean => ruleTraits[action].keepsOut
+
+export const isProtective = ({ action }: SiteRule): boolean => ruleTraits[action].isProtective
+
+/** Whether `rule` exempts the requests that it matches from rules with this action. */
+export const skipsAction = (rule: SiteRule, action: RuleAction): boolean =>
+  rule.action === 'allow' && (rule.skips?.includes(action) ?? ruleTraits[action].isSkippable)

@@ -1,6 +1,6 @@
 // Warns of clients that a new rule locks out although its conditions do not name them.
 
-import { keepsOut, type SiteRule } from '../../base/api/rules.ts'
+import { keepsOut, ruleTraits, type SiteRule } from '../../base/api/rules.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { applicationIn } from '../../edge/sites/redirects.ts'
@@ -45,7 +45,7 @@ export function callersWarning(name: string, origins: readonly string[]): string
 
 async function checkHttps(rule: SiteRule, { chain, edges, name }: Site): Promise<string | undefined> {
   const edge = edges.find(({ httpsPort }) => httpsPort !== 0)
-  if (edge === undefined || (rule.action !== 'password' && rule.action !== 'auth')) return undefined
+  if (edge === undefined || !ruleTraits[rule.action].needsLogin) return undefined
   const { suffix } = chain.addresses
   const hosts = rule.when?.hosts ?? [
     `${name}.${suffix}`,

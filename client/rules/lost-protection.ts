@@ -1,6 +1,6 @@
 // Compares two sets of rules, and names the protection that the second one lacks. Unclear cases count as lost.
 
-import type { RuleConditions, SiteRule } from '../../base/api/rules.ts'
+import { isProtective, type RuleConditions, type SiteRule, skipsAction } from '../../base/api/rules.ts'
 import { addressText, isInNetworks, parseIpNetwork } from '../../base/ip-address.ts'
 import { type Pattern, parsePattern } from '../../edge/sites/path-pattern.ts'
 import { type AccessRule, parseProxyFile } from '../../edge/sites/proxy-file.ts'
@@ -10,9 +10,6 @@ export interface Protection {
   readonly rules: readonly SiteRule[]
   readonly httpsOnly: boolean
 }
-
-export const isProtective = ({ action }: SiteRule): boolean =>
-  ['block', 'limit', 'password', 'auth'].includes(action)
 
 /** Reads a `_proxy.json`. An invalid one closes the site. */
 export function protectionOfFile(text = '{}'): Protection {
@@ -51,9 +48,9 @@ function visitorsOf(list: AccessRule['allow'] = []) {
 export function lostProtection(before: Protection, after: Protection): string[] {
   const isIn = ({ rules }: Protection, rule: SiteRule): boolean =>
     rules.some(other => isAsStrong(other, rule) && appliesToAllOf(other, rule))
-  const newExemptions = after.rules.flatMap(one => (one.action === 'allow' && !isIn(before, one) ? one : []))
+  const newExemptions = after.rules.filter(one => one.action === 'allow' && !isIn(before, one))
   const isKept = (rule: SiteRule): boolean =>
-    !newExemptions.some(({ skips }) => skips?.some(one => one === rule.action) ?? true) &&
+    !newExemptions.some(exemption => skipsAction(exemption, rule.action)) &&
     (rule.when?.paths ?? ['/*']).every(path =>
       isIn(after, { ...rule, when: { ...rule.when, paths: [path] } }),
     )
@@ -81,7 +78,8 @@ function isAsStrong(rule: SiteRule, other: SiteRule): boolean {
       return other.action === 'auth' && rule.url === other.url
     case 'allow':
       return other.action === 'allow' && `${rule.skips}` === `${other.skips}`
-    default:
+    case 'maintenance':
+    case 'redirect':
       return false
   }
 }

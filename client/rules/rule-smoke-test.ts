@@ -1,6 +1,6 @@
 // Applies the smoke test (client/smoke-test/) to the addition and the removal of a rule.
 
-import { keepsOut, type SiteRule } from '../../base/api/rules.ts'
+import { keepsOut, ruleTraits, type SiteRule } from '../../base/api/rules.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { isSafeToRequest } from '../../base/smoke-test-paths.ts'
 import type { Page } from '../smoke-test/choose-pages.ts'
@@ -45,7 +45,7 @@ export async function addIfWorking<Result>(
   const own = pageOfRule(step.rule, siteHost)
   const isOwn = ({ host, path }: Page): boolean => host === own.host && path === own.path
   const pages = isSafeToRequest(own.path) ? [own, ...site.pages.filter(page => !isOwn(page))] : site.pages
-  const isUrgent = step.rule.action === 'block' || step.rule.action === 'maintenance'
+  const { isUrgent } = ruleTraits[step.rule.action]
   const before = await visitPages({
     ...site,
     pages,

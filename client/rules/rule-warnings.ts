@@ -1,8 +1,8 @@
 // Says where a new rule protects less, or more, than its owner may expect.
 
-import type { SiteRule } from '../../base/api/rules.ts'
+import { isProtective, ruleTraits, type SiteRule, skipsAction } from '../../base/api/rules.ts'
 import { ruleSummary } from './describe-rule.ts'
-import { appliesToAllOf, isProtective } from './lost-protection.ts'
+import { appliesToAllOf } from './lost-protection.ts'
 
 interface SiteFacts {
   /** The site's host below the suffix. */
@@ -14,7 +14,7 @@ interface SiteFacts {
 export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFacts): Generator<string> {
   const { action, when, unless } = rule
   const isForInsiders =
-    action === 'password' || action === 'auth' || (action === 'block' && unless?.addresses)
+    ruleTraits[action].needsLogin || (action === 'block' && unless?.addresses)
   if (isForInsiders) {
     if (when?.hosts?.includes(host) === false)
       yield `The rule leaves the other hosts of the site open, such as ${host}. They may show the same pages.`
@@ -29,7 +29,7 @@ export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFact
   if (action === 'limit' && rule.statuses?.some(status => status.startsWith('5')))
     yield 'The rule counts server errors, so an outage of the site can ban ordinary visitors.'
   for (const { id, rule: other } of others) {
-    if (other.action === 'allow' && isProtective(rule) && (other.skips?.some(one => one === action) ?? true))
+    if (isProtective(rule) && skipsAction(other, action))
       yield `Rule ${id} exempts some requests from this rule (${ruleSummary(other)}).`
     if (rule.action !== 'password' || other.action !== 'password') continue
     if (!appliesToAllOf(rule, other) && !appliesToAllOf(other, rule)) continue

@@ -1,7 +1,7 @@
 // Lists, adds and removes the rules of a site. None of this needs a folder, a publication or a transaction.
 
 import { randomBytes } from 'node:crypto'
-import { isInForce, keepsOut, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
+import { isInForce, isProtective, keepsOut, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
@@ -11,7 +11,6 @@ import type { SiteRequest } from '../site-request.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
 import { confirmWeakening, readLiveProtection } from './keep-protection.ts'
 import { findLockouts } from './lockouts.ts'
-import { isProtective } from './lost-protection.ts'
 import { warnOfOldCountries } from './old-countries.ts'
 import { isSameRule, requirePasswordExpires, secretFor, secretPrefix } from './password-rules.ts'
 import { type RuleEvent, ruleHistory } from './rule-changes.ts'

@@ -12,6 +12,7 @@ import { type RequestContext, required } from '../request-context.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { type Answer, fieldValue, type IngressResponse, isNamed, withChanges } from '../semantics/message.ts'
 import { ClientLimits, type LimitMemory } from './client-limits.ts'
+import { effectTraits } from './packed-rules.ts'
 import { missingSecret, type PasswordRule, type Secrets } from './password-cookie.ts'
 import { passwordForm } from './password-form.ts'
 import { hasUserNames, isAccepted } from './passwords.ts'
@@ -88,7 +89,7 @@ export class AccessGuard {
     if (!matching.some(rule => rule.keepsOut)) return next(context)
     // Outside a team, `_proxy.json` does not hide published files.
     const hidesFiles = !set.isOfVersion || this.sources.isTeam()
-    const logins = binding.filter(({ effect }) => effect.action === 'password' || effect.action === 'auth')
+    const logins = binding.filter(({ effect }) => effectTraits[effect.action].needsLogin)
     return this.#logIn(context, set, logins, admitted =>
       andThen(next(admitted), response =>
         hidesFiles || response.isRelayed ? withoutSharing(response) : response,
@@ -143,6 +144,8 @@ export class AccessGuard {
       case 'ban':
         return this.limits.findBan(context, id)
       default:
+        // These refuse nothing here. A new action needs a case above, or an entry here.
+        effect.action satisfies 'allow' | 'private' | 'password' | 'auth'
         return undefined
     }
   }
@@ -224,7 +227,7 @@ export class AccessGuard {
 
 function skips({ effect: allow }: RuleMatcher, { effect }: RuleMatcher): boolean {
   const action = effect.action === 'ban' ? 'limit' : effect.action
-  return allow.action === 'allow' && (allow.skips?.some(one => one === action) ?? action !== 'redirect')
+  return allow.action === 'allow' && (allow.skips?.some(one => one === action) ?? effectTraits[action].isSkippable)
 }
 
 /** Names the rule in the request log. */

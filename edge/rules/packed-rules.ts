@@ -1,6 +1,6 @@
 // The common form of a site's rules and of the access rules in `_proxy.json`. It can be sent to a thread.
 
-import type { RuleConditions, SiteRule } from '../../base/api/rules.ts'
+import { type RuleConditions, type RuleTraits, ruleTraits, type SiteRule } from '../../base/api/rules.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
 import type { AccessRule } from '../sites/proxy-file.ts'
 import { type AddressSet, addressSetOf, unionOf } from './address-set.ts'
@@ -12,6 +12,12 @@ export type Conditions = Omit<RuleConditions, 'addresses'> & { readonly addresse
  * the same id has banned.
  */
 export type Effect = SiteRule | { readonly action: 'private' } | { readonly action: 'ban' }
+
+export const effectTraits: Readonly<Record<Effect['action'], RuleTraits>> = {
+  ...ruleTraits,
+  private: ruleTraits.block,
+  ban: ruleTraits.limit,
+}
 
 export interface PackedRule {
   readonly id: string

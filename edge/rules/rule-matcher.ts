@@ -1,12 +1,11 @@
 // Compares a request with the conditions of one rule. In doubt, a rule that refuses applies, and one that admits does
 // not. Countries are compared last and apart, because their database may have to be read first.
 
-import { keepsOut } from '../../base/api/rules.ts'
 import { destinationOf, isCopyOrMove } from '../proxy/webdav-destination.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { fieldLines, fieldValue, type IngressRequest } from '../semantics/message.ts'
 import { hasAddress } from './address-set.ts'
-import type { Conditions, Effect, PackedRule } from './packed-rules.ts'
+import { type Conditions, type Effect, effectTraits, type PackedRule } from './packed-rules.ts'
 import { mayHaveParameter, type NamedValue, Query, surelyHasParameter, valueTest } from './query-matcher.ts'
 import { namesOfFile, RulePaths, readingsOf, type Segments } from './rule-paths.ts'
 
@@ -73,7 +72,7 @@ export class RuleMatcher {
     this.when = when
     this.unless = unless
     this.paths = (when.paths ?? unless.paths) && new RulePaths(when.paths, unless.paths)
-    this.keepsOut = effect.action === 'private' || (effect.action !== 'ban' && keepsOut(effect))
+    this.keepsOut = effectTraits[effect.action].keepsOut
     this.#visitorTests = visitorTests(when, effect.action === 'allow')
     this.#exemptions = visitorTests(unless, effect.action !== 'allow')
     const conditions = [...Object.values(when), ...Object.values(unless)].filter(Boolean)
