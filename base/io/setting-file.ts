@@ -2,13 +2,16 @@
 
 import { Fault, isFault } from '../fault.ts'
 
-/** Runs a reader whose Faults name the file, and adds the name of the setting to them. */
+/** An error that names its setting already. */
+export class SettingFault extends Fault {}
+
+/** Runs a function whose Faults name the file, and adds the name of the setting to them. */
 export async function readForSetting<T>(setting: string, read: () => Promise<T>): Promise<T> {
   try {
     return await read()
   } catch (error) {
-    if (!isFault(error) || error.message.startsWith(`${setting}: `)) throw error
+    if (!isFault(error) || error instanceof SettingFault) throw error
     const { code, message, meaning, hint, cause } = error
-    throw new Fault(code, `${setting}: ${message}`, { meaning, hint, cause })
+    throw new SettingFault(code, `${setting}: ${message}`, { meaning, hint, cause })
   }
 }

@@ -13,8 +13,7 @@ interface SiteFacts {
 
 export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFacts): Generator<string> {
   const { action, when, unless } = rule
-  const isForInsiders =
-    ruleTraits[action].needsLogin || (action === 'block' && unless?.addresses)
+  const isForInsiders = ruleTraits[action].needsLogin || (action === 'block' && unless?.addresses)
   if (isForInsiders) {
     if (when?.hosts?.includes(host) === false)
       yield `The rule leaves the other hosts of the site open, such as ${host}. They may show the same pages.`

@@ -8,7 +8,7 @@ import { errorPage } from '../error-page.ts'
 import { contextOf, type IngressStep, required } from '../request-context.ts'
 import { type Authority, validateHead } from '../semantics/host-and-port.ts'
 import { emptyResponse, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
-import { malformedTarget, parseTarget, type Target } from '../semantics/request-target.ts'
+import { MalformedTarget, parseTarget, type Target } from '../semantics/request-target.ts'
 import { siteMethods } from './allowed-methods.ts'
 
 const domainPath = /^\/inxt\/domains\/(?:[\w.-]|%2F)+(?:\/[\w-]+)*(?:\?|$)/i
@@ -40,7 +40,7 @@ export function fitPathsOnly(): IngressStep {
 }
 
 export function unfitPath(why: string): IngressResponse {
-  return invalidRequest(malformedTarget(why))
+  return invalidRequest(new MalformedTarget(why))
 }
 
 function validate(request: IngressRequest): { target: Target; authority: Authority } {

@@ -110,18 +110,21 @@ function follow(
 export function resultOfRefusal(what: string): CheckResult {
   if (what === protocolPhrases.privateAddress) return notChecked(`${what}: see origin.privateNetworks`)
   if (what === protocolPhrases.forbiddenPort) return notChecked(`${what}: see origin.ports`)
-  return what.startsWith('the secret ') ? failing(what) : notChecked(what)
+  return notChecked(what)
 }
 
-function resultOfFailure({ failure, what, isOfHost }: OriginFailure, check: OriginCheck): CheckResult {
-  if (failure === 'refused') return resultOfRefusal(what)
-  if (/^connect e(mfile|nfile|nobufs|addrnotavail)$/.test(what))
-    return notChecked('the edge cannot open a connection')
+/** Errors that mean that the edge itself lacks descriptors, buffers or ports. */
+const shortageCodes = ['EMFILE', 'ENFILE', 'ENOBUFS', 'EADDRNOTAVAIL']
+
+function resultOfFailure(outcome: OriginFailure, check: OriginCheck): CheckResult {
+  const { failure, what, connectCode = '', isOfHost } = outcome
+  if (failure === 'refused') return outcome.isOfSecret ? failing(what) : resultOfRefusal(what)
+  if (shortageCodes.includes(connectCode)) return notChecked('the edge cannot open a connection')
   // A server for gRPC alone answers, but not in HTTP/1.1.
   if (failure === 'malformed' && check.isDefault) return healthy
   return {
-    ...failing(what === 'connect econnrefused' ? 'its port is closed' : what),
-    isTimeout: failure === 'silent' || what.includes('timed out'),
+    ...failing(connectCode === 'ECONNREFUSED' ? 'its port is closed' : what),
+    isTimeout: failure === 'silent' || outcome.isTimeout === true,
     isOfHost: isOfHost === true,
     mayBeOtherHost: isOfHost === true || failure === 'broken',
   }

@@ -70,6 +70,12 @@ export interface OriginAnswer {
 export interface OriginFailure {
   readonly failure: 'down' | 'silent' | 'broken' | 'malformed' | 'refused' | 'busy'
   readonly what: string
+  /** Code of the system error if no TCP connection was made, such as `ECONNREFUSED`. */
+  readonly connectCode?: string | undefined
+  /** Whether connecting or the TLS handshake took too long. */
+  readonly isTimeout?: boolean
+  /** Whether a secret that the site's settings name is missing or invalid. */
+  readonly isOfSecret?: boolean
   /** TLS failed for the host that this visitor named, so the server may work for others. */
   readonly isOfHost?: boolean
   /** Whether the origin is an application that its owner has stopped. */

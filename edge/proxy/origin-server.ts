@@ -64,12 +64,12 @@ export function openServer(
   })
   const send = (request: OriginRequest, secrets: Values) => {
     const missing = needed.find(name => !Object.hasOwn(secrets, name))
-    if (missing !== undefined) return refusal(`the secret ${missing} is not set`)
+    if (missing !== undefined) return secretRefusal(`the secret ${missing} is not set`)
     const fields = [...request.fields.filter(([name]) => !ownNames.has(spelling(name))), ...ownHost]
     if (request.client !== '') fields.push([addressHeader, request.client])
     for (const [name, secret] of secretHeaders) {
       const value = secrets[secret]!.trim()
-      if (!/^[ -~]+$/.test(value)) return refusal(`the secret ${secret} is not one line of ASCII`)
+      if (!/^[ -~]+$/.test(value)) return secretRefusal(`the secret ${secret} is not one line of ASCII`)
       fields.push([name, value])
     }
     certificate = clientCertificate && secrets[clientCertificate]
@@ -101,3 +101,4 @@ export function readSecrets(
 }
 
 const refusal = (what: string): OriginFailure => ({ failure: 'refused', what })
+const secretRefusal = (what: string): OriginFailure => ({ ...refusal(what), isOfSecret: true })

@@ -20,7 +20,6 @@ import type { RuleMatcher, Visit } from './rule-matcher.ts'
 import {
   closed,
   forbidden,
-  isBanPage,
   maintenance,
   passwordRequired,
   redirect,
@@ -100,7 +99,7 @@ export class AccessGuard {
   #counted(context: RequestContext, rules: readonly RuleMatcher[], answer: Answer): Answer {
     return andThen(answer, response => {
       // A ban would otherwise renew itself.
-      if (isBanPage(response)) return response
+      if (response.isBanPage) return response
       for (const { id, effect } of rules)
         if (effect.action === 'limit') this.limits.countResponse(context, id, effect, response.status)
       return response
@@ -227,7 +226,9 @@ export class AccessGuard {
 
 function skips({ effect: allow }: RuleMatcher, { effect }: RuleMatcher): boolean {
   const action = effect.action === 'ban' ? 'limit' : effect.action
-  return allow.action === 'allow' && (allow.skips?.some(one => one === action) ?? effectTraits[action].isSkippable)
+  return (
+    allow.action === 'allow' && (allow.skips?.some(one => one === action) ?? effectTraits[action].isSkippable)
+  )
 }
 
 /** Names the rule in the request log. */

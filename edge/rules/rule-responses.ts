@@ -95,21 +95,17 @@ export function tooMany({ count, periodS }: Rate): IngressResponse {
   return errorPage(text, [['Retry-After', `${waitS}`]])
 }
 
-const banTitle = 'Your address is temporarily banned'
-
-export const isBanPage = ({ failure }: IngressResponse): boolean => failure?.startsWith(banTitle) === true
-
 export function banned(leftMs: number): IngressResponse {
   const waitS = Math.ceil(leftMs / 1000)
   const wait = waitS < 120 ? `${waitS} s` : `${Math.ceil(waitS / 60)} minutes`
   const text = {
     status: 429,
-    title: banTitle,
+    title: 'Your address is temporarily banned',
     what: 'It has sent too many requests, or too many that failed.',
     meaning: 'The site refuses its requests until the ban ends.',
     hint: `Try again in ${wait}, or ask the owner of the site.`,
   }
-  return errorPage(text, [['Retry-After', `${waitS}`]])
+  return { ...errorPage(text, [['Retry-After', `${waitS}`]]), isBanPage: true }
 }
 
 export function passwordRequired(host: string): IngressResponse {

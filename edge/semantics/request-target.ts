@@ -33,7 +33,7 @@ export function parseTarget(method: string, text: string): Target {
     const hint = `Use a URL of at most ${targetLengthMax} characters.`
     throw new Fault('bytes/too-large', `The URL has ${text.length} characters.`, { hint })
   }
-  if (!/^[\x21\x22\x24-\x7e]+$/.test(text)) throw malformedTarget('has a character that must be encoded')
+  if (!/^[\x21\x22\x24-\x7e]+$/.test(text)) throw new MalformedTarget('has a character that must be encoded')
   if (text === '*' && method === 'OPTIONS') {
     return {
       form: 'asterisk',
@@ -47,7 +47,7 @@ export function parseTarget(method: string, text: string): Target {
   }
   if (text.startsWith('/')) return parsePath('origin', undefined, text)
   const absolute = /^https?:\/\/([^/?]+)(.*)$/i.exec(text)
-  if (!absolute) throw malformedTarget('is neither a path nor an http address')
+  if (!absolute) throw new MalformedTarget('is neither a path nor an http address')
   const rest = absolute[2]!
   const path = rest.startsWith('/') ? rest : `/${rest}`
   return parsePath('absolute', parseAuthority(absolute[1]!), path)
@@ -56,7 +56,7 @@ export function parseTarget(method: string, text: string): Target {
 /** Like `parseTarget`, and refuses a path that no file can have. */
 export function parseFileTarget(text: string): Target {
   const target = parseTarget('GET', text)
-  if (target.unfit !== undefined) throw malformedTarget(target.unfit)
+  if (target.unfit !== undefined) throw new MalformedTarget(target.unfit)
   return target
 }
 
@@ -121,14 +121,14 @@ function parsePath(form: Target['form'], authority: Authority | undefined, text:
 }
 
 function refuseDots(segment: string): void {
-  if (segment === '.' || segment === '..') throw malformedTarget('has a "." or ".." segment')
+  if (segment === '.' || segment === '..') throw new MalformedTarget('has a "." or ".." segment')
 }
 
 /** Returns one character for each octet. */
 function percentDecode(text: string): string {
-  if (/%(?![0-9a-fA-F]{2})/.test(text)) throw malformedTarget('has a "%" without two hexadecimal digits')
+  if (/%(?![0-9a-fA-F]{2})/.test(text)) throw new MalformedTarget('has a "%" without two hexadecimal digits')
   const octets = decodeOctets(text)
-  if (octets.includes('\0')) throw malformedTarget('has a NUL')
+  if (octets.includes('\0')) throw new MalformedTarget('has a NUL')
   return octets
 }
 
@@ -139,6 +139,12 @@ export function decodeOctets(text: string): string {
   )
 }
 
-export function malformedTarget(what: string): Fault {
-  return new Fault('bytes/malformed', `The address ${what}.`, { hint: 'Check the link.' })
+export class MalformedTarget extends Fault {
+  /** The end of the sentence "The address …". */
+  readonly flaw: string
+
+  constructor(flaw: string) {
+    super('bytes/malformed', `The address ${flaw}.`, { hint: 'Check the link.' })
+    this.flaw = flaw
+  }
 }

@@ -7,7 +7,7 @@
 // Patterns without placeholders are found by one look-up; the others are tried one by one, and their number is limited.
 
 import { isFault } from '../../base/fault.ts'
-import { parseFileTarget } from '../semantics/request-target.ts'
+import { MalformedTarget, parseFileTarget } from '../semantics/request-target.ts'
 
 interface Part {
   readonly kind: 'literal' | 'name'
@@ -83,7 +83,8 @@ export function parsePattern(text: string): Pattern | string {
     const names = namesOf(pattern)
     return new Set(names).size === names.length ? pattern : 'has the same placeholder twice'
   } catch (error) {
-    if (isFault(error)) return error.message.replace(/^The address /, '').replace(/\.$/, '')
+    if (error instanceof MalformedTarget) return error.flaw
+    if (isFault(error)) return error.message.replace(/\.$/, '')
     throw error
   }
 }

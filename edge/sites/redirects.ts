@@ -10,6 +10,7 @@
 import { isFault } from '../../base/fault.ts'
 import {
   formatPath,
+  MalformedTarget,
   parseFileTarget,
   parseTarget,
   splitAtEncodedSlashes,
@@ -437,8 +438,8 @@ function parseAddress(address: string, isAtOrigin = false): Target | string {
   try {
     return isAtOrigin ? parseTarget('GET', address) : parseFileTarget(address)
   } catch (error) {
-    if (isFault(error))
-      return error.message.replace(/^The address/, 'the address to lead to').replace(/\.$/, '')
+    if (error instanceof MalformedTarget) return `the address to lead to ${error.flaw}`
+    if (isFault(error)) return error.message.replace(/\.$/, '')
     throw error
   }
 }

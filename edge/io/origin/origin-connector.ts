@@ -89,7 +89,7 @@ export class Connector {
     const dial = (host: string): Socket =>
       credentials ? connectWith(credentials, { ...to, host }, protocol, name) : connectPlain({ ...to, host })
     const attempts = new AbortController()
-    const giveUp = (): void => attempts.abort(new Error('the connection timed out'))
+    const giveUp = (): void => attempts.abort(new ConnectTimeout('the connection timed out'))
     const timer = setTimeout(giveUp, connectMs)
     signal?.addEventListener('abort', giveUp)
     try {
@@ -169,6 +169,8 @@ function readInto(received: (bytes: Buffer) => void): OnReadOpts {
 /** The origin accepts connections, but not for this version of HTTP. */
 export class ProtocolMissing extends Error {}
 
+class ConnectTimeout extends Error {}
+
 export function failureOf(
   error: Error & { code?: string; syscall?: string; isOfHost?: boolean },
   connected: boolean,
@@ -183,5 +185,7 @@ export function failureOf(
   if (error.code === 'ERR_SSL_TLSV1_ALERT_NO_APPLICATION_PROTOCOL')
     return { failure: 'malformed', what: 'it does not offer the version of HTTP that this request needs' }
   if (error.isOfHost && !connected) return { failure: 'down', what, isOfHost: true }
-  return { failure: connected ? 'broken' : 'down', what }
+  const failure = connected ? 'broken' : 'down'
+  if (error instanceof ConnectTimeout) return { failure, what, isTimeout: true }
+  return message ? { failure, what } : { failure, what, connectCode: error.code }
 }

@@ -91,7 +91,17 @@ class RequestHost {
   }
 
   #respond(id: number, running: Running, response: IngressResponse): void {
-    const { status, fields, sizeBytes, body, trailers, tunnel, failure, isRelayed = false } = response
+    const {
+      status,
+      fields,
+      sizeBytes,
+      body,
+      trailers,
+      tunnel,
+      failure,
+      isBanPage,
+      isRelayed = false,
+    } = response
     running.tunnel = tunnel
     const isStreamed =
       body !== undefined &&
@@ -102,7 +112,16 @@ class RequestHost {
     else if (tunnel === undefined) ended()
     const bytes = !isStreamed && body !== undefined ? new Uint8Array(body as Uint8Array) : undefined
     const { trace } = running.request
-    const head = { status, fields, sizeBytes, isRelayed, failure, trace, source: response.source?.() }
+    const head = {
+      status,
+      fields,
+      sizeBytes,
+      isRelayed,
+      failure,
+      isBanPage,
+      trace,
+      source: response.source?.(),
+    }
     this.#post(
       { kind: 'response', id, response: { ...head, bytes, isStreamed, hasTunnel: tunnel !== undefined } },
       bytes === undefined ? [] : [bytes.buffer],

@@ -25,7 +25,7 @@ export type SentRequest = Pick<
 
 export type SentResponse = Pick<
   IngressResponse,
-  'status' | 'fields' | 'sizeBytes' | 'isRelayed' | 'failure'
+  'status' | 'fields' | 'sizeBytes' | 'isRelayed' | 'failure' | 'isBanPage'
 > & {
   readonly trace: RequestTrace
   readonly bytes: Uint8Array | undefined

@@ -102,6 +102,7 @@ export class RemoteHandler {
       sizeBytes,
       isRelayed,
       failure: sent.failure,
+      isBanPage: sent.isBanPage,
       source: () => sent.source,
       body: body?.stream ?? bytes,
       ...(body && { trailers: () => body.trailers() }),

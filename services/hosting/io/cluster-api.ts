@@ -10,6 +10,7 @@ import { KubeConfig } from '@kubernetes/client-node/dist/config.js'
 import { type ChannelSocket, WebSocketHandler } from '@kubernetes/client-node/dist/web-socket-handler.js'
 import { Fault } from '../../../base/fault.ts'
 import { http } from '../../../base/io/node-http.ts'
+import { SettingFault } from '../../../base/io/setting-file.ts'
 import { type ClusterObject, type Kind, kinds } from '../kubernetes/application-objects.ts'
 
 /** Everybody can read the message. The cluster's own words may quote private values, so they are in `details`. */
@@ -50,10 +51,10 @@ export class ClusterApi {
       // The message of a parser would quote lines with keys.
       const { code = 'it is not a kubeconfig', mark } = error as { code?: string; mark?: { line: number } }
       const place = mark === undefined ? kubeconfig : `${kubeconfig}:${mark.line + 1}`
-      throw new Fault('config/invalid', `hosting.kubeconfig: ${place} cannot be read: ${code}`)
+      throw new SettingFault('config/invalid', `hosting.kubeconfig: ${place} cannot be read: ${code}`)
     }
     if (!this.#config.getCurrentCluster()?.server.startsWith('https://'))
-      throw new Fault(
+      throw new SettingFault(
         'config/invalid',
         `hosting.kubeconfig: the current context of ${kubeconfig} names no HTTPS server`,
       )
