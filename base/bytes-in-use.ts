@@ -1,7 +1,7 @@
-// Finds large values that readers still hold, so that they are not loaded or copied a second time.
+// Finds large values that responses still hold, so that they are not loaded or copied a second time.
 //
-// A thousand slow readers of one file then share its bytes. The references are weak: each value in use costs a map
-// entry, and none stays in memory longer. The reference is to the buffer, because readers hold views of it.
+// A thousand slow visitors of one file then share its bytes. The references are weak: each value in use costs a map
+// entry, and none stays in memory longer. The reference is to the buffer, because responses hold views of it.
 
 type Reference = {
   readonly buffer: WeakRef<ArrayBufferLike>

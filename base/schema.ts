@@ -35,7 +35,7 @@ export function hex(bytes: number) {
   )
 }
 
-/** One of the known words. A word that a newer version added is read as `fallback`. */
+/** One of the known values. A value that a newer release added is read as `fallback`. */
 export function knownWord<const Word extends string>(words: readonly Word[], fallback: NoInfer<Word>) {
   return v.pipe(v.string(), v.fallback(v.picklist(words), fallback))
 }

@@ -60,7 +60,7 @@ export const isAction = (path: string): boolean =>
     .split('/')
     .some(segment => actions.test(segment))
 
-/** Whether a path that visitors chose may be requested again without the owner's word. */
+/** Whether a path that visitors chose may be requested again without the owner's consent. */
 export function isSafeToRequest(path: string): boolean {
   if (!isPlainPath(path) || /%(2[5ef]|[0-13-7][\da-f])/i.test(path)) return false
   const segments = path.toLowerCase().split('/')

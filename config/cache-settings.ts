@@ -131,7 +131,7 @@ export const cacheSettings = {
     pattern: /^$|^[0-9a-fA-F.:]+\/\d{1,3}(,[0-9a-fA-F.:]+\/\d{1,3}){0,63}$/,
     expected: 'networks such as 10.1.0.0/16,fd00::/8, or empty',
     description: 'Private networks in which origins are allowed. Public addresses are always allowed.',
-    advice: 'Leave it empty if strangers can publish: otherwise their sites can reach your network.',
+    advice: 'Leave it empty unless you trust all publishers, because their sites can reach these networks.',
   },
   'cache.bytesMax': {
     default: 128 * mib,

@@ -122,7 +122,7 @@ export const chainSettings = {
     unit: 'list',
     pattern: /^$|^[a-z]{2,20}=\d{1,10}(,[a-z]{2,20}=\d{1,10})*$/,
     expected: 'forks with their epochs, such as gloas=353024, separated by commas, or empty',
-    description: 'Hard forks of the beacon chain whose date was set after the release of this version.',
+    description: 'Hard forks of the beacon chain whose date was set after this release of INXT.',
     advice: 'Leave it empty unless the log names a fork.',
   },
   'chain.checkpoint': {

@@ -110,7 +110,7 @@ export const contentSettings = {
     min: 0,
     max: 86_400_000,
     description: 'How long content is kept after the last name has stopped referring to it.',
-    advice: 'The default lets readers finish the version that they are reading.',
+    advice: 'The default lets visitors finish loading the previous version.',
   },
   'content.previewTtlMs': {
     default: 604_800_000,

@@ -87,7 +87,7 @@ export const functionSettings = {
     min: mib,
     max: 4096 * mib,
     description: 'Maximum size of the key-value store (`env.KV`) of one site.',
-    advice: 'Each of the three home edges of the site stores a copy on disk.',
+    advice: 'Each of the three replicas of the site stores a copy on disk.',
   },
   'functions.databaseBytesMax': {
     default: 500 * mib,

@@ -7,7 +7,7 @@ export const hostingSettings = {
     ...onOff,
     default: 'off',
     description:
-      'Whether this machine runs applications of others in containers, with the engine in hosting.engine.',
+      'Whether this machine runs other users’ applications in containers, with the engine in hosting.engine.',
     advice:
       '`sudo inxt edge join --hosting` turns it on, and installs what is needed (docs/operating/hosting.md).',
   },

@@ -56,7 +56,7 @@ export const siteSettings = {
     pattern: /^[^\s,]+(,[^\s,]+)*$|^$/,
     expected: 'names, names after *., IPNS keys and CIDs, separated by commas, or empty',
     description: 'The only sites that the gateway for ENS and IPFS serves. If it is empty, it serves all.',
-    advice: 'Set it unless you accept responsibility for what strangers publish.',
+    advice: 'Set it unless you accept responsibility for what anybody publishes.',
   },
   'gateway.cacheBytesMax': {
     default: 4 * gib,
@@ -71,7 +71,7 @@ export const siteSettings = {
     unit: 'ms',
     min: 100,
     max: 3_600_000,
-    description: 'How long the gateway caches the root of an ENS name, an IPNS key or a DNSLink at most.',
+    description: 'How long the gateway caches the CID of an ENS name, an IPNS key or a DNSLink at most.',
     advice: 'Raise it if your endpoints limit requests. New versions then appear later.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -3,7 +3,7 @@
 export const webServers = ['nginx', 'caddy'] as const
 export type WebServer = (typeof webServers)[number]
 
-/** The places of an edge behind a web server. */
+/** The addresses of an edge behind a web server. */
 export const behind = {
   address: '127.0.0.1',
   httpPort: 4080,

@@ -44,7 +44,7 @@ export interface Sites {
   labelOfDomain?(host: string): string | undefined
 }
 
-/** What a private network keeps from strangers once it is a team. */
+/** What a private network keeps from unauthenticated clients once it is a team. */
 export interface Privacy {
   isTeam(): boolean
   /**

@@ -1,7 +1,7 @@
 // Proofs of names from the P-Grid, read through the nearest edges.
 //
 // No edge is believed. A proof must lead to a block that the resolver's own endpoints or the validators confirm. Only
-// while these fail or lag may witnesses attest it. An edge whose proof is invalid is reported and no longer asked.
+// while these fail or lag may attesters vouch for it. An edge whose proof is invalid is reported and no longer asked.
 
 import { within } from '../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../base/fault.ts'
@@ -31,7 +31,7 @@ export interface RecordSource {
 export interface EdgeProofsOptions {
   readonly suffix: string
   readonly headers: HeaderSource
-  /** Absent if witnesses may not attest headers. */
+  /** Absent if attested headers are not accepted. */
   readonly attest?: Attest | undefined
   /** Returns the edges to ask, the nearest first. */
   readonly edges: () => readonly RecordSource[]

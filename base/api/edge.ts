@@ -102,13 +102,13 @@ export const edgeProblem = v.object({
   hint: v.string(),
   isFailing: about(
     v.optional(v.boolean()),
-    'Readers or changes fail now. Otherwise, the problem will need attention.',
+    'Visits or changes fail now. Otherwise, the problem will need attention.',
   ),
   subjects: about(v.optional(texts), 'Up to 50 of the sites, hosts, domains or edges that have it.'),
 })
 export type EdgeProblem = Infer<typeof edgeProblem>
 
-/** Edges of release 0.3.0 do not say whether a problem makes readers or changes fail. */
+/** Edges of release 0.3.0 do not say whether a problem makes visits or changes fail. */
 export const isFailing = (one: EdgeProblem): boolean => one.isFailing ?? one.kind !== 'stale'
 
 const trialResult = v.object({ works: v.boolean(), what: v.string(), hint: v.optional(v.string()) })
@@ -247,7 +247,7 @@ const edgeStatus = v.object({
     deniedSites: about(v.optional(v.number()), 'The number of sites that the deny list refuses.'),
     opensPrivateCode: about(v.optional(v.boolean()), 'For commands up to release 0.5.0; see `features`.'),
     enforcesRules: about(v.optional(v.boolean()), 'For commands of release 0.5.0; see `features`.'),
-    holds: about(texts, 'The roots whose content is stored completely.'),
+    holds: about(texts, 'The CIDs whose content is stored completely.'),
   }),
   domains: about(
     v.object({
@@ -377,7 +377,7 @@ export const edgeApi = defineRoutes({
           v.optional(withdrawn),
           'The incomplete sites that it refuses because they are not paid for.',
         ),
-        deniedRoots: about(withdrawn, 'The roots that it does not store.'),
+        deniedRoots: about(withdrawn, 'The CIDs that it does not store.'),
         hasHttp3: about(v.optional(v.boolean()), 'Its HTTP/3 proxy is running.'),
       }),
     }),
@@ -385,7 +385,7 @@ export const edgeApi = defineRoutes({
   probe: {
     method: 'GET',
     path: '/inxt/probe',
-    summary: 'Reports what a reader of a site would get. Other edges request it at the host of that site.',
+    summary: 'Reports what a visitor of a site would get. Other edges request it at the host of that site.',
     caller: 'anybody',
     isBelowSites: true,
     rate: { perS: 50, burst: 200 },
@@ -412,7 +412,7 @@ export const edgeApi = defineRoutes({
   why: {
     method: 'GET',
     path: '/inxt/why',
-    summary: 'Explains which edges this edge names in DNS for a site and a client.',
+    summary: 'Explains which edges this edge lists in DNS answers for a site and a client.',
     caller: 'page',
     // An explanation costs about as much as twenty DNS answers.
     rate: { perS: 10, burst: 50 },
@@ -442,11 +442,11 @@ export const edgeApi = defineRoutes({
   holders: {
     method: 'GET',
     path: '/inxt/holders/<cid>',
-    summary: 'Lists the serving edges that store all of the content with this root.',
+    summary: 'Lists the serving edges that store all of the content with this CID.',
     caller: 'page',
     response: v.object({
       holders: v.array(v.object({ peer: v.string(), address: v.string() })),
-      isWithheld: about(v.optional(v.boolean()), 'A private network gives strangers no blocks of this root.'),
+      isWithheld: about(v.optional(v.boolean()), 'The blocks of this version need credentials.'),
     }),
   },
   records: {

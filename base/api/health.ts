@@ -31,7 +31,7 @@ export const targetHealth = v.object({
   isTunnel: about(v.optional(v.boolean()), 'True for a service that visitors reach through the edges.'),
   since: about(wholeNumber, 'Start of the state, in ms since the epoch.'),
   changes: about(v.array(healthChange), 'The last ten changes of the state, newest first.'),
-  affectsVisitors: about(v.boolean(), 'True if the target fails, and no other one stands in for it.'),
+  affectsVisitors: about(v.boolean(), 'True if the target fails, and no other target replaces it.'),
 })
 
 export type HealthChange = Infer<typeof healthChange>

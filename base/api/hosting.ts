@@ -199,7 +199,7 @@ export const hostingApi = defineRoutes({
       ),
       takeover: about(
         v.optional(v.object({ isPossible: v.boolean(), why: v.string() })),
-        'Whether another machine would take over if the running one died, and why not.',
+        'Whether a failover to another machine would work now, and why not.',
       ),
     }),
   },

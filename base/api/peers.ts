@@ -36,7 +36,7 @@ export const peerApi = defineRoutes({
     method: 'POST',
     path: '/inxt/copies',
     summary:
-      'Asks the edge to store versions, as it does for their readers: if a name refers to them, and there is space.',
+      'Asks the edge to store versions, as it does for their visitors: if a name refers to them, and there is space.',
     caller: 'anybody',
     needsKey: true,
     rate: { perS: 2, burst: 20 },
@@ -77,7 +77,7 @@ export const peerApi = defineRoutes({
   certificate: {
     method: 'GET',
     path: '/inxt/certificates/<host>',
-    summary: 'Returns the sealed certificate of a host to an edge of release 0.2.0 that DNS may name for it.',
+    summary: 'Returns the sealed certificate of a host to an edge of release 0.2.0 that may serve the host.',
     caller: 'edge',
     query: v.object({
       for: about(v.optional(v.string(), ''), 'The peer id, time and signature of the caller.'),

@@ -52,7 +52,7 @@ export const publisherApi = defineRoutes({
   missing: {
     method: 'POST',
     path: '/inxt/uploads/missing',
-    summary: 'Returns the blocks that the edge lacks, and keeps the other ones for the granted root.',
+    summary: 'Returns the blocks that the edge lacks, and keeps the other ones for the granted version.',
     caller: 'publisher',
     action: 'publish-previews',
     refusal: 'publish/refused',
@@ -63,7 +63,7 @@ export const publisherApi = defineRoutes({
   blocks: {
     method: 'POST',
     path: '/inxt/uploads/blocks',
-    summary: 'Stores blocks of the granted root.',
+    summary: 'Stores blocks of the granted version.',
     caller: 'publisher',
     action: 'publish-previews',
     refusal: 'publish/refused',
@@ -80,7 +80,7 @@ export const publisherApi = defineRoutes({
   complete: {
     method: 'POST',
     path: '/inxt/uploads/complete',
-    summary: 'Responds when the edge stores all of the granted root, and asks other edges to store it too.',
+    summary: 'Responds when the edge stores all of the granted version, and asks other edges to store it too.',
     caller: 'publisher',
     action: 'publish-previews',
     refusal: 'publish/refused',
@@ -90,7 +90,7 @@ export const publisherApi = defineRoutes({
   hold: {
     method: 'POST',
     path: '/inxt/uploads/hold',
-    summary: 'Starts to fetch the granted root. The edge that received the upload passes the grant on.',
+    summary: 'Starts to fetch the granted version. The edge that received the upload passes the grant on.',
     caller: 'publisher',
     action: 'publish-previews',
     refusal: 'publish/refused',
@@ -100,7 +100,7 @@ export const publisherApi = defineRoutes({
   preview: {
     method: 'POST',
     path: '/inxt/uploads/preview',
-    summary: 'Serves the granted root under its CID for a while, before a name points to it.',
+    summary: 'Serves the granted version under its CID for a while, before a name points to it.',
     caller: 'publisher',
     action: 'publish',
     refusal: 'publish/refused',
@@ -143,7 +143,7 @@ export const publisherApi = defineRoutes({
       missingMigrations: v.optional(v.array(missingMigrations)),
       appliedMigrations: about(
         v.optional(v.array(v.string())),
-        'A line for each database that the trial migrated.',
+        'A line for each database that the smoke test migrated.',
       ),
     }),
   },
@@ -152,7 +152,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/trial/<root>/page',
     summary:
       'Requests a page of this version or of the live one, without access rules. ' +
-      'The grant is that of a trial, and must name its holder.',
+      'The grant must be for a smoke test, and must name its holder.',
     caller: 'publisher',
     action: 'publish',
     refusal: 'publish/refused',
@@ -168,7 +168,7 @@ export const publisherApi = defineRoutes({
     path: '/inxt/uploads/migrations/<root>',
     summary:
       'Applies the migrations of a version to the live databases. ' +
-      'The grant is that of a trial, and must name its holder.',
+      'The grant must be for a smoke test, and must name its holder.',
     caller: 'publisher',
     action: 'publish',
     refusal: 'publish/refused',

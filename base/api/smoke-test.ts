@@ -33,7 +33,7 @@ export const smokeTestApi = defineRoutes({
     method: 'GET',
     path: '/inxt/visits/<name>',
     summary:
-      'Returns the pages that a smoke test may request. A grant for a trial or for stored values also opens it. ' +
+      'Returns the pages that a smoke test may request. It also accepts a grant for a smoke test or for values. ' +
       'The grant must name its holder.',
     caller: 'publisher',
     action: 'statistics',

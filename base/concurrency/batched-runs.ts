@@ -1,4 +1,4 @@
-// Runs a task such as a flush for many callers: one run at a time, and the next one for all who came during it.
+// Runs a task such as a flush for many callers: one run at a time, and the next one for all calls made during it.
 
 /** Returns a function whose promise settles with a run of `task` that started after the call. */
 export function batchRuns(task: () => Promise<void>): () => Promise<void> {

@@ -1,4 +1,4 @@
-// Asks one party after the other, until one answers.
+// Tries several servers or endpoints in order, until one answers.
 
 export interface TurnRules {
   /** Whether to try the next party after this error. Any other error is thrown immediately. */

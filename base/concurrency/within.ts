@@ -1,4 +1,4 @@
-// Waits for a promise for a limited time. The work behind it goes on.
+// Waits for a promise for a limited time. The work is not cancelled.
 
 import type { Clock } from '../io/clock.ts'
 

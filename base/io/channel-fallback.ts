@@ -1,4 +1,4 @@
-// Sends a request to the HTTP port of an edge, and again over the encrypted channel if the edge refuses strangers.
+// Sends a request to the HTTP port of an edge, and again over the encrypted channel if the edge needs credentials.
 
 import type { Duplex } from 'node:stream'
 import { LRUCache } from 'lru-cache'
@@ -10,7 +10,7 @@ export interface ChannelWay {
   readonly authorization?: string
 }
 
-/** `wayOf` returns undefined if the caller is a stranger. */
+/** `wayOf` returns undefined if the caller has no credentials. */
 export type RequestWithFallback = (
   url: string,
   options: HttpRequestOptions,

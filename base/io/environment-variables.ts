@@ -8,7 +8,7 @@ import { join } from 'node:path'
 export const networkVariable = 'INXT_NETWORK'
 /** The passphrase of a wallet or a key for commands without `--passphrase-file`. */
 export const passphraseVariable = 'INXT_PASSPHRASE'
-/** The token of a key for programs (`inxt key new`), for commands without `--wallet`. It also names the network. */
+/** An API token (`inxt key new`), for commands without `--wallet`. It also names the network. */
 export const keyVariable = 'INXT_KEY'
 /** `off` for a program without the add-ons of `native/`; the path of a build selects that one. */
 const nativeVariable = 'INXT_NATIVE'

@@ -1,7 +1,7 @@
 // Flushes many files that were written without waiting for the disk. Nothing here runs on the main thread.
 //
 // A flush for each file costs a journal commit for each. So many files are flushed with one syncfs(2), which Node.js
-// reaches only through the program `sync`. A server passes a shell, which starts it without a pause for readers.
+// reaches only through the program `sync`. A server passes a shell, which starts it without a pause for visitors.
 
 import { execFile } from 'node:child_process'
 import { open, readdir } from 'node:fs/promises'
@@ -14,7 +14,7 @@ import type { Shell } from './shell.ts'
 
 /** syncfs(2) also waits for what other programs have written, so it is not worth it for fewer files. */
 const singlyMax = 32
-/** The other threads of the pool stay free for readers. */
+/** The other threads of the pool stay free for visitors. */
 const threadsMax = 2
 
 /** Flushes files in `top` or below, with the folders that lead to them from there. Deleted files are skipped. */

@@ -120,7 +120,7 @@ async function withPath<T>(file: string, action: Action<T>, { makesFolders = fal
     for (const name of names.slice(0, -1)) {
       const path = join(pathOf(folder), name)
       const entry = await lstat(path).catch(unlessMissing)
-      // This only words the error: the flags refuse the link.
+      // This only improves the error message: the flags refuse the link.
       if (entry?.isSymbolicLink()) throw refusedLink(join(reached, name))
       if (entry === undefined && makesFolders) {
         await mkdir(path)

@@ -7,12 +7,12 @@ import { createKeyedMutex } from '../concurrency/keyed-mutex.ts'
 /** The shell exits when its input closes, and so with this process. */
 const loop = `while read -r line; do eval "$line" < /dev/null 2>&1; printf '\\0%s\\0' $?; done`
 
-/** Quotes words for a shell. */
+/** Quotes arguments for a shell. */
 export function shellLine(words: readonly string[]): string {
   return words.map(word => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
 }
 
-/** Quotes only the words that need it, as a person would. */
+/** Quotes only the arguments that need it, as a person would. */
 export function typedLine(words: readonly string[]): string {
   return words.map(word => (/^[\w@+./-]+$/.test(word) ? word : shellLine([word]))).join(' ')
 }
@@ -41,7 +41,7 @@ export class Shell {
   /** Runs one program at a time, and returns its output. */
   run(...words: readonly string[]): Promise<string> {
     return this.#inTurn('', async () => {
-      if (words.some(word => word.includes('\n'))) throw this.#failure('a word has a line break', words[0]!)
+      if (words.some(word => word.includes('\n'))) throw this.#failure('an argument has a line break', words[0]!)
       if (this.#child?.stdin.destroyed) this.#child = undefined
       this.start()
       this.#child!.stdin.write(`${shellLine(words)}\n`)

@@ -6,7 +6,7 @@ import type { Work } from '../work-in-steps.ts'
 const workMs = 15
 /** Reading the clock takes as long as a small unit. */
 const unitsPerLook = 16
-/** Gossip, and calls from the threads of readers, take several turns of the main thread's event loop. */
+/** Gossip, and calls from workers, take several turns of the main thread's event loop. */
 const sliceMs = 1
 
 /** Returns a function to call between units of work, which returns a promise to await when it is time to yield. */

@@ -1,8 +1,9 @@
-// Limits the work that strangers can cause through the edge's own interface, beyond the limits of the HTTP server.
+// Limits the work that unauthenticated clients can cause through the edge's own interface, beyond the limits of the
+// HTTP server.
 //
-// Look-ups in the P-Grid use the same open queries as those for readers. So all strangers together get an eighth of
-// them, shared fairly among client networks. Repeated requests for the same key share one look-up: a publisher asks
-// twenty times a second until its site is replicated.
+// Look-ups in the P-Grid use the same open queries as those for visitors. So all unauthenticated clients together get
+// an eighth of them, shared fairly among client networks. Repeated requests for the same key share one look-up: a
+// publisher asks twenty times a second until its site is replicated.
 
 import { LRUCache } from 'lru-cache'
 import { Fault } from '../fault.ts'

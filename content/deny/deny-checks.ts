@@ -1,4 +1,4 @@
-// The checks of the deny list that a request passes. They need no registry, so reader threads make them too.
+// The checks of the deny list that a request passes. They need no registry, so workers make them too.
 
 import { LRUCache } from 'lru-cache'
 import { CID } from 'multiformats/cid'

@@ -22,7 +22,7 @@ export function guardStore<Store extends BlockStore>(store: Store, denied: Denie
   return { ...store, put }
 }
 
-/** `onDenied` is called with each denied block that a reader asks for. */
+/** `onDenied` is called with each denied block that a visitor asks for. */
 export function guardBlocks(blocks: Blocks, denied: DeniedContent, onDenied: (cid: CID) => void): Blocks {
   const refuse = (cid: CID, root = cid): Promise<never> | undefined => {
     if (denied.isEmpty) return undefined

@@ -16,7 +16,7 @@ import type { Provider } from './provider-lookup.ts'
 
 after(closeProviders)
 
-/** Changes a batch that is sent; undefined breaks the connection, 'unknown' is the answer of an earlier version. */
+/** Changes a batch that is sent; undefined breaks the connection, 'unknown' is the answer of an earlier release. */
 type Corrupt = (batch: Buffer) => Uint8Array | undefined | 'unknown'
 
 /** `lacks`: blocks that this provider does not have. */
@@ -80,7 +80,7 @@ describe('storing a site of many small files', () => {
     })
     const { sites, store, blocks } = edgeWith([provider])
     await sites.pin(site.root)
-    assert.equal(blocks.usage().memoryBytes, 0, 'memory is for readers')
+    assert.equal(blocks.usage().memoryBytes, 0, 'memory is for visitors')
     assert.deepEqual(store.keys().toSorted(), [...site.blocks.keys()].toSorted())
     assert.ok(requests.batches.length <= 20, `${requests.batches.length}`)
     assert.equal(requests.batches.flat().length, site.blocks.size)
@@ -93,7 +93,7 @@ describe('storing a site of many small files', () => {
   })
 
   const corruptions: [string, Corrupt][] = [
-    ['of an earlier version', () => 'unknown'],
+    ['of an earlier release', () => 'unknown'],
     ['that breaks off', () => undefined],
     ['that sends wrong bytes', batch => batch.fill(1, batch.length >> 1)],
     ['that sends nothing', () => new Uint8Array()],
@@ -107,7 +107,7 @@ describe('storing a site of many small files', () => {
       await sites.pin(site.root)
       assert.deepEqual(store.keys().toSorted(), [...site.blocks.keys()].toSorted())
       assert.ok(requests.singles.length > 0)
-      // Batches pause, so that an earlier version is not asked for each block twice.
+      // Batches pause, so that an earlier release is not asked for each block twice.
       assert.ok(meter.read()['fetch.batches.failed']! <= 2)
     })
   }

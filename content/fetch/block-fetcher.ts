@@ -2,7 +2,7 @@
 // verifies what arrives.
 //
 // While few providers have a site completely, its responsible edges are queried first, in their order. They fetch
-// blocks that they lack, and the first of them queries the source. So the source receives one request for all readers
+// blocks that they lack, and the first of them queries the source. So the source receives one request for all visitors
 // of all edges, and one for each responsible edge while they disagree about their order. An edge that fetches for
 // another edge never asks responsible edges in turn, so requests cannot go round in circles. Popular sites come from
 // the nearest provider.
@@ -61,7 +61,7 @@ export type FetchRequest = {
   readonly root: CID
   /** Whether responsible edges may be asked to fetch the block. False for a request of another edge. */
   readonly queriesResponsible: boolean
-  /** No reader waits for the block. */
+  /** No visitor waits for the block. */
   readonly isBulk?: boolean
 }
 
@@ -116,7 +116,7 @@ export class BlockFetcher {
     })
   }
 
-  /** Looks up the providers of a site, so that its next reader need not wait for that. */
+  /** Looks up the providers of a site, so that its next visitor need not wait for that. */
   async refreshProviders(root: CID): Promise<void> {
     await this.#cache.find(root, this.#options.clock.now(), true)
   }

@@ -49,7 +49,7 @@ interface CarStreamsOptions {
 export const headBytes = 1024 * 1024
 /**
  * The provider of a prefetch is chosen by the time for this many bytes, which TCP sends at once. Round trips are known
- * well, rates from a few answers only: they must not send the reader of a page across the world.
+ * well, rates from a few answers only: they must not send the visitor of a page across the world.
  */
 const flightBytes = 14 * 1024
 /** Room for `headBytes`, the blocks of the path, and the whole last block. */

@@ -10,7 +10,7 @@
 import type { CID } from 'multiformats/cid'
 import { formatCid } from '../dag/cid.ts'
 
-/** The amount that a reader requests at the start of a file. */
+/** The amount that a visitor requests at the start of a file. */
 export const warmupBytes = 1024 * 1024
 /** CID of `warmupBytes` zeros. */
 export const warmupCid = 'bafkreibq4fevl27rgurgnxbp7adh42aqiyd6ouflxhj3gzmcxcxzbh6lla'

@@ -75,7 +75,7 @@ describe('heads', () => {
     assert.equal(store.keys().length, site.blocks.size - 10 - 1) // without `other` and `c`
   })
 
-  test('a reader does not wait for the disk', async () => {
+  test('a visitor does not wait for the disk', async () => {
     const site = await buildFixture(tree)
     const { provider } = await startProvider(site)
     const store = createMemoryStore({ bytesMax: 100_000_000 })
@@ -97,7 +97,7 @@ describe('heads', () => {
     assert.match(requests[1]!, /^\/ipfs\/b\w+\?format=car/) // from the file itself
   })
 
-  test('two readers of one path share the stream', async () => {
+  test('two visitors of one path share the stream', async () => {
     const site = await buildFixture(tree)
     const { provider, requests } = await startProvider(site)
     const { read } = edgeBeside(provider)
@@ -123,7 +123,7 @@ describe('heads', () => {
     })
   }
 
-  test('a silent stream delays no reader, and readers can stop at once', async () => {
+  test('a silent stream delays no visitor, and visitors can stop at once', async () => {
     const { root } = await buildFixture('x')
     const forever = Promise.withResolvers<never>()
     // biome-ignore lint/correctness/useYield: it is silent

@@ -1,10 +1,10 @@
-// Prefetches the blocks of a path and the beginning of its file in one stream, for readers that request them one by
+// Prefetches the blocks of a path and the beginning of its file in one stream, for visitors that request them one by
 // one.
 //
-// Without it, a reader on an edge that lacks the site waits one round trip for the directory, one for the node of the
-// file and one for its first block. Instead all of them are requested at once (`CarStreams.prefetch`), and a reader
-// that requests a block which the stream will bring waits for the stream: while the path is resolved, every reader of
-// the same path; after that, readers of blocks that the node of the file names. Nobody waits for a stream that was
+// Without it, a visitor on an edge that lacks the site waits one round trip for the directory, one for the node of the
+// file and one for its first block. Instead all of them are requested at once (`CarStreams.prefetch`), and a visitor
+// that requests a block which the stream will bring waits for the stream: while the path is resolved, every visitor of
+// the same path; after that, visitors of blocks that the node of the file names. Nobody waits for a stream that was
 // silent for longer than `silenceMs`.
 
 import { LRUCache } from 'lru-cache'
@@ -15,13 +15,13 @@ import { formatCid, rawCodec } from '../dag/cid.ts'
 import { decodeNode } from '../dag/decode-node.ts'
 import type { PrefetchStart } from './car-streams.ts'
 
-/** The position of a reader on `path` from the root of a site. `rest` is the remaining part. */
+/** The position of a visitor on `path` from the root of a site. `rest` is the remaining part. */
 export type PathPosition = { readonly path: string; readonly rest: string }
 
 export interface Prefetcher<Prefetched extends Block> {
   /**
-   * Resolves to the block when a stream brings it; undefined if none will do so soon. Starts a stream for a reader with
-   * a position.
+   * Resolves to the block when a stream brings it; undefined if none will do so soon. Starts a stream for a visitor
+   * with a position.
    */
   get(
     cid: CID,
@@ -32,11 +32,11 @@ export interface Prefetcher<Prefetched extends Block> {
 }
 
 export type PrefetcherOptions<Prefetched extends Block> = {
-  /** The stream may end early. It outlasts its readers, because later ones need its blocks too. */
+  /** The stream may end early. It outlasts its visitors, because later ones need its blocks too. */
   readonly open: (start: PrefetchStart) => AsyncIterable<Prefetched>
   readonly clock: Clock
   readonly silenceMs: number
-  /** Leading bytes of a file that a stream delivers. Readers do not wait for later blocks. */
+  /** Leading bytes of a file that a stream delivers. Visitors do not wait for later blocks. */
   readonly headBytes: number
 }
 
@@ -75,7 +75,7 @@ export function createPrefetcher<Prefetched extends Block>(
         wakeAll(stream)
       }
     } catch {
-      // Readers fetch the missing blocks one by one.
+      // Visitors fetch the missing blocks one by one.
     }
     stream.isOver = true
     byPath.delete(key)

@@ -4,7 +4,7 @@
 // One provider is queried first. When it fails, lacks the block or sends wrong data, the next one is queried at once.
 // When it takes longer than nearly always, the next one is queried as well (Dean and Barroso, "The Tail at Scale",
 // 2013), with at most `requestsMax` open requests; the first answer wins. A provider that exceeds its timeout is
-// dropped only if others are waiting for its place, because a slow provider is better than none. After all providers
+// dropped only if others are waiting for its slot, because a slow provider is better than none. After all providers
 // were tried, the list is requested again, because new ones may have appeared: after an increasing pause, or while open
 // requests take long. After `roundsMax` lists the block is missing.
 

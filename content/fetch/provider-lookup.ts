@@ -2,7 +2,7 @@
 //
 // Providers are looked up once for a site, not for each block: a provider of the root nearly always has the rest. An
 // answer is current for a short time, since providers change within seconds. After that it is still returned at once
-// and refreshed in the background: an outdated list costs a detour, a lookup costs every reader a round trip or two. A
+// and refreshed in the background: an outdated list costs a detour, a lookup costs every visitor a round trip or two. A
 // caller whose providers all failed requests a fresh answer, which also includes recently listed providers: while
 // several edges are down, the record of a live provider may be unavailable.
 

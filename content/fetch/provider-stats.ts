@@ -77,7 +77,7 @@ export class ProviderStats {
     Object.assign(entry, { isProven: true, failures: 0, behindUntil: 0 })
   }
 
-  /** The reader left, or another provider answered first, so the latency of this one is unknown. */
+  /** The visitor left, or another provider answered first, so the latency of this one is unknown. */
   cancelled(id: string, requestedAt: number, now: number): void {
     if (now - requestedAt < this.hedgeMs(id)) this.ended(id, now)
     else this.overtaken(id, requestedAt, now)

@@ -354,7 +354,7 @@ async function restoreBlocks(
   }
 }
 
-/** The read is synchronous, because no reader waits yet. An unreadable file is left to the scrub. */
+/** The read is synchronous, because no visitor waits yet. An unreadable file is left to the scrub. */
 function isTorn(path: string, key: string, sizeBytes: number): boolean {
   try {
     return sizeBytes > blockBytesMax || !verifies(parseCid(key), readFileSync(path))

@@ -25,7 +25,7 @@ export type GatewayOptions = {
   readonly idleMs: number
   /** Per provider. */
   readonly connectionsMax: number
-  /** Opens the encrypted channel, over which the edges of a team get the blocks that strangers do not get. */
+  /** Opens the encrypted channel, over which the edges of a team get its private blocks. */
   readonly connect?: (provider: Provider) => Promise<Duplex>
   /** Whether public blocks use the channel too. */
   readonly isPrivate?: () => boolean
@@ -100,7 +100,7 @@ export function createGateway(options: GatewayOptions): WarmGateway {
       try {
         // The chunks before a failure still count, because each block is verified by itself.
         for await (const chunk of chunks) {
-          // A posted list is bulk work. For the other streams, a reader waits.
+          // A posted list is bulk work. For the other streams, a visitor waits.
           if (isPost) await inSlice()
           yield chunk
         }

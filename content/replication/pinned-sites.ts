@@ -54,7 +54,7 @@ export type PinnedSitesOptions = {
   readonly bytesMax: number
   /** Whether a site is stored without this block and those below it. May throw to end the fetch. */
   readonly skips?: (root: CID, cid: CID) => boolean
-  /** Awaited before each block, so that other edges and reader threads are answered meanwhile. */
+  /** Awaited before each block, so that other edges and workers are answered meanwhile. */
   readonly pause?: () => Promise<void>
 }
 

@@ -4,9 +4,9 @@
 //   assigned      a name refers to it, and this edge is responsible for it by rendezvous hashing: a few edges store
 //                 every site, whoever reads it
 //   uploaded      its owner uploaded it here, and the chain may refer to it soon; this expires
-//   cached        a reader requested it here, a name still refers to it, and there is spare space: edges with readers
+//   cached        a visitor requested it here, a name still refers to it, and there is spare space: edges with visitors
 //                 become providers, so popular sites have many
-//   unreferenced  a name referred to it recently: readers can finish the version that they began, while there is space
+//   unreferenced  a name referred to it recently: visitors can finish the version that they began, while there is space
 //   fallback      it is served in place of a newer version that cannot be fetched (served-versions.ts)
 // A root without a reason is released, not deleted: its blocks are evicted when the space is needed. A root that a name
 // refers to is released only when enough other edges have it. A failed fetch is retried after a pause, so that sites
@@ -58,7 +58,7 @@ export interface ReplicationController {
   blockUploaded(root: CID, cid: CID, now: number): boolean
   /** Stores an uploaded site; resolves when it is complete. `admit` and Faults as for `PinnedSites.pin`. */
   holdUploaded(root: CID, now: number, admit?: (size: PinnedSize) => void): Promise<void>
-  /** A reader requested a part of the site. Never throws. */
+  /** A visitor requested a part of the site. Never throws. */
   siteRequested(root: string): void
   /** Fetches missing sites and releases those without a reason. Cheap if nothing changed. */
   reconcile(now: number): void
@@ -66,7 +66,7 @@ export interface ReplicationController {
   idle(): Promise<void>
 }
 
-/** Maximum concurrent site fetches, excluding those for readers. */
+/** Maximum concurrent site fetches, excluding those for visitors. */
 const fetchesMax = 2
 /** Sites are cached while less than this share of the store is pinned. Their size is known only after the fetch. */
 const cachedShareMax = 0.5
@@ -249,7 +249,7 @@ function createAnnouncements(options: Pick<ReplicationOptions, 'announce' | 'ret
   }
 }
 
-/** Tracks the roots that readers requested. */
+/** Tracks the roots that visitors requested. */
 function createCachedSites({ store, named }: Pick<ReplicationOptions, 'store' | 'named'>) {
   const roots = new Set<string>()
   return {

@@ -54,7 +54,7 @@ const sitesMax = 20_000
 const earlierMax = 8
 const unreachableMax = 256
 const retryMs = 1000
-/** Maximum retry delay: `stale` while readers get an earlier version, otherwise `other`. */
+/** Maximum retry delay: `stale` while visitors get an earlier version, otherwise `other`. */
 const retryMsMax = { stale: 4000, other: 30_000 }
 
 export class ServedVersions {

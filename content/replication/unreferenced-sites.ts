@@ -1,6 +1,6 @@
 // Keeps sites pinned for a while after the last name has stopped referring to them.
 //
-// Usually a publication has replaced the site, and a few minutes let its readers finish. But a name also seems to be
+// Usually a publication has replaced the site, and a few minutes let its visitors finish. But a name also seems to be
 // gone while the edge has an old or empty copy of the chain, or a wrong date. Those states begin with a start or with a
 // jump of the clock, so sites that lose their name then stay for a week, unless their space is needed.
 

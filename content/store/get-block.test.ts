@@ -136,7 +136,7 @@ describe('blocks', () => {
     assert.equal(meter.read()['blocks.memory'], 2)
   })
 
-  test('an evicted block that a reader still uses is not read again', async () => {
+  test('an evicted block that a visitor still uses is not read again', async () => {
     const large = blockOf(rawCodec, noise(8, 70_000))
     const other = Array.from({ length: 40 }, (_, seed) => blockOf(rawCodec, noise(seed + 9, 10_000)))
     const { blocks, meter, store } = world([], { memoryBytesMax: 300_000 })
@@ -163,7 +163,7 @@ describe('blocks', () => {
     assert.equal(isKept(keys.at(-1)!), true)
   })
 
-  test('concurrent readers of a block share one request', async () => {
+  test('concurrent visitors of a block share one request', async () => {
     const good = await stand('good', honest(one))
     const { blocks, requestCount: sentRequests } = world([good])
     const root = parseCid('bafkreihdwdcefgh4dqkjv67uzcmw7ojee6xedzdetojuzjevtenxquvyku')
@@ -296,7 +296,7 @@ describe('blocks', () => {
     assert.equal(meter.read()['fetch.failed'], 2) // once a round
   })
 
-  test('the request ends when its last reader stops', async () => {
+  test('the request ends when its last visitor stops', async () => {
     const gone = Promise.withResolvers<void>()
     const arrived = Promise.withResolvers<void>()
     const slow = await stand('slow', (request, response) => {

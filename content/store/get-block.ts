@@ -1,8 +1,8 @@
 // Returns a block by its CID from memory, disk or a provider. Everything above this folder reads blocks here.
 //
 // A block from a provider is stored, which is how an edge that serves a site becomes a provider of it. Storing may
-// fail (the store is full of pinned sites) without affecting the reader. Concurrent readers of one block share one
-// fetch. A reader that walks a path receives the blocks of the path and the beginning of the file in one round trip
+// fail (the store is full of pinned sites) without affecting the visitor. Concurrent visitors of one block share one
+// fetch. A visitor that walks a path receives the blocks of the path and the beginning of the file in one round trip
 // where possible.
 
 import type { CID } from 'multiformats/cid'
@@ -33,7 +33,7 @@ export type BlockContext = {
   readonly position?: PathPosition
   /** The request comes from another edge, because this edge is responsible for the root. */
   readonly isForPeer?: boolean
-  /** No reader waits for the block. */
+  /** No visitor waits for the block. */
   readonly isBulk?: boolean
   readonly signal?: AbortSignal
   /** Called before the block is returned. */
@@ -92,7 +92,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
   const reads = createSingleFlight<Found | undefined>()
   const fetches = createSingleFlight<Found>()
 
-  /** Stores the blocks of a prefetch stream. Its readers do not wait for the disk. */
+  /** Stores the blocks of a prefetch stream. Its visitors do not wait for the disk. */
   async function* open(start: PrefetchStart): AsyncGenerator<Delivery> {
     const writes: Promise<unknown>[] = []
     for await (const block of fetch.streams.prefetch(start)) {
@@ -135,7 +135,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
       return stored.bytes
     }
     const site = formatCid(root)
-    // If no responsible edge precedes this one, its readers and requesting edges share one fetch.
+    // If no responsible edge precedes this one, its visitors and requesting edges share one fetch.
     const usesResponsible = !isForPeer && (options.providers.responsible?.(site).length ?? 0) > 0
     // By block and site, because sites have different providers.
     const key = `${formatCid(cid)} ${site} ${usesResponsible}`
@@ -189,7 +189,7 @@ function createSiteFetch(
   }
   /**
    * Stores the blocks of a batch before the stream ends, so that a slow disk slows the next batch. Memory is for blocks
-   * that readers request.
+   * that visitors request.
    */
   async function* open(root: CID, cids: readonly CID[], signal: AbortSignal): AsyncGenerator<Batched> {
     const writes: Promise<unknown>[] = []
@@ -210,7 +210,7 @@ function createSiteFetch(
       options.meter.count('blocks.batched')
       return batched.result
     }
-    // Readers share the fetch, but do not wait for a slot.
+    // Visitors share the fetch, but do not wait for a slot.
     const release = await slots.take(formatCid(root), signal)
     try {
       return await get(cid, { root, signal, isBulk: true })

@@ -15,7 +15,7 @@ export type Found = { readonly bytes: Uint8Array; readonly source: Source }
 
 export type ReadableStore = Pick<BlockStore, 'get' | 'getNow' | 'file'>
 
-/** Largest block that uploads and copies put in the memory cache. Larger ones would evict those of readers. */
+/** Largest block that uploads and copies put in the memory cache. Larger ones would evict those of visitors. */
 const bulkKeptBytesMax = 32 * 1024
 /** Admission window: a full cache admits a block only if a thread reads it twice within this many blocks. */
 const readOnceMax = 512
@@ -65,7 +65,7 @@ export class LocalBlocks {
     return { bytes, source: fromMemory }
   }
 
-  /** `isBulk`: no reader waits for the block. */
+  /** `isBulk`: no visitor waits for the block. */
   async find(cid: CID, isBulk = false): Promise<Found | undefined> {
     const cached = this.cached(cid)
     if (cached !== undefined) return cached

@@ -42,7 +42,7 @@ describe('scrub', () => {
   })
 })
 
-test('scrubbing finds a damaged block that no reader requested, and stores its position', async () => {
+test('scrubbing finds a damaged block that no visitor requested, and stores its position', async () => {
   const home = await mkdtemp(join(tmpdir(), 'inxt-scrub-'))
   try {
     const meter = createMeter()

@@ -1,4 +1,4 @@
-// Schedules the verification of stored blocks, so that damage on the disk is found before a reader needs the block.
+// Schedules the verification of stored blocks, so that damage on the disk is found before a visitor needs the block.
 //
 // All blocks are checked in the order of their CIDs, which is random on the disk, at a steady rate, again and again.
 // The position is a CID, so it survives a restart and any change of the store. Verification on read is not sufficient:
@@ -56,7 +56,7 @@ const withKeys = (parts: readonly string[][]): string[][] => parts.filter(part =
 
 /**
  * Removes the lowest key. Each part is unsorted, and has lower keys than the parts before it. This is a quicksort in
- * steps, because sorting a whole store at once would hold up gossip and the calls of reader threads.
+ * steps, because sorting a whole store at once would hold up gossip and the calls of workers.
  */
 function takeFirst(parts: string[][]): string | undefined {
   for (;;) {

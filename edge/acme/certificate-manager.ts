@@ -217,7 +217,7 @@ export class CertificateManager implements Certificates {
         if (certificate !== undefined) void this.#options.remove(host)
       }
     }
-    // Names that keep failing must not take all places.
+    // Names that keep failing must not take all slots.
     due.sort(([, a], [, b]) => nextAttemptAt(a) - nextAttemptAt(b))
     for (const [host, managed] of due) if (this.#canOrder(managed)) this.#start(host, managed)
   }
@@ -268,7 +268,7 @@ export class CertificateManager implements Certificates {
     return managed?.failures ? managed.failureReason : undefined
   }
 
-  /** Returns the certificates that readers depend on: their hosts are served, and no wildcard replaces them. */
+  /** Returns the certificates that visitors depend on: their hosts are served, and no wildcard replaces them. */
   inUse(): StoredCertificate[] {
     return [...this.#hosts].flatMap(([host, { certificate }]) =>
       certificate !== undefined && this.#needsOwn(host) ? certificate : [],

@@ -1,7 +1,7 @@
 // Request coalescing: concurrent requests for the same resource share one request to the origin (RFC 9111 §4).
 //
 // The first request is forwarded, and the others wait for its response, however slow. A response is shared if it is
-// cacheable, and either complete or of known length: such a body is stored as a whole, so a slow reader does not hold
+// cacheable, and either complete or of known length: such a body is stored as a whole, so a slow visitor does not hold
 // up the others. Errors are never shared. Requests for a resource that is known not to be shareable never wait.
 //
 // The fetches are entries of the store, so it makes no difference in which thread a request waits.

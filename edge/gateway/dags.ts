@@ -1,7 +1,7 @@
 // The DAG interface that the gateway needs, and the operator's restrictions.
 //
-// Only locally stored blocks are served. A gateway that fetches for strangers would be an open relay, and two edges
-// without a block would ask each other forever (specification, "Recursion").
+// Only locally stored blocks are served. A gateway that fetches for unauthenticated clients would be an open relay, and
+// two edges without a block would ask each other forever (specification, "Recursion").
 
 import type { Content } from '../dependencies.ts'
 import type { IngressRequest } from '../semantics/message.ts'

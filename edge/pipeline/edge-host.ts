@@ -1,7 +1,7 @@
 // Separates requests to the edge's own address from requests to sites.
 //
 // Sites and the edge's interface never share a host. Otherwise scripts of a site would have the origin of the upload
-// interface and could use it with the permissions of the reader's browser.
+// interface and could use it with the permissions of the visitor's browser.
 
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import type { Answer } from '../semantics/message.ts'

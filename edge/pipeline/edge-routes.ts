@@ -1,7 +1,7 @@
 // Dispatches the edge's own HTTP interface: a table of routes, JSON responses, errors as the three lines of a Fault.
 //
 // The table comes from the daemon. This step enforces body limits, methods and the origin of requests. Browsers send
-// simple cross-origin POSTs without preflight, so any web page could upload to an edge on the reader's machine:
+// simple cross-origin POSTs without preflight, so any web page could upload to an edge on the visitor's machine:
 // requests with a foreign Origin are refused.
 
 import { utf8 } from '../../base/bytes.ts'

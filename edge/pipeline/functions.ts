@@ -1,7 +1,7 @@
 // Requests that a function of the site answers: a program in the published folder, which another process runs.
 //
 // A function of a path precedes the files of the site, as at Cloudflare Pages. A program for the whole site answers
-// what no file and no rule does. The files of functions are not sent to readers, and `_headers` does not apply to what
+// what no file and no rule does. The files of functions are not sent to visitors, and `_headers` does not apply to what
 // functions answer.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
@@ -141,7 +141,7 @@ function notPublic(): IngressResponse {
     status: 404,
     title: 'Page not found',
     what: 'This path belongs to the functions of the site.',
-    meaning: 'Their files are not sent to readers.',
+    meaning: 'Their files are not sent to visitors.',
     hint: 'Check the link, or open the start page of the site.',
   })
 }

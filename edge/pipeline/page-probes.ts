@@ -19,7 +19,7 @@ export function pageProbes(): IngressStep {
   return (context, next) => {
     const number = probeNumberOf(context.request)
     if (number === undefined) return next(context)
-    // Readers must never get this response, even from an nginx that is told to ignore Cache-Control.
+    // Visitors must never get this response, even from an nginx that is told to ignore Cache-Control.
     return emptyResponse(probeStatus, [
       [probeField, number],
       ['Cache-Control', 'no-store'],

@@ -1,4 +1,4 @@
-// One health check of a server of an origin. It takes the way of a visitor's request, with the same guards, TLS
+// One health check of a server of an origin. It follows the path of a visitor's request, with the same guards, TLS
 // settings, secrets and tunnel.
 
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'

@@ -1,7 +1,7 @@
 // Keeps slow visitors from holding the workers of an origin, like nginx's proxy_request_buffering and proxy_buffering.
 //
 // A request is sent once its body has arrived, and with its length, without which Django reads no body. A response is
-// read ahead of a slow reader. Whatever exceeds the limits is streamed.
+// read ahead of a slow visitor. Whatever exceeds the limits is streamed.
 
 import { within } from '../../base/concurrency/within.ts'
 import type { Clock } from '../../base/io/clock.ts'
@@ -38,7 +38,7 @@ export interface BufferingOptions {
 
 type Outcome = OriginAnswer | OriginFailure
 
-/** Read rate from which a reader is served without spooling to disk. */
+/** Read rate from which a visitor is served without spooling to disk. */
 const fastReader = { bytes: 2 * 1024 * 1024, intervalMs: 100 }
 /** Idle time after which an unread spool is dropped. */
 const unreadMsMax = 600_000
@@ -110,7 +110,7 @@ async function filledOrPaused(body: Spool, after: Clock['after']) {
   }
 }
 
-/** Passes a body on directly, and through a spool from the first interval in which its reader takes little. */
+/** Passes a body on directly, and through a spool from the first interval in which the visitor takes little. */
 function readAhead(
   { body, ended }: OriginAnswer,
   options: SpoolOptions,

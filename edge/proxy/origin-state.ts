@@ -27,7 +27,7 @@ export interface OriginMemory {
 
 /**
  * Complete resources fetched at once after range requests, for one site and origin. One requested byte can cause
- * the transfer of a whole file, and these fetches use connections that readers need.
+ * the transfer of a whole file, and these fetches use connections that visitors need.
  */
 const completingMax = 4
 /** Heap of each thread for parsed heads. */

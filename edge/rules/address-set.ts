@@ -1,4 +1,4 @@
-// A set of addresses and networks as sorted ranges. It is plain data, so a reader thread gets it ready for use.
+// A set of addresses and networks as sorted ranges. It is plain data, so a worker gets it ready for use.
 
 import { toHex } from '../../base/bytes.ts'
 import { type IpNetwork, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'

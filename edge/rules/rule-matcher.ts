@@ -1,5 +1,6 @@
-// Compares a request with the conditions of one rule. In doubt, a rule that refuses applies, and one that admits does
-// not. Countries are compared last and apart, because their database may have to be read first.
+// Compares a request with the conditions of one rule. Fails closed: in an ambiguous case, a rule that refuses applies,
+// and one that admits does not. Countries are compared last and separately, because their database may have to be read
+// first.
 
 import { destinationOf, isCopyOrMove } from '../proxy/webdav-destination.ts'
 import { type RequestContext, required } from '../request-context.ts'

@@ -95,7 +95,7 @@ export class FunctionRoutes {
     return this.worker !== undefined && (this.#options.invokes === undefined || this.#options.answersRest)
   }
 
-  /** Whether a file belongs to the functions, and is not sent to readers. */
+  /** Whether a file belongs to the functions, and is not sent to visitors. */
   isSource(path: string): boolean {
     if (path === optionsFile || path === routesFile || isWithin(path, workerName)) return true
     return (

@@ -1,7 +1,7 @@
 // Media types by file name, from a maintained database, so that all edges return the same type.
 //
 // Guessing from content would let the author of a file choose the type, which `nosniff` prevents. Text gets
-// `charset=utf-8`, because browsers otherwise use the reader's locale.
+// `charset=utf-8`, because browsers otherwise use the visitor's locale.
 
 import mime from 'mime'
 import { memoized } from '../semantics/memoized.ts'

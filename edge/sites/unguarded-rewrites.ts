@@ -1,4 +1,4 @@
-// Finds rewrites that serve a protected path at an open one. Access rules apply to the path that a reader asks for.
+// Finds rewrites that serve a protected path at an open one. Access rules apply to the path that a visitor asks for.
 
 import { samplePath } from './path-pattern.ts'
 import type { AccessRule } from './proxy-file.ts'

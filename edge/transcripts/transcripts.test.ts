@@ -1,4 +1,4 @@
-// Runs every transcript in this folder through the pipeline, without sockets: directly, in a reader thread, and
+// Runs every transcript in this folder through the pipeline, without sockets: directly, in a worker, and
 // passed from that thread to the main one.
 //
 // Format: '== title', the request as it is sent, '--', the status, required header fields ('!Name': absent), and the

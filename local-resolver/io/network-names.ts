@@ -53,7 +53,7 @@ export interface ResolverNetwork {
   readonly hasLatest: boolean
   /** Absent for a private network, whose edges are the endpoints. */
   readonly witnesses?: WitnessReader | undefined
-  /** Whether witnesses may attest headers while the endpoints fail. */
+  /** Whether attested headers are accepted while the endpoints fail. */
   readonly acceptsAttested?: boolean
   readonly edges: () => readonly MeasuredEdge[]
 }

@@ -16,7 +16,7 @@ export interface RemoteFunctionsOptions {
   readonly suffix: string
   /** Returns the live edges, the nearest first. */
   readonly near: () => readonly EdgeTime[]
-  /** Whether an edge answers every path of a version, because it gives strangers none of its blocks. */
+  /** Whether an edge answers every path of a version, because its blocks are private. */
   readonly isWithheld?: (root: string) => boolean
   readonly headMs: number
   readonly idleMs: number
@@ -73,7 +73,7 @@ export function openRemoteFunctions(options: RemoteFunctionsOptions): SiteFuncti
   }
 }
 
-/** Any certificate will do: the edge is a stranger in any case, and others cannot read what is sent. */
+/** Any certificate will do: the edge is untrusted in any case, and others cannot read what is sent. */
 function encryptedTo({ address, httpPort, httpsPort }: MeasuredEdge, host: string): OtherEdge {
   if (httpsPort === 0) return { address, httpPort }
   const open = () =>

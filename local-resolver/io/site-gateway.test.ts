@@ -135,7 +135,7 @@ test('a site is checked by its hash, an edge that changes it is caught, and it c
   assert.equal((await get(port, 'other.inxt')).status, 404)
   const origin = await get(port, 'forwarding.inxt')
   assert.equal(origin.status, 502)
-  assert.match(origin.text, /no public address/, 'a site must not reach into the network of its reader')
+  assert.match(origin.text, /no public address/, 'a site must not reach into the network of its visitor')
   assert.equal((await get(port, 'app.inxt', '/api')).text, 'app/api at an edge')
   assert.equal((await get(port, 'app.inxt', '/a.txt')).text, 'file')
   assert.equal((await get(port, 'app.inxt', '/functions/api.js')).status, 404)

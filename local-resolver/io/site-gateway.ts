@@ -4,7 +4,8 @@
 // block is verified against it, also those with the site's rules and headers. So no edge can change a site, and one
 // that sends wrong bytes is reported. Visited sites stay on disk, up to a limit, and can be read offline.
 //
-// A team gives strangers no blocks of a version with access rules. An edge answers the requests for such a site.
+// A team gives unauthenticated clients no blocks of a version with access rules. An edge answers the requests for such
+// a site.
 
 import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
@@ -114,7 +115,7 @@ export async function openSiteGateway(
         return site.contentCid === undefined ? 'empty' : { root: site.contentCid, sequence: site.sequence }
       },
     },
-    // At public addresses only, as at an edge: a site must not reach into the reader's network.
+    // At public addresses only, as at an edge: a site must not reach into the visitor's network.
     pull: openOrigins(
       { settings, meter, log, stack },
       createOriginRules(

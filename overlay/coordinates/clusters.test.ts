@@ -47,7 +47,7 @@ describe('clusters', () => {
     assert.deepEqual([review(40), review(52), review(60), review(48), review(48, 3)], [1, 1, 2, 2, noLabel])
   })
 
-  test('a central peer founds a cluster, an outlying one does not', () => {
+  test('a central peer creates a cluster, an outlying one does not', () => {
     const recent = [...many(60, 0), ...many(6, 900)]
     const foundedAt = (x: number): number => {
       let founded = 0

@@ -27,7 +27,7 @@ export type ClusterTuning = {
  * every review.
  */
 const nearerShare = 0.85
-/** Number of other peers that a possible founder compares itself with. */
+/** Number of other peers that a peer compares itself with before it creates a cluster. */
 const candidatesMax = 8
 const demandMax = 32
 /** Minimum share by which a new cluster must shorten the distances to the nearest cluster. */

@@ -54,7 +54,7 @@ export const coordinateBytes = 1 + 4 + labelBytes + 2 * positionBytes
  */
 export const magnitudeMaxMs = 10_000
 
-/** The label of a cluster that this peer founds. */
+/** The label of a cluster that this peer creates. */
 export function labelOf(id: PeerId): Label {
   return Buffer.from(publicKeyOf(id)).readUIntBE(0, labelBytes)
 }

@@ -199,7 +199,7 @@ test('only GET and HEAD are repeated, and nothing that may be a credential', () 
   assert.equal(shownPath({ ...orders, target: '/reset/0123456789abcdef0123/now?a=1' }), '/reset/*/now')
 })
 
-test('among strangers, a majority must say that a path works', async () => {
+test('on an open network, a majority must say that a path works', async () => {
   const rows: [answers: string, inTeam: number | undefined, amongStrangers: number | undefined][] = [
     ['', undefined, undefined],
     ['+', 1, 1],

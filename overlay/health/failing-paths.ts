@@ -53,8 +53,8 @@ const newFailureMs = 120_000
 const passesMin = 2
 
 /**
- * Asks edges in turn, and returns enough of them at which the check works. The word of one edge is enough only in a
- * team: a stranger could otherwise make all others give up a site that fails everywhere.
+ * Asks edges in turn, and returns enough of them at which the check works. The report of one edge is enough only in a
+ * team: another operator could otherwise make all others give up a site that fails everywhere.
  */
 export async function findWitnesses<Edge>(
   edges: readonly Edge[],

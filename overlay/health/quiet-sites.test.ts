@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { QuietSites } from './quiet-sites.ts'
 
-test('a site that has lost its readers comes before a thousand with single visits, and each comes once', () => {
+test('a site that has lost its visitors comes before a thousand with single visits, and each comes once', () => {
   let now = 0
   const sites = new QuietSites(() => now)
   for (let i = 0; i < 1000; i++) sites.add(`site-${i}`, 1)

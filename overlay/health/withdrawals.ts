@@ -10,9 +10,9 @@ export interface Withdrawal {
   readonly hasWrongClock: boolean
   /** The edge cannot take the last blocks of the chain and has wrong names, so DNS does not name it. */
   readonly hasOldChain?: boolean | undefined
-  /** Whether its endpoints lag. It serves readers, but cannot check the grant of an upload. */
+  /** Whether its endpoints lag. It serves visitors, but cannot check the grant of an upload. */
   readonly hasOldRights?: boolean | undefined
-  /** With a full disk, the edge serves readers and is given nothing to store. */
+  /** With a full disk, the edge serves visitors and is given nothing to store. */
   readonly hasFullDisk: boolean
   /** Whether the machine has lost its registered IPv6 address. */
   readonly lacksIpv6?: boolean | undefined

@@ -87,7 +87,7 @@ test('a peer that is no edge reaches only public services', async () => {
   assert.match(await text(await stranger.channel.connect(open.peer, 'greeting', 'hello')), /^hello/)
 })
 
-test('only the edge itself can say that it is of an earlier version', async () => {
+test('only the edge itself can say that it is of an earlier release', async () => {
   await using edges = new TestEdges()
   const [a, current, earlier] = [await edges.add(), await edges.add(), await edges.add({ isEarlier: true })]
   const isEarlier = (peer: string): Promise<boolean> =>

@@ -2,7 +2,7 @@
 // transfers on TLS connections beside them.
 //
 // Both prove the key of each side. An edge counts as one only if it also has a connection at its registered address:
-// a registry entry and gossip are the edge's own word, and a TCP connection is not. Every stream begins with a message
+// a registry entry and gossip are signed by the edge, and a TCP connection is not. Every stream begins with a message
 // that names a service and a subject, and the other side accepts or refuses it (channel-messages.ts).
 //
 // Whether a peer has the channel is negotiated inside Noise, so a third party cannot make an edge look older than it
@@ -59,7 +59,7 @@ export class EarlierEdgeFault extends Fault {
   }
 }
 
-/** The edge has the channel but not the service: it runs an earlier version, or is starting. */
+/** The edge has the channel but not the service: it runs an earlier release, or is starting. */
 export class UnknownServiceFault extends Fault {}
 
 type Connection = Awaited<ReturnType<Libp2p['dial']>>

@@ -169,7 +169,7 @@ function decodeIntact({ checksum, bytes }: SqlRow): SignedRecord | undefined {
   try {
     return decodeRecord(bytes)
   } catch (error) {
-    // An earlier version has written it.
+    // An earlier release has written it.
     return withoutFault(error)
   }
 }

@@ -219,7 +219,7 @@ export class FailureDetector {
     // If all helpers answered, the local network works and the fault is the target's. memberlist counts like
     // this; the paper does not.
     this.#awareness.worsen(probe.helpers.length === 0 ? 1 : probe.helpers.length - probe.nacks.size)
-    // Each helper without an answer is an independent witness.
+    // Each helper without an answer is an independent confirmation.
     const witnesses = this.#tuning.isExtended ? probe.nacks : []
     return this.#state.accuse(probe.id, now, witnesses).map(emit)
   }

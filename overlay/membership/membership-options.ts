@@ -33,7 +33,7 @@ export type MembershipTuning = DampingTuning & {
   notifiesSuspect: boolean
   /**
    * Enables what goes beyond the papers: a death reported by others is a suspicion, suspects with few accusers
-   * are pinged once more, late timers are excused, and helpers without an answer are witnesses that end a probe
+   * are pinged once more, late timers are excused, and helpers without an answer are confirmations that end a probe
    * early.
    */
   isExtended: boolean

@@ -91,13 +91,13 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     keyPattern: /^[a-zA-Z0-9]{1,120}$/,
     valueBytesMax: 98, // 34 bytes and a coordinate
     ttlMsMax: 2 * dayMs, // the maximum of the setting records.ttlMs
-    perKeyMax: 64, // a reader asks a few providers; more are of no use
+    perKeyMax: 64, // an edge asks a few providers; more are of no use
     share: 0.2,
     violation: (_rest, { value, publisher }) =>
       decodeProvider(value).provider === publisher ? undefined : 'not-its-own',
   },
   /**
-   * `name/<labels from the top>` holds the registry entry of a name with its proof. Earlier versions write a suffix of
+   * `name/<labels from the top>` holds the registry entry of a name with its proof. Earlier releases write a suffix of
    * several labels with its dots. Such a record is not stored, but it is no reason to ban its sender.
    */
   name: {
@@ -142,7 +142,7 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
   },
   /**
    * `service/<site>/<labels>/<type>/<id>` holds a registration (dns-sd-registration.ts). `service/<type>/<domain>`
-   * holds the address of the publisher, in the form of earlier versions.
+   * holds the address of the publisher, in the form of earlier releases.
    */
   service: {
     keyPattern: new RegExp(

@@ -72,7 +72,7 @@ const rows: [what: string, record: SignedRecord, outcome: string][] = [
   ['a name with its proof', createSigned('name/inxt/mysite', text('proof 12')), '12'],
   ['a name below a domain', createSigned(nameKey('cdn.example.org', 'mysite'), text('proof 12')), '12'],
   ['a name below 90 labels', createSigned(nameKey(`${'a.'.repeat(89)}org`, 'b'), text('proof 12')), '12'],
-  ['a name as earlier versions write it', createSigned('name/cdn.example.org/a', text('later')), 'unjudged'],
+  ['a name as earlier releases write it', createSigned('name/cdn.example.org/a', text('later')), 'unjudged'],
   ['a name with a slow proof', createSigned('name/inxt/mysite', text('wait 13')), '13'],
   ['a name without a proof', createSigned('name/inxt/mysite', text('no')), 'unproved'],
   ['a name with an unknown block', createSigned('name/inxt/mysite', text('later')), 'unjudged'],

@@ -5,7 +5,7 @@
 //
 //   - Requests without an answer count only if several edges report them.
 //   - Reports weigh as much as the reputation of their publisher (`global-scores.ts`).
-//   - Only a majority takes a score below that of an unknown edge, where it begins to cost readers.
+//   - Only a majority takes a score below that of an unknown edge, where it begins to cost visitors.
 
 import type { PeerId } from '../peer-id.ts'
 import type { PeerReport } from '../records/value-formats.ts'

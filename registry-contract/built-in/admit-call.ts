@@ -119,7 +119,7 @@ function admitGuest({ admission, roster, call, values }: Request): undefined {
   if (roster.devices.get(call.from) !== undefined)
     throw denied('this key is or was a device of a member', { hint: 'Join with a new key.' })
   const invitation = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '')
-  // The contract refuses a stranger, who must not learn which names exist.
+  // The contract refuses a non-member, who must not learn which names exist.
   if (invitation === undefined) return undefined
   if (!invitation.isEnded) {
     if (isEdge && !call.data.includes(addedDomainsMark) && admission.team.claims().some(one => one.isAdded))

@@ -1,6 +1,6 @@
 // The blocks of the built-in chain, and the order of two copies of it.
 //
-// One edge, the sequencer, writes all blocks of a term. Each take-over begins a term with a higher number. Two copies
+// One edge, the sequencer, writes all blocks of a term. Each failover begins a term with a higher number. Two copies
 // that have the same term therefore agree on it, unless the sequencer was rolled back: only hashes show that.
 
 import * as v from 'valibot'

@@ -49,7 +49,7 @@ export class CatchUp {
 
   /**
    * Returns the edges of which a witness must hear from one. The sequencer may not know that it was replaced, but every
-   * other edge would have taken part in that takeover.
+   * other edge would have taken part in that failover.
    */
   awaitedToConfirm(): ChainPeer[] {
     if (this.#mayConfirm) return []
@@ -60,7 +60,7 @@ export class CatchUp {
     return this.#mayConfirm ? [] : witnesses
   }
 
-  /** The edge that takes over has asked all edges, or has its operator's word that the rest is gone. */
+  /** The edge that takes over has asked all edges, or its operator has confirmed that the rest is gone. */
   noteTakeOver(by: 'self' | 'other'): void {
     this.#mayConfirm = true
     if (by === 'self') this.#maySeal = true

@@ -193,7 +193,7 @@ export class Evm {
 
   /**
    * Executes a block on its parent, which block 0 lacks. Throws a Refusal for a transaction that fails, and Fault
-   * access/denied for one of a stranger.
+   * access/denied for one of a non-member.
    */
   async execute(nodes: Nodes, parent: ParentBlock | undefined, draft: Draft): Promise<ExecutedBlock> {
     const transactions = draft.transactions.map(raw => this.#decode(raw))
@@ -272,7 +272,7 @@ export class Evm {
     if (BigInt((await this.call(nodes, header, { from, to: this.#members, data })).data) === 1n) return
     throw new Fault('access/denied', `the key ${from} may not make this change`, {
       meaning: 'Only the members of this private network and their deploy keys can change names and edges.',
-      hint: 'Ask its founder for an invitation, and run `inxt network join INVITATION`.',
+      hint: 'Ask an administrator for an invitation, and run `inxt network join INVITATION`.',
     })
   }
 

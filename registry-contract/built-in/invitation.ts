@@ -58,7 +58,7 @@ export function invitationKey({ secret }: Pick<Invitation, 'secret'>): string {
   return `0x${toHex(sha256(concatBytes([utf8('inxt/invitation/1\0'), secret])))}`
 }
 
-/** Only the founder, who has no later block than the first, leaves `newest` out. */
+/** `newest` is omitted only while the network is being created, when block 0 is the only block. */
 export function chainOf({ suffix, builtIn }: Addresses, newest?: ChainMarks['newest']): ChainMarks {
   return {
     suffix,

@@ -28,7 +28,7 @@ export function isPublicRead({ method, params: [first] }: RpcRequest, { contract
   if (method === 'eth_getLogs')
     return v.is(v.object({ address: address(contracts.EdgeRegistry.address) }), first)
   if (method === 'eth_call') return v.is(v.object({ to: address(contracts.InxtToken.address) }), first)
-  // A member who leaves still needs the receipt. Strangers learn only the hashes of transactions about edges.
+  // A member who leaves still needs the receipt. Non-members learn only the hashes of transactions about edges.
   return [
     'eth_chainId',
     'eth_blockNumber',

@@ -23,7 +23,7 @@ export interface OtherChain {
 
 /**
  * The later term wins. Within one term the sequencer wins, unless it comes from a backup that is older than this edge.
- * Otherwise only a take-over decides. An unknown edge wins only with the proof that this one was rolled back.
+ * Otherwise only a failover decides. An unknown edge wins only with the proof that this one was rolled back.
  */
 export function sideAgainst(own: Term, other: OtherChain): 'winning' | 'losing' | 'undecided' {
   if (other.unknown !== undefined) {

@@ -23,7 +23,7 @@ export function absentSequencerHint(
     : `Start it again. If it is permanently lost, run ${takeOver}.`
 }
 
-/** A take-over needs the silent witnesses too. They may be healthy, while this edge is the one that is cut off. */
+/** A failover needs the silent witnesses too. They may be healthy, while this edge is the one that is cut off. */
 export function absentEdgesHint(own: string, sequencer: string, witnesses: readonly ChainPeer[]): string {
   const takeOver = `\`inxt network take-over --without ${sequencer},${addressList(witnesses, ',')}\``
   return (

@@ -17,7 +17,7 @@ export class Whereabouts {
   /** Key that last answered at an edge's registered address; null if nothing answered. */
   readonly #answerers = new Map<string, string | null>()
 
-  /** Returns the places to try, in their order. */
+  /** Returns the addresses to try, in their order. */
   placesOf(peer: ChainPeer): Place[] {
     const { place } = this.#messages.get(peer.peerKey) ?? {}
     if (place === undefined || isSamePlace(place, peer)) return [peer]

@@ -22,7 +22,7 @@ function fileWithout(...absent: readonly string[]): unknown {
   return { format: 2, chainId: 1, suffix: 'inxt', suffixNode, deployedAtBlock: 1, contracts }
 }
 
-test('a network of an earlier version has no payments, and works without', () => {
+test('a network of an earlier release has no payments, and works without', () => {
   const addresses = parseAddresses(fileWithout('TokenSale', 'PaymentAccounts', 'EdgePayments'), 'file')
   assert.throws(
     () => paymentContracts(addresses),

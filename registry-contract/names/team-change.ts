@@ -8,7 +8,7 @@ import { isLabel } from './label.ts'
 export const teamRoles = ['administrator', 'publisher', 'viewer'] as const
 export type TeamRole = (typeof teamRoles)[number]
 
-/** What a key for programs can be allowed to do. */
+/** What an API token can be allowed to do. */
 export const keyScopeTexts = {
   publish: 'publish, roll back and make previews',
   'publish-previews': 'make previews, without access to live secrets, data or other previews',

@@ -196,7 +196,7 @@ export class Team {
     for (const claim of this.claims()) if (claim.site === site) this.#put(keyOf(claim), undefined)
   }
 
-  /** The former owner gets a new place for data, and so finds none if somebody sells the name back to it. */
+  /** The former owner gets a new namespace for data, and so finds none if somebody sells the name back to it. */
   #inherit(site: string, heir: string, block: number): void {
     const [before, former] = [this.#sites.get(site), this.#ownerOf(site)]
     if (before === undefined || former === undefined || former === heir) return

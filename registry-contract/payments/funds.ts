@@ -88,7 +88,7 @@ export function worthCollecting(
  * Returns the sites that have used more than `credit` without payment. `periods` are those of one payer, and include
  * the running one. The newest terms decide, so an owner who allows the edge is served again at once.
  *
- * Each name that the owner has not accepted has a credit of its own. Otherwise a stranger could transfer a name to
+ * Each name that the owner has not accepted has a credit of its own. Otherwise anybody could transfer a name to
  * the owner, and have all sites of that owner refused.
  */
 export function sitesBeyondCredit(

@@ -95,7 +95,7 @@ describe('layout', () => {
   test('a value that the contract never writes is rejected', () => {
     const other = { [slot(0)]: facts(3) }
     const rows: [why: string, words: Record<string, string>][] = [
-      ['a flag of a later version', { [slot(0)]: facts(64) }],
+      ['a flag of a later release', { [slot(0)]: facts(64) }],
       ['a delegate of 21 bytes', { [slot(0)]: facts(16), [slot(1)]: '33'.repeat(21).padStart(64, '0') }],
       ['a hash of no bytes', other],
       ['a long hash of 31 bytes', { ...other, [slot(4)]: (31 * 2 + 1).toString(16).padStart(64, '0') }],

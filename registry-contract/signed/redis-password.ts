@@ -14,7 +14,7 @@ export interface PasswordTerms {
   readonly name: string
   /** Expiry in ms since the epoch; always a whole second. */
   readonly untilAt: number
-  /** Edges of the earlier version accept only passwords without a binding. */
+  /** Edges of the earlier release accept only passwords without a binding. */
   readonly binding?: PasswordBinding | undefined
 }
 

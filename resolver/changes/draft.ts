@@ -390,7 +390,7 @@ function setProblem({ name, type, entries }: RecordSet): Fault | undefined {
   if (singleTypes.includes(type) && entries.length > 1)
     return invalid(`${name} can have only one ${type} record`, 'Replace it with `inxt domain dns set`.')
   if (!['A', 'AAAA', 'ALIAS'].includes(type) && entries.some(isChosenPerQuery))
-    return invalid(`${name} ${type} cannot have weights, checks or places`, 'Use A, AAAA or ALIAS records.')
+    return invalid(`${name} ${type} cannot have weights, checks or locations`, 'Use A, AAAA or ALIAS records.')
   if (type !== 'ALIAS' && entries.some(({ family }) => family))
     return invalid(`${name} ${type} cannot be limited to an address family`, 'Only an ALIAS can.')
   if (type === 'SITE') return undefined

@@ -1,6 +1,6 @@
 // An excerpt of a log has the changes that decide some names, without their writes to other names (decision 96).
 //
-// Shortening a change breaks its signature, so an excerpt is only the word of an edge. A proof is the signed changes
+// Shortening a change breaks its signature, so an excerpt is only an edge's claim. A proof is the signed changes
 // behind some of its sets.
 
 import type { ChangeExcerpt, SignedChange } from '../../base/api/domains.ts'

@@ -1,4 +1,4 @@
-// A team's key for programs is one TSIG key for all its domains. Its secret reaches the edges in a log of its own,
+// A team's API token is one TSIG key for all its domains. Its secret reaches the edges in a log of its own,
 // which is stored and exchanged like that of a domain. The grant there has the certificate for each update.
 
 import type { TsigKey } from '../transfer/tsig.ts'

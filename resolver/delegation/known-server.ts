@@ -44,7 +44,7 @@ export class KnownServer {
   isProven = false
   /** The client cookie, followed by the server cookie. */
   cookie: Uint8Array
-  /** Resolves when the time for the current trial of other query forms is up. */
+  /** Resolves when the time for the current probe of other query forms is up. */
   trial: Promise<void> | undefined
   #trialsLeft = 0
   #periodEndsAt = 0

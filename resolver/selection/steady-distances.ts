@@ -1,4 +1,4 @@
-// Round trips that do not follow small changes, so that edges at a limit between two bands do not change places with
+// Round trips that do not follow small changes, so that edges at a limit between two bands do not swap order with
 // each new prediction.
 
 /** A change below a fifth, or below a millisecond, is noise. */

@@ -30,7 +30,7 @@ import { hasSource, isAddress, removeSource } from './update-hosts.ts'
 import { soaBeforeCompaction } from './update-soa.ts'
 import { hasSameData, type Operation, refusal, WantedZone } from './wanted-zone.ts'
 
-/** A key for programs has a certificate. */
+/** An API token has a certificate. */
 type UpdatingKey = TsigKey & { readonly certificate?: string | undefined }
 
 export interface UpdatedZone {

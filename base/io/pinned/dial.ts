@@ -57,7 +57,7 @@ export function edgeOrigin({ address, httpPort }: EdgePlace): string {
   return `http://${listenAddressText({ address, port: httpPort })}`
 }
 
-/** Returns the place to which this process connects. It differs only on the server of the edge. */
+/** Returns the address to which this process connects. It differs only on the server of the edge. */
 export function reachedPlace(edge: EdgePlace, port = edge.httpPort): Pick<EdgePlace, 'address' | 'httpPort'> {
   if (edge.isFromOutside) return { address: edge.address, httpPort: port }
   const reached = reachedAt(edge.address, port)
@@ -139,7 +139,7 @@ function isIntercepted({ cause }: Error): boolean {
   return cause instanceof UpgradeRefused && ![404, 426].includes(cause.status)
 }
 
-/** Returns the key that answers at a place, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
+/** Returns the key that answers at an address, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
 export async function keyAt(
   place: EdgePlace,
   signal = AbortSignal.timeout(5000),

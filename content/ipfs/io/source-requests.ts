@@ -1,7 +1,7 @@
 // HTTP requests to gateways, routers and providers of IPFS.
 //
-// The user names gateways and routers, so they may have any address. Strangers choose the addresses of providers and
-// the targets of redirects, so those must pass the guard for private addresses.
+// The user names gateways and routers, so they may have any address. Third parties choose the addresses of providers
+// and the targets of redirects, so those must pass the guard for private addresses.
 
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'

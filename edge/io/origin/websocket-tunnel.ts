@@ -13,7 +13,7 @@ const originSilenceMs = 10_000
 export function tunnelOver(socket: Duplex, idleMs: number): Tunnel {
   // The reader receives errors; this listener is for those after it has left.
   socket.on('error', () => {})
-  // A client that left without a word would otherwise hold the connection forever.
+  // A client that vanished without closing would otherwise hold the connection forever.
   ;(socket as Socket).setTimeout?.(idleMs, () => socket.destroy())
   return incoming => {
     void sendAll(incoming, socket)

@@ -1,4 +1,4 @@
-// The listeners of a reader thread, which the main thread controls (http-workers.ts).
+// The listeners of a worker, which the main thread controls (http-workers.ts).
 
 import { parentPort, workerData } from 'node:worker_threads'
 import { openCounts, type SharedCounts } from '../../../base/io/threads/joint-counts.ts'

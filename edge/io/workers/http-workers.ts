@@ -1,4 +1,4 @@
-// The main thread's side of the reader threads: starts and replaces them, and opens their listeners.
+// The main thread's side of the workers: starts and replaces them, and opens their listeners.
 //
 // Several threads have sockets of their own on the same ports. A single one binds as any server does, so it needs no
 // SO_REUSEPORT, which macOS and Windows lack.

@@ -1,4 +1,4 @@
-// The messages of a request that a reader thread passes to the main thread.
+// The messages of a request that a worker passes to the main thread.
 
 import type { FilePart } from '../../../base/file-part.ts'
 import { topic } from '../../../base/io/threads/link.ts'

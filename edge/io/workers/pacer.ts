@@ -1,4 +1,4 @@
-// Spaces the questions to the main thread that strangers can cause by inventing names. None is refused.
+// Paces the calls to the main thread that any client can cause by inventing names. None is refused.
 
 import type { Clock } from '../../../base/io/clock.ts'
 

@@ -1,4 +1,4 @@
-// Passes requests from a reader thread to the main thread, and returns its responses.
+// Passes requests from a worker to the main thread, and returns its responses.
 
 import type { Link } from '../../../base/io/threads/link.ts'
 import { receivedError, sentError } from '../../../base/io/threads/sent-error.ts'

@@ -1,4 +1,4 @@
-// A reader thread for tests. It serves the sites of the transcripts, and passes on requests with the field X-Main.
+// A worker for tests. It serves the sites of the transcripts, and passes on requests with the field X-Main.
 
 import { topic } from '../../../base/io/threads/link.ts'
 import { collect } from '../../semantics/body.ts'

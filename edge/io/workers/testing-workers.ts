@@ -1,4 +1,4 @@
-// Starts real reader threads for a test (testing-thread.ts).
+// Starts real workers for a test (testing-thread.ts).
 
 import { Worker } from 'node:worker_threads'
 import { silentLog } from '../../../base/io/log.ts'

@@ -1,4 +1,4 @@
-// The certificates of a reader thread. It keeps those that it has used, and checks each at most once a second.
+// The certificates of a worker. It keeps those that it has used, and checks each at most once a second.
 //
 // The handshake that causes a check waits for it briefly, so that a rare visitor gets a renewed certificate too. If the
 // main thread is busy, the handshake goes on with the known one.

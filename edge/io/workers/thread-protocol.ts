@@ -1,4 +1,4 @@
-// How the main thread (http-workers.ts) controls the listeners of a reader thread (http-thread.ts).
+// How the main thread (http-workers.ts) controls the listeners of a worker (http-thread.ts).
 
 import type { KeyObject } from 'node:crypto'
 import type { ListenAddress } from '../../../base/io/listen.ts'

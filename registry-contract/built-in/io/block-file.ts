@@ -1,6 +1,6 @@
 // The blocks of the built-in chain as a file: a line with the format, then one line of JSON for each block.
 //
-// This file is the copy of the chain; everything else is computed from it. It only grows, except when a take-over
+// This file is the copy of the chain; everything else is computed from it. It only grows, except when a failover
 // replaces its end, so a backup can copy it at any time. A last line without its end is ignored. The calls are
 // synchronous, because they run on the ledger's own thread.
 

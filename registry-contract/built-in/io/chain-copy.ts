@@ -81,7 +81,7 @@ export class ChainCopy {
     return { number, sequencer }
   }
 
-  /** Later than `term` during a takeover. */
+  /** Later than `term` during a failover. */
   get promise(): Term {
     const { promise = noTerm } = this.#role
     return compareTerms(promise, this.term) > 0 ? promise : this.term

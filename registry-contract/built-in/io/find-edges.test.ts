@@ -13,7 +13,7 @@ import { peerKeyOf, sealEnvelope } from '../signatures.ts'
 import { findEdges } from './find-edges.ts'
 import { TestNetwork } from './testing-network.ts'
 
-test('DNS leads to an edge that has moved or joined later, but not to a stranger or a removed edge', async t => {
+test('DNS leads to an edge that has moved or joined later, but not to a non-member or a removed edge', async t => {
   await using network = await TestNetwork.found()
   const first = network.edges[0]!
   const later = await network.addEdge(first)

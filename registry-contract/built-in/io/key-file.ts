@@ -23,6 +23,6 @@ export async function openKeyFile(file: string): Promise<{ privateKey: string; a
 
 async function encrypted(file: string): Promise<never> {
   throw new Fault('config/invalid', `${file} is an encrypted wallet, and not a key of a private network`, {
-    hint: 'Move it away, or choose another place.',
+    hint: 'Move it away, or choose another path.',
   })
 }

@@ -87,7 +87,7 @@ describe('the built-in chain', () => {
     for (const row of rows) assert.equal(await codeOf(...row), -32602, JSON.stringify(row).slice(0, 80))
   })
 
-  test('no transaction of a stranger, and none that fails, adds a block', async () => {
+  test('no transaction of a non-member, and none that fails, adds a block', async () => {
     const height = edge.copy.tip.number
     const eve = await stranger()
     await assert.rejects(names(eve).register('other'), { code: 'access/denied' })
@@ -209,7 +209,7 @@ describe('the built-in chain', () => {
     await ledger.close()
   })
 
-  test('a stored chain with a take-over executes to the same hashes as when it was written', async () => {
+  test('a stored chain with a failover executes to the same hashes as when it was written', async () => {
     const stored = await readFile(join(import.meta.dirname, '../../test/built-in-chain.json.gz'))
     const { addresses, blocks } = JSON.parse(`${gunzipSync(stored)}`)
     const folder = join(network.folder, 'stored')

@@ -31,7 +31,7 @@ import { StateDatabase } from './state-database.ts'
 
 export interface LedgerOptions extends ChainRules {
   readonly folder: string
-  /** Hash of block 0; undefined only for the founder, who seals that block. */
+  /** Hash of block 0; undefined only on the edge that creates the network and seals that block. */
   readonly genesis: string | undefined
   /** Identity key of this edge, which signs the blocks that it seals. */
   readonly key: KeyObject
@@ -139,7 +139,7 @@ export class Ledger {
     return new ReadMethods(view).answer(method, params).then(result => ({ result }), refusalOf)
   }
 
-  /** Executes a transaction without storing it. Throws Fault access/denied for that of a stranger. */
+  /** Executes a transaction without storing it. Throws Fault access/denied for that of a non-member. */
   async attempt(transaction: string): Promise<Trial> {
     const hash = `0x${toHex(keccak_256(fromHex(transaction)!))}`
     const mined = this.#database.transaction(hash)

@@ -86,7 +86,7 @@ describe('three copies of the built-in chain', () => {
     assert.equal(a.copy.confirmed.number, number + 1)
   })
 
-  test('a take-over keeps a change that only one other edge has, and the old sequencer steps down', async () => {
+  test('a failover keeps a change that only one other edge has, and the old sequencer steps down', async () => {
     isolate(b)
     const confirmed = await change(a)
     isolate(a, c)
@@ -103,7 +103,7 @@ describe('three copies of the built-in chain', () => {
     // The old sequencer asks the other edges once it has not heard of them for a while.
     const { answerMs } = a.times
     a.times.answerMs = 0
-    await eventually('it learns of the take-over', () => !a.copy.isSequencer)
+    await eventually('it learns of the failover', () => !a.copy.isSequencer)
     a.times.answerMs = answerMs
     await level()
     assert.deepEqual([a.copy.isSequencer, await has(a, next)], [false, true])

@@ -1,7 +1,7 @@
 // Keeps the copies of the built-in chain equal, takes changes to the sequencer, and replaces a lost one.
 //
 // Each edge keeps a request (exchange.ts) open at the sequencer, where the next one confirms what the last one
-// delivered. It also asks all other edges now and then, and often while changes wait. Only a take-over begins a
+// delivered. It also asks all other edges now and then, and often while changes wait. Only a failover begins a
 // term (docs/decisions/0031): that of an operator, or one on which all other edges agree (docs/decisions/0054).
 
 import type { Envelope } from '../../../base/api/chain.ts'
@@ -461,7 +461,7 @@ export class Replica {
     }
   }
 
-  /** Returns a step that takes over when all edges agree, and that finishes an own take-over which was cut short. */
+  /** Returns a step that takes over when all edges agree, and that finishes its own interrupted failover. */
   #successor(): () => Promise<void> {
     const [copy, { log }] = [this.#copy, this.#options]
     const isAgreed = (): boolean => isSuccessor({ copy, exchange: this.#exchange, self: this.#self })

@@ -88,7 +88,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     assert.deepEqual([await unheardAt(b), await unheardAt(c)], [a.address, a.address])
   })
 
-  test('a take-over needs the old sequencer if a witness has started since their last contact', async () => {
+  test('a failover needs the old sequencer if a witness has started since their last contact', async () => {
     const rollBack = await b.snapshot()
     await c.stop()
     const hash = await change(a)

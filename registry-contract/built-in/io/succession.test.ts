@@ -87,10 +87,10 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
 
     second.times.goneMs = 600
     await first.copy.promiseTo({ number: a.copy.term.number + 1, sequencer: second.peerKey })
-    await eventually('a take-over that was cut short is finished', () => second.copy.isSequencer)
+    await eventually('a failover that was cut short is finished', () => second.copy.isSequencer)
   })
 
-  test('the last of three edges names a take-over that works', async () => {
+  test('the last of three edges names a failover that works', async () => {
     const c = await network.addEdge(a)
     await level(a, b, c)
     for (const edge of [c, b, a]) await edge.stop()
@@ -125,14 +125,14 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     for (const edge of edges) await hasText(edge, /both run.*open TCP port 80 of 192.0.2.21/)
   })
 
-  test('a reinstalled server replaces its ghost in any role, but no edge that runs', async () => {
+  test('a reinstalled server replaces its stale registration in any role, but no edge that runs', async () => {
     const reinstall = async (ghost: TestEdge, through: TestEdge) => {
       await assert.rejects(network.addEdge(through, ghost.address, ghost.peerKey), /still runs/)
       await ghost.stop()
       const edge = await network.addEdge(through, ghost.address, ghost.peerKey)
       await level(through, edge)
       assert.equal(edge.copy.isEdge(ghost.peerKey), false)
-      // The removal has closed the invitation with which the ghost joined.
+      // The removal has closed the invitation with which the earlier edge joined.
       const [sequencer] = network.edges.filter(one => one.isRunning && one.copy.isSequencer)
       const wallet = await sequencer!.wallet()
       await network.members(wallet).invite(wallet, network.invitations.edge)
@@ -149,7 +149,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     const ghost = await reinstall(third, first)
     assert.equal(second.copy.confirmed.edges.length, 3)
 
-    // Release 0.3.0 leaves the ghost registered. A take-over does not wait for it.
+    // Release 0.3.0 keeps the stale registration. A failover does not wait for it.
     await ghost.stop()
     await assert.rejects(first.replica.takeOver([]), { message: new RegExp(`needs ${ghost.address},`) })
     const successor = await network.addEdge(second, ghost.address)

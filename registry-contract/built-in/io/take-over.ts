@@ -71,7 +71,8 @@ async function reachAll(parts: Parts, skipped: readonly ChainPeer[], term?: Term
   if (!exchange.catchUp.hasHeard(sequencer)) restarted.push(copy.addressOf(self))
   const isRival = (key: string): boolean => rivals(parts).some(({ peerKey }) => peerKey === key)
   const away = [...skipped, ...failed].filter(({ peerKey }) => copy.isEdge(peerKey))
-  // A ghost stopped before its successor registered, so the chain has every block that it confirmed.
+  // The edge of a stale registration stopped before its successor registered, so the chain has every block that it
+  // confirmed.
   const needed = away
     .filter(({ peerKey }) => peerKey !== sequencer || restarted.length > 0 || isRival(peerKey))
     .filter(peer => isRival(peer.peerKey) || !exchange.isGhost(peer))
@@ -90,7 +91,7 @@ async function reachAll(parts: Parts, skipped: readonly ChainPeer[], term?: Term
   const step = canChange
     ? `run \`inxt network remove ${missing[0]!.address}\` on ${copy.addressOf(sequencer)}, the working sequencer`
     : `accept that risk with \`inxt network take-over ${accept}\` on ${own}`
-  const what = `the take-over needs ${addressList(missing)}, and got no answer from there`
+  const what = `the failover needs ${addressList(missing)}, and got no answer from there`
   throw new Fault('chain/unreachable', what, {
     meaning: missing.some(({ peerKey }) => peerKey === sequencer)
       ? `No contact with the sequencer followed the last start of ${restarted.join(', ')}. ` +

@@ -166,7 +166,7 @@ export class TestEdge implements ChainPeer {
 export class TestNetwork implements AsyncDisposable {
   readonly folder: string
   readonly edges: TestEdge[] = []
-  /** Created when the chain is founded. */
+  /** Created together with the chain. */
   readonly invitations: Record<Role, NewInvitation> = {
     edge: newInvitation('edge', 1, 10),
     publisher: newInvitation('publisher', 1, 10),

@@ -25,7 +25,7 @@ export function teamRegistryOf({ contracts, builtIn }: Addresses): string {
       hint: 'Use `inxt network invite`, `inxt network members` and `inxt network remove`.',
     })
   throw new Fault('chain/mismatch', 'This network has no contract for teams.', {
-    hint: 'Its founder adds it with `inxt network deploy --add-teams`, and hands out the new profile.',
+    hint: 'The creator of the network adds it with `inxt network deploy --add-teams`, and hands out the new profile.',
   })
 }
 

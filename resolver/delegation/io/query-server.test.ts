@@ -284,7 +284,7 @@ test('each query has a random id and letter case', async () => {
   assert.ok(new Set(server.log.map(({ query }) => query.questions[0]!.name)).size >= 4)
 })
 
-test('many look-ups at a dead server cause few trials, and end when the client is closed', async () => {
+test('many look-ups at a dead server cause few probes, and end when the client is closed', async () => {
   using server = await serve(silence)
   const asking = Array.from({ length: 20 }, () => server.lookup.ask('127.0.0.1', name, types.A))
   await eventually('all are repeated', () => server.log.filter(asked => formOf(asked) === full).length >= 40)

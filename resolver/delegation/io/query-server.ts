@@ -1,9 +1,9 @@
 // Sends one question to one server, in a form that the server understands (RFC 8906).
 //
-// A query has EDNS, a cookie and mixed letter case. If it fails, a trial sends it again in this form, in all weaker
+// A query has EDNS, a cookie and mixed letter case. If it fails, a probe sends it again in this form, in all weaker
 // forms, and over TCP. An answer in the full form or over TCP counts at once. An answer in a weaker form counts only
 // when the stronger ones have had their time, and that form is then remembered. A forged packet can therefore start a
-// trial, but cannot win it against a server that answers.
+// probe, but cannot win it against a server that answers.
 
 import { randomBytes } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
@@ -190,7 +190,7 @@ export class ServerClient {
       over.resolve()
     }
     const timer = setTimeout(end, waitMs + 2 * jitterMs)
-    // After a trial without success, the next one need not wait.
+    // After a probe without success, the next one need not wait.
     void promise.then(() => {
       if (usable.size > 0 && isTrial && !usable.has(fullForm)) return
       clearTimeout(timer)
@@ -221,7 +221,7 @@ export class ServerClient {
         if (reply === undefined) return false
         if (reply === 'truncated' && !form.isTcp) {
           this.#send(call, form.hasEdns ? tcpForm : { ...tcpForm, hasEdns: false }, isRepeated, whole => {
-            // This answer takes longer than one over TCP alone, and so may come after the end of a trial.
+            // This answer takes longer than one over TCP alone, and so may come after the end of a probe.
             if (form === fullForm && typeof whole === 'object' && isAnswer(whole)) known.form = fullForm
             onReply(whole)
           })

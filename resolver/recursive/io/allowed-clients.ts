@@ -16,7 +16,7 @@ const homeIpv4 = /^(10\.|192\.168\.|172\.(1[6-9]|2\d|3[01])\.|169\.254\.)/
 type Address = Pick<NetworkInterfaceInfo, 'address' | 'family' | 'cidr'>
 export type Interfaces = Readonly<Record<string, readonly Address[] | undefined>>
 
-/** Only its IPv4 addresses show that an interface is in a home. Elsewhere, strangers may share its IPv6 prefix. */
+/** Only its IPv4 addresses show that an interface is in a home network. Elsewhere, others may share its IPv6 prefix. */
 export function localInterfaces(interfaces: Interfaces): [name: string, addresses: readonly Address[]][] {
   return Object.entries(interfaces).flatMap(([name, entries = []]) => {
     // An interface without DHCP gives itself a link-local address in any network.
