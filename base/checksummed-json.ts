@@ -19,7 +19,8 @@ export function withChecksum(json: string): string {
 /** Returns the value without its checksum. Fault state/broken. */
 export function parseChecksummed(json: string): unknown {
   const text = json.trimEnd()
-  const [start, sum] = [text.slice(0, -fieldLength), field.exec(text.slice(-fieldLength))?.[1]]
+  const start = text.slice(0, -fieldLength)
+  const sum = field.exec(text.slice(-fieldLength))?.[1]
   if (sum !== undefined && sum !== checksumText(crc32(start)))
     throw new Fault('state/broken', 'its checksum is wrong')
   try {

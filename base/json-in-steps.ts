@@ -103,7 +103,8 @@ function endOfString(text: string, from: number, to: number): number {
 
 /** Returns the position after the last member that ends before `to`, or -1. */
 function endOfMembers(text: string, from: number, to: number): number {
-  let [end, depth] = [-1, 0]
+  let end = -1
+  let depth = 0
   for (let at = from; at < to; at++) {
     const character = text[at]
     if (character === '"') at = endOfString(text, at + 1, to)

@@ -69,7 +69,8 @@ export function isSafeToRequest(path: string): boolean {
 
 /** Returns the target of a redirect, if a smoke test may follow it from the page at `url`. */
 export function redirectToFollow(url: string, location: string | undefined): URL | undefined {
-  const [page, next] = [URL.parse(url), location ? URL.parse(location, url) : null]
+  const page = URL.parse(url)
+  const next = location ? URL.parse(location, url) : null
   if (page === null || next === null || next.hostname !== page.hostname || next.search !== '')
     return undefined
   return next.pathname === page.pathname || isSafeToRequest(next.pathname) ? next : undefined

@@ -54,12 +54,14 @@ function tableOf({ sources, mappings }: SourceMap): string {
 
 /** Decodes the mappings of ECMA-426. All numbers count from 0. */
 function* segmentsOf(mappings: string): Generator<readonly [number, number, number, number]> {
-  let [source, sourceLine] = [0, 0]
+  let source = 0
+  let sourceLine = 0
   for (const [line, segments] of mappings.split(';').entries()) {
     let column = 0
     for (const segment of segments.split(',')) {
       const numbers: number[] = []
-      let [value, shift] = [0, 0]
+      let value = 0
+      let shift = 0
       for (const letter of segment) {
         const digit = base64.indexOf(letter)
         value |= (digit & 31) << shift
@@ -94,7 +96,8 @@ function lookupIn(module: Uint8Array): Lookup | undefined {
   const text = (at: number, length: number): string => fromUtf8(module.subarray(at, at + length)) ?? ''
   const number = (at: number): number => Number.parseInt(text(at, width), 36)
   const end = module.length - 2 * width
-  const [namesLength, count] = [number(end), number(end + width)]
+  const namesLength = number(end)
+  const count = number(end + width)
   const first = end - count * recordWidth
   const at = first - namesLength - start.length
   if (!(at >= 0 && count > 0 && namesLength <= namesLengthMax) || text(at, start.length) !== start)

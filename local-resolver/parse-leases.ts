@@ -39,7 +39,8 @@ function* dnsmasqLeases(lines: readonly string[]): Iterable<Fields> {
 }
 
 function* iscLeases(lines: readonly string[]): Iterable<Fields> {
-  let [address, name] = ['', '']
+  let address = ''
+  let name = ''
   for (const line of lines) {
     const start = /^lease (\S+) \{/.exec(line)
     if (start !== null) [address, name] = [start[1]!, '']

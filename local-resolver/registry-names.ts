@@ -54,8 +54,9 @@ const dayMs = 86_400_000
 const limits = { unknown: { perS: 50, burst: 200 }, existing: { perS: 200, burst: 400 } }
 /** A header is asked for once a second at most, however many names are proven. */
 const headerMs = 1_000
+const namesMax = 10_000
 /** Names that do not exist are forgotten first, or a flood of them would push out the others. */
-const [namesMax, missingMax] = [10_000, 1_000]
+const missingMax = 1_000
 
 export class RegistryNames {
   /** Edges that sent an invalid proof or wrong bytes, and are no longer asked for proofs. */
@@ -134,7 +135,8 @@ export class RegistryNames {
   }
 
   #keep(label: string, proven: ProvenSite): void {
-    const [names, missing] = [this.#names, this.#missing]
+    const names = this.#names
+    const missing = this.#missing
     this.height = Math.max(this.height, proven.record.block.number)
     names.delete(label)
     missing.delete(label)

@@ -46,7 +46,8 @@ function rulesIn({ text, settings }: Configuration, client: string | undefined):
 /** Returns undefined if the rule is in effect already. */
 export function addRule(file: Configuration, rule: DomainRule): RuleEdit | undefined {
   const before = rulesIn(file, rule.client)
-  const [wanted, contraries] = [ruleText(rule), contrariesOf(rule)]
+  const wanted = ruleText(rule)
+  const contraries = contrariesOf(rule)
   const kept = before.lines.filter(line => !contraries.includes(line))
   if (kept.includes(wanted) && kept.length === before.lines.length) return undefined
   return { rule, before, textAfter: withRules(before, kept.includes(wanted) ? kept : [...kept, wanted]) }
@@ -67,7 +68,8 @@ export function removeRule(file: Configuration, rule: DomainRule): string {
 export function undoEdit(file: Configuration, { rule, before, textAfter }: RuleEdit): string {
   if (file.text === textAfter) return before.text
   const now = rulesIn(file, rule.client)
-  const [wanted, contraries] = [ruleText(rule), contrariesOf(rule)]
+  const wanted = ruleText(rule)
+  const contraries = contrariesOf(rule)
   if (!now.lines.includes(wanted) || now.lines.some(line => contraries.includes(line)))
     throw changedSince(rule)
   const lines = now.lines.filter(line => line !== wanted || before.lines.includes(wanted))

@@ -52,8 +52,10 @@ export class TimeZone {
   }
 
   localTime(now: number): LocalTime {
-    let [before, after] = [Math.floor(now / minuteMs), Math.floor((now + daysAhead * dayMs) / minuteMs)]
-    const [offsetMs, laterOffsetMs] = [this.#offsetMs(now), this.#offsetMs(after * minuteMs)]
+    let before = Math.floor(now / minuteMs)
+    let after = Math.floor((now + daysAhead * dayMs) / minuteMs)
+    const offsetMs = this.#offsetMs(now)
+    const laterOffsetMs = this.#offsetMs(after * minuteMs)
     while (offsetMs !== laterOffsetMs && after - before > 1) {
       const middle = Math.floor((before + after) / 2)
       if (this.#offsetMs(middle * minuteMs) === offsetMs) before = middle

@@ -80,7 +80,8 @@ export const publisherApi = defineRoutes({
   complete: {
     method: 'POST',
     path: '/inxt/uploads/complete',
-    summary: 'Responds when the edge stores all of the granted version, and asks other edges to store it too.',
+    summary:
+      'Responds when the edge stores all of the granted version, and asks other edges to store it too.',
     caller: 'publisher',
     action: 'publish-previews',
     refusal: 'publish/refused',

@@ -43,7 +43,8 @@ export class DatabaseSalvage {
 
   /** A small file is verified and salvaged before this resolves, and a large one in the background. */
   async start(): Promise<void> {
-    const [path, damage] = [this.#path, this.#damage]
+    const path = this.#path
+    const damage = this.#damage
     if (damage.list(path).some(({ part }) => part === salvagePart)) this.begin('its salvage was interrupted')
     if (await this.#isSmall()) await this.#verify()
     this.#unwatch = [
@@ -57,7 +58,9 @@ export class DatabaseSalvage {
 
   begin(cause: string): void {
     if (this.isRunning || this.#isClosed) return
-    const [path, damage, steps] = [this.#path, this.#damage, this.#steps]
+    const path = this.#path
+    const damage = this.#damage
+    const steps = this.#steps
     this.#cause = cause
     damage.mark(path, `${cause}; its intact data is being copied, which needs free disk space`, salvagePart)
     let lost: ReadonlyMap<string, string>

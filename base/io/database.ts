@@ -171,7 +171,9 @@ function openWhole(options: DatabaseOptions): DatabaseSync {
 }
 
 function followPauses(database: DatabaseSync, path: string): void {
-  let [renewedAt, checksLeft, wasPaused] = [0, 0, false]
+  let renewedAt = 0
+  let checksLeft = 0
+  let wasPaused = false
   const check = async (): Promise<void> => {
     const at = (await stat(pauseFileOf(path)).catch(() => undefined))?.mtimeMs ?? 0
     if (!database.isOpen) return clearInterval(timer)

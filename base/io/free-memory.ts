@@ -30,20 +30,22 @@ export function releaseFreedMemory(): void {
 
 /** Also shrinks the young generation and returns the pooled pages, in a pause several times that of `freeBuffers`. */
 export function collectAllGarbage(): void {
-  collector()({ type: 'major', flavor: 'last-resort' })
+  runCollector({ type: 'major', flavor: 'last-resort' })
 }
 
 /** Frees large buffers that have just become garbage. Pauses the thread for one collection. */
 export async function freeBuffers(): Promise<void> {
-  collector()()
+  runCollector()
   await setTimeout(sweepMs)
   native?.trim()
 }
 
-function collector(): NodeJS.GCFunction {
-  if (collect !== undefined) return collect
-  // The flag belongs to the process. It stays set, because another thread may be between these two lines.
-  setFlagsFromString('--expose-gc')
-  collect = runInNewContext('gc') as NodeJS.GCFunction
-  return collect
+function runCollector(options?: NodeJS.GCOptions): void {
+  if (collect === undefined) {
+    // The flag belongs to the process. It stays set, because another thread may be between these two lines.
+    setFlagsFromString('--expose-gc')
+    collect = runInNewContext('gc') as NodeJS.GCFunction
+  }
+  if (options === undefined) collect()
+  else collect(options)
 }

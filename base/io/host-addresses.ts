@@ -68,7 +68,8 @@ export function createHostResolver({
     return addresses ?? expired.addresses
   }
   return async host => {
-    const [known, now] = [entries.get(host), clock.now()]
+    const known = entries.get(host)
+    const now = clock.now()
     if (known === undefined || now > known.expiresAt + staleMsMax) return lookUp(host, [])
     if (now < known.expiresAt) return known.addresses
     if (known.failedAt === undefined || now > known.failedAt + failingMs) return renew(host, known)

@@ -121,7 +121,8 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
       const pooled =
         connect === undefined ? { agent } : { agent: streams, connect, pool: requestOptions.pool }
       const way = stream === undefined ? pooled : { createConnection: () => stream }
-      const [closingsBefore, dropping] = [closings, stream ? undefined : closedConnections.drop()]
+      const closingsBefore = closings
+      const dropping = stream ? undefined : closedConnections.drop()
       if (dropping) await dropping
       if (closings > closingsBefore) throw clientClosed()
       const request = send(url, { method, headers, maxHeaderSize: headBytesMax, ...way })
@@ -153,7 +154,8 @@ function honourProxy(agent: https.Agent): void {
       options: { host: string; port: number },
       done: (error: unknown, stream?: Duplex) => void,
     ) {
-      const [host, port] = [options.host, Number(options.port)]
+      const host = options.host
+      const port = Number(options.port)
       if (proxyFor(host, port) === undefined) return direct(options)
       const signal = AbortSignal.timeout(proxyMs)
       openTcp(host, port, signal)
@@ -281,7 +283,8 @@ function withMessage(error: Error): Error {
   return error
 }
 
-const [wholeBodyBytesMax, partBytes] = [1024 * 1024, 256 * 1024]
+const wholeBodyBytesMax = 1024 * 1024
+const partBytes = 256 * 1024
 
 /** TLS copies a whole write twice before it sends any of it. Parts stay in the processor's cache. */
 function endInParts(request: ClientRequest, rest: Uint8Array): void {

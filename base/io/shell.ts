@@ -41,7 +41,8 @@ export class Shell {
   /** Runs one program at a time, and returns its output. */
   run(...words: readonly string[]): Promise<string> {
     return this.#inTurn('', async () => {
-      if (words.some(word => word.includes('\n'))) throw this.#failure('an argument has a line break', words[0]!)
+      if (words.some(word => word.includes('\n')))
+        throw this.#failure('an argument has a line break', words[0]!)
       if (this.#child?.stdin.destroyed) this.#child = undefined
       this.start()
       this.#child!.stdin.write(`${shellLine(words)}\n`)

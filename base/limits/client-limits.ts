@@ -40,7 +40,8 @@ interface Lookup {
 /** `now` is a monotonic clock in ms. */
 export function createClientLimits(now: () => number): ClientLimits {
   const limiter = (perS: number): RateLimiter => new RateLimiter({ perS, burst: burstS * perS, clientsMax })
-  const [lookups, signatures] = [limiter(lookupsPerS), limiter(signaturesPerS)]
+  const lookups = limiter(lookupsPerS)
+  const signatures = limiter(signaturesPerS)
   const open = new FairShare(openLookupsMax)
   const recent = new LRUCache<string, Lookup>({ max: lookupsMax })
   const run = async <T>(network: string, work: () => Promise<T>): Promise<T> => {

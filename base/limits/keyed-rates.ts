@@ -62,7 +62,8 @@ export class KeyedRates {
         if (Atomics.load(this.#tags, slot) === tag) return slot
         if (this.#freeAt[slot]! < this.#freeAt[oldest]!) oldest = slot
       }
-      const [freeAt, other] = [Atomics.load(this.#freeAt, oldest), Atomics.load(this.#tags, oldest)]
+      const freeAt = Atomics.load(this.#freeAt, oldest)
+      const other = Atomics.load(this.#tags, oldest)
       if (other === tag || Atomics.compareExchange(this.#tags, oldest, other, tag) !== other) continue
       Atomics.compareExchange(this.#freeAt, oldest, freeAt, 0n)
       return oldest

@@ -71,7 +71,8 @@ export class LimitMonitor implements LimitReports {
     for (const [subject, { at }] of this.#refusals)
       if (this.#now() - at >= refusalMemoryMs) this.#refusals.delete(subject)
     return [...new Set([...this.#refusals.keys(), ...this.#high.keys()])].flatMap(subject => {
-      const [use, refusal] = [this.#high.get(subject), this.#refusals.get(subject)]
+      const use = this.#high.get(subject)
+      const refusal = this.#refusals.get(subject)
       const { name, site, hint } = refusal?.limit ?? use!
       if (site !== undefined && !withSites) return []
       const facts = [use && useText(use), refusal && refusalText(refusal.count)].filter(Boolean)

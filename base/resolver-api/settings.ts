@@ -21,7 +21,7 @@ const timeOfDay = v.pipe(
   v.regex(/^(([01]?\d|2[0-3]):[0-5]\d|24:00)$/, 'must be a time such as 21:30'),
 )
 
-/** What is blocked from a time of each of `days`. If `to` is not after `from`, it lies on the next day. */
+/** Blocking between `from` and `to` on each of `days`. If `to` is not after `from`, it is on the next day. */
 const schedule = v.strictObject(
   {
     days: v.optional(v.pipe(v.array(v.picklist(weekdays)), v.minLength(1), v.maxLength(7)), () => [

@@ -9,7 +9,7 @@
 import { isIP } from 'node:net'
 import { type Duplex, Readable } from 'node:stream'
 import { Fault } from '../../base/fault.ts'
-import { withChannelFallback } from '../../base/io/channel-fallback.ts'
+import { type ChannelWay, withChannelFallback } from '../../base/io/channel-fallback.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { createHttpClient, type HttpRequestOptions, type HttpResponse } from '../../base/io/http-client.ts'
 import { inSlice } from '../../base/io/yield.ts'
@@ -54,11 +54,12 @@ export function createGateway(options: GatewayOptions): WarmGateway {
   const client = createHttpClient({ connectionsMax, idleConnectionMs })
   const plainFirst = withChannelFallback(client)
   const budget = new RateLimiter(warmupBudget)
-  const wayTo = (provider: Provider) => () => connect && { connect: () => connect(provider) }
+  const channelOptions = (provider: Provider): ChannelWay | undefined =>
+    connect === undefined ? undefined : { connect: () => connect(provider) }
   const request = (url: string, question: HttpRequestOptions, provider: Provider): Promise<HttpResponse> =>
     options.isPrivate?.()
-      ? client.request(url, { ...question, ...wayTo(provider)() })
-      : plainFirst(url, question, wayTo(provider))
+      ? client.request(url, { ...question, ...channelOptions(provider) })
+      : plainFirst(url, question, () => channelOptions(provider))
   return {
     async get(provider, { cid, root, bytesMax, signal, onStatement }) {
       const url = `${originOf(provider)}/ipfs/${formatCid(cid)}?format=raw`

@@ -47,7 +47,8 @@ export function createNamedRoots({ labels, rootOf, others, now }: NamedRootsOpti
     if (sum === (step > 0 ? 1 : 0) && !otherRoots.has(root)) emit(root, step > 0)
   }
   const read = (label: string): void => {
-    const [before, after] = [rootByLabel.get(label), rootOf(label)]
+    const before = rootByLabel.get(label)
+    const after = rootOf(label)
     if (before === after) return
     if (after === undefined) rootByLabel.delete(label)
     else rootByLabel.set(label, after)
@@ -55,7 +56,8 @@ export function createNamedRoots({ labels, rootOf, others, now }: NamedRootsOpti
     if (before !== undefined) count(before, -1)
   }
   const readOthers = (): void => {
-    const [before, after] = [otherRoots, new Set(others())]
+    const before = otherRoots
+    const after = new Set(others())
     otherRoots = after
     for (const root of after) if (!before.has(root) && !counts.has(root)) emit(root, true)
     for (const root of before) if (!after.has(root) && !counts.has(root)) emit(root, false)

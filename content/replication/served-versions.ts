@@ -144,7 +144,8 @@ export class ServedVersions {
   }
 
   #follow(label: string): VersionHistory | undefined {
-    const [before, now] = [this.#histories.get(label), this.#options.versionOf(label)]
+    const before = this.#histories.get(label)
+    const now = this.#options.versionOf(label)
     if (now === undefined) {
       this.#histories.delete(label)
       return undefined

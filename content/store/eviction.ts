@@ -134,7 +134,8 @@ export class EvictionPolicy {
 
   pinStored(owner: string, keys: readonly string[]): PinnedBlocks {
     const absent: string[] = []
-    let [bytes, addedBytes] = [0, 0]
+    let bytes = 0
+    let addedBytes = 0
     for (const key of keys) {
       const sizeBytes = this.sizeBytes(key)
       if (sizeBytes === undefined) {

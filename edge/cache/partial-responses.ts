@@ -41,6 +41,8 @@ function totalBytesOf({ status, fields, sizeBytes }: PartialExchange['response']
 export function contentRangeOf(fields: readonly Field[]): (ByteRange & { totalBytes: number }) | undefined {
   const parts = /^bytes (\d{1,15})-(\d{1,15})\/(\d{1,15})$/.exec(fieldValue(fields, 'content-range') ?? '')
   if (parts === null) return undefined
-  const [start, end, totalBytes] = [Number(parts[1]), Number(parts[2]) + 1, Number(parts[3])]
+  const start = Number(parts[1])
+  const end = Number(parts[2]) + 1
+  const totalBytes = Number(parts[3])
   return start < end && end <= totalBytes ? { start, end, totalBytes } : undefined
 }

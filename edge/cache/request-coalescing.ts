@@ -116,7 +116,8 @@ export class RequestCoalescer {
     fetchOrigin: FetchFromOrigin,
     seen: Stored,
   ): Promise<Outcome> {
-    const [cancellation, canceller] = [cancellationOf(request), new Canceller()]
+    const cancellation = cancellationOf(request)
+    const canceller = new Canceller()
     if (cancellation.reason !== undefined) throw cancellation.reason
     const watcher = { cancelled: (reason: unknown) => canceller.cancel(reason!) }
     cancellation.watch(watcher)
@@ -353,7 +354,8 @@ export class RequestCoalescer {
     fetchOrigin: FetchFromOrigin,
     isShared: boolean,
   ): Promise<Outcome> {
-    const [cancellation, canceller] = [cancellationOf(request), new Canceller()]
+    const cancellation = cancellationOf(request)
+    const canceller = new Canceller()
     const outcome = this.#run(flight, request, fetchOrigin, canceller, isShared)
     const cancelled = (reason: unknown): void => void flight.whenUnwanted(() => canceller.cancel(reason!))
     if (cancellation.reason === undefined) cancellation.watch({ cancelled })

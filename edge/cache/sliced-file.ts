@@ -131,7 +131,8 @@ export class SlicedFile {
   }
 
   #wholeOf(slice: Readable): Readable {
-    const [sizeBytes, version] = [totalOf(slice), versionOf(slice.fields)!]
+    const sizeBytes = totalOf(slice)
+    const version = versionOf(slice.fields)!
     const body: Readable['body'] = {
       read: (range = { start: 0, end: sizeBytes }, acceptsFiles) => this.#read(range, version, acceptsFiles),
       singleChunk: () => undefined,

@@ -13,7 +13,8 @@ import { openFilesMax } from '../../base/io/open-files-limit.ts'
 import type { BodyFiles } from '../cache/store/body-files.ts'
 import type { SpoolFile } from '../proxy/spool.ts'
 
-const [readAsync, writeAsync] = [promisify(read), promisify(writev)]
+const readAsync = promisify(read)
+const writeAsync = promisify(writev)
 const filesMax = Math.min(2048, openFilesMax() / 8)
 /** Share of the disk that stays free for the blocks of sites. */
 const spareShareDefault = 0.2

@@ -22,7 +22,8 @@ export function protectedFiles(
   functions: SiteFunctions | undefined,
 ): IngressStep {
   const inTeam: IngressStep = (context, next) => {
-    const [file, target] = [required(context, 'file'), required(context, 'target')]
+    const file = required(context, 'file')
+    const target = required(context, 'target')
     const isElsewhere = cleanPath(file.segments) !== cleanPath(target.segments)
     return andThen(isElsewhere ? functions?.find(file.site, context.request) : undefined, (table): Answer => {
       const match = table?.match(file.segments)

@@ -237,7 +237,8 @@ class CacheRequest {
   async #unlessLate(stale: Stored | undefined, forward: Next): Promise<IngressResponse | undefined> {
     const { fallback } = this.#cache.coalescer
     const request = this.#request
-    const [cancellation, canceller] = [cancellationOf(request), new Canceller()]
+    const cancellation = cancellationOf(request)
+    const canceller = new Canceller()
     if (stale === undefined || !fallback.replacesDelay(stale, request) || cancellation.reason !== undefined)
       return forward(this.#context)
     cancellation.watch({ cancelled: reason => canceller.cancel(reason!) })

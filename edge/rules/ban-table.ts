@@ -77,7 +77,8 @@ export class BanTable {
     const ids = new Map(rules.map(id => [table.keyOf(id), id]))
     const bans: Ban[] = []
     const collect = (row: number): void => {
-      const [rule, untilAt] = [ids.get(table.get(row + ruleColumn)), table.get(row + untilColumn)]
+      const rule = ids.get(table.get(row + ruleColumn))
+      const untilAt = table.get(row + untilColumn)
       if (table.get(row + siteColumn) === siteKey && rule !== undefined && untilAt > now)
         bans.push({ client: this.#clientIn(row), rule, at: table.get(row + atColumn), untilAt })
     }

@@ -111,7 +111,8 @@ export class ClientLimits {
 
   #ban(context: RequestContext, rule: string, { banS }: LimitRule): IngressResponse | undefined {
     if (banS === undefined || this.#isSpared(context.request)) return undefined
-    const [{ client }, at] = [context.request, Math.floor(context.request.receivedAt)]
+    const { client } = context.request
+    const at = Math.floor(context.request.receivedAt)
     const ban = { client: networkOf(client, 32), rule, at, untilAt: at + 1000 * banS }
     this.bans.add(required(context, 'site').label, ban)
     return banned(1000 * banS)
@@ -131,6 +132,7 @@ const keyOfVisitor = (context: RequestContext, purpose: string, rate: Rate): str
   keyOf(required(context, 'site').label, purpose, rate, networkOf(context.request.client, 32))
 
 function overlapping(address: string): (ban: Ban) => boolean {
-  const [networks, own] = [[parseIpNetwork(address)!], networkOf(address.split('/')[0]!, 32)]
+  const networks = [parseIpNetwork(address)!]
+  const own = networkOf(address.split('/')[0]!, 32)
   return ({ client }) => client === own || isInNetworks(client.split('/')[0]!, networks)
 }

@@ -71,7 +71,9 @@ async function signIn(
   const bytes = await collect(context.request.body, formBytesMax).catch(withoutFault)
   if (bytes === undefined) return unreadableForm()
   const form = new URLSearchParams(fromUtf8(bytes) ?? '')
-  const [id, user, password] = [form.get('rule'), form.get('user') ?? '', form.get('password') ?? '']
+  const id = form.get('rule')
+  const user = form.get('user') ?? ''
+  const password = form.get('password') ?? ''
   const to = ownPath(form.get('to') ?? '')
   const rule = rules.find(one => one.id === id)
   // The rule may have been replaced while the form was open. The page then asks again.

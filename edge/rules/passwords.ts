@@ -7,7 +7,8 @@ const linesOf = (secret: string): string[] => secret.split(/\r?\n/).filter(line 
 /** `sent` is "user:password". */
 export function isAccepted(sent: string, secret: string): boolean {
   const digest = (text: string): Buffer => hash('sha256', text.normalize('NFC'), 'buffer')
-  const [withUser, alone] = [digest(sent), digest(sent.slice(sent.indexOf(':') + 1))]
+  const withUser = digest(sent)
+  const alone = digest(sent.slice(sent.indexOf(':') + 1))
   return linesOf(secret).some(line => timingSafeEqual(digest(line), line.includes(':') ? withUser : alone))
 }
 

@@ -37,13 +37,16 @@ export class Query {
 
 /** For conditions that refuse a request. */
 export function mayHaveParameter({ name, value = '*' }: NamedValue): (query: Query) => boolean {
-  const [key, matches] = [foldedName(name), valueTest(folded(value))]
+  const key = foldedName(name)
+  const matches = valueTest(folded(value))
   return ({ possible }) => possible.get(key)?.some(matches) === true
 }
 
 /** For conditions that admit a request. */
 export function surelyHasParameter({ name, value = '*' }: NamedValue): (query: Query) => boolean {
-  const [key, matches, mayMatch] = [foldedName(name), valueTest(value), valueTest(folded(value))]
+  const key = foldedName(name)
+  const matches = valueTest(value)
+  const mayMatch = valueTest(folded(value))
   const isIn = (reading: readonly Parameter[]): boolean => {
     const named = reading.filter(([one]) => one === name)
     return named.length > 0 && named.every(([, sent]) => matches(sent))

@@ -129,7 +129,8 @@ const hasMethod = (methods: readonly string[], method: string): boolean =>
 /** `admits` says whether a match lets a request pass. */
 function visitorTests({ addresses, agents, headers, queries }: Conditions, admits: boolean): Test[] {
   const parameters = queries?.map(admits ? surelyHasParameter : mayHaveParameter)
-  const [parts, fields] = [agents?.map(lowerCase), headers?.map(fieldTest)]
+  const parts = agents?.map(lowerCase)
+  const fields = headers?.map(fieldTest)
   const tests: Test[] = []
   if (addresses) tests.push(({ request }) => hasAddress(addresses, request.client))
   if (parts) tests.push(({ agent }) => parts.some(part => agent.includes(part)))
@@ -139,6 +140,7 @@ function visitorTests({ addresses, agents, headers, queries }: Conditions, admit
 }
 
 function fieldTest({ name, value = '*' }: NamedValue): Test {
-  const [key, matches] = [lowerCase(name), valueTest(value)]
+  const key = lowerCase(name)
+  const matches = valueTest(value)
   return ({ request }) => fieldLines(request.fields, key).some(matches)
 }

@@ -69,7 +69,8 @@ function foldedPatternOf(path: string): Pattern {
 
 /** A rule or its exception may name a file by its clean URL. */
 export function namesOfFile(segments: Segments): readonly Segments[] {
-  const [folder, name] = [segments.slice(0, -1), segments.at(-1) ?? '']
+  const folder = segments.slice(0, -1)
+  const name = segments.at(-1) ?? ''
   const clean = name === 'index.html' ? folder : [...folder, name.replace(/\.html$/, '')]
   return [segments.map(folded), clean.map(folded)]
 }

@@ -43,7 +43,8 @@ export function redirect(
 ): IngressResponse | undefined {
   const { text } = required(context, 'target')
   const origin = `${context.request.secure ? 'https' : 'http'}://${formatAuthority(required(context, 'authority'))}`
-  const [here, there] = [URL.parse(origin + text), URL.parse(to, origin)]
+  const here = URL.parse(origin + text)
+  const there = URL.parse(to, origin)
   if (here !== null && here.origin === there?.origin) {
     const isBelow = keepsPath && here.pathname.startsWith(there.pathname.replace(/\/?$/, '/'))
     if (isBelow || here.pathname === there.pathname) return undefined

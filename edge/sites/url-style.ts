@@ -38,7 +38,8 @@ export function urlStyleLines(path: string, style: Partial<UrlStyle>): string[] 
 
 /** Returns the segments of a page's URL without `.html` or `index.html`, and whether it has a slash by default. */
 export function cleanUrlOf(file: readonly string[]): { segments: readonly string[]; directory: boolean } {
-  const [folder, name] = [file.slice(0, -1), file.at(-1)!]
+  const folder = file.slice(0, -1)
+  const name = file.at(-1)!
   if (name === 'index.html') return { segments: folder, directory: true }
   return { segments: [...folder, name.slice(0, -'.html'.length)], directory: false }
 }

@@ -6,7 +6,8 @@ import type { Log } from '../../base/io/log.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import type { RegistryNames, SavedName } from '../registry-names.ts'
 
-const [text, number] = [v.string(), v.number()]
+const text = v.string()
+const number = v.number()
 const hex = v.pipe(text, v.regex(/^0x([0-9a-f]{2})*$/i))
 const block = v.object({ hash: hex, parentHash: hex, stateRoot: hex, number, minedAt: number })
 const record = v.object({

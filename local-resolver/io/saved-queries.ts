@@ -134,7 +134,8 @@ export class SavedQueries {
   }
 
   *#search(wanted: QuerySearch, before: number): Work<NumberedQuery[]> {
-    const [waiting, firstId] = [this.#waiting, this.#firstId]
+    const waiting = this.#waiting
+    const firstId = this.#firstId
     const queries: NumberedQuery[] = []
     for (let i = Math.min(waiting.length, before - firstId) - 1; i >= 0 && queries.length < pageRows; i--) {
       const query = loggedQueryOf(waiting[i]!)
@@ -162,7 +163,9 @@ export class SavedQueries {
 
   /** Queries that cannot be written are dropped. */
   *#write(isLast: boolean): Work<void> {
-    const [entries, firstId, now] = [this.#waiting.slice(), this.#firstId, this.#options.now()]
+    const entries = this.#waiting.slice()
+    const firstId = this.#firstId
+    const now = this.#options.now()
     yield* countNames(entries, this.#counts)
     const isDue = isLast || Math.abs(now - this.#countsWrittenAt) >= countsEveryMs
     const counts = isDue || sizeOf(this.#counts) > waitingMax ? this.#takeCounts(now) : new Map()
@@ -200,7 +203,8 @@ export class SavedQueries {
 }
 
 function* countNames(entries: readonly LogEntry[], counts: NameCounts): Work<void> {
-  let [minute, day] = [-1, '']
+  let minute = -1
+  let day = ''
   for (const [i, { outcome, client, at }] of entries.entries()) {
     if (Math.floor(at / 60_000) !== minute) [minute, day] = [Math.floor(at / 60_000), dayOf(at)]
     if (!counts.has(day)) counts.set(day, { allowed: new Map(), blocked: new Map(), client: new Map() })

@@ -146,7 +146,8 @@ function fromFile(file: string): Reader {
 
 /** `inxt resolver install` has replaced the servers in the file. Most routers answer DNS. */
 const fromRouter: Reader = async ({ textOf }) => {
-  const [text, router] = [await textOf(resolvConf), defaultGateway(await textOf(routesFile))]
+  const text = await textOf(resolvConf)
+  const router = defaultGateway(await textOf(routesFile))
   if (router === undefined) return [{ device: '', servers: serversIn(text), domains: searchDomains(text) }]
   const former = serversIn(text).filter(server => server.startsWith(router.replace(/\d+$/, '')))
   return [{ device: '', servers: [...new Set([...former, router])], domains: searchDomains(text) }]

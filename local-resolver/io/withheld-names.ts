@@ -10,8 +10,9 @@ import type { Message } from '../../resolver/wire/message.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import type { EdgeTime } from './measure-edges.ts'
 
+const edgesAsked = 3
 /** Clients wait for 5 s. */
-const [edgesAsked, timeoutMs] = [3, 1200]
+const timeoutMs = 1200
 
 export class WithheldNames {
   readonly #rpc: Rpc

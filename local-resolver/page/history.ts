@@ -16,7 +16,9 @@ export function historyHandlers(resolver: LocalResolver): Handlers<typeof histor
       const log = isAdmitted ? resolver.history.queries() : undefined
       const top = async (kind: 'allowed' | 'blocked' | 'client') =>
         (await log?.top(kind, days))?.slice(0, topRows) ?? []
-      const [allowed, blocked, counted] = [await top('allowed'), await top('blocked'), await top('client')]
+      const allowed = await top('allowed')
+      const blocked = await top('blocked')
+      const counted = await top('client')
       const devices = counted.length === 0 ? [] : await resolver.devices.list()
       const clients = counted.map(one => ({ ...one, ...namesOf(one.name, devices) }))
       return { ...resolver.history.overTime(), allowed, blocked, clients }

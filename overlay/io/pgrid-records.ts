@@ -141,7 +141,8 @@ async function readRange(
   [first, last]: readonly [string, string],
   countMax: number,
 ): Promise<SignedRecord[]> {
-  const [{ from }, { to = '' }] = [gridRangeOf(first), gridRangeOf(last)]
+  const { from } = gridRangeOf(first)
+  const { to = '' } = gridRangeOf(last)
   const records: SignedRecord[] = []
   let next: GridKey | undefined = from
   for (let count = 0; count < requestsMax && next !== undefined && records.length < countMax; count++) {

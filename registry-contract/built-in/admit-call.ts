@@ -157,7 +157,8 @@ function manage(request: Request): string {
 /** Every publisher can add names. A key can add those that it is for. */
 function register(request: Request, label: string | undefined): string {
   const { from } = request.call
-  const [member, key] = [request.roster.member(from), request.roster.key(from)]
+  const member = request.roster.member(from)
+  const key = request.roster.key(from)
   const named = label ?? (key?.sites === 'all' ? undefined : key?.sites[0])
   if (member?.role !== 'publisher' || member.isRemoved)
     request.require('publish', { owner: from, label: named })

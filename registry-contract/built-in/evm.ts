@@ -310,7 +310,8 @@ function requireCall({ to, data }: FeeMarket1559Tx): void {
 
 /** Contracts see the actor as the sender. The nonce that is used up stays that of the signer. */
 async function runAs(vm: VM, options: RunTxOpts, actor: string): Promise<RunTxResult> {
-  const [signer, caller] = [options.tx.getSenderAddress(), createAddressFromString(actor)]
+  const signer = options.tx.getSenderAddress()
+  const caller = createAddressFromString(actor)
   const tx = Object.create(options.tx, { getSenderAddress: { value: () => caller } })
   const result = await runTx(vm, { ...options, tx, skipNonce: true })
   for (const [address, step] of [

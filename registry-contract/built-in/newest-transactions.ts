@@ -8,7 +8,8 @@ import type { Rpc } from '../io/rpc-endpoint.ts'
 import type { Log } from '../names/decode-events.ts'
 
 export const newestMethod = 'inxt_newestTransactions'
-const [blocksMax, listMax] = [100, 100]
+const blocksMax = 100
+const listMax = 100
 /** Only the value of a text record is longer. */
 export const logBytesMax = 1024
 

@@ -110,7 +110,8 @@ function eventOfCall(
   }
   const values = argumentsOf(input)
   if (input.startsWith(join)) {
-    const [name, isEdge] = [textAt(values, 1), isJoinOfEdge(input)]
+    const name = textAt(values, 1)
+    const isEdge = isJoinOfEdge(input)
     return {
       block,
       kind: 'joined',

@@ -29,8 +29,10 @@ export interface VoucherRules {
 
 type ReportedUse = UsageReport['uses'][number]
 
-/** Minimum numbers of IP prefixes that vote on an edge, and of others that store a site. */
-const [votesMin, holdersMin] = [3, 2]
+/** Minimum number of IP prefixes that vote on an edge. */
+const votesMin = 3
+/** Minimum number of other IP prefixes that store a site. */
+const holdersMin = 2
 const servicesMax = 5
 
 function reporterOf(report: UsageReport) {

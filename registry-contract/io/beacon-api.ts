@@ -19,7 +19,8 @@ const defaults = { timeoutMs: 10_000, bytesMax: 4 * 1024 * 1024 }
 const pages = '/eth/v1/beacon/light_client'
 
 function urlOf(base: string, path: string): URL {
-  const [url, page] = [new URL(base), new URL(`${pages}${path}`, base)]
+  const url = new URL(base)
+  const page = new URL(`${pages}${path}`, base)
   url.pathname = url.pathname.replace(/\/+$/, '') + page.pathname
   url.search = [url.search.slice(1), page.search.slice(1)].filter(Boolean).join('&')
   return url

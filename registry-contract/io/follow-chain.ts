@@ -348,7 +348,8 @@ export class Follower {
   }
 
   #createSync(): RegistrySync {
-    const [options, chain] = [this.#options, this.#chain]
+    const options = this.#options
+    const chain = this.#chain
     const { addresses, clock } = options
     return new RegistrySync({
       ...options,

@@ -25,7 +25,8 @@ export const startPosition: Position = { count: 0, digest: `0x${'00'.repeat(32)}
 
 const allTeams = `0x${'00'.repeat(20)}`
 const selector = toHex(keccak_256(utf8('changes(address,uint256)')).subarray(0, 4))
-const [addressForm, numberForm] = [formOf('address'), formOf('uint64')]
+const addressForm = formOf('address')
+const numberForm = formOf('uint64')
 const pageBytesMax = 65_536
 const pageLengthMax = 25
 
@@ -35,7 +36,9 @@ async function readPage({ rpc, contract }: TeamSource, team: string, skipped: nu
   const digits = parseData(answer, 'list of changes', { bytesMax: pageBytesMax }).slice(2)
   const bytesAt = (at: number, length: number): string => `0x${digits.slice(2 * at, 2 * (at + length))}`
   const numberAt = (at: number): number => decodeWord(numberForm, bytesAt(at, 32)) as number
-  const [count, length, heads] = [numberAt(0), numberAt(96), 128]
+  const count = numberAt(0)
+  const length = numberAt(96)
+  const heads = 128
   if (length !== Math.min(Math.max(count - skipped, 0), pageLengthMax))
     throw new Fault('bytes/malformed', 'The endpoint has left out changes of teams.')
   const page = Array.from({ length }, (_, i) => {

@@ -42,7 +42,9 @@ export interface SnapshotOptions {
 
 /** checkpoint-file.ts has the same limit. */
 const bytesMax = 1024 * 1024 * 1024
-const [connectMs, idleMs, statusMs] = [5_000, 30_000, 5_000]
+const connectMs = 5_000
+const idleMs = 30_000
+const statusMs = 5_000
 /** Names in one proof: the answer has about 200 KB. */
 const namesPerProof = 50
 /** Names, edges or claims that are checked at the same time. */
@@ -180,7 +182,8 @@ async function checkNames(
 }
 
 async function checkEntries(options: SnapshotOptions, draft: Registry, latest: Header): Promise<void> {
-  const [edgeViews, claimViews] = [new Interface(edgeCalls), new Interface(claimCalls)]
+  const edgeViews = new Interface(edgeCalls)
+  const claimViews = new Interface(claimCalls)
   const { EdgeRegistry, DomainClaims } = options.addresses.contracts
   const voting = new Voting({ endpoints: options.endpoints, now: realClock.now })
   const callView = createViewCaller({

@@ -209,7 +209,8 @@ function changeEndpoint(
   ownerSignedAt: number,
 ): Outcome {
   const { peerKey, owner, operatorKey, dnsPort, httpPort, httpsPort, overlayPort } = event
-  const [address, ipv6] = [ipText(event.ipv4), ipText(event.ipv6)]
+  const address = ipText(event.ipv4)
+  const ipv6 = ipText(event.ipv6)
   if (address === '' && ipv6 === '') return { refused: 'endpoint', why: 'the edge has no address' }
   if (dnsPort === 0 || httpPort === 0 || overlayPort === 0) {
     return { refused: 'endpoint', why: 'a port of the edge is 0' }

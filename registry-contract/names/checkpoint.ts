@@ -166,7 +166,7 @@ function partsSchema({ depthMax, namesMax, edgesMax, claimsMax }: Expected, isFi
       v.object({ ...common, beside: overflowOf(hash), journal }),
       v.transform(({ beside, journal: { floor, entries }, ...parts }) => ({
         ...parts,
-        // That version counted two values for each row.
+        // That format counted two values for each row.
         overflow: beside.map(([at, value]) => [4 * Math.floor(at / 2) + (at % 2), value] as const),
         sequences: [0, 0] as const,
         gapBlock: undefined,

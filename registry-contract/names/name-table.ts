@@ -214,13 +214,16 @@ export class Rows {
 
   /** Returns whether a row of another table has the same name with the same facts. */
   same(row: number, others: Rows, other: number): boolean {
-    const [words, from] = [this.#block(row), this.#from(row)]
-    const [theirs, start] = [others.#block(other), others.#from(other)]
+    const words = this.#block(row)
+    const from = this.#from(row)
+    const theirs = others.#block(other)
+    const start = others.#from(other)
     for (let i = 0; i < rowWords; i++) {
       // Where a tail lies differs from table to table.
       if (i !== at.tail && words[from + i] !== theirs[start + i]) return false
     }
-    const [mine, given] = [this.#overflowOf(row), others.#overflowOf(other)]
+    const mine = this.#overflowOf(row)
+    const given = others.#overflowOf(other)
     return mine.every((value, i) => value === given[i])
   }
 
@@ -234,7 +237,8 @@ export class Rows {
     const words = this.#block(row)
     const from = this.#from(row)
     for (let i = 0; i < 8; i++) if (words[from + at.node + i] !== image[at.node + i]) return false
-    const [now, then] = [words[from + at.kinds]!, image[at.kinds]!]
+    const now = words[from + at.kinds]!
+    const then = image[at.kinds]!
     if (kindIn(then, 0) > kinds.other || kindIn(then, 1) > kinds.other || then >>> 24) return false
     if ((then & 0xff) === 0) return true
     for (let i = 0; i < labelWords; i++) {

@@ -251,7 +251,8 @@ export class Registry {
   }
 
   readonly nameCount = (): number => {
-    const [{ rows }, proved] = [this.#table, this.#proved]
+    const { rows } = this.#table
+    const proved = this.#proved
     let { count } = rows
     for (let row = 0; proved !== undefined && row < proved.count; row++)
       if (rows.ofLabel(proved.label(row)) < 0) count++
@@ -324,7 +325,8 @@ export class Registry {
     if (gaps > 0) this.#meter.count('registry.gap', gaps)
     this.#journal.push({ number: block.number, hash: block.hash }, undo)
     const labels = this.#table.labelsOf(undo)
-    const [edges, claims] = [undo.edges.length > 0, undo.claims.length > 0]
+    const edges = undo.edges.length > 0
+    const claims = undo.claims.length > 0
     return { block: block.number, labels, edges, claims, gaps, ...(teams && { teams }) }
   }
 

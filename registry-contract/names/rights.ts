@@ -85,7 +85,8 @@ export function refusalOf(
 
 /** Returns what to do if the member was removed or the key is no longer valid. No role helps then. */
 export function hintForEnded(roster: Roster | undefined, account: string, now: number): string | undefined {
-  const [member, key] = [roster?.member(account), roster?.key(account)]
+  const member = roster?.member(account)
+  const key = roster?.key(account)
   if (isRevokedDevice(roster, account)) return newLinkHint
   if (member !== undefined) return member.isRemoved ? 'Ask an administrator for a new invitation.' : undefined
   const hasEnded =
@@ -130,7 +131,8 @@ export function belongTogether(
 
 /** Returns "ada" for a member or its device, "ada (0x1f2e3d4c5b6a)" for namesakes, "the key ci", or the address. */
 export function nameOf(roster: Roster | undefined, account: string): string {
-  const [member, key] = [roster?.member(account), roster?.key(account)]
+  const member = roster?.member(account)
+  const key = roster?.key(account)
   if (member?.name)
     return (
       printableText(member.name) +

@@ -198,7 +198,8 @@ export class Team {
 
   /** The former owner gets a new namespace for data, and so finds none if somebody sells the name back to it. */
   #inherit(site: string, heir: string, block: number): void {
-    const [before, former] = [this.#sites.get(site), this.#ownerOf(site)]
+    const before = this.#sites.get(site)
+    const former = this.#ownerOf(site)
     if (before === undefined || former === undefined || former === heir) return
     const dataOwners = new Map(before.dataOwners)
       .set(heir, before.dataOwners.get(former) ?? former)

@@ -99,7 +99,8 @@ export function sitesBeyondCredit(
 ): string[] {
   const unaccepted = new Map<string, bigint>()
   const accepted = new Set<string>()
-  let [uncovered, due] = [0n, standing.owed]
+  let uncovered = 0n
+  let due = standing.owed
   for (const period of periods) {
     const { start, prices } = period
     const uses = period.uses.filter(use => isAcceptedAt(Number.MAX_VALUE, use, standing))

@@ -9,7 +9,9 @@ import { hex, type Infer, parse, recordOf, wholeNumber } from '../../base/schema
 import { isSignedByEdge } from '../names/edge-owner.ts'
 import { priceNames } from './prices.ts'
 
-export const [nearMax, verifiedMax, usesMax] = [8, 64, 10_000]
+export const nearMax = 8
+export const verifiedMax = 64
+export const usesMax = 10_000
 
 const text = (pattern: RegExp) => v.pipe(v.string(), v.regex(pattern))
 const keys = (countMax: number) => v.pipe(v.array(hex(32)), v.maxLength(countMax))

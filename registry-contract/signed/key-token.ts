@@ -38,12 +38,14 @@ export function formatKeyToken(secret: Uint8Array, suffix: string, edges: readon
 export function readKeyToken(text: string): KeyToken | undefined {
   if (!/^inxtk1_[\w-]{50,450}$/.test(text)) return undefined
   const bytes = Buffer.from(text.slice(keyTokenPrefix.length), 'base64url')
-  const [body, secret] = [bytes.subarray(0, -4), bytes.subarray(0, 32)]
+  const body = bytes.subarray(0, -4)
+  const secret = bytes.subarray(0, 32)
   if (!checksumOf(body).equals(bytes.subarray(-4)) || !secp256k1.utils.isValidSecretKey(secret))
     return undefined
   const account = toHex(keccak_256(secp256k1.getPublicKey(secret, false).subarray(1)).subarray(-20))
   const end = body.includes(0, 32) ? body.indexOf(0, 32) : body.length
-  const [suffix, edges] = [`${body.subarray(32, end)}`, decodePeers(body.subarray(end + 1))]
+  const suffix = `${body.subarray(32, end)}`
+  const edges = decodePeers(body.subarray(end + 1))
   if (!/^[a-z0-9.-]+$/.test(suffix)) return undefined
   return { account: `0x${account}`, privateKey: `0x${toHex(secret)}`, suffix, edges }
 }

@@ -35,7 +35,8 @@ export interface PurgeKey extends Pick<PurgeTerms, 'untilS' | 'generation'> {
 /** Reads the value of an Authorization header. Fault access/denied. */
 export function readPurgeKey(header: string, site: Pick<PurgeTerms, 'network' | 'name'>): PurgeKey {
   const parts = /^bearer +purge\.(\d{1,11})\.(\d{1,9})\.([\w-]{87})$/i.exec(header)
-  const [untilS, generation] = [Number(parts?.[1]), Number(parts?.[2])]
+  const untilS = Number(parts?.[1])
+  const generation = Number(parts?.[2])
   const signature = `0x${Buffer.from(parts?.[3] ?? '', 'base64url').toString('hex')}`
   const signer = parts && signerOfText(purgeKeyText({ ...site, untilS, generation }), signature)
   if (signer) return { untilS, generation, signer }

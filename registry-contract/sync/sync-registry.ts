@@ -184,7 +184,8 @@ export class RegistrySync {
     const recentFrom = latest.number - depthMax + 1
     const next = (): number => (target.head()?.number ?? deployedAtBlock - 1) + 1
     while (next() < recentFrom) {
-      const [from, startedAt] = [next(), now()]
+      const from = next()
+      const startedAt = now()
       const to = Math.min(from + this.#rangeWidth - 1, recentFrom - 1)
       try {
         await this.#readRange(target, from, to)

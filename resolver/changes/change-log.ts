@@ -189,7 +189,8 @@ export class ChangeLog {
   page(known: Iterable<string>, from: number, size = pageBytes): { changes: SignedChange[]; next?: number } {
     const ids = new Set(known)
     const changes: SignedChange[] = []
-    let [bytes, last] = [0, 0]
+    let bytes = 0
+    let last = 0
     for (const { id, sequence, signed } of this.changes) {
       if (sequence < from || ids.has(id)) continue
       if (bytes >= size && sequence > last) return { changes, next: sequence }

@@ -72,7 +72,10 @@ export function checkedHosts({ log, around, hosts, keys }: LogSource): (readonly
 /** Returns the addresses of a host that the edges give out now. */
 export function addressesInUse(servers: readonly Server[], healthy: Healthy): string[] {
   const families = [...Map.groupBy(servers, ({ address }) => familyOf(address)).values()]
-  return families.flatMap(family => createPool(family, healthy)()).map(({ address }) => address)
+  return families.flatMap(family => {
+    const serversInUse = createPool(family, healthy)
+    return serversInUse().map(({ address }) => address)
+  })
 }
 
 /** A partner runs no health checks, so its copy has the result of the owner's. */

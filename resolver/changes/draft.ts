@@ -332,7 +332,8 @@ function* partsOf(writes: readonly Write[]): Work<{ parts: Write[][]; bytes: num
   for (const [name, own] of yield* writesByName(writes))
     ranks[name === '@' ? 2 : own.every(({ after }) => after.length === 0) ? 1 : 0].push(own)
   const parts: Write[][] = [[]]
-  let [bytes, lastBytes] = [0, 0]
+  let bytes = 0
+  let lastBytes = 0
   for (const own of ranks.flat()) {
     const { length } = JSON.stringify(own)
     if (lastBytes > 0 && lastBytes + length > partBytes) {
@@ -390,7 +391,10 @@ function setProblem({ name, type, entries }: RecordSet): Fault | undefined {
   if (singleTypes.includes(type) && entries.length > 1)
     return invalid(`${name} can have only one ${type} record`, 'Replace it with `inxt domain dns set`.')
   if (!['A', 'AAAA', 'ALIAS'].includes(type) && entries.some(isChosenPerQuery))
-    return invalid(`${name} ${type} cannot have weights, checks or locations`, 'Use A, AAAA or ALIAS records.')
+    return invalid(
+      `${name} ${type} cannot have weights, checks or locations`,
+      'Use A, AAAA or ALIAS records.',
+    )
   if (type !== 'ALIAS' && entries.some(({ family }) => family))
     return invalid(`${name} ${type} cannot be limited to an address family`, 'Only an ALIAS can.')
   if (type === 'SITE') return undefined

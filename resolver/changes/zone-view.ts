@@ -65,7 +65,8 @@ export function presignedView(log: LogContent): Zone {
   const [params] = view.top.rrset(types.NSEC3PARAM)?.data.map(dataOctets) ?? []
   if (params === undefined || names.markedBefore(chainMark(params), lastKey) === undefined)
     return view.zone(undefined)
-  const [mark, hashing] = [chainMark(params), servedHashing(params)]
+  const mark = chainMark(params)
+  const hashing = servedHashing(params)
   const cover = (hash: string): Rrset => linkAt(mark, `\0${hash}`).hashed!
   const match = (hash: string): Rrset | undefined => [cover(hash)].find(({ name }) => nsec3Key(name) === hash)
   return view.zone(nsec3Denial({ at: cover, match }, apex, name => nsec3Hash(name, hashing)))

@@ -69,7 +69,8 @@ export function setAt(node: ZoneNode | undefined, type: number): Rrset | undefin
 
 /** Returns the DS set that a zone with this apex node wants. */
 export function dsSet(name: Name, node: ZoneNode | undefined): Rrset | undefined {
-  const [wanted, keys] = [setAt(node, types.CDS), setAt(node, types.DNSKEY)]
+  const wanted = setAt(node, types.CDS)
+  const keys = setAt(node, types.DNSKEY)
   const entryPoints = keysIn(name, keys?.data ?? []).filter(isEntryPoint)
   const octets = wanted?.data.map(dataOctets) ?? entryPoints.map(key => dsBytes(key, digestTypes.SHA256))
   // Algorithm 0 requests that no DS is published (RFC 8078 §4).

@@ -141,6 +141,9 @@ function signedOwner(name: Name, labels: number): Name | undefined {
 /** Returns the records of a set, then its signatures with the same TTL (RFC 4034 §3). */
 export function recordsOf(set: Rrset, classCode: number): ResourceRecord[] {
   const { name, type, ttlS } = set
-  const ofType = (type: number) => (data: RecordData) => ({ name, type, class: classCode, ttlS, data })
-  return [...set.data.map(ofType(type)), ...set.signatures.map(ofType(types.RRSIG))]
+  const recordOf = (type: number, data: RecordData) => ({ name, type, class: classCode, ttlS, data })
+  return [
+    ...set.data.map(data => recordOf(type, data)),
+    ...set.signatures.map(data => recordOf(types.RRSIG, data)),
+  ]
 }

@@ -30,7 +30,7 @@ export function signOnDemand(zone: Zone, denial: Denial, signing: DemandSigning)
     return node && new SignedNode(name, node, sign, signing.addressTtlS)
   }
   /** A site has AAAA records in the chain although none of its own edges may have such an address. */
-  const without = (type: number | undefined) => (link: Rrset) => {
+  const signWithout = (type: number | undefined, link: Rrset) => {
     const present = type === types.AAAA ? zone.node(link.name, apex)?.sets?.map(set => set.type) : undefined
     if (!present?.includes(types.AAAA) || present.includes(types.NS) !== (link.name === apex))
       return sign(link)
@@ -48,13 +48,13 @@ export function signOnDemand(zone: Zone, denial: Denial, signing: DemandSigning)
     },
     denial: {
       nodata: (name, type) =>
-        denial.nodata(name, type).map(link => without(link.name === name ? type : undefined)(link)),
+        denial.nodata(name, type).map(link => signWithout(link.name === name ? type : undefined, link)),
       nxdomain: (name, encloser) => denial.nxdomain(name, encloser).map(sign),
       wildcard: (name, encloser) => denial.wildcard(name, encloser).map(sign),
       wildcardNodata: (name, encloser, type) =>
         denial
           .wildcardNodata(name, encloser, type)
-          .map((link, i) => without(i === 0 ? type : undefined)(link)),
+          .map((link, i) => signWithout(i === 0 ? type : undefined, link)),
     },
     *sets() {
       for (const set of zone.sets?.() ?? []) yield nodeOf(foldCase(set.name))!.signed(set)

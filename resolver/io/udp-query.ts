@@ -40,7 +40,8 @@ function senderOf(native: NativeUdp): SendQuery {
   const answers = new Float64Array(3 * answersMax)
   const onAnswers = (count: number): void => {
     for (let at = 0; at < 3 * count; at += 3) {
-      const [start, size] = [answers[at + 1]!, answers[at + 2]!]
+      const start = answers[at + 1]!
+      const size = answers[at + 2]!
       waiting.get(answers[at]!)?.(size < 0 ? undefined : input.subarray(start, start + size))
     }
   }

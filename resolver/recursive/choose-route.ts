@@ -49,7 +49,8 @@ export const withoutDnssec = 'does not forward DNSSEC records'
 export function chooseRoute(findings: Findings, choices: RouteChoices): Route {
   const { first, fallback, router, portalHosts } = findings
   const forwarders = choices.forwarders.map(({ label }) => label).join(', ')
-  const [fallbacks, routers] = [choices.fallbacks.join(', '), choices.routers.join(', ')]
+  const fallbacks = choices.fallbacks.join(', ')
+  const routers = choices.routers.join(', ')
   const validated = choices.isValidating ? 'and validated by DNSSEC.' : 'without DNSSEC validation.'
   if (first === 'works') {
     return forwarders === ''

@@ -81,7 +81,8 @@ export class CountsOverTime {
     const minute = Math.floor(second / 60)
     if (minute === this.#minute) return
     this.#minute = minute
-    const [day, stepAt] = [dayOf(at), at - (at % stepMs)]
+    const day = dayOf(at)
+    const stepAt = at - (at % stepMs)
     this.#day = findOrAdd(this.#days, day, { day, queries: 0, blocked: 0, failed: 0 }, daysMax)
     this.#step = findOrAdd(this.#steps, stepAt, { at: stepAt, queries: 0, blocked: 0 }, stepsPerDay)
   }

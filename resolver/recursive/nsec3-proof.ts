@@ -35,7 +35,9 @@ const sha1 = 1
 /** Returns undefined for an unknown hash algorithm (RFC 5155 §8.1). */
 export function nsec3Link({ name, data }: Pick<Rrset, 'name' | 'data'>): Nsec3Link | undefined {
   const reader = new Reader(dataOctets(data[0]!))
-  const [algorithm, flags, iterations] = [reader.u8(), reader.u8(), reader.u16()]
+  const algorithm = reader.u8()
+  const flags = reader.u8()
+  const iterations = reader.u16()
   if (algorithm !== sha1 || flags > optOutFlag) return undefined
   return {
     hash: labelsOf(foldCase(name))[0] ?? '',

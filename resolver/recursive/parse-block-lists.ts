@@ -141,7 +141,9 @@ function expressionIn(line: string, isForBrowsers: boolean): string | undefined 
 }
 
 function* readLines(text: ListText, read: (line: string, number: number) => LineResult): Work<ListCounts> {
-  let [names, ignored, number] = [0, 0, 0]
+  let names = 0
+  let ignored = 0
+  let number = 0
   let firstIgnored: ListCounts['firstIgnored']
   let firstOverLimit: ListCounts['firstOverLimit']
   for (const whole of linesOf(text)) {
@@ -280,7 +282,8 @@ function adblockRule(line: string): Rule | undefined {
   const given = options.split(',').filter(option => option !== '')
   if (name === '' || !given.every(option => wideOptions.test(option))) return undefined
   const valueIn = (key: string) => given.find(option => option.startsWith(`${key}=`))?.slice(key.length + 1)
-  const [isImportant, isCancelled] = [given.includes('important'), given.includes('badfilter')]
+  const isImportant = given.includes('important')
+  const isCancelled = given.includes('badfilter')
   const rule = { names: [name], isBelow: start === '||', isAllowed, isImportant, isCancelled }
   const domains = valueIn('denyallow')?.split('|')
   // An exception that matches nothing would let the rule block more than its author wants.

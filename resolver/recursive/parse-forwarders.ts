@@ -219,7 +219,8 @@ function urlOfStamp(stamp: string): string {
   // The highest bit of a length announces another hash.
   while (bytes[at]! >= 0x80) next(bytes[at]! - 0x80)
   next()
-  const [{ address, digits }, host] = [splitPort(server), splitPort(next())]
+  const { address, digits } = splitPort(server)
+  const host = splitPort(next())
   const port = host.digits ?? digits
   const rest = `${port === undefined ? '' : `:${port}`}${scheme === 'https' ? next() : ''}`
   if (address === '' || scheme === 'quic') return `${scheme}://${host.address}${rest}`

@@ -101,7 +101,8 @@ function signaturesAt({ answers }: Message, name: Name): Rrset | undefined {
  * Converts names to lower case. Servers shorten names by pointing to the question, whose letters have a random case.
  */
 function plainCase(record: ResourceRecord): ResourceRecord {
-  const [name, data] = [foldCase(record.name), plainData(record)]
+  const name = foldCase(record.name)
+  const data = plainData(record)
   return name === record.name && data === record.data ? record : { ...record, name, data }
 }
 

@@ -87,7 +87,9 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
   const answer = (packet: Uint8Array, query: Query, isRefresh = false): Uint8Array | Promise<Uint8Array> => {
     const { name, type } = query.question
     const { address: client } = query.client
-    const [startedAt, startedIn, group] = [now(), generation, groupOf(client)]
+    const startedAt = now()
+    const startedIn = generation
+    const group = groupOf(client)
     const checksDisabled = (query.flags & flagBits.CD) !== 0
     const finish = (resolution: Resolution, isImmediate: boolean): Uint8Array => {
       const { bytes, body, extra } = encode(query, resolution)

@@ -87,7 +87,7 @@ export class TrustChain {
 
   /** Returns the keys of the zone `name`, or of the closest enclosing zone if `name` is not an apex. */
   trustOf(name: Name, steps: Steps): Trust | Promise<Trust> {
-    // These names need no question, and would fill the cache.
+    // These names need no query, and would fill the cache.
     if (this.isUnchecked(name)) return unchecked
     const { now } = this.#options
     const known = this.#kept.get(name)

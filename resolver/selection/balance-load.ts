@@ -141,7 +141,8 @@ const firstPenalty = 6
 
 /** The first penalty is small enough for low costs, and large enough for ten rounds. */
 export function firstPenaltyMs(groups: readonly ClientGroup[]): number {
-  let [sum, demand] = [0, 0]
+  let sum = 0
+  let demand = 0
   for (const group of groups) {
     const costs = group.costs.filter(cost => cost < Number.POSITIVE_INFINITY)
     const mean = costs.reduce((all, cost) => all + cost, 0) / costs.length

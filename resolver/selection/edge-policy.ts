@@ -17,7 +17,7 @@ export interface EdgePolicy {
   /** Countries are two-letter codes of ISO 3166-1. An empty set makes no difference. */
   readonly allow: ReadonlySet<string>
   readonly prefer: ReadonlySet<string>
-  /** What is absent has no limit. */
+  /** An absent price has no limit. */
   readonly priceMax: Prices
 }
 
@@ -69,13 +69,13 @@ export function admittedEdges<Edge>(
   countryOf: (edge: Edge) => string | undefined,
   pricesOf: (edge: Edge) => Partial<Prices> | undefined = () => undefined,
 ): readonly Edge[] {
-  const isIn = (countries: ReadonlySet<string>) => (edge: Edge) => countries.has(countryOf(edge) ?? '')
+  const isIn = (countries: ReadonlySet<string>, edge: Edge) => countries.has(countryOf(edge) ?? '')
   const limits = Object.entries(priceMax)
   const isCheap = (edge: Edge): boolean =>
     limits.every(([name, most]) => (pricesOf(edge)?.[name] ?? 0n) <= most)
-  const allowed = allow.size === 0 ? edges : edges.filter(isIn(allow))
+  const allowed = allow.size === 0 ? edges : edges.filter(edge => isIn(allow, edge))
   const admitted = limits.length === 0 ? allowed : allowed.filter(isCheap)
-  const preferred = admitted.filter(isIn(prefer))
+  const preferred = admitted.filter(edge => isIn(prefer, edge))
   return preferred.length > 0 ? preferred : admitted
 }
 

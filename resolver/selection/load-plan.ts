@@ -91,7 +91,9 @@ export class LoadPlan<Edge, Client> {
     costMs: (client: Client, edge: Edge) => number | undefined,
     seconds: number,
   ): void {
-    const [answers, named, before] = [this.#answers, this.#named, this.#traffic]
+    const answers = this.#answers
+    const named = this.#named
+    const before = this.#traffic
     this.#answers = new Map()
     this.#named = new Map()
     this.shares = new Map()

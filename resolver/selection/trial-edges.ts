@@ -23,7 +23,8 @@ export function edgesToTry<Edge>(
   const prospects: { readonly edge: Edge; readonly differenceMs: number }[] = []
   for (const edge of edges) {
     if (measuredMs.has(edge)) continue
-    let [sumMs, count] = [0, 0]
+    let sumMs = 0
+    let count = 0
     for (const [other, rttMs] of measuredMs) {
       const ownMs = betweenMs(edge, other)
       if (ownMs === undefined) continue

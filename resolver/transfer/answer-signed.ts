@@ -60,7 +60,10 @@ function ednsBytesOf(body: Uint8Array): number | undefined {
   readQuestion(reader)
   for (let left = answerCount + authorityCount + additionalCount; left > 0; left--) {
     readName(reader)
-    const [type, classCode, _ttlS, length] = [reader.u16(), reader.u16(), reader.u32(), reader.u16()]
+    const type = reader.u16()
+    const classCode = reader.u16()
+    const _ttlS = reader.u32()
+    const length = reader.u16()
     if (type === types.OPT) return Math.min(udpBytes.max, Math.max(udpBytes.min, classCode))
     reader.at += length
   }

@@ -111,7 +111,8 @@ export function updateApexServers(update: Update, generated: GeneratedSet, set: 
 
 export function updateChild({ draft, zone }: Update, name: string, generated: readonly GeneratedSet[]): void {
   const [servers, signers] = ['NS', 'DS'].map(type => generated.find(set => set.type === type)!)
-  const [ns, ds] = [zone.set(name, 'NS'), zone.set(name, 'DS')]
+  const ns = zone.set(name, 'NS')
+  const ds = zone.set(name, 'DS')
   if (!isChanged(ns) && !isChanged(ds)) {
     // The update may delete the records of an earlier provider, which the generated ones hide.
     storeOperations(draft, ns, entriesOfSet(servers!))

@@ -37,7 +37,9 @@ export function updateSoa(draft: Draft, { shown: [shown], operations }: WantedSe
     draft.replace({ name: '@', type: 'SOA', entries: [entry] })
     return
   }
-  const [sent, served, stored] = [soaOf(entry), soaOf(shown), soaOf(storedEntry)]
+  const sent = soaOf(entry)
+  const served = soaOf(shown)
+  const stored = soaOf(storedEntry)
   if (!isLaterSerial(sent.serial, soaOf(soaBeforeCompaction(draft, shown) ?? shown).serial)) return
   const setsPrimary = sent.primary !== served.primary
   if (setsPrimary) addOverride(draft, '@', { kind: 'removed', type: 'SOA' })

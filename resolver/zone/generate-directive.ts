@@ -15,7 +15,9 @@ export interface Generated {
 /** `words` follow the directive. It generates nothing yet. Throws Fault `config/invalid`. */
 export function readGenerate([range, ...record]: readonly Word[]): Generated {
   const [, ...numbers] = /^([0-9]{1,10})-([0-9]{1,10})(?:\/([0-9]{1,10}))?$/.exec(range?.raw ?? '') ?? []
-  const [from, to, step] = [Number(numbers[0]), Number(numbers[1]), Number(numbers[2] ?? 1)]
+  const from = Number(numbers[0])
+  const to = Number(numbers[1])
+  const step = Number(numbers[2] ?? 1)
   if (!(from <= to && step > 0)) {
     throw syntaxError(`$GENERATE needs a range such as 1-254 or 0-100/2, not ${shown(range?.raw ?? '')}`)
   }

@@ -95,7 +95,10 @@ export function createSuffixZone(options: {
       }),
     ),
   )
-  const soa = (): Rrset => soaOfSerial()()
+  const soa = (): Rrset => {
+    const soaOfPrimary = soaOfSerial()
+    return soaOfPrimary()
+  }
   const startPage = names.hasStartPage ? addressesNode('') : emptyNode
   const zone: Zone = {
     apex,

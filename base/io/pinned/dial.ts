@@ -1,6 +1,6 @@
 // Opens TLS to an edge that is known by its registered key (docs/decisions/0074).
 //
-// Both ports of an edge take it. Where a front or a company's proxy answers instead, it runs inside an upgrade.
+// Both ports of an edge accept pinned TLS. Behind a web server or a corporate proxy, it runs inside an HTTP upgrade.
 
 import type { KeyObject } from 'node:crypto'
 import type { Socket } from 'node:net'
@@ -115,7 +115,7 @@ export function dialEdge(
   const tlsPort = httpsPort || 443
   const hasProxy = proxyFor(edge.address, tlsPort) !== undefined
   const byName = (stop: AbortSignal) => dialByName(edge, tlsPort, hosts, stop)
-  const attemptAt = (port: number) => (stop: AbortSignal) =>
+  const byPort = (port: number, stop: AbortSignal) =>
     dialPort(edge, port, stop).catch(error => {
       // A firewall may inspect TLS without being named in HTTPS_PROXY.
       if (!hasProxy && port === tlsPort && hosts.length > 0 && isIntercepted(error)) return byName(stop)
@@ -124,7 +124,7 @@ export function dialEdge(
       if (isFinal || lastResort === undefined) throw error
       return lastResort(stop).catch(cause => Promise.reject(cause instanceof UnprovenEdge ? cause : error))
     })
-  const attempts = [...ports].flatMap(port => (port ? attemptAt(port) : []))
+  const attempts = [...ports].flatMap(port => (port ? (stop: AbortSignal) => byPort(port, stop) : []))
   if (hasProxy && hosts.length > 0) attempts.splice(passedName(edge.address) ? 0 : 1, 0, byName)
   return race(attempts, headStartMs[known ? 'known' : 'unknown'], signal).catch((error: DialError) => {
     if (!hasProxy) throw error
@@ -236,7 +236,8 @@ function race(attempts: readonly Attempt<TLSSocket | undefined>[], pauseMs: numb
   const won = new AbortController()
   const stop = AbortSignal.any([signal, won.signal])
   const errors: Error[] = []
-  let [started, failed] = [0, 0]
+  let started = 0
+  let failed = 0
   let timer: NodeJS.Timeout | undefined
   const startNext = async (): Promise<void> => {
     clearTimeout(timer)

@@ -294,7 +294,8 @@ export class SharedCache {
     const slot = this.#words[position * unitWords + slotAt]!
     this.#state[usedAt]! -= units
     if (slot === noSlot || slots[slot + positionAt] !== position) return 0
-    const [stamp, uses] = [Atomics.load(slots, slot + stampAt), slots[slot + usesAt]!]
+    const stamp = Atomics.load(slots, slot + stampAt)
+    const uses = slots[slot + usesAt]!
     const next = stamp !== empty && uses > 0 && mayMove ? changing : empty
     if (Atomics.compareExchange(slots, slot + stampAt, stamp, next) !== stamp || next === empty) return 0
     const head = this.#advance(units)

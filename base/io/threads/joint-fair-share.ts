@@ -26,7 +26,8 @@ export class SharedFairShare {
   /** If this returns true, the same thread must release the amount. */
   acquire(user: string, amount = 1): boolean {
     if (amount === 0) return true
-    const [counts, max] = [this.#counts, this.#max]
+    const counts = this.#counts
+    const max = this.#max
     const key = this.#keyOf(user)
     return counts.atomically(() => {
       const total = counts.get(this.#totalKey) + amount

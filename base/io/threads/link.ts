@@ -136,7 +136,8 @@ export class Link {
 
   /** Sends the waiting messages now, for example before long work. */
   readonly flush = (): void => {
-    const [batch, transfer] = [this.#batch, this.#transfer]
+    const batch = this.#batch
+    const transfer = this.#transfer
     if (batch.length === 0) return
     this.#batch = []
     this.#transfer = []

@@ -18,7 +18,8 @@ const slotWords = 3
 const parsedBytesMax = 1024 * 1024
 
 export function* packMap(map: ReadonlyMap<string, unknown>): Work<MapMemory> {
-  let [sizeBytes, steps] = [0, 0]
+  let sizeBytes = 0
+  let steps = 0
   for (const entry of map) {
     sizeBytes += Buffer.byteLength(JSON.stringify(entry))
     if (++steps % pieceSize === 0) yield

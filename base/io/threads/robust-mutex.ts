@@ -17,7 +17,8 @@ const waitMsMax = 250
 /** Without /proc, a holder is presumed dead after this many consecutive timeouts. */
 const timeoutsMax = 40
 /** The state is followed by the number of waiters, and by pairs of a holder and the kernel's id of its thread. */
-const [waitersAt, tasksAt, tasksMax] = [1, 2, 128]
+const [waitersAt, tasksAt] = [1, 2]
+const tasksMax = 128
 const taskAt = (holder: number): number => tasksAt + 2 * (holder % tasksMax)
 const ownTask = existsSync('/proc/thread-self') ? Number(readlinkSync('/proc/thread-self').split('/')[2]) : 0
 

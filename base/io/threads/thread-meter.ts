@@ -50,7 +50,8 @@ export function openThreadMeter(link: Link): ThreadMeter {
   let sentMs = cpuTimeMs()
   const report = (): void => {
     for (const action of actions) action()
-    const [now, nowMs] = [meter.read(), cpuTimeMs()]
+    const now = meter.read()
+    const nowMs = cpuTimeMs()
     const counts = Object.keys({ ...sent, ...now })
       .map((name): [string, number] => [name, (now[name] ?? 0) - (sent[name] ?? 0)])
       .filter(([, by]) => by !== 0)

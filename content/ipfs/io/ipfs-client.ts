@@ -74,7 +74,8 @@ export class IpfsClient implements Disposable {
   /** Fault config/invalid. */
   constructor(options: IpfsOptions) {
     const { settings } = options
-    const [gateways, routers] = [urlsOf(settings['ipfs.gateways']), urlsOf(settings['ipfs.routers'])]
+    const gateways = urlsOf(settings['ipfs.gateways'])
+    const routers = urlsOf(settings['ipfs.routers'])
     this.options = options
     this.requests = new SourceRequests([...gateways, ...routers], options.guard, settings['ipfs.timeoutMs'])
     this.sources = new BlockSources(this.requests, gateways, routers)

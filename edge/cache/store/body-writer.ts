@@ -32,7 +32,8 @@ export class BodyWriter implements Arrival {
 
   /** Stores or retires the entry, and resolves to whether the body is complete. Never rejects. */
   async receive(source: Body | undefined): Promise<boolean> {
-    const [entries, body] = [this.#entries, this.#body]
+    const entries = this.#entries
+    const body = this.#body
     const { descriptor, sizeBytes, row } = body
     body.arrival = this
     try {

@@ -101,7 +101,9 @@ export class OwnFlight {
 
   /** Ends a fetch that brought no new body. With a status, those who wait may use the stored response. */
   end(confirmedWith?: number): void {
-    const [row, id, { entries }] = [this.#row, this.id, this.#parts]
+    const row = this.#row
+    const id = this.id
+    const { entries } = this.#parts
     if (id === undefined) return
     this.#row = noRow
     const isAwaited = entries.table.transact(() => {

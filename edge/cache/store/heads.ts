@@ -20,8 +20,10 @@ import type { Entries } from './entries.ts'
 import { entry } from './layout.ts'
 import { StoredBody } from './stored-body.ts'
 
-/** Heap of a parsed head beside its texts (response-store-memory.test.ts), and of a view of pages. */
-const [overheadBytes, runBytes] = [1500, 110]
+/** Heap of a parsed head beside its texts (response-store-memory.test.ts). */
+const overheadBytes = 1500
+/** Heap of a view of pages. */
+const runBytes = 110
 
 const lineFeed = 0x0a
 

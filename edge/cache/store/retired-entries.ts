@@ -68,7 +68,8 @@ export class RetiredEntries {
 
   /** Returns whether that many bytes are free. Commits the transaction. */
   makeRoom(bytes: number): boolean {
-    const [table, pages] = [this.#table, this.#pages]
+    const table = this.#table
+    const pages = this.#pages
     const bytesMax = this.#storedBytesMax * retiredShare
     const isCrowded = (): boolean =>
       table.get(variable.retiredBytes) > bytesMax &&

@@ -56,10 +56,12 @@ export function takeUnsaved({ table }: Entries): UnsavedEntry[] {
 
 /** Returns undefined if the response has left the cache. */
 export function copyEntry({ entries, heads }: StoreParts, name: EntryName): Content | undefined {
-  const [{ table }, { row }] = [entries, name]
+  const { table } = entries
+  const { row } = name
   const found = table.transact(() => {
     if (!isStored(entries, name)) return undefined
-    const [slice, variant] = [table.get(row + entry.slice), table.get(row + entry.variant)]
+    const slice = table.get(row + entry.slice)
+    const variant = table.get(row + entry.variant)
     return { slice, variant, head: Buffer.from(heads.bytesAt(row)), stored: new StoredBody(entries, row) }
   })
   if (found === undefined) return undefined

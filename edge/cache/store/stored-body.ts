@@ -81,7 +81,8 @@ export class StoredBody {
     const { table, options } = this.#entries
     table.transact(() => {
       if (!this.keep()) throw new BodyGoneFault()
-      if (!options.counts.add(this.id, 1)) throw new Fault('net/limited', 'Too many cached responses are in use.')
+      if (!options.counts.add(this.id, 1))
+        throw new Fault('net/limited', 'Too many cached responses are in use.')
     })
     let isHeld = true
     return () => {

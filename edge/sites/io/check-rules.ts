@@ -46,18 +46,18 @@ export async function checkRules(
   )
   const { rules, errors, notes } = readRules(Object.fromEntries(given), { keepsValidLines: true })
   const loops = findRedirectLoops(rules.redirects, segments => isServed(files, segments.join('/')))
-  const inFile = (file: RuleFile) => (one: LineError) => ({ file, ...one })
+  const inFile = (file: RuleFile, found: readonly LineError[]) => found.map(one => ({ file, ...one }))
   const proxy = checkProxySettings(rules, files, rules.proxy?.file.access.some(restricts) && (await isTeam()))
   const inProxyFile = (what: string): RuleError => ({ file: proxyFileName, line: 0, what })
-  const all = [...errors, ...loops.errors.map(inFile('_redirects')), ...proxy.errors.map(inProxyFile)].sort(
+  const all = [...errors, ...inFile('_redirects', loops.errors), ...proxy.errors.map(inProxyFile)].sort(
     byLine,
   )
   if (all.length > 0)
     throw new Fault('config/invalid', all.slice(0, shownMax).map(lineOf).concat(remainder(all)).join('\n'))
-  const overlaps = rules.headers.overlaps().map(inFile('_headers'))
+  const overlaps = inFile('_headers', rules.headers.overlaps())
   const allNotes = [
     ...notes,
-    ...loops.notes.map(inFile('_redirects')),
+    ...inFile('_redirects', loops.notes),
     ...overlaps,
     ...proxy.notes.map(inProxyFile),
   ].sort(byLine)

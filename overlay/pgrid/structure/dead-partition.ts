@@ -59,7 +59,8 @@ export class DeadPartitions {
 export function isThin(path: Path, table: RoutingTable, nMin: number): boolean {
   if (!table.isInhabited(path.length)) return true
   const twins = table.references(path.length)
-  const [mine, theirs] = [table.replicas().length + 1, twins.length]
+  const mine = table.replicas().length + 1
+  const theirs = twins.length
   const isLeaf = twins.every(twin => twin.path.length === path.length)
   return isLeaf && Math.min(mine, theirs) < nMin && mine + theirs < 2 * nMin
 }

@@ -232,7 +232,8 @@ export class Structure implements StateMachine<StructureMessage, StructureEvent>
 
   #ask(peer: PeerId, how: ExchangeOptions, now: number): StructureEffect {
     const { random } = this.#options
-    const [call, chance] = [integerBelow(random, 2 ** 32), integerBelow(random, 2 ** 32)]
+    const call = integerBelow(random, 2 ** 32)
+    const chance = integerBelow(random, 2 ** 32)
     const mine = this.#state()
     this.#exchange = {
       call,

@@ -38,7 +38,8 @@ export interface StoredBlock {
 /** Reads a file without executing it. Returns its number of blocks, or a Fault that describes its damage. */
 export async function countBlocks(path: string): Promise<number | Fault> {
   await using file = await open(path).catch(unlessMissing)
-  let [number, rest] = [-1, '']
+  let number = -1
+  let rest = ''
   try {
     for await (const chunk of file?.createReadStream({ encoding: 'latin1', autoClose: false }) ?? []) {
       const lines = `${rest}${chunk}`.split('\n')

@@ -20,7 +20,8 @@ const readMs = 10_000
 /** Send timeout. An edge answers only when a second edge has the transaction, or that wait times out (replica.ts). */
 const sendMs = 50_000
 /** A client gets a quarter of an edge's time, so one slow request of a busy edge can cost it many seconds. */
-const [limitedPauseMs, limitedTriesMax] = [250, 120]
+const limitedPauseMs = 250
+const limitedTriesMax = 120
 
 export interface EdgeAnswer {
   readonly answer: RpcAnswer
@@ -86,7 +87,8 @@ export class EdgeRpc implements Rpc {
     const { promise, resolve, reject } = Promise.withResolvers<RpcAnswer>()
     const failures: string[] = []
     let candidates = this.#edges
-    let [started, running] = [0, 0]
+    let started = 0
+    let running = 0
     const askNext = async (): Promise<void> => {
       const edge = candidates[started]
       if (edge === undefined || done.signal.aborted) return

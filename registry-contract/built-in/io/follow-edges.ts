@@ -147,7 +147,8 @@ class Survey {
   }
 
   #ask(edge: ChainPeer): void {
-    const [url, { signal }] = [edgeUrls([edge]), this.#over]
+    const url = edgeUrls([edge])
+    const { signal } = this.#over
     if (this.#asked.has(url) || signal.aborted) return
     this.#asked.add(url)
     shareConnection(edge)

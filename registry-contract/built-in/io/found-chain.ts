@@ -77,7 +77,8 @@ export async function foundChain(founding: Founding): Promise<Addresses> {
   const chainId = privateChainIds.first + randomInt(privateChainIds.count)
   const steps = await planContracts(founding, wallet.address)
   const addressOf = (name: (typeof deployed)[number]): string => steps[deployed.indexOf(name)]!.address
-  const [members, edgeRegistry] = [addressOf('Members'), addressOf('EdgeRegistry')]
+  const members = addressOf('Members')
+  const edgeRegistry = addressOf('EdgeRegistry')
   const registry = { chainId, contracts: { EdgeRegistry: { address: edgeRegistry } } }
   const proof = await signOwner(registry, members, Math.floor(Date.now() / 1000), bytes =>
     sign(null, bytes, key),

@@ -211,7 +211,8 @@ export class Ledger {
 
   async #execute(term: Term, transactions: readonly string[]): Promise<Executed> {
     const number = this.#database.height() + 1
-    const [parent, [first]] = [this.#blockAt(number - 1), transactions]
+    const parent = this.#blockAt(number - 1)
+    const [first] = transactions
     const actor =
       parent && first !== undefined ? await this.#team.actorOf(this.#evm.callIn(first)) : undefined
     const draft: Draft = {

@@ -74,7 +74,8 @@ export async function fetchReports(
 export function reportsOfEdges(edges: readonly RegisteredEdge[]): ReportSource {
   return async (from, until) => {
     const all = new Map<string, UsageReport>()
-    let [answers, failure] = [0, new Fault('net/unreachable', 'the network has no edge')]
+    let answers = 0
+    let failure = new Fault('net/unreachable', 'the network has no edge')
     for (const edge of edges) {
       if (answers === askedMax) break
       try {

@@ -18,14 +18,14 @@ const gasMax = 2_000_000n
 /** A caller keeps 1/64 of its gas (EIP-150), and may turn the lack of gas in an inner call into any result. */
 const usedGasMax = (gasMax * 3n) / 4n
 
-const unprovable = (what: string) => (): never => {
+function unprovable(what: string): never {
   throw new Unprovable(what)
 }
 
 /** All except ecrecover, SHA-256, RIPEMD-160 and identity. */
 const customPrecompiles = [...Array.from({ length: 13 }, (_, i) => 5 + i), 0x100].map(number => ({
   address: createAddressFromBigInt(BigInt(number)),
-  function: unprovable('uses costly cryptography'),
+  function: () => unprovable('uses costly cryptography'),
 }))
 
 let lastSlice = Promise.resolve()
@@ -55,11 +55,11 @@ export async function provedCall(
     stateManager: state,
     evmOpts: { customPrecompiles, customOpcodes },
   })
-  Object.assign(evm, { blockchain: { getBlock: unprovable('reads the hash of an earlier block') } })
+  Object.assign(evm, { blockchain: { getBlock: () => unprovable('reads the hash of an earlier block') } })
   evm.events!.on('beforeMessage', (_, done) => void nextSlice().then(() => done!()))
   const known = { number: BigInt(block.number), timestamp: BigInt(block.minedAt / 1000) }
   const header = new Proxy(known, {
-    get: (_, field: keyof typeof known) => known[field] ?? unprovable(`reads ${field} of the block`)(),
+    get: (_, field: keyof typeof known) => known[field] ?? unprovable(`reads ${field} of the block`),
   })
   await state.checkpoint()
   const { execResult } = await evm.runCall({

@@ -175,7 +175,8 @@ export function createEdgeTransactions({
     return stake > least ? stake : least
   }
   const update = (place: EdgePlace): Promise<Receipt> => {
-    const [key, endpoint] = [requireKey(place.peerKey), endpointOf(place)]
+    const key = requireKey(place.peerKey)
+    const endpoint = endpointOf(place)
     const data = isFirst
       ? encode('update', key, wallet.address, endpoint)
       : encode('setEndpoint', key, owner, endpoint)

@@ -99,13 +99,15 @@ const chargedEvent = new Interface([
 export async function vouchersOn(source: Source, { accounts, voucherContract }: PaymentContracts) {
   const topics = [[chargedEvent.getEvent('Charged')!.topicHash, voucherEvent]]
   const vouchers: (SentBill & { readonly payers: readonly string[] })[] = []
-  let [payers, amount] = [[] as string[], 0n]
+  let payers: string[] = []
+  let amount = 0n
   // The charges of a voucher are logged right before it.
   for (const log of await paymentLogs(source, { address: [accounts, voucherContract], topics })) {
     const charge = chargedEvent.parseLog({ topics: [...log.topics], data: log.data })?.args
     if (charge === undefined) {
       vouchers.push({ ...billIn(log), payers, amount })
-      ;[payers, amount] = [[], 0n]
+      payers = []
+      amount = 0n
     } else {
       payers.push(`${charge['payer']}`.toLowerCase())
       amount += charge['amount'] + charge['unpaid']

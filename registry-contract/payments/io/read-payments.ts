@@ -77,7 +77,8 @@ export const voucherEvent = hashOf('EdgePaid(uint48,address,bytes24,uint40,uint4
 /** A voucher has several payers, so its `payer` is empty, and its `amount` is what the edge received. */
 export function billIn({ topics, data }: { topics: readonly string[]; data: string }): SentBill {
   const word = wordsOf(`0x${topics.slice(1).map(digitsOf).join('')}${data.slice(2)}`)
-  const [entry, received] = [Number(word(0)), word(5)]
+  const entry = Number(word(0))
+  const received = word(5)
   return topics[0] === voucherEvent
     ? { entry, payer: '', start: Number(word(3)), end: Number(word(4)), amount: received, received }
     : {
@@ -218,7 +219,9 @@ export class PaymentContracts {
       read(this.#rpc, this.accounts, 'account(address)', payer),
       read(this.#rpc, this.accounts, 'available(address)', payer),
     ])
-    const [balance, dailyMax, leaving] = [word(0), word(4), word(5)]
+    const balance = word(0)
+    const dailyMax = word(4)
+    const leaving = word(5)
     return { balance, available: available(0), dailyMax, leaving, withdrawableAt: Number(word(6)) }
   }
 
@@ -232,7 +235,8 @@ export class PaymentContracts {
     const answer = await read(this.#rpc, this.payments, signature, entry, payer, 96, nodes.length, ...nodes)
     // The first word is the offset of the result, from which its own offsets count.
     const word = (index: number): bigint => answer(1 + index)
-    const [offersAt, namesAt] = [Number(word(6) / 32n), Number(word(7) / 32n)]
+    const offersAt = Number(word(6) / 32n)
+    const namesAt = Number(word(7) / 32n)
     const offers: Offer[] = []
     for (let at = offersAt + 1; offers.length < word(offersAt); at += 2 + priceNames.length) {
       const pricesMax = Object.fromEntries(priceNames.map((name, i) => [name, word(at + 2 + i)]))

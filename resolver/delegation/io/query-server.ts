@@ -79,7 +79,8 @@ export class ServerClient {
   ask(question: Question, limitMs: number): Promise<Message | undefined> {
     const limitAt = realClock.now() + limitMs
     return new Promise((resolve, reject) => {
-      let [open, retries] = [0, 0]
+      let open = 0
+      let retries = 0
       let rejection: Message | undefined
       const onEnd = (reply: Message | undefined): void => {
         open--

@@ -42,13 +42,13 @@ export function createZoneValidator(
   const inTurn = createKeyedMutex()
   let slowCount = 0
   return async (files, nowS, { isSlow, onSlow } = defaultChoice) => {
-    const within = (ms: number) => () => validateInWorker({ files, nowS }, ms, signal)
-    const result = isSlow ? undefined : await inTurn('quick', within(quickMs))
+    const validate = (ms: number) => validateInWorker({ files, nowS }, ms, signal)
+    const result = isSlow ? undefined : await inTurn('quick', () => validate(quickMs))
     if (result !== undefined) return result
     if (slowCount >= slowMax) return tooSlow('too many slow zones wait for validation')
     onSlow()
     slowCount++
-    const late = await inTurn('slow', within(slowMs)).finally(() => slowCount--)
+    const late = await inTurn('slow', () => validate(slowMs)).finally(() => slowCount--)
     return late ?? tooSlow(`validation took longer than ${slowMs / 1000} s`)
   }
 }

@@ -49,7 +49,8 @@ export class CompiledLists implements Disposable {
 
   /** Compiles the list if necessary. Fault config/unreadable. */
   async load(list: LargeList): Promise<CompiledList> {
-    const [target, key] = [this.#fileOf(list.id), keyOf(list)]
+    const target = this.#fileOf(list.id)
+    const key = keyOf(list)
     const saved = await readCompiled(target, key)
     if (saved !== undefined) return saved
     let { parts } = await this.#compile(list, target, 0)

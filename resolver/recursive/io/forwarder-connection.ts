@@ -47,7 +47,9 @@ export class ForwarderConnection implements Transport {
     if (this.#isClosed) return closed
     const { promise, resolve } = Promise.withResolvers<Reply>()
     const ended = new AbortController()
-    let [attempts, running, isDoubled] = [0, 0, false]
+    let attempts = 0
+    let running = 0
+    let isDoubled = false
     const send = async (): Promise<void> => {
       const used = this.#use()
       let watch: NodeJS.Timeout | undefined

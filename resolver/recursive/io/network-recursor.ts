@@ -382,7 +382,8 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
   }
 
   #apply(findings: Findings, isOtherLink: boolean): void {
-    const [before, route] = [this.#route, this.#choose(findings)]
+    const before = this.#route
+    const route = this.#choose(findings)
     const isChanged =
       route.text !== before.text || findings.portalHosts?.join() !== this.#findings.portalHosts?.join()
     this.#findings = findings
