@@ -90,7 +90,7 @@ bool Detach(int fd) {
   nobody.sa_family = AF_UNSPEC;
   if (connect(fd, &nobody, sizeof(nobody)) != 0) return false;
   char octet;
-  // Who sends more than this is not worth the time. An error of the last server is received too.
+  // Drains at most eight datagrams, and any pending error from the last server.
   for (int tries = 0; tries < 8; tries++)
     if (recv(fd, &octet, 1, MSG_DONTWAIT) < 0 && errno == EAGAIN) return true;
   return false;

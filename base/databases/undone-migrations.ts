@@ -31,7 +31,7 @@ export function refusalOfUndone(
   pending: readonly Migration[],
 ): MissingMigrations | undefined {
   const lastRestore = points.findLastIndex(({ reason }) => reason === 'restore')
-  // A deleted database begins anew, with all migrations.
+  // A deleted database is recreated, with all migrations.
   const lastDeletion = points.findLastIndex(({ reason }) => reason === 'deletion')
   if (lastRestore <= lastDeletion) return undefined
   const earlier = points.slice(0, lastRestore).filter(({ reason }) => reason === 'migration')

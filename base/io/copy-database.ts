@@ -1,6 +1,6 @@
 // Copies an SQLite file that another process has open (base/io/database.ts). Its lock keeps SQLite from doing that.
 //
-// A database and its write-ahead log, copied in this order, are consistent unless the log was started anew in between,
+// A database and its write-ahead log, copied in this order, are consistent unless the log was reset in between,
 // which changes its header (sqlite.org/fileformat.html#wal_reset). A busy database does that many times a second, so
 // the copier then asks it to pause its checkpoints.
 

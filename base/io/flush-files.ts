@@ -12,7 +12,7 @@ import { syncFolder } from './file.ts'
 import { thisPlatform } from './platform.ts'
 import type { Shell } from './shell.ts'
 
-/** syncfs(2) also waits for what other programs have written, so it is not worth it for fewer files. */
+/** syncfs(2) also waits for what other programs have written, so fewer files are flushed one by one. */
 const singlyMax = 32
 /** The other threads of the pool stay free for visitors. */
 const threadsMax = 2

@@ -1,7 +1,7 @@
 // Files that root uses in the folder of another user, who can put a link in place of any name at any moment.
 //
 // Each name of a path is opened without following a link, from the handle of the folder before it. Node.js has no
-// openat(2), so /proc/self/fd stands in. Only root's links in root's folders are followed. Other users and systems use
+// openat(2), so /proc/self/fd is used. Only root's links in root's folders are followed. Other users and systems use
 // the path as it is.
 
 import { constants, type Stats } from 'node:fs'

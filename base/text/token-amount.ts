@@ -2,7 +2,7 @@
 
 const one = 10n ** 18n
 
-/** `1500000000000000000n` → `1.5`, to six decimals: up for what is spent, down for what one has. */
+/** `1500000000000000000n` → `1.5`, rounded to six decimals: costs up, balances down. */
 export function amountText(wei: bigint, rounding: 'up' | 'down' = 'up'): string {
   const grain = one / 1_000_000n
   const grains = (wei + (rounding === 'up' ? grain - 1n : 0n)) / grain

@@ -195,7 +195,7 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
   }
 }
 
-/** Number and size of concurrent writes at which the writer thread starts. A few changed pages are not worth it. */
+/** Number and size of concurrent writes at which the writer thread starts. A few changed pages stay below it. */
 const [threadWritesMin, threadBytesMin] = [16, 1024 * 1024]
 
 /** Callers must serialise calls for one block. */

@@ -1,4 +1,4 @@
-// Decides which sites this edge stores. The list is computed anew whenever something changes, and then applied.
+// Decides which sites this edge stores. The list is recomputed whenever something changes, and then applied.
 //
 // A root is stored for one of five reasons:
 //   assigned      a name refers to it, and this edge is responsible for it by rendezvous hashing: a few edges store

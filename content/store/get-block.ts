@@ -162,7 +162,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
     local: async cid => (await here.find(cid, true))?.bytes ?? warmupBlock(cid),
     async put({ cid, bytes }) {
       await options.store.put({ cid, bytes })
-      // The store verifies only the blocks that it lacks, and wrong bytes must not pass for one that it has.
+      // The store verifies only the blocks that it lacks, and wrong bytes must not be accepted as a stored block.
       verifiedBlock(cid, bytes)
       here.remember(formatCid(cid), bytes, true)
     },

@@ -133,7 +133,7 @@ export class CertificateManager implements Certificates {
     const { isServed, handshakeWaitMs } = this.#options
     const wildcard = wildcardFor(serverName)
     if (!isServed(wildcard)) {
-      // An edge that has left DNS goes on serving with what it has.
+      // An edge that has left DNS keeps serving with its existing certificates.
       const kept = this.#held(wildcard)
       return kept !== undefined && !isServed(serverName) ? kept : this.findExact(serverName, handshakeWaitMs)
     }

@@ -109,7 +109,7 @@ export class RequestCoalescer {
     return Promise.resolve(standIn(stale))
   }
 
-  /** If a stale response stands in, a request that was forwarded goes on in the background. */
+  /** If a stale response is served, the forwarded request continues in the background. */
   async #fetchOrStale(
     key: string,
     request: IngressRequest,
@@ -347,7 +347,7 @@ export class RequestCoalescer {
     }
   }
 
-  /** When the client leaves, the request goes on as long as others wait for it or its response is being stored. */
+  /** When the client leaves, the request continues as long as others wait for it or its response is being stored. */
   #forward(
     flight: OwnFlight,
     request: IngressRequest,

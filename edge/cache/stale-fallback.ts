@@ -1,4 +1,4 @@
-// Lets a stale response stand in for an origin that hangs or is unhealthy, like Varnish's grace.
+// Serves a stale response while the origin hangs or is unhealthy, like Varnish's grace.
 //
 // A visitor waits briefly for the origin. After one such wait has timed out, or while the origin fails its health
 // check, nobody waits: stale responses are served at once, and refreshed in the background.
@@ -47,13 +47,13 @@ export class StaleFallback {
     return mayReplaceDelay(head.freshness, request.fields) && this.replacesError(head, request)
   }
 
-  /** Returns the response that stands in without a wait, if the origin is known to hang or fail. */
+  /** Returns the stale response at once, if the origin is known to hang or fail. */
   atOnce(key: string, request: IngressRequest): Stored | undefined {
     const { hints, now, isUnhealthy } = this.#options
     return hints.get(hangingNote) > now() || isUnhealthy?.() ? this.#find(key, request) : undefined
   }
 
-  /** Returns the response that stands in if `pending` takes too long, and undefined as soon as that settles. */
+  /** Returns the stale response if `pending` takes too long, and undefined as soon as that settles. */
   async insteadOf(
     pending: Promise<unknown>,
     key: string,

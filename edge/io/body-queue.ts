@@ -1,7 +1,7 @@
 // A body between the connection that receives it and the code that reads it: a queue with an end.
 //
 // The connection adds chunks, the reader takes them, and `consumed` reports the taken bytes, so that the connection can
-// let the sender continue. What nobody reads is limited by what the sender may send unasked.
+// let the sender continue. The flow-control window limits unread data.
 
 import type { Field } from '../semantics/message.ts'
 

@@ -145,7 +145,7 @@ export function clientOf(
   }
 }
 
-/** The client is the last address that no trusted load balancer has. It may have invented all before that. */
+/** The client is the last address that is not a trusted load balancer. Earlier addresses may be forged. */
 export function forwardedClient(context: ServerContext, forwarder: Client, fields: readonly Field[]): Client {
   const scheme = fieldValue(fields, 'x-forwarded-proto')?.split(',').at(-1)?.trim().toLowerCase()
   let { address } = forwarder

@@ -66,7 +66,7 @@ export class Exchange {
     this.response = this.#final ? this.#identified(this.#final) : this.#answer(request, client, now)
   }
 
-  /** Why the response is no longer needed; undefined while it is. */
+  /** Why the response is no longer needed; undefined while it is needed. */
   get reason(): Fault | undefined {
     return this.#canceller.reason
   }

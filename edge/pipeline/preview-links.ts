@@ -1,8 +1,8 @@
 // Shows the previews of a team only to visitors with a link.
 //
-// The token comes in the query and goes on as a cookie of that host. A browser is redirected to the URL without it, so
-// that neither scripts nor Referer have it. Other clients get the response at once. Functions and origins see neither
-// form of the token.
+// The token comes in the query and is then kept as a cookie of that host. A browser is redirected to the URL without
+// it, so that neither scripts nor Referer have it. Other clients get the response at once. Functions and origins see
+// neither form of the token.
 //
 // A page that was built for the host of its branch cannot load its assets from another origin. So the browser goes to
 // that host with a pinned token, `<version id>~<token>`, which shows only this version there.

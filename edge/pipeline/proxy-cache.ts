@@ -93,7 +93,7 @@ class CacheRequest {
     return this.#request.method === 'GET' ? this.#get() : this.#head()
   }
 
-  /** Asks the origin if the saved response is late. That response still stands in if the origin fails or hangs. */
+  /** Asks the origin if the saved response is late. That response is still served if the origin fails or hangs. */
   async #readWhileRestoring(): Promise<IngressResponse> {
     const { store } = this.#cache
     const restored = store.whenRestored(this.#key, restoreMs.besideOrigin)
@@ -148,7 +148,7 @@ class CacheRequest {
       return coalescer
         .fetch(this.#key, this.#request, this.#fetchOrigin, stale)
         .then(outcome => this.#fromOutcome(outcome, fwd))
-    // The request goes on as it is: it has no condition, and no body unless HTTP/2 hides one.
+    // The request is forwarded unchanged: it has no condition, and no body unless HTTP/2 hides one.
     const evaluate = coalescer.beginAlone(this.#key, this.#request)
     const answer =
       this.#request.body === noBody ? this.#next(this.#context) : this.#fetchOrigin({ body: noBody })
@@ -233,7 +233,7 @@ class CacheRequest {
     return stored ? this.#fromStored(stored, { fwd: 'stale', fwdStatus: 504, stored: true }) : this.#head()
   }
 
-  /** Forwards a request whose response is not stored. Cancels it, and returns undefined, if `stale` should stand in. */
+  /** Forwards a request whose response is not stored. Cancels it and returns undefined if `stale` should be served. */
   async #unlessLate(stale: Stored | undefined, forward: Next): Promise<IngressResponse | undefined> {
     const { fallback } = this.#cache.coalescer
     const request = this.#request

@@ -21,7 +21,7 @@ const order: readonly string[] = ruleActions.flatMap(action =>
   action === 'block' ? [action, 'ban'] : action,
 )
 const none: readonly RuleMatcher[] = []
-/** Keeps the patterns small. A part of a text is found wherever the text is. */
+/** Keeps the patterns small. Searching for a substring never misses a match of the whole text. */
 const searchedLengthMax = 16
 /** A percent sign, or a character outside ASCII. */
 const needsDecoding = /[^ -$&-~]/

@@ -205,7 +205,7 @@ export interface IngressResponse {
   readonly prepared?: PreparedFields | undefined
   /** Why the edge refused or failed the request. The server gives such a response a request id. */
   readonly failure?: string | undefined
-  /** Set on the refusal of a banned client, which limits do not count. */
+  /** Set on the refusal of a banned client, which rate limits do not count. */
   readonly isBanPage?: boolean | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */
   readonly tunnel?: Tunnel

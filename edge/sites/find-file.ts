@@ -51,7 +51,7 @@ type MaybePage = Found | undefined | Promise<Found | undefined>
 /** Deeper paths only try the root's 404.html. */
 const levelsMax = 8
 
-/** Reads a path and query as edges read those of a request, for a publisher's checks. Throws a Fault if they do. */
+/** Parses a path and query as an edge does, for a publisher's checks. Throws the same Faults. */
 export const addressOfUrl = (url: string): RequestedAddress => withoutEmptySegments(parseTarget('GET', url))
 
 /** Throws the Faults of `resolve`. */

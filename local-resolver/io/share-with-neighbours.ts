@@ -30,7 +30,7 @@ export interface Neighbours extends AsyncDisposable {
 }
 
 const service = '_inxt-blocks._tcp'
-/** A neighbour answers within milliseconds, or is not worth the wait. */
+/** Short, because a working neighbour answers within milliseconds. */
 const answerMs = 300
 
 /** Faults: net/port-taken, config/invalid. */

@@ -13,7 +13,7 @@ interface Result {
   isRevealed: boolean
 }
 
-/** The audit fields of a report. Wrong answers are not published before the result is. */
+/** The audit fields of a report. Wrong answers are withheld until the result is published. */
 type PublishedResult = Pick<PeerReport, 'audit' | 'wrong'>
 
 export interface OwnResults {

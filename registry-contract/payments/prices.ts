@@ -15,7 +15,7 @@ const quantities = {
 
 export type PriceName = keyof typeof quantities
 
-/** INXT wei for each quantity. What is absent is free. */
+/** INXT wei for each quantity. A quantity without a price is free. */
 export type Prices = Readonly<Partial<Record<PriceName, bigint>>>
 
 export const priceNames = Object.keys(quantities) as readonly PriceName[]

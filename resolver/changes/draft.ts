@@ -133,7 +133,7 @@ export class Draft {
     this.#edited.set(setKey(set), { ...set, isWhole })
   }
 
-  /** Gives the zone an NS set that does not follow its parent. Without entries, it does so again. */
+  /** Gives the zone an NS set that does not follow its parent. Without entries, the set follows the parent again. */
   replaceNameServers(entries: readonly Entry[]): void {
     this.#setsNameServers = true
     this.replace({ name: '@', type: 'NS', entries })

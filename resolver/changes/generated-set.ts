@@ -18,7 +18,7 @@ export interface GeneratedSet {
   readonly records: readonly ResourceRecord[]
   /** The name that has the overrides of this set. For all records of a site, that is its host. */
   readonly host: string
-  /** Whether the owner's records stand in its place. */
+  /** Whether the owner's records replace it. */
   readonly isDisplaced: boolean
 }
 

@@ -243,7 +243,7 @@ class Iteration {
     }
   }
 
-  /** Queries servers of `zone` until one gives a usable reply. What needs fewer questions is tried first. */
+  /** Queries servers of `zone` until one gives a usable reply. Options that need fewer queries come first. */
   *queryZone(zone: Cut, name: Name, type: number, isMinimised = false): QuerySteps<ZonePoll> {
     const poll = new ZonePoll(this.#polls++, zone, name, type, isMinimised)
     const known = zone.hosts.flatMap(host => candidatesOf(host.name, this.#knownAddresses(host)))

@@ -2,7 +2,7 @@
 // the packet.
 //
 // An entry is a message without OPT. The key does not include the size or the transport: if an answer does not fit, it
-// is built anew.
+// is rebuilt.
 //
 // The cache has two generations: when the young one is full it replaces the old one, and entries of the old one
 // survive if they are used again. Random names thus evict each other but not popular names, and no clock is needed.

@@ -1,6 +1,6 @@
 // The load of this edge, the traffic that other edges send here, and the price that follows from both.
 //
-// Traffic is measured in edges named per second in DNS answers. What an edge can take of it is not known in advance: it
+// Traffic is measured in edges named per second in DNS answers. An edge's capacity is not known in advance: it
 // is the present traffic, divided by the present load. An edge with little load has no limit and no price.
 
 import { EdgePrice, type Price } from './load-price.ts'

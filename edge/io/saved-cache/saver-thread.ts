@@ -1,4 +1,4 @@
-// The entry point of the thread that saves the cache. Its only message asks it to stop, and it answers when it has.
+// The entry point of the thread that saves the cache. Its only message asks it to stop, and it replies once stopped.
 
 import { readFileSync } from 'node:fs'
 import { uptime } from 'node:os'

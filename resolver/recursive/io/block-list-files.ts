@@ -32,7 +32,7 @@ export type { ListSource }
 const keptShareMin = 0.1
 /** Time after which a list that has shrunk is accepted as intended. */
 const shortListMs = 7 * 86_400_000
-/** The garbage of a smaller list is not worth a pause. */
+/** Smaller lists leave too little garbage to justify a collection pause. */
 const hugeBytes = 4 * 1024 * 1024
 
 export interface BlockListOptions {

@@ -1,5 +1,5 @@
 // The sockets to all servers that may be asked in one network: name servers, forwarders, and those of the network.
-// They are closed when the network or the route changes, which ends the look-ups that wait in vain.
+// They are closed when the network or the route changes, which ends look-ups that can get no answer.
 
 import { realClock } from '../../../base/io/clock.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
