@@ -161,21 +161,21 @@ export interface Service {
   }
 }
 
-/** What the part of a service that runs in a reader thread knows of the edge. */
+/** What an edge offers the part of a service that runs in a worker. */
 export interface ReaderHost extends Pick<BaseHost, 'settings' | 'log' | 'meter' | 'stack'> {
   readonly link: Link
   readonly threadCount: number
-  /** Registers a function that sends the part's sums to the main thread. */
+  /** Registers a function that sends the part's counters to the main thread. */
   readonly onReport: (report: () => void) => void
 }
 
 interface SharedPart {
-  /** Answers the questions of the part's counterpart in reader threads. */
+  /** Serves the requests that this service's code in the workers sends to the main thread. */
   share(group: ThreadGroup): void
 }
 
 export interface FunctionService extends SiteFunctions, SharedPart {
-  /** Ends all processes after their background work, for which they may need the reader threads. */
+  /** Ends all processes after their background work, for which they may need the workers. */
   drain(): Promise<void>
 }
 
@@ -198,7 +198,7 @@ export interface RegisteredSites {
   ownersOf(label: string): readonly string[] | undefined
   /** Whether a key may do this for a name now. A deploy key has no scopes here. */
   may(key: string | undefined, action: Action, label: string): boolean
-  /** Whether a statement of this key counts if another edge has stored it. */
+  /** Whether the key has ever had a right for the name. If so, its statements count once another edge stores them. */
   hasEverActed(key: string | undefined, label: string, scope?: KeyScope): boolean
   /** Whether two names have the same team, or else the same owner. */
   belongTogether(first: string, second: string): boolean
@@ -271,13 +271,13 @@ export interface HostedContent {
   store(label: string, root: CID, download: (options: DagOptions) => Promise<void>): Promise<void>
 }
 
-/** Judges the credentials of clients. The methods may throw chain/unreachable. */
+/** Checks the credentials of clients. The methods may throw chain/unreachable. */
 export interface Access {
-  /** Await it before a client's credential is judged: an absent edge first catches up. Fault net/unreachable. */
+  /** Waits until this edge has caught up after downtime. Call it before checking credentials. Fault net/unreachable. */
   caughtUp(): Promise<void>
   /**
-   * Await it before a client's statement is judged that other edges will take on trust. Fault net/unreachable while
-   * silent edges may know of a revocation.
+   * Waits for pending revocations. Call it before accepting a client's statement, which other edges then trust. Fault
+   * net/unreachable while silent edges may know of a revocation.
    */
   confirmRights(): Promise<void>
   /** Notes that a key has acted for a site or a domain of `owner`. */

@@ -179,7 +179,7 @@ export class Lease implements StateMachine<LeaseMessage, never> {
     return this.#toOthers({ kind: 'renew', epoch: this.epoch, sentAt: now })
   }
 
-  /** A trial changes no epoch, so a member that was cut off does not depose the holder when it returns. */
+  /** A pre-vote changes no epoch, so a member that was cut off does not depose the holder when it returns. */
   #stand(role: 'trial' | 'candidate', now: number): Effects {
     const { self, members, mayHold, mayVote, random, save, position } = this.#options
     const [epoch, isTrial] = [this.epoch + 1, role === 'trial']

@@ -86,7 +86,7 @@ export interface ExchangeOptions {
     nearest(edges: readonly Peer[], countMax: number): readonly Peer[]
   }
   readonly ask: (peer: string, request: StatementRequest) => Promise<StatementResponse>
-  /** Whether one edge's word is enough, as in a private network, where all belong to one team. */
+  /** Whether a single edge is trusted, as in a private network, where all belong to one team. */
   readonly trustsEdges: boolean
   readonly clock: Clock
   readonly random: Random

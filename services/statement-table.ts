@@ -37,8 +37,8 @@ export interface StatementKind<S> {
 }
 
 /**
- * The statements of one kind. Readers check the rights of a signer at each use. While the kind is damaged, `get` and
- * `of` lack statements, so a reader that answers from them or acts on an absence calls `requireIntact` first.
+ * The statements of one kind. Callers check the rights of a signer at each use. While the kind is damaged, `get` and
+ * `of` lack statements, so a caller that answers from them or acts on an absence calls `requireIntact` first.
  */
 export interface Statements<S> {
   get(label: string, subject: string): S | undefined
@@ -334,7 +334,7 @@ export class StatementTable {
     return [...this.#kinds].flatMap(([kind, rows]) => (rows.isCurrent() ? kind : []))
   }
 
-  /** Call it when this table has what another edge has, whose files are intact but for `damagedThere`. */
+  /** Ends the damage after a full sync with another edge, except for the kinds `damagedThere`. */
   async caughtUp(damagedThere: readonly string[], currentThere: readonly string[] = []): Promise<void> {
     const { damage } = this.#options
     for (const [kind, rows] of this.#kinds) {

@@ -22,7 +22,7 @@ export interface HandoverOffer {
 /** Stored only for names with an exception. */
 export interface TenureRecord {
   readonly label: string
-  /** Holds the keys that do not follow from the address of their owner. */
+  /** Keys that cannot be derived from their owner's address. */
   readonly keys: Readonly<Record<string, string>>
   readonly offer?: HandoverOffer | undefined
 }
@@ -77,7 +77,7 @@ export class Tenures {
     return this.#options.lastOwnerOf(label)
   }
 
-  /** Gives the data that an earlier version stored under bare labels to their present owners, at the first start. */
+  /** Gives the data that an earlier release stored under bare labels to their present owners, at the first start. */
   adopt(storedKeys: () => Iterable<string>): void {
     for (const label of this.#isMigrating ? storedKeys() : []) {
       const owner = labelOfTenure(label) === label ? this.ownerOf(label) : undefined

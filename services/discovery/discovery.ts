@@ -53,7 +53,7 @@ const roundIntervalMs = 1000
 /** The edge reads all registrations from the P-Grid this often, in case it missed one. */
 const repairIntervalMs = 60_000
 const firstRepairMs = 1000
-/** Tolerated clock skew between a reader and the edge. */
+/** Tolerated clock skew between a client and the edge. */
 const readerMs = 300_000
 const verify = createVerify()
 const noTargets: readonly never[] = []

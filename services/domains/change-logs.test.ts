@@ -196,7 +196,7 @@ test('a key of a domain ends with the rights of its maker, until a member adopts
   assert.deepEqual(dataAt(logs.get(claimant), 'a', 'TXT'), ['"after"', '"before"'])
 })
 
-test('a key for programs changes its domains by a certificate, until it is revoked or expires', async t => {
+test('an API token changes its domains by a certificate, until it is revoked or expires', async t => {
   const { team, logs, change, propose, assertRefused } = await startTeam(t)
   const [account, secret] = [accountOf(ci), Uint8Array.of(2)]
   const keyLog = { domain: keyLogName(account), owner: account }

@@ -46,7 +46,7 @@ export class ChangeLogs {
   readonly #logs = new Map<string, ChangeLog>()
   /** Files by path. */
   readonly #files = new Map<string, LogFile>()
-  /** Entries of `#logs` that belong to keys for programs. */
+  /** Entries of `#logs` that belong to API tokens. */
   readonly #ofKeys = new Set<string>()
   /** Files for which other edges have changes that this edge has no room for. */
   readonly #unstored = new Set<string>()
@@ -96,7 +96,7 @@ export class ChangeLogs {
     return [...this.#logs.values()]
   }
 
-  /** Returns the logs of the keys for programs that may change a domain now. */
+  /** Returns the logs of the API tokens that may change a domain now. */
   keyLogsFor(claimant: Claimant): ChangeLog[] {
     const logs = [...this.#ofKeys].flatMap(key => this.#logs.get(key) ?? [])
     return logs.filter(({ id }) => {

@@ -1,4 +1,4 @@
-// Says who may write to a log on this edge: that of a domain, or that of a key for programs.
+// Says who may write to a log on this edge: that of a domain, or that of an API token.
 
 import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import {

@@ -4,7 +4,7 @@
 // Some registries accept name servers only if these already answer with authority: DENIC for .de, and nic.ru wants the
 // NS set to equal the request. The set is the one that the commands print. Nothing else is answered, because a claim
 // alone proves nothing, and a domain with several claimants stays refused. So does one for which resolvers ask the
-// edges already: a stranger could claim a released domain, and lead them to a server of their own by the NS set.
+// edges already: anybody could claim a released domain, and lead them to a server of their own by the NS set.
 
 import { LRUCache } from 'lru-cache'
 import { withoutFault } from '../../base/fault.ts'

@@ -82,7 +82,7 @@ test('only a domain that was delegated can lose its delegation', async () => {
   assert.equal(await outcome(added, { found: silent, served: servedAs(added, silent) }), 'unclear')
 })
 
-test('the bare pair confirms no claim of a stranger, or of a limited publisher', async () => {
+test('the bare pair confirms no claim of an outsider, or of a limited publisher', async () => {
   assert.equal(await outcome(trusted, { found: pair }), 'edges a.ns.cdn.example')
   assert.equal(await outcome(limited, { found: pair }), 'elsewhere')
   const served = servedAs(limited, at(`${token}.example`))

@@ -1,4 +1,4 @@
-// Finds the site of a host among the custom domains. The main thread and the reader threads both use it.
+// Finds the site of a host among the custom domains. The main thread and the workers both use it.
 
 export interface DomainSites {
   /** Site of the hosts that `byHost` lacks; undefined if the domain implies none, or it is not registered. */

@@ -301,7 +301,7 @@ function monitorFrom(
 ): ClaimMonitor<ClaimEntry> {
   return new ClaimMonitor<ClaimEntry>({
     random,
-    // On an open network, strangers could multiply the look-ups.
+    // On an open network, other owners could multiply the look-ups.
     needsRepair: isPrivateNetwork ? hasWrongGlue : undefined,
     countMax: settings['domains.countMax'],
     lookupsMax: settings['domains.lookupsMax'],

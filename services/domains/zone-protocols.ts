@@ -231,7 +231,7 @@ export class ZoneProtocols {
     return keys
   }
 
-  /** A key for programs can give a domain its first record. */
+  /** An API token can give a domain its first record. */
   #logOfDomain(domain: string): ChangeLog | undefined {
     const { built, blankOf, logs } = this.#options
     const found = built.get(domain)

@@ -93,7 +93,7 @@ export class ZoneSecrets {
     return keys
   }
 
-  /** Returns the TSIG key of the log of a key for programs, with the certificate for its changes. */
+  /** Returns the TSIG key of an API token's log, with the certificate for its changes. */
   tsigKeyOfProgram(log: ChangeLog): UpdateKey | undefined {
     const [grant] = log.keys
     const secret = grant && this.#get(log, grant)

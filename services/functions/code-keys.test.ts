@@ -10,7 +10,7 @@ import { spaceOf } from '../key-value/value-spaces.ts'
 import { ann } from '../testing-host.ts'
 import { codeKeyRoutes, readCodeKey } from './code-keys.ts'
 
-test('a key counts as lost only when every home has answered', async () => {
+test('a key counts as lost only when every replica has answered', async () => {
   const network = new TestStores()
   network.owners.set('shop', ann)
   const { values, host } = await network.open(1)

@@ -13,11 +13,11 @@ import { spaceOf } from '../key-value/value-spaces.ts'
 import { labelOfTenure } from '../tenures.ts'
 import { requireAdmitted } from './secret-routes.ts'
 
-/** A new key may be at a single home, so a busy one is asked again. */
+/** A new key may be at a single replica, so a busy one is asked again. */
 const busyHome = { withinMs: 3000, pauseMs: 200 }
 
 /**
- * Faults: function/unavailable if this edge may not read the key, function/limited while a home is silent,
+ * Faults: function/unavailable if this edge may not read the key, function/limited while a replica is silent,
  * function/failed if no edge has the key.
  */
 export async function readCodeKey(
@@ -38,7 +38,7 @@ export async function readCodeKey(
   let found = await read()
   found ??= await retry(busyHome, readAgain, isSilence).catch(cause => {
     if (!isSilence(cause)) throw cause
-    // With function/unavailable, the request would move on to edges that wait for the same home.
+    // With function/unavailable, the request would move on to edges that wait for the same replica.
     const meaning = 'An edge that may have the key does not answer.'
     throw new Fault('function/limited', what, { cause, meaning, hint: 'Try again in a few seconds.' })
   })

@@ -1,4 +1,4 @@
-// Lets reader threads send requests to a process without asking its supervisor, as long as none has to wait.
+// Lets workers send requests to a process without asking its supervisor, as long as none has to wait.
 //
 // Each thread counts its requests on a pass in shared memory. It counts a request and then checks the gate; the
 // supervisor closes the gate and then reads the passes (Dekker's protocol). So a process never ends as idle under a
@@ -79,7 +79,7 @@ export class Gate {
   }
 }
 
-/** A reader thread's side. */
+/** A worker's side. */
 export class Pass {
   readonly #memory: PassMemory
   readonly #shares: ReturnType<typeof sharesOf>

@@ -76,7 +76,7 @@ function pool(limits: Partial<PoolLimits> = {}, totalBytes = 100_000) {
   }
   const isRefused = (site: FunctionSite, why: RegExp) =>
     Promise.all([assert.rejects(acquire(site), why), clock.pass(6000)])
-  /** A reader thread after its first request. */
+  /** A worker after its first request. */
   const reader = async (site: FunctionSite) => {
     const { supervisor, release } = await stream(site)
     release()
@@ -121,7 +121,7 @@ test('a visitor does not see the output of a process that has crashed', async ()
   assert.equal((await lease.failure()).message, 'the process of a exited')
 })
 
-test('among strangers a runaway ends, its request learns why, and the site pauses longer each time', async () => {
+test('on an open network a runaway ends, its request learns why, and the site pauses longer each time', async () => {
   const { clock, code, acquire, visit, compute, used } = pool({ hasShares: true })
   code.yields = false
   for (const pauseMs of [1000, 2000, 4000]) {
@@ -303,7 +303,7 @@ for (const [resource, processesMax, totalBytes] of [
   ['processes', 8, 100_000],
   ['memory', 1000, 1000],
 ] as const)
-  test(`a stranger leaves others a quarter of the ${resource}, and idle sites count nothing`, async () => {
+  test(`one owner leaves others a quarter of the ${resource}, and idle sites count nothing`, async () => {
     const { stream, visit, isRefused, clock } = pool({ hasShares: true, processesMax }, totalBytes)
     const soon = (request: Promise<unknown>) => Promise.all([request, clock.pass(1500)])
     for (let i = 0; i < 20; i++) await soon(visit(site(`idle${i}`, 'ann')))
@@ -313,7 +313,7 @@ for (const [resource, processesMax, totalBytes] of [
     await isRefused(site('last'), /8 sites already|memory are in use/)
   })
 
-test('a request of a reader thread keeps its process, even one that was just chosen to give way', async () => {
+test('a request of a worker keeps its process, even one that was just chosen to give way', async () => {
   const { clock, ended, reader, isRefused, visit } = pool({ processesMax: 1 })
   const { enter, die, supervisor } = await reader(site('a'))
   await clock.pass(2000)
@@ -342,7 +342,7 @@ test('all threads share the slots of a site and of a client, and none overtakes 
   assert(one.enter())
 })
 
-test('answers in reader threads tell a busy process from a runaway, whose waiting requests get a new one', async () => {
+test('answers in workers tell a busy process from a runaway, whose waiting requests get a new one', async () => {
   const { code, started, ended, reader, compute, acquire } = pool({ requestsMax: 1 })
   const { enter } = await reader(site('a'))
   code.yields = false

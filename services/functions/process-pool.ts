@@ -1,6 +1,6 @@
 // The processes of functions: one for each site, started by a request as soon as the edge has room for it.
 //
-// Idle processes give way. Among strangers, the last quarter of the room is reserved for owners who use less than an
+// Idle processes give way. On an open network, the last quarter of the room is reserved for owners who use less than an
 // equal share, and a site pauses after a runaway, longer each time.
 
 import { LRUCache } from 'lru-cache'

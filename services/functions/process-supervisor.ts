@@ -36,7 +36,7 @@ export interface ProcessLimits extends CpuLimits, MemoryLimits {
   /** Concurrent requests whose response has not begun. */
   readonly requestsMax: number
   readonly idleMs: number
-  /** Whether owners are strangers to each other, as in an open network. */
+  /** Whether owners do not trust each other, as on an open network. */
   readonly hasShares: boolean
 }
 
@@ -181,7 +181,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     return this.#awaitLease(client, hasSlot)
   }
 
-  /** Lets a reader thread admit requests by itself. */
+  /** Lets a worker admit requests by itself. */
   issuePass(): IssuedPass {
     const memory = this.#gate.issue()
     const read = (): void => {
@@ -205,7 +205,7 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     return this.ended
   }
 
-  /** Ends an idle process, unless a reader thread has just sent it a request. */
+  /** Ends an idle process, unless a worker has just sent it a request. */
   end(): void {
     this.#gate.set('closed')
     if (this.isIdle) this.#kill()

@@ -42,7 +42,7 @@ test('a schedule runs once a minute while its edges fail, and ends with its owne
   assert.equal(runs.length, 5)
 })
 
-test('no schedule is due at a trial copy, or while the file of values is salvaged', async t => {
+test('no schedule is due at a test restore, or while the file of values is salvaged', async t => {
   const network = new TestStores()
   network.owners.set('shop', ann)
   const { host, values, store } = await network.open(1)

@@ -257,9 +257,9 @@ export function createSiteSecrets(
   const idOf = (label: string, isPreview = false): string =>
     `${label} ${tenures.ownerOf(label)} ${isPreview ? previewMark : ''}`
   const lasting = { metadata: undefined, expiresAt: undefined }
-  /** Secrets last read, so that a non-home edge never reverts to older ones when only a stale home edge answers. */
+  /** Secrets last read, so that an edge never reverts to older ones when only a stale replica answers. */
   const seen = new LRUCache<string, SiteSecret[]>({ max: sitesMax })
-  /** Merges what all reachable homes have, and gives the result to them if one lacks something. */
+  /** Merges what all reachable replicas have, and gives the result to them if one lacks something. */
   const catchUp = async (tenure: string): Promise<SiteSecret[]> => {
     const [space, label] = [spaceOf(tenure, 'secrets'), labelOfTenure(tenure)]
     const { copies, isBehind } = await values.copiesOf(space, secretsKey)

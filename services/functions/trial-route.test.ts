@@ -33,7 +33,7 @@ test('a version whose code key cannot be read fails beside a working one, and is
   await assert.rejects(attempt(), { code: 'function/limited' })
 })
 
-test('a trial asks again after status 412, tells no secret redirect, and runs only named actions', async () => {
+test('a smoke test retries after 412, reveals no secret redirect, and runs only named actions', async () => {
   const network = new TestNetwork()
   network.owners.set('shop', ann)
   const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
@@ -65,7 +65,7 @@ test('a trial asks again after status 412, tells no secret redirect, and runs on
   await assert.rejects(attempt(), { code: 'input/invalid' })
 })
 
-test('the trial of release 0.5.0 tells neither a redirect nor the error of an origin', async () => {
+test('the smoke test of release 0.5.0 reveals neither a redirect nor the error of an origin', async () => {
   const network = new TestNetwork()
   network.owners.set('shop', ann)
   const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }

@@ -1,7 +1,7 @@
 // Applies the migrations of a version that is about to go live, and requests its pages with the secrets and the
 // data of the live site.
 //
-// Whoever may publish can make any code live, so a trial gives no new right. It has a grant of its own, because edges
+// Whoever may publish can make any code live, so a smoke test gives no new right. It has its own grant, because edges
 // pass on the grants of uploads, and the code of a preview must not run with these secrets.
 
 import { publisherApi, type TriedPage } from '../../base/api/publisher.ts'
@@ -46,7 +46,7 @@ interface Page {
 
 type PageOutcome = TriedPage & { readonly location?: string }
 
-/** A trial skips the access rules, so a redirect that may lead to a signed URL or a token is not told. */
+/** A smoke test skips the access rules, so a redirect that may lead to a signed URL or a token stays hidden. */
 function outcomeOf(
   { host, path }: Page,
   { status, fields, failure }: Pick<IngressResponse, 'status' | 'fields' | 'failure'>,
@@ -146,16 +146,16 @@ export function trialRoute(
   }
 
   function logFailure(label: string, root: string, path: string, { status }: TriedPage): void {
-    const text = `the trial of version ${root} ended with status ${status} for ${path}`
+    const text = `the smoke test of version ${root} ended with status ${status} for ${path}`
     if (status >= 500) sites.logs.add(tenures.keyOf(label), { at: date(), level: 'error', text })
   }
 
-  /** A trial skips the access rules, so a path that a visitor has suggested must not be one such as /admin/reset. */
+  /** A smoke test skips the access rules, so it must not request a path such as /admin/reset that a visitor chose. */
   async function requireTestable(root: string, path: string, signal: AbortSignal): Promise<void> {
     if (isSafeToRequest(path)) return
     const found = await files.read(root, smokeTestFile, { bytesMax: fileLimits.text, filesMax: 1 }, signal)
     if (!parseNamedPaths(Buffer.from(found.get(smokeTestFile) ?? []).toString()).paths.includes(path))
-      throw new Fault('input/invalid', `a trial requests ${path} only if ${smokeTestFile} names it`)
+      throw new Fault('input/invalid', `a smoke test requests ${path} only if ${smokeTestFile} names it`)
   }
 
   const pages = serve(publisherApi.tryPage, host.publishers, async call => {
@@ -191,7 +191,7 @@ export function trialRoute(
     // The live version is first, because the other one may use up the CPU time of the site.
     const live = liveRoot === undefined ? undefined : await tryStartPage(label, liveRoot)
     const migrated = await migrate(label, root).catch(error => {
-      // After an error, the command goes live without a trial and says so. That must not replace a working version.
+      // After an error, the command goes live untested and says so. That must not replace a working version.
       if (!isFault(error, 'function/limited') || live === undefined || live.status >= 500) throw error
       return { cause: error.message }
     })

@@ -11,9 +11,9 @@ import type { InstanceState } from './placement.ts'
 
 export interface AppMachine {
   readonly peer: string
-  /** Socket of the entrance; undefined for other machines. */
+  /** Socket of the ingress; undefined for other machines. */
   readonly socket: string | undefined
-  /** Whether responses at that socket wait for a copy of the volumes. Set only for reader threads. */
+  /** Whether responses at that socket wait for a copy of the volumes. Set only for workers. */
   readonly isHeld?: boolean
   readonly state: InstanceState | undefined
   readonly rttMs: number | undefined
@@ -64,7 +64,7 @@ function machinesOf(
 ): AppMachine[] {
   const { name, entrance } = splitTarget(target)
   const { service } = application.furtherEntrances?.find(one => one.name === entrance) ?? {}
-  /** The state of a machine is that of the first entrance. Each further one has the state of its own service. */
+  /** The state of a machine is that of the first ingress. Each further one has the state of its own service. */
   const stateAt = (peer: string): InstanceState | undefined => {
     const answer = states.answerOf(name, peer)
     const own = answer?.services?.find(one => one.name === service)

@@ -76,7 +76,7 @@ test('an application with volumes is for one machine at a time', () => {
     })
 })
 
-test('what strangers write is checked before it reaches Podman', () => {
+test('an untrusted description is checked before it reaches Podman', () => {
   const { entrance } = application
   const others = [
     { version: 2 },

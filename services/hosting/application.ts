@@ -1,6 +1,6 @@
 // An application as its owner publishes it: programs in images, and the machines that may run them.
 //
-// The file `_app.json` in a published folder has this form. Strangers write it, so every field is checked before it
+// The file `_app.json` in a published folder has this form. It is untrusted, so every field is checked before it
 // reaches a machine.
 
 import { Fault } from '../../base/fault.ts'
@@ -20,7 +20,7 @@ export interface Application {
   readonly countries?: readonly string[]
   /** Port that serves requests. `health` is a path; without one, an open port counts as healthy. */
   readonly entrance: { readonly port: number; readonly health: string }
-  /** Entrances for rules such as `app:admin.shop`. */
+  /** Ingresses for rules such as `app:admin.shop`. */
   readonly furtherEntrances?: readonly FurtherEntrance[]
   /** Whether it was deployed with access rules. Edges of release 0.4.0 then refuse the sites of other owners. */
   readonly isGuarded?: boolean

@@ -37,7 +37,7 @@ const calls: [site: string, target: string, refusal?: RegExp][] = [
   ['shop-admin', 'admin.shop'],
   ['shop-api', 'admin.shop', /does not list/],
   ['blog', 'hidden.shop', /does not list/],
-  ['shop', 'other.shop', /has no entrance other/],
+  ['shop', 'other.shop', /has no ingress other/],
   ['blog', 'ruled', /does not list/],
   ['intranet', 'ruled'],
   ['blog', 'invalid', /does not list/],

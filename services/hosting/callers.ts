@@ -1,6 +1,6 @@
 // Decides which sites and applications may send requests to an application.
 //
-// A forwarded request skips the access rules of the entrance's own site. Belonging to the same team is not enough for
+// A forwarded request skips the access rules of the ingress's own site. Belonging to the same team is not enough for
 // that, because keys and members can be limited to single sites.
 
 import { LRUCache } from 'lru-cache'
@@ -12,7 +12,7 @@ import type { SiteFiles } from '../site-files.ts'
 import type { Application } from './application.ts'
 import { splitTarget } from './entrance-socket.ts'
 
-/** Returns why `site` may not reach `target`, which is `NAME` or `ENTRANCE.NAME`. */
+/** Returns why `site` may not reach `target`, which is `NAME` or `INGRESS.NAME`. */
 export type CallerCheck = (
   call: { readonly site: string; readonly target: string },
   application: Pick<Application, 'furtherEntrances' | 'callers'>,
@@ -43,7 +43,7 @@ export function createCallerCheck(
   return async ({ site, target }, { furtherEntrances = [], callers = [] }, asker) => {
     const { name, entrance } = splitTarget(target)
     if (entrance !== '' && !furtherEntrances.some(one => one.name === entrance))
-      return `${name} has no entrance ${entrance}`
+      return `${name} has no ingress ${entrance}`
     if (site === name) return undefined
     const ownSite = entrance === '' ? name : `${name}-${entrance}`
     const isRelated = sites.belongTogether(site, name)

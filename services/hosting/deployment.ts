@@ -20,7 +20,7 @@ export interface Instance {
   readonly volumeUse?: DiskUse | undefined
   /** Last measured use of the space outside volumes. */
   readonly layerUse?: DiskUse | undefined
-  /** Returns `running` while the entrance responds. */
+  /** Returns `running` while the ingress responds. */
   state(): ReturnType<Supervisor['state']>
   /** Names the services that are down now. */
   problem(): string

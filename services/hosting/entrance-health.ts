@@ -3,12 +3,12 @@
 /** `sick`: the port is open, but the owner's path gives an error or no response. */
 export type Probe = 'closed' | 'sick' | 'well'
 
-/** Consecutive failed checks after which a healthy entrance counts as unresponsive. */
+/** Consecutive failed checks after which a healthy ingress counts as unresponsive. */
 const failuresMax = 3
 /** Time from opening its port until a program must answer at the health path. */
 const firstAnswerMs = 120_000
 
-/** Health of the entrance during one run of its program. */
+/** Health of the ingress during one run of its program. */
 export class EntranceHealth {
   isAnswering = false
   /** Time since which the owner's health check has been failing. */

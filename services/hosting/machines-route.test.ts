@@ -80,7 +80,7 @@ test('machines of all versions are found, and others say what they have', async 
   assert.equal(asked.length, requests, 'an answer is used for a second')
 })
 
-test('a question without needs lists all, as earlier versions ask', async () => {
+test('a question without needs lists all, as earlier releases ask', async () => {
   const { ask } = setUp()
   assert.equal((await ask('')).length, 3)
   await assert.rejects(ask('cpu=-1'), { code: 'input/invalid' })

@@ -150,7 +150,7 @@ function distanceFrom({ peers, sites }: MachineHost, site: string | null): (peer
   }
 }
 
-/** Offers that machines of earlier versions publish are in no order that helps, so some are read at once. */
+/** Most offers to read from machines of earlier releases. Their order is useless, so they are read in bulk. */
 const earlierMax = 1000
 const earlierPerS = 100
 

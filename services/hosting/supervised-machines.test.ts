@@ -275,7 +275,7 @@ test('a stop applies during an update that does not end', async () => {
   )
 })
 
-test('a stop outlasts a restart of the edge and a takeover, and ends with a start or a deployment', async () => {
+test('a stop outlasts a restart of the edge and a failover, and ends with a start or a deployment', async () => {
   const machines = await started(2)
   await assert.rejects(machines.order('stop', '', strangerKey), /not signed by a key that may/)
   await machines.order('stop')
@@ -364,7 +364,7 @@ for (const [volumes, states, keepers, expected] of [
   [1, 'running none silent', '012', /has 2/],
   [1, 'running none none', '012', /^$/],
 ] as const)
-  test(`the takeover of ${states}, with the volumes at "${keepers}"`, () => {
+  test(`the failover of ${states}, with the volumes at "${keepers}"`, () => {
     const services = [
       { volumes: Array(volumes).fill({ name: 'data' }) },
     ] as unknown as Application['services']

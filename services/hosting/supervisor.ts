@@ -48,16 +48,16 @@ export interface Owner {
 const settleMs = 2000
 /** With pauses of 1, 2, 4, 8 and 16 s, a program has half a minute until the database that it needs answers. */
 const quickExitsMax = 5
-/** Visitors wait for this many quick restarts of the entrance. */
+/** Visitors wait for this many quick restarts of the ingress. */
 const awaitedExitsMax = 2
-/** How long the `health` path may fail before the entrance is restarted. */
+/** How long the `health` path may fail before the ingress is restarted. */
 const silentMs = 30_000
 /** Time for the port to open. A fallback during a migration would leave half-converted data in the volumes. */
 const closedMinutesMax = { withVolumes: 60, otherwise: 5 }
 const updated: Ending = { cause: 'update', what: 'was stopped for an update' }
 
 export class Supervisor {
-  /** Whether all services have been up at once, and the entrance has answered, since the last update. */
+  /** Whether all services have been up at once, and the ingress has answered, since the last update. */
   isReady = false
   /** Duration of the last request for the `health` path. */
   answerMs = 0
@@ -159,7 +159,7 @@ export class Supervisor {
     this.#isPaused = true
   }
 
-  /** The state is that of the entrance alone. Visitors wait while it is `starting`. */
+  /** The state is that of the ingress alone. Visitors wait while it is `starting`. */
   state(): 'starting' | 'running' | 'failing' | 'stopped' {
     const entrances = this.#entrances
     if (this.#isOpen && this.#entrance.isAnswering) return 'running'
@@ -295,7 +295,7 @@ export class Supervisor {
     }
   }
 
-  /** The Compose reader refuses cycles, but a stranger may have written the description. */
+  /** The Compose parser refuses cycles, but an untrusted description may bypass it. */
   #hasEndingDependent(program: Program): boolean {
     const dependents = this.#dependentsOf(program)
     return [...dependents].some(one => one.mustEnd !== undefined && !this.#dependentsOf(one).has(program))
@@ -365,7 +365,7 @@ export class Supervisor {
     if (program.service.isEntrance) this.#resetEntrance(program)
   }
 
-  /** While another entrance runs, visitors go on until the next check fails. */
+  /** While another ingress runs, visitors go on until the next check fails. */
   #resetEntrance(changed: Program): void {
     const isAnswering =
       this.#entrance.isAnswering && this.#entrances.some(one => one !== changed && one.isRunning)
@@ -435,7 +435,7 @@ export class Supervisor {
   }
 }
 
-/** Any start period counts: the entrance may wait for another service, or pass its check before it listens. */
+/** Any start period counts: the ingress may wait for another service, or pass its check before it listens. */
 function minutesToOpen(services: Definition['services']): number {
   const startMs = Math.max(0, ...services.map(({ health }) => health?.startMs ?? 0))
   const hasVolumes = volumesOf({ services }).length > 0

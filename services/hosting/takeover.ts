@@ -34,6 +34,6 @@ function obstacleOf(
       keepers.includes(peer) && state !== 'silent' && !why.startsWith(protocolPhrases.noHosting),
   )
   if (alive.length < keepersMin)
-    return `a takeover needs ${keepersMin} machines with its volumes, and it has ${alive.length}`
+    return `a failover needs ${keepersMin} machines with its volumes, and it has ${alive.length}`
   return alive.filter(isAble).length > 1 ? '' : 'no standby machine with its volumes can run it'
 }

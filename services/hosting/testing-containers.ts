@@ -14,7 +14,7 @@ export interface Script {
   readonly checkS?: number
   /** Time from the stop signal to the exit. */
   readonly stopS?: number
-  /** Defaults to an entrance that answers at once. */
+  /** Defaults to an ingress that answers at once. */
   readonly answers?: (ageS: number) => Probe
 }
 
@@ -22,7 +22,7 @@ export class TestContainers implements Containers {
   /** Has entries such as "start web" and "stop web". */
   readonly events: string[] = []
   readonly checks: { readonly service: string; readonly ageS: number; readonly command: string }[] = []
-  /** Has the paths that were requested at the entrance, and an empty one for each bare connection. */
+  /** Has the paths that were requested at the ingress, and an empty one for each bare connection. */
   readonly probes: string[] = []
   readonly startedAt = new Map<string, number>()
   readonly #clock: Clock

@@ -18,7 +18,7 @@ export function watchApplications(host: Host, reconciler: Reconciler): void {
         ...limitUse(`${setting} outside volumes`, name, instance.layerUse),
       ]),
   )
-  // The applications of an open network belong to strangers.
+  // The applications of an open network belong to other people.
   if (!host.isPrivateNetwork) return
   let before = new Set<string>()
   host.every(lookMs, 'looking for failed applications', async () => {

@@ -28,7 +28,7 @@ const passingOfClient = namesIn('getname id info list maint_notifications setinf
 /** Captures the word count, the command name, and the first argument if it is a short word. */
 const commandStart = /^\*([1-9]\d*)\r\n\$\d+\r\n(\w+)\r\n(?:\$\d+\r\n(\w+)\r\n)?/
 const commandStartBytes = 64
-/** The embedded store closes a connection at 10,000 words. */
+/** The embedded store closes a connection at 10,000 arguments. */
 const sharedWordsMax = 1000
 const [lineFeed, carriageReturn, dollar, asterisk, minus, zero] = [0x0a, 0x0d, 0x24, 0x2a, 0x2d, 0x30]
 

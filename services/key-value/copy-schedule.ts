@@ -1,4 +1,4 @@
-// Decides when an edge copies its values to their new homes: some seconds after a change, because edges that restart
+// Decides when an edge copies its values to their new replicas: some seconds after a change, because edges that restart
 // come back. Nothing is copied while nothing changes.
 
 import { withoutFault } from '../../base/fault.ts'
@@ -16,7 +16,7 @@ export class CopySchedule {
   #delayMs = copyDelayMs
   #hasEnded = false
 
-  /** `copy` returns whether all homes have all values. */
+  /** `copy` returns whether all replicas have all values. */
   constructor(clock: Clock, copy: () => Promise<boolean>, onBug: (error: unknown) => void) {
     this.#clock = clock
     this.#copy = copy

@@ -5,7 +5,7 @@ import { parseJson, wholeNumber } from '../../base/schema.ts'
 import type { KeyRange, ListedKey, StoredValue, ValueStore } from './value-store.ts'
 
 export type Question = {
-  /** Owner of the name as the requesting edge sees it. Earlier versions send none. */
+  /** Owner of the name as the requesting edge sees it. Earlier releases send none. */
   readonly owner?: string | undefined
 } & (
   | { readonly kind: 'get'; readonly site: string; readonly key: string }

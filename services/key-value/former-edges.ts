@@ -1,6 +1,6 @@
 // The values of sites whose owner no longer admits any edge that stored them.
 //
-// Those edges refuse changes, but answer the edges that replace them: each new home copies all values from there, and
+// Those edges refuse changes, but answer the edges that replace them: each new replica copies all values from there, and
 // asks for one that it still lacks when somebody wants to read or change it. This continues after a restart.
 
 import * as v from 'valibot'
@@ -11,13 +11,13 @@ import type { ValueStore } from './value-store.ts'
 
 const incompleteSite = v.object({
   site: v.string(),
-  /** Unix time in ms at which the home edges were replaced. */
+  /** Unix time in ms at which the replicas were replaced. */
   since: v.pipe(v.number(), v.finite()),
   homes: v.array(v.string()),
 })
 const stateFile = v.object({ version: v.literal(1), sites: v.array(incompleteSite) })
 
-/** A site whose former home edges may have values that this edge lacks. */
+/** A site whose former replicas may have values that this edge lacks. */
 export type IncompleteSite = Infer<typeof incompleteSite>
 
 export interface FormerHomesOptions {
@@ -35,14 +35,14 @@ export interface FormerHomesOptions {
 
 interface Handover {
   readonly since: number
-  /** Former home edges whose values have not all arrived yet. */
+  /** Former replicas whose values have not all arrived yet. */
   readonly missing: Set<string>
   attempt: Promise<void> | undefined
 }
 
-/** Edges learn of a new zone at different times. Later values of a former home are not taken. */
+/** Edges learn of a new zone at different times. Later values of a former replica are not taken. */
 const delayMsMax = 60_000
-/** Downtime after which a former home edge is not expected back. */
+/** Downtime after which a former replica is not expected back. */
 const waitMsMax = 7 * 86_400_000
 const pageKeys = 500
 

@@ -1,6 +1,6 @@
 // Copies of values that other edges store: an edge that reads a key often keeps its value for a moment.
 //
-// So a key that everybody reads costs its homes one question a second from each edge.
+// So a key that everybody reads costs its replicas one question a second from each edge.
 
 import { createSieve } from '../../base/sieve-cache.ts'
 import { type StoredValue, sizeOf } from './value-store.ts'

@@ -24,7 +24,7 @@ async function setUp(...numbers: number[]): Promise<[TestStores, ...Edge[]]> {
   return [network, ...edges]
 }
 
-test('values outlive all of their first homes if these fail one after the other', async () => {
+test('values outlive all of their first replicas if these fail one after the other', async () => {
   const [network, first] = await setUp(1, 2, 3)
   await put(first!, 'kept')
   let last = first!
@@ -85,7 +85,7 @@ test('a confirmed code key is readable everywhere, also if only its edge knew th
   assert.equal(confirmed, 3)
 })
 
-test('a home that learns of a new name late gets its first value', async () => {
+test('a replica that learns of a new name late gets its first value', async () => {
   const [network, first] = await setUp(1)
   const owners = new Map<string, string>()
   const late = await network.open(2, { owners })
@@ -97,7 +97,7 @@ test('a home that learns of a new name late gets its first value', async () => {
   assert.equal(await get(late), 'kept')
 })
 
-test('a code key that reached a single home is copied to the others', async () => {
+test('a code key that reached a single replica is copied to the others', async () => {
   const [network, first, second] = await setUp(1, 2, 3)
   const site = spaceOf(first!.host.tenures.keyOf('shop'), 'code-keys')
   await first!.values.put(site, 'old', utf8('key'), plain)
@@ -109,7 +109,7 @@ test('a code key that reached a single home is copied to the others', async () =
   assert.notEqual(await second!.values.get(site, 'new'), undefined)
 })
 
-test('values that were handed over reach the buyer, also at a home that missed the offer', async () => {
+test('values that were handed over reach the buyer, also at a replica that missed the offer', async () => {
   const [network, ...edges] = await setUp(1, 2, 3)
   await put(edges[0]!, 'customer')
   for (const { host } of edges.slice(1))
@@ -123,7 +123,7 @@ test('values that were handed over reach the buyer, also at a home that missed t
   assert.equal(await get(edges[0]!), 'customer')
 })
 
-test('values of an earlier version stay with their owner, and its edges can still ask for them', async () => {
+test('values of an earlier release stay with their owner, and its edges can still ask for them', async () => {
   const [network] = await setUp()
   await (await network.disk(1)).put('shop', 'key', { ...plain, value: utf8('old'), version: 1 })
   const [first, second] = [await network.open(1), await network.open(2)]

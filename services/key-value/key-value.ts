@@ -92,14 +92,14 @@ export async function replicateValues(
     parse: parseIncomplete,
     text: () => formatIncomplete(values.incompleteSites()),
   })
-  // Other edges ask from here on, so nothing is awaited until `values` exists.
+  // Requests of other edges can arrive from here on, so nothing may be awaited until `values` exists.
   const exchange = createExchange(
     host,
     (space, peer, kind) => mayHandOver(space, kind) || edgesOf(space).includes(peer),
     async question => {
       const local = toLocal(host, question)
       if (!hasMoved(local.site)) return values.answer(local)
-      // A new home that copies the earlier keys finds none, and so stops asking.
+      // A new replica that copies the earlier keys finds none, and so stops asking.
       if (question.kind === 'list') return { keys: [] }
       throw new Fault(
         'net/unreachable',
@@ -162,7 +162,7 @@ export function mayHandOver(space: string, kind: Question['kind']): boolean {
   return isSecretSpace(space) && (kind === 'put' || kind === 'list')
 }
 
-/** The homes of a site change when edges come and go, and when its owner admits other edges. */
+/** The replicas of a site change when edges come and go, and when its owner admits other edges. */
 function followHomes(host: Host, values: ReplicatedValues, copies: CopySchedule): void {
   const { sites, tenures, peers } = host
   let live = peers.live()

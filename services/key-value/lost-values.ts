@@ -31,7 +31,7 @@ export function requireIntactValues(damage: DamagedFiles, space: string): void {
     throw new DamageFault(`${describeSpace(space)} cannot be used: ${valuesFile} is damaged`)
 }
 
-/** Copies the lost values from their other homes, and ends the marks. */
+/** Copies the lost values from their other replicas, and ends the marks. */
 export async function regainValues(host: Host, values: ReplicatedValues): Promise<void> {
   for (const { part, hadPeers } of host.damage.list(valuesFile)) {
     if (!hadPeers || part === salvagePart) continue

@@ -73,7 +73,7 @@ test('every edge reads what any edge wrote, the newest version wins, and a delet
   for (const reader of names) assert.equal(await textAt(reader, 'key'), undefined)
 })
 
-test('a home that missed a write gets it later', async () => {
+test('a replica that missed a write gets it later', async () => {
   const { live, edges, textAt } = await network(3)
   const writer = edges.get('edge-0')!
   await writer.put('site', 'other', utf8('x'), plain)
@@ -90,7 +90,7 @@ test('a home that missed a write gets it later', async () => {
   assert.equal(await textAt('edge-1', 'key'), 'missed')
 })
 
-test('homes that die cost no value; those that replace them receive all', async () => {
+test('replicas that die cost no value; those that replace them receive all', async () => {
   const { clock, names, live, known, edges, stores, textAt, asked } = await network(6)
   await edges.get('edge-0')!.put('site', 'key', utf8('kept'), plain)
   const homes = names.filter(name => stores.get(name)!.get('site', 'key') !== undefined)
@@ -129,9 +129,9 @@ test('values follow the edges that the owner admits', async () => {
   await assert.rejects(edges.get('edge-0')!.put('site', 'key', utf8('late'), plain), {
     code: 'net/unreachable',
   })
-  for (const name of known) assert.equal(await textAt(name, 'key'), 'kept', 'read from a former home')
+  for (const name of known) assert.equal(await textAt(name, 'key'), 'kept', 'read from a former replica')
   await edges.get('edge-5')!.put('site', 'new', utf8('1'), plain)
-  // What a former home writes later does not count.
+  // What a former replica writes later does not count.
   const value = { ...plain, value: utf8('forged'), version: 1000 * (clock.now + 120_000) }
   for (const i of [2, 3, 4]) await stores.get(names[i]!)!.put('site', 'new', value)
   for (const i of [2, 3, 4]) await stores.get(names[i]!)!.put('site', 'other', value)
@@ -147,7 +147,7 @@ test('values follow the edges that the owner admits', async () => {
   }
 })
 
-test('a new home that restarts before it has all values gets them from the former ones', async () => {
+test('a new replica that restarts before it has all values gets them from the former ones', async () => {
   const { clock, names, live, known, edges, textAt, restart } = await network(2)
   const [former, home] = names as [string, string]
   known.delete(home)
@@ -164,7 +164,7 @@ test('a new home that restarts before it has all values gets them from the forme
   assert.deepEqual(edges.get(home)!.incompleteSites(), [])
 })
 
-test('a file of another format is not read as former homes', () => {
+test('a file of another format is not read as former replicas', () => {
   const site = { site: 'a', since: 1, homes: ['b'] }
   assert.deepEqual(parseIncomplete({ version: 1, sites: [site] }), [site])
   for (const json of [null, 'broken', { version: 2, sites: [] }, { version: 1, sites: [null] }])
@@ -243,7 +243,7 @@ test('malformed messages are refused', () => {
     assert.throws(() => decodeQuestion(utf8(text)), { code: 'bytes/malformed' }, text)
 })
 
-test('changes of several edges at once are all kept, also when the first home dies', async () => {
+test('changes of several edges at once are all kept, also when the first replica dies', async () => {
   const { names, edges, live, asked, textAt } = await network(5)
   const add = (edge: string): Promise<void> =>
     edges.get(edge)!.change('site', 'count', current => {
@@ -310,7 +310,7 @@ test('among many changes of a key at once, one that fails fails alone', async ()
   assert.equal(await textAt(names[0]!, 'count'), '99')
 })
 
-test('a counter goes on while homes change that do not have it yet', async () => {
+test('a counter goes on while replicas change that do not have it yet', async () => {
   const { names, edges, known, clock } = await network(12)
   for (const name of names.slice(1)) known.delete(name)
   for (const [i, name] of names.entries()) {
@@ -342,7 +342,7 @@ test('a frozen edge costs one deadline once', async () => {
   assert.equal((await values.list('site', { prefix: '', after: '', countMax: 10 })).keys.length, 1)
 })
 
-test('if all homes of a site die, its values are missing, new ones are kept, and nothing fails', async () => {
+test('if all replicas of a site die, its values are missing, new ones are kept, and nothing fails', async () => {
   const { names, edges, live, known, stores, clock, textAt } = await network(6)
   await edges.get('edge-0')!.put('site', 'key', utf8('lost'), plain)
   const homes = names.filter(name => stores.get(name)!.get('site', 'key') !== undefined)
@@ -358,7 +358,7 @@ test('if all homes of a site die, its values are missing, new ones are kept, and
   assert.equal(await textAt(other!, 'key'), 'new')
 })
 
-test('many readers of a remote key cost few questions, and copies end after a second', async () => {
+test('many reads of a remote key cost few questions, and copies end after a second', async () => {
   const { names, edges, stores, asked, clock, textAt } = await network(6)
   await edges.get('edge-0')!.put('site', 'key', utf8('old'), plain)
   const [reader, writer] = names.filter(name => stores.get(name)!.get('site', 'key') === undefined)

@@ -1,9 +1,9 @@
 // What edges store on behalf of sites, such as secrets and cached responses, where availability counts more than order.
 // A site's own keys are here only if release 0.2.0 stored them, until its store takes them over.
 //
-// Every site has a few home edges, chosen by rendezvous hashing. A value is written to all of them and read from the
+// Every site has a few replicas, chosen by rendezvous hashing. A value is written to all of them and read from the
 // nearest that answers, so a dead edge costs one deadline once, and no value. The highest version of a key wins,
-// and a write goes above the versions that the homes have, whatever the clocks said. If no home answers, this edge
+// and a write goes above the versions that the replicas have, whatever the clocks said. If no replica answers, this edge
 // takes their place until they have returned or have been replaced, except for the keys of private code.
 
 import { LRUCache } from 'lru-cache'
@@ -30,7 +30,7 @@ export interface ReplicatedValuesOptions {
   /** Returns the edges that serve a site. They may change at any time. */
   readonly edgesOf: (site: string) => readonly string[]
   /**
-   * Returns false for an edge that has withdrawn from storing a site's values. It still uses them through the homes.
+   * Returns false for an edge that has withdrawn from storing a site's values. It still uses them through the replicas.
    */
   readonly stores?: (edge: string, site: string) => boolean
   /** Returns further edges that may have values, while this one does not know yet which are alive. */
@@ -43,7 +43,7 @@ export interface ReplicatedValuesOptions {
   readonly requireIntact?: (site: string) => void
   /** Returns undefined if the round trip is unknown. */
   readonly rttMs?: (edge: string) => number | undefined
-  /** Called when a home may have missed a value of this edge: `copyToNewHomes` gives it to that home. */
+  /** Called when a replica may have missed a value of this edge: `copyToNewHomes` gives it to that replica. */
   readonly onReplaced?: () => void
   /** Stores `incompleteSites` across a restart. */
   readonly formerHomes?: Pick<FormerHomesOptions, 'restored' | 'onChange'>
@@ -70,7 +70,7 @@ const attemptsMax = 100
 const silentMs = 10_000
 /** Longer than any edge is likely to miss a deletion. */
 const deletionMs = 7 * 86_400_000
-/** Keys compared per batch when the home edges change. */
+/** Keys compared per batch when the replicas change. */
 const copiedMax = 500
 
 export class ReplicatedValues {
@@ -84,12 +84,12 @@ export class ReplicatedValues {
   readonly #reads = new Map<string, Promise<StoredValue | undefined>>()
   readonly #inTurn = createKeyedMutex()
   readonly #silentUntil = new Map<string, number>()
-  /** Home edges that have received all of a site's values from this edge. */
+  /** Replicas that have received all of a site's values from this edge. */
   readonly #copiedTo = new Map<string, Set<string>>()
   readonly #homes = new LRUCache<string, { readonly homes: readonly string[]; readonly untilAt: number }>({
     ...entriesUpTo(sitesMax),
   })
-  /** Holds the site and the home of each running copy. */
+  /** Holds the site and the replica of each running copy. */
   readonly #copying = new Set<string>()
   #lastVersion = 0
 
@@ -111,7 +111,7 @@ export class ReplicatedValues {
     this.#options.requireIntact?.(question.site)
     if (this.#former.has(question.site)) await this.#former.prepare(question)
     const answer = await answerFrom(this.#store, question)
-    // The sender may keep no copy for the homes that it did not reach.
+    // The sender may keep no copy for the replicas that it did not reach.
     if (storesCodeKey(question)) this.#copyAgain(question.site)
     return answer
   }
@@ -136,14 +136,14 @@ export class ReplicatedValues {
     return found?.value && found
   }
 
-  /** Undefined only if every home says that it lacks the value. Fault net/unreachable. */
+  /** Undefined only if every replica says that it lacks the value. Fault net/unreachable. */
   async getOrConfirmAbsent(site: string, key: string): Promise<StoredValue | undefined> {
     const found = await this.#read(site, key, true)
     return found?.value && found
   }
 
   /**
-   * Returns what this edge and each reachable home have. `isBehind` says that an edge has a higher version, but does
+   * Returns what this edge and each reachable replica have. `isBehind` says that an edge has a higher version, but does
    * not give it to this one yet. Edges that were silent are asked only to reach `countMin`.
    * Fault net/unreachable if none answers.
    */
@@ -195,7 +195,7 @@ export class ReplicatedValues {
       try {
         const { value } = await this.#ask(home, { kind: 'get', site, key })
         isAnswered = true
-        // A home that is new may lack the value.
+        // A replica that is new may lack the value.
         if (value === undefined) continue
         if (home !== this.#options.self) this.#copies.note(valueId(site, key), value)
         return value
@@ -211,7 +211,7 @@ export class ReplicatedValues {
     return this.rankOf(site) < 0 ? this.#store.get(site, key) : undefined
   }
 
-  /** Returns when every home that answers has the value. Faults: net/unreachable, store/full. */
+  /** Returns when every replica that answers has the value. Faults: net/unreachable, store/full. */
   async put(site: string, key: string, value: Uint8Array, options: ValueOptions): Promise<void> {
     await this.#replace(site, key, { value, ...options })
   }
@@ -228,7 +228,7 @@ export class ReplicatedValues {
   }
 
   /**
-   * Replaces a value by what `next` makes of it, as one step: the first home of the site compares versions, so that no
+   * Replaces a value by what `next` makes of it, as one step: the first replica of the site compares versions, so that no
    * change of another edge is lost. `next` returns undefined to change nothing, and may be called several times.
    * Faults: net/unreachable, store/full.
    */
@@ -248,14 +248,14 @@ export class ReplicatedValues {
       const { home, answer } = await this.#askFirst(site, { kind: 'swap', site, expected, value })
       if (answer.isSwapped) return void (await this.#write(site, [value], home))
       const isAhead = current !== undefined && (answer.value?.version ?? 0) < current.version
-      // A home edge that is new, or was down, lacks the latest changes.
+      // A replica that is new, or was down, lacks the latest changes.
       if (isAhead && !this.#isOver(current!)) await this.#write(site, [[key, current!]])
       else current = answer.value
     }
     throw new Fault('net/unreachable', `too many edges change ${key} at once`)
   }
 
-  /** Returns this edge's rank among a site's home edges, or -1 if it is not one. */
+  /** Returns this edge's rank among a site's replicas, or -1 if it is not one. */
   rankOf(site: string): number {
     return this.#rankedHomesOf(site).indexOf(this.#options.self)
   }
@@ -282,7 +282,7 @@ export class ReplicatedValues {
     return { keys: page.filter(({ isDeleted }) => !isDeleted), next: isLast ? undefined : page.at(-1)?.key }
   }
 
-  /** Yields the newest version of each key that any home has. Fault net/unreachable. */
+  /** Yields the newest version of each key that any replica has. Fault net/unreachable. */
   async *all(site: string): AsyncGenerator<KeyedValue> {
     for (let after: string | undefined = ''; after !== undefined; ) {
       const page: KeyPage = await this.list(site, { prefix: '', after, countMax: copiedMax })
@@ -292,7 +292,7 @@ export class ReplicatedValues {
           for (const { value } of await this.#askAll(site, { kind: 'get', site, key }))
             if (value !== undefined && value.version >= version) newest = value
         if (newest !== undefined && newest.version >= version) yield [key, newest]
-        else if (expiresAt === undefined) throw new Fault('net/unreachable', 'a home edge stopped answering')
+        else if (expiresAt === undefined) throw new Fault('net/unreachable', 'a replica stopped answering')
       }
       after = page.next
     }
@@ -300,7 +300,7 @@ export class ReplicatedValues {
 
   /**
    * The owner of a site admitted `edges` until now. If none of them that stored the values is admitted any more, and
-   * this edge is a new home, `copyToNewHomes` gets them from there.
+   * this edge is a new replica, `copyToNewHomes` gets them from there.
    */
   admissionChanged(site: string, edges: readonly string[]): void {
     this.#homes.delete(site)
@@ -315,12 +315,12 @@ export class ReplicatedValues {
     return this.#former.incomplete()
   }
 
-  /** Whether another home has received all that this edge stores of a site. */
+  /** Whether another replica has received all that this edge stores of a site. */
   isShared(site: string): boolean {
     return [...(this.#copiedTo.get(site) ?? [])].some(home => !this.#copying.has(valueId(site, home)))
   }
 
-  /** Gives new homes what this edge stores. Returns whether all of them have it. */
+  /** Gives new replicas what this edge stores. Returns whether all of them have it. */
   async copyToNewHomes(): Promise<boolean> {
     const { self } = this.#options
     let isComplete = await this.#former.copy()
@@ -343,7 +343,7 @@ export class ReplicatedValues {
     return isComplete
   }
 
-  /** Takes what the other homes have, after damage. Returns false if none of them could give all its values. */
+  /** Takes what the other replicas have, after damage. Returns false if none of them could give all its values. */
   async copyFromHomes(site: string): Promise<boolean> {
     const others = this.#rankedHomesOf(site).filter(home => home !== this.#options.self)
     if (others.length === homesMax) return true
@@ -371,7 +371,7 @@ export class ReplicatedValues {
         const { keys: theirs = [] } = await this.#ask(home, { kind: 'list', site, range })
         const versions = new Map(theirs.map(({ key, version }) => [key, version]))
         for (const { key, version } of keys) {
-          // Homes merge secrets, so a copy with a lower version may have something new.
+          // Replicas merge secrets, so a copy with a lower version may have something new.
           const isLacking = isSpaceOf('secrets', site) || (versions.get(key) ?? -1) < version
           const value = isLacking ? await store.get(site, key) : undefined
           if (value !== undefined) await this.#ask(home, { kind: 'put', site, values: [[key, value]] })
@@ -385,7 +385,7 @@ export class ReplicatedValues {
     }
   }
 
-  /** `except` has the values already. Returns the highest version that a home kept instead, or 0. */
+  /** `except` has the values already. Returns the highest version that a replica kept instead, or 0. */
   async #write(site: string, values: readonly KeyedValue[], except?: string): Promise<number> {
     const forget = (): void => {
       for (const [key] of values) {
@@ -399,7 +399,7 @@ export class ReplicatedValues {
     return Math.max(0, ...answers.map(({ kept }) => kept ?? 0))
   }
 
-  /** Asks the first home that answers. The order is the same on all edges that reach the same homes. */
+  /** Asks the first replica that answers. The order is the same on all edges that reach the same replicas. */
   async #askFirst(site: string, question: Question): Promise<{ home: string; answer: Answer }> {
     let fault: unknown
     const ranked = this.#rankedHomesOf(site)
@@ -416,11 +416,11 @@ export class ReplicatedValues {
     return { home: this.#options.self, answer: await this.#replaceHomes(site, question, fault) }
   }
 
-  /** Returns the answers of all homes that answer. If none does, it throws the fault of one. */
+  /** Returns the answers of all replicas that answer. If none does, it throws the fault of one. */
   async #askAll(site: string, question: Question, except?: string): Promise<Answer[]> {
     const homes = this.#homesOf(site).filter(home => home !== except)
     if (homes.length === 0 && except !== undefined) return []
-    // Silent homes are asked too, as they may have come back, but nobody waits for them again.
+    // Silent replicas are asked too, as they may have come back, but nobody waits for them again.
     const [silent = [], awake = []] = [true, false].map(isSilent =>
       homes.filter(home => this.#isSilent(home) === isSilent).map(home => this.#ask(home, question)),
     )
@@ -436,9 +436,9 @@ export class ReplicatedValues {
     return [await this.#replaceHomes(site, question, errors[0])]
   }
 
-  /** Answers from the store of this edge because no home answers. Throws `fault` if it cannot take their place. */
+  /** Answers from the store of this edge because no replica answers. Throws `fault` if it cannot take their place. */
   async #replaceHomes(site: string, question: Question, fault: unknown): Promise<Answer> {
-    // A version goes live as soon as its key is confirmed, and edges look for that key only at the homes.
+    // A version goes live as soon as its key is confirmed, and edges look for that key only at the replicas.
     if (storesCodeKey(question) || !this.#isOwn(site) || this.rankOf(site) >= 0) throw fault ?? noHome(site)
     const answer = await answerFrom(this.#store, question)
     if (question.kind === 'put' || question.kind === 'swap') this.#copyAgain(site)
@@ -472,7 +472,7 @@ export class ReplicatedValues {
     }
   }
 
-  /** Orders the home edges: this one (no round trip), then by distance, with unresponsive ones last. */
+  /** Orders the replicas: this one (no round trip), then by distance, with unresponsive ones last. */
   #homesOf(site: string): string[] {
     const { self, rttMs } = this.#options
     const silentRank = 1e9
@@ -511,7 +511,7 @@ export class ReplicatedValues {
     const edges = edgesOf(site)
     const storing = edges.filter(edge => stores?.(edge, site) ?? true)
     const homes = rendezvous(sharedNameOf(site), storing.length > 0 ? storing : edges, homesMax)
-    // An edge that is no longer a home edge misses all further writes.
+    // An edge that is no longer a replica misses all further writes.
     const copied = this.#copiedTo.get(site)
     for (const edge of copied ?? []) if (!homes.includes(edge)) copied!.delete(edge)
     this.#homes.set(site, { homes, untilAt: now() + homesMs })

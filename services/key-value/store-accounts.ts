@@ -112,7 +112,7 @@ export class StoreAccounts {
   }
 }
 
-/** An account that shares no limit and reports to nobody, for trials and simulations. */
+/** An account that shares no limit and reports to nobody, for self-tests and simulations. */
 export function fixedAccount(bytesMax: number): StoreAccount {
   return {
     bytesMax,

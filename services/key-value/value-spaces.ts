@@ -44,7 +44,7 @@ export const isFormerSpace = (tenures: Pick<Tenures, 'isCurrent'>, space: string
 export const inTenure = (tenure: string, space: string): string =>
   tenure + space.slice(tenureOfSpace(space).length)
 
-/** Returns the name that is the same at all edges and for all owners. Edges send it, and choose homes by it. */
+/** Returns the name that is the same at all edges and for all owners. Edges send it, and choose replicas by it. */
 export const sharedNameOf = (space: string): string => inTenure(labelOfSpace(space), space)
 
 /** Names a space for people, such as "the databases of shop". */

@@ -1,4 +1,4 @@
-// Delays the refusal of unpaid sites. The edge leaves their DNS answers at once, but resolvers still send readers here.
+// Delays the refusal of unpaid sites. The edge leaves their DNS answers at once, but resolvers still send visitors.
 
 import type { Clock } from '../../base/io/clock.ts'
 

@@ -38,7 +38,7 @@ export class PurgeHistory {
 
   /**
    * Returns whether the edges that were `heard` know every purge since the last run, or undefined while others may
-   * still answer. An edge of an earlier release is heard, but is no witness.
+   * still answer. An edge of an earlier release is heard, but proves nothing.
    */
   judge(heard: ReadonlyMap<string, Witness | undefined>, registered: readonly PeerId[]): boolean | undefined {
     const isSame = (peer: string, part: keyof Witness): boolean =>
@@ -52,7 +52,7 @@ export class PurgeHistory {
     return this.#witnesses.has(peer)
   }
 
-  /** Returns whether the witness is new or has restarted. */
+  /** Returns whether the peer is new or has restarted. */
   note(peer: PeerId, present: Witness | undefined): boolean {
     const known = this.#witnesses.get(peer)
     if (present === undefined || known?.run === present.run) return false

@@ -1,4 +1,4 @@
-// The request log: stores the lines of the reader threads, and shows them to the team of a site (decision 0073).
+// The request log: stores the lines of the workers, and shows them to the team of a site (decision 0073).
 
 import {
   type ExportedPage,

@@ -1,4 +1,4 @@
-// Chooses the requests that a reader thread logs, so that the cost of the log does not grow with the traffic.
+// Chooses the requests that a worker logs, so that the cost of the log does not grow with the traffic.
 //
 // Stratified sampling: the successes, client errors and failures of each site have a quota of lines in each window.
 // Above it, a line also counts a random number of the following requests, so the counts add up exactly.

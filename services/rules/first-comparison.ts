@@ -41,7 +41,7 @@ export class FirstComparison {
         edges.filter(({ peer }) => peer !== peers.self),
       )
     const live = others(peers.members())
-    // A trial of a backup must not appear beside its original.
+    // A test restore must not appear beside its original.
     const registered = this.#host.mayBeTrial() ? [] : others(peers.registered())
     const partners = [...new Map([...live, ...registered].map(edge => [edge.peer, edge])).values()]
     if (partners.length > 0 && !this.isRegistered) return
@@ -50,7 +50,7 @@ export class FirstComparison {
     this.isDone ||= outcomes.includes('current') || outcomes.every(outcome => outcome === 'complete')
     if (this.isDone) return
     const hasRules = !this.#isNew || outcomes.includes('complete')
-    // A stranger's edge can make every comparison run out of time, which would keep all sites closed.
+    // Another operator's edge can make every comparison run out of time, which would keep all sites closed.
     if (outcomes.includes('partial') && (this.#host.isPrivateNetwork || !hasRules)) return
     const hasLiveFailed = outcomes.slice(0, live.length).includes('failed')
     if (!hasRules && hasLiveFailed) return

@@ -20,7 +20,7 @@ interface Snapshot {
 }
 
 const turnMs = 250
-/** How long the start, and then readers, wait for the first comparison. */
+/** How long the start, and then visitors, wait for the first comparison. */
 const waitMs = 10_000
 
 export class RuleStore {
@@ -205,7 +205,7 @@ export class RuleStore {
     }
     for (const label of this.#missing.prune(now, one => ownerOfRules(this.#host, one)))
       this.#changed.add(label)
-    // An unregistered edge of an open network is in no DNS answer, and has only what any stranger can get.
+    // An unregistered edge of an open network is in no DNS answer, and has only what is public anyway.
     const isCurrent = this.#first.isDone || !(this.#host.isPrivateNetwork || this.#first.isRegistered)
     const wasKnown = this.#isKnown
     this.#isKnown = isCurrent && this.#statements.isIntact()

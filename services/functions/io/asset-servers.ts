@@ -1,4 +1,4 @@
-// Assigns `env.ASSETS` of each process to a reader thread. A process has one thread too, so that is enough.
+// Assigns `env.ASSETS` of each process to a worker. One is enough, because a process is single-threaded.
 
 import type { Link } from '../../../base/io/threads/link.ts'
 import type { BindingsListener, BindingsServer } from './bindings-server.ts'

@@ -1,4 +1,4 @@
-// A reader thread's access to the processes of functions: with a pass if it can, or else through the main thread.
+// A worker's access to the processes of functions: with a pass if it can, or else through the main thread.
 
 import type { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'

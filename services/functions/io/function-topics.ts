@@ -1,4 +1,4 @@
-// The messages about functions between the main thread (share-functions.ts) and reader threads (reader-functions.ts).
+// The messages about functions between the main thread (share-functions.ts) and workers (reader-functions.ts).
 
 import type { Epoch, Leased } from '../../../base/io/threads/leased-answers.ts'
 import { topic } from '../../../base/io/threads/link.ts'

@@ -1,4 +1,4 @@
-// Real processes of functions, with reader threads that are links within this thread.
+// Real processes of functions, with workers that are links within this thread.
 
 import assert from 'node:assert/strict'
 import { text } from 'node:stream/consumers'
@@ -108,7 +108,7 @@ test('an error at startup may quote a secret, so only the log gets it', async t 
   assert.match(state.log, /"malformed" is not valid JSON/)
 })
 
-test('reader threads share the process of a site', async t => {
+test('workers share the process of a site', async t => {
   const { state, secrets, addReader, acquire } = startEdge(t)
   const readers = [await addReader('one'), await addReader('two')] as const
   const [one, two] = readers
@@ -142,7 +142,7 @@ test('reader threads share the process of a site', async t => {
     assert.equal(await one.get('/key'), 'second')
   })
 
-  await t.test('a reader thread serves the files, and another one does when it has ended', async () => {
+  await t.test('a worker serves the files, and another one does when it has ended', async () => {
     const [serving, other, name] = (await one.get('/file')) === 'one' ? [one, two, 'two'] : [two, one, 'one']
     await other.get('/key')
     await serving.die()

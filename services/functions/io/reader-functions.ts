@@ -1,4 +1,4 @@
-// Functions in a reader thread. It has its own connections to their processes, which the main thread supervises.
+// Functions in a worker. It has its own connections to their processes, which the main thread supervises.
 
 import { LRUCache } from 'lru-cache'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'

@@ -84,7 +84,7 @@ export async function installRuntime(): Promise<void> {
 export function requireRuntime(): string {
   const binary = findProgram('workerd')
   if (binary !== undefined) return binary
-  // Readers of sites see this text, and npm's reason may contain paths of the machine.
+  // Visitors see this text, and npm's reason may contain paths of the machine.
   if (hasInstallationFailed)
     throw unavailable(
       'workerd is not installed, because its installation with npm failed',

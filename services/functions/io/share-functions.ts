@@ -1,4 +1,4 @@
-// The main thread's side of functions in reader threads: it answers their questions, and lends them its processes.
+// The main thread's side of functions in workers: it answers their questions, and lends them its processes.
 
 import type { Duplex } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'

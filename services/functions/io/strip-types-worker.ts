@@ -1,4 +1,4 @@
-// The thread of strip-types.ts, for the modules of one site. Strangers wrote the code that it parses.
+// The thread of strip-types.ts, for the modules of one site. The code that it parses is untrusted.
 
 import { stripTypeScriptTypes } from 'node:module'
 import { parentPort, workerData } from 'node:worker_threads'

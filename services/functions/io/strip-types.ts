@@ -13,7 +13,7 @@ const heapMbMax = 256
 
 const inTurn = createKeyedMutex()
 
-/** Handles one site at a time, so that strangers never take more than one thread. */
+/** Handles one site at a time, so that untrusted code never takes more than one thread. */
 export const stripTypes: StripTypes = sources => inTurn('all', () => stripAll(sources))
 
 async function stripAll(sources: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, string>> {

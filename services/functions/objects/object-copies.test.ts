@@ -150,7 +150,7 @@ test('an abandoned upload is freed after a week', async () => {
   await assert.rejects(bucket.completeUpload('k', id, []), /does not exist/)
 })
 
-test('the quota also holds at a non-home edge, and a delete makes room at once', async () => {
+test('the quota also holds outside the replicas, and a delete makes room at once', async () => {
   await using network = await openNetwork('abcd')
   await network.at('a').bucket.put('first', contentOf('x', 900 * kib), {})
   await network.pass(1)

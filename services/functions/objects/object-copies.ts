@@ -1,6 +1,6 @@
 // The objects of one space at this edge, and their copies at others. docs/internals/objects.md explains the protocol.
 //
-// The first edges of the site by rendezvous hashing are its homes. Each of them reads the index, and stores all parts.
+// The first edges of the site by rendezvous hashing are its replicas. Each of them reads the index, and stores all parts.
 
 import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
@@ -86,7 +86,7 @@ export class ObjectCopies implements ObjectSpace {
   #reviewedAt = -never
   /** Time as of which this edge holds everything in the index. */
   #completeAt = -never
-  /** From this time on, the homes are asked until each has all that the index named then. */
+  /** From this time on, the replicas are asked until each has all that the index named then. */
   #wantedAt = never
   #isShared = false
   #isBusy = false
@@ -207,7 +207,7 @@ export class ObjectCopies implements ObjectSpace {
     this.#reviewAt = Math.min(this.#reviewAt, this.now() + (outcome?.isComplete ? restMs : reviewMsMin))
   }
 
-  /** Home edges always outrank the others, so two edges never rely on each other. */
+  /** Replicas always outrank the others, so two edges never rely on each other. */
   async #askHomes(homes: readonly string[], isHome: boolean): Promise<void> {
     const { self, ask } = this.#options.edges
     const wantedAt = this.#wantedAt
@@ -230,7 +230,7 @@ export class ObjectCopies implements ObjectSpace {
     this.#wantedAt = Math.min(this.#wantedAt, this.now() + restMs)
   }
 
-  /** Asks all other homes, and waits for the first copy. If they fail, further edges are asked. */
+  /** Asks all other replicas, and waits for the first copy. If they fail, further edges are asked. */
   async #copy(root: string, size: number): Promise<void> {
     const { edges, bytesMax } = this.#options
     if (edges.copies() < 2) return

@@ -60,12 +60,12 @@ export function findEntrance(
   if (others.length > 0 || (found.service === undefined && services.length > 1))
     notes.push(
       `visitors reach ${reached}${others.length > 0 ? `, and not ${[...new Set(others)].join(', ')}` : ''}; ` +
-        'x-inxt.service and x-inxt.port choose the entrance, and x-inxt.entrances adds more',
+        'x-inxt.service and x-inxt.port choose the ingress, and x-inxt.entrances adds more',
     )
   return found
 }
 
-/** An entrance without a port gets the only one of its service that can answer HTTP. */
+/** An ingress without a port gets the only one of its service that can answer HTTP. */
 export function findFurtherEntrances(
   services: readonly ComposeService[],
   entrances: Options['entrances'],

@@ -18,7 +18,7 @@ const problemsOf = (text: string, files = {}): string[] => {
 }
 
 describe('a Compose file', () => {
-  test('becomes an application with its limits, variables and entrance', () => {
+  test('becomes an application with its limits, variables and ingress', () => {
     const { services, ...rest } = readCompose(
       `
 services:
@@ -233,7 +233,7 @@ test('visitors reach the service in front, and never a database or its tool by a
   assert.equal(portOf({ api, web: { image: 'web', ports: [3000], depends_on: ['api'] } }), 3000)
 })
 
-test('a choice among several entrances is noted with its services', () => {
+test('a choice among several ingresses is noted with its services', () => {
   const read = (services: object, options = {}) =>
     readCompose(JSON.stringify({ services, 'x-inxt': options }), {})
   const web = { image: 'a', ports: ['8000:8000'] }

@@ -1,4 +1,4 @@
-// Reads a Compose file (https://github.com/compose-spec/compose-spec) as an application for strangers' machines.
+// Reads a Compose file (https://github.com/compose-spec/compose-spec) as an application for any operator's machine.
 //
 // Each key is honoured, or refused by its name, or named in a note if it has no effect there. All reasons for a refusal
 // are listed at once.

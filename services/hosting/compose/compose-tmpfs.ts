@@ -7,7 +7,7 @@ import { type ComposeObject, isOn, sizeBytes, tableOf } from './compose-values.t
 /** Flags that every mount has, or that only tune the kernel's bookkeeping. */
 const impliedFlags = ['', 'defaults', 'rw', 'nosuid', 'nodev', 'noatime', 'nodiratime', 'relatime']
 
-/** Reads words such as `size=8m`. Returns undefined if there are none. */
+/** Reads options such as `size=8m`. Returns undefined if there are none. */
 export function readTmpfsOptions(
   path: string,
   words: readonly string[],
@@ -36,7 +36,7 @@ function withOption(options: TmpfsOptions, word: string): TmpfsOptions | undefin
   return undefined
 }
 
-/** Converts an entry of `volumes` with `type: tmpfs` to the words of the short form. */
+/** Converts an entry of `volumes` with `type: tmpfs` to the options of the short form. */
 export function tmpfsWordsOf(entry: ComposeObject): string[] {
   const words = Object.entries(tableOf(entry['tmpfs'])).map(
     ([key, value]) => `${key}=${key === 'mode' && typeof value === 'number' ? value.toString(8) : value}`,

@@ -145,7 +145,7 @@ const onThisMachine: Sources = {
   onRequests() {},
 }
 
-test('a further entrance has its own socket, and a refused caller does not reach it', async t => {
+test('a further ingress has its own socket, and a refused caller does not reach it', async t => {
   const admin = createServer((_, response) => response.end('admin'))
   await once(admin.listen(entranceSocket(socket, 'admin')), 'listening')
   t.after(() => admin.close())
@@ -161,7 +161,7 @@ test('a further entrance has its own socket, and a refused caller does not reach
   assert.equal(await ask('admin.myapp', 'stranger'), 'refused')
 })
 
-test('a reader thread holds responses itself, and passes on none whose copy has failed', async t => {
+test('a worker holds responses itself, and passes on none whose copy has failed', async t => {
   const [path, target] = [join(folder, 'held'), join(folder, 'echo')]
   const echo = createServer({ keepAliveTimeout: 120_000 }, (request, response) => request.pipe(response))
   await once(echo.listen(target), 'listening')

@@ -27,7 +27,7 @@ const service = 'application'
 /** Edges close idle connections before this time. */
 const idleMs = 600_000
 
-/** `name` may also be `ENTRANCE.NAME`. Faults: net/unreachable, app/failed. */
+/** `name` may also be `INGRESS.NAME`. Faults: net/unreachable, app/failed. */
 export function connectToApplication(
   host: ChannelHost,
   peer: string,

@@ -15,7 +15,7 @@ export interface ExportLimits {
   readonly filesMax: number
 }
 
-/** Names come from strangers, and become names of files here. */
+/** Names are untrusted, and become file names here. */
 const namePattern = /^[\w-][\w.-]{0,200}$/
 
 /** Faults bytes/too-large, bytes/malformed, content/missing. */

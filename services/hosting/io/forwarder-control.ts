@@ -4,7 +4,7 @@
 //
 //   control    The edge sends a plan as a line of JSON, and gets `ready` or an error. The forwarder ends with it.
 //   out        The edge connects once for each line `outgoing`, and gets the number of a way as the first byte.
-//   probe      It answers if the first entrance accepts a connection.
+//   probe      Answers if the first ingress accepts a connection.
 //   entrances  These have the names that the plan gives them.
 
 import { once } from 'node:events'

@@ -22,7 +22,7 @@ const safeRequest = /^(GET|HEAD|OPTIONS) /
 /** The sockets of this process at which responses wait, by path. */
 const heldSockets = new Map<string, Holding & { readonly target: string }>()
 
-/** Returns what a reader thread needs to hold the responses of the socket `path` itself. */
+/** Returns what a worker needs to hold the responses of the socket `path` itself. */
 export const holdingAt = (path: string) => heldSockets.get(path)
 
 /** Passes the connections of the socket `path` on to `target`. The returned function lets those that are open end. */

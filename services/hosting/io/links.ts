@@ -15,7 +15,7 @@ import type { Internet } from './internet-proxy.ts'
 export interface Links {
   /** Serves a Redis client. With `site`, the client uses that site's store without a password. */
   acceptCacheClient(socket: Socket, site: string | undefined): void
-  /** Connects one application to the entrance of another one. Faults: access/denied, app/failed, net/unreachable. */
+  /** Connects one application to the ingress of another one. Faults: access/denied, app/failed, net/unreachable. */
   connect(from: string, to: string): Promise<Duplex>
 }
 

@@ -56,7 +56,7 @@ export function siteRoutesOf(
   }
 }
 
-/** The private networks of origins are closed to the applications of strangers. */
+/** The private networks of origins are closed to untrusted applications. */
 function proxyRulesOf(host: Host): Internet {
   const { settings, peers } = host
   const isOurs = (address: string): boolean =>

@@ -1,4 +1,4 @@
-// Plans the network of an application: the names of its services, its entrances, and its ways out.
+// Plans the network of an application: the names of its services, its ingresses, and its ways out.
 
 import type { Reports } from '../engine.ts'
 import { entranceSocket } from '../entrance-socket.ts'
@@ -23,7 +23,7 @@ export interface NetworkPlan {
   readonly variables: Readonly<Record<string, string>>
 }
 
-/** Name of the forwarder's socket for the main entrance. */
+/** Name of the forwarder's socket for the main ingress. */
 export const mainSocket = 'in'
 
 export function planNetwork(version: PodVersion, options: NetworkOptions): NetworkPlan {

@@ -45,7 +45,7 @@ export class PodmanEngine implements Engine {
   static async open(host: Host, folder: string, outside: Outside): Promise<PodmanEngine> {
     const runtime = await openRuntime(folder)
     try {
-      // The volumes are opened in any case, so that those of an earlier version stay with their owner.
+      // The volumes are opened in any case, so that those of an earlier release stay with their owner.
       const volumes = await Volumes.open(host, runtime, join(folder, 'volumes'))
       if (volumes.problem !== '')
         host.log.warn({ what: volumes.problem }, 'this machine runs no applications with volumes')

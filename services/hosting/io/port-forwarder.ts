@@ -78,7 +78,7 @@ function enter(socket: string, incoming: Socket): void {
   passOn(outgoing, incoming, outgoingPace)
 }
 
-/** Answers only if the main entrance accepts a connection. It sends nothing, so the application renders no page. */
+/** Answers only if the main ingress accepts a connection. It sends nothing, so the application renders no page. */
 function probe(asking: Socket): void {
   const { addresses = [], port = 0 } = plan?.entrances[0] ?? {}
   if (addresses.length === 0) return void asking.destroy()

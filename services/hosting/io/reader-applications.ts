@@ -1,4 +1,4 @@
-// Applications for reader threads. A thread leases the route of a rule, and connects to local containers itself.
+// Applications for workers. A thread leases the route of a rule, and connects to local containers itself.
 //
 // The main thread owns the channel between edges, so it relays the connections to other machines.
 

@@ -1,4 +1,4 @@
-// Lets a reader thread hold the responses of an application with volumes (hold-responses.ts). The main thread only
+// Lets a worker hold the responses of an application with volumes (hold-responses.ts). The main thread only
 // tells it when a copy is safe, and carries none of the bytes.
 
 import type { Duplex } from 'node:stream'

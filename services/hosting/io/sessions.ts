@@ -73,7 +73,7 @@ export function sessionRoutes({ peers, publishers, clock, log }: Host, prepare: 
   return { ...requests, ...streams }
 }
 
-/** Leaves out the words of a command, which may contain a password. */
+/** Leaves out the arguments of a command, which may contain a password. */
 function describeTask(task: SessionRequest['task']): string {
   if (task.kind !== 'command') return `started an ${task.kind} of the volume ${task.volume} of`
   return task.hasTerminal ? 'opened a shell in' : 'started a command in'

@@ -37,7 +37,7 @@ const servers = [
 ]
 
 /**
- * `folder` is that of the runtime. The image stays until the next pruning, which must not overlap with the trial. A
+ * `folder` is that of the runtime. The image stays until the next pruning, which must not overlap with the test. A
  * machine that offers no volumes is tried without one. Fault app/failed.
  */
 export async function tryContainer({ call }: Pick<Runtime, 'call'>, folder: string): Promise<void> {
@@ -55,7 +55,7 @@ export async function tryContainer({ call }: Pick<Runtime, 'call'>, folder: stri
     await call(operations.removePod, { pod })
     await call(volumeOperations.delete, { tenure })
   }
-  // A runtime that was killed may have left its trial.
+  // A runtime that was killed may have left its test pod.
   await remove()
   try {
     if (hasVolume) await call(volumeOperations.restore, { tenure, bytesMax: 16 * mib })

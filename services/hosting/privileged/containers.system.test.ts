@@ -258,7 +258,7 @@ describe('a pod', { skip }, () => {
     await call(operations.removePod, { pod: 'next' })
   })
 
-  test('goes on beside a trial, which leaves no pod and no volume', async () => {
+  test('goes on beside a self-test, which leaves no pod and no volume', async () => {
     await tryContainer({ call }, folder)
     assert.deepEqual(await call(operations.list, {}), [{ pod, isAlive: true }])
     assert.deepEqual(await readdir(join(folder, 'volumes')), [])

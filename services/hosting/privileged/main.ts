@@ -24,7 +24,7 @@ try {
   await (values.child ? runtime.serveAsChild() : runtime.serve())
 } catch (error) {
   if (!isFault(error)) throw error
-  // The caller reports the last words.
+  // The caller reports the last line of output.
   console.error(`the containers cannot be stopped: ${error.message}`)
   process.exit(1)
 }

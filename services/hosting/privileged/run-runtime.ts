@@ -81,7 +81,7 @@ export class RuntimeProcess {
       clear: () => this.#clear(),
     })
     const find = async (name: string) => {
-      // Pruning would remove the image of a trial before its container exists.
+      // Pruning would remove the image of the self-test before its container exists.
       if (name === containerOperations.prune.name) await this.#trial?.catch(() => {})
       return [...own, ...(await this.#parts()).handlers].find(({ operation }) => operation.name === name)
     }
@@ -89,7 +89,7 @@ export class RuntimeProcess {
     this.#close = () => within(keepAliveClock, finishMs, server.close())
   }
 
-  /** Callers share a trial, which cleans up even if they have gone. */
+  /** Callers share one self-test, which cleans up even if they have gone. */
   #try(): Promise<void> {
     const { folder } = this.#context
     const runtime = createRuntimeClient(() => connectToSocket(socketOf(folder)))

@@ -94,7 +94,7 @@ export async function sendSubvolume(
   }
 }
 
-/** A stranger chooses the paths in the stream, so the program sees only `folder`. */
+/** The paths in the stream are untrusted, so the program sees only `folder`. */
 export async function receiveSubvolume(folder: string, parts: AsyncIterable<Uint8Array>): Promise<void> {
   const child = spawn('btrfs', ['--quiet', 'receive', '--chroot', folder], {
     stdio: ['pipe', 'ignore', 'pipe'],

@@ -19,7 +19,7 @@ export interface CommandContext {
 }
 
 export interface Command {
-  /** Counts the words, the name included. A negative number is a minimum. */
+  /** Number of arguments, the name included. A negative number is a minimum. */
   readonly arity: number
   run(context: CommandContext, words: readonly Buffer[]): Promise<Reply>
 }

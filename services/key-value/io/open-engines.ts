@@ -93,7 +93,7 @@ async function startRedis(
   return RedisEngine.open(program, own, options)
 }
 
-/** Repeats a failed trial in the background, so that an engine that hangs delays only the first callers. */
+/** Repeats a failed self-test in the background, so that an engine that hangs delays only the first callers. */
 export function installedEngine(host: EngineHost): () => ReturnType<typeof findWorking> {
   let found: ReturnType<typeof findWorking> | undefined
   let retryAt: number | undefined

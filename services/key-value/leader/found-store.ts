@@ -1,8 +1,8 @@
 // Creates the store of a site, exactly once.
 //
-// Which edges are alive differs on the two sides of a partition, but the registry does not. So the founder needs a
+// Which edges are alive differs on the two sides of a partition, but the registry does not. So the creator needs a
 // majority of the first registered edges of the site, its witnesses. Each grants one claim, and replaces it only by one
-// whose founder has seen that it leads nowhere.
+// whose creator has seen that it leads nowhere.
 
 import { withoutFault } from '../../../base/fault.ts'
 import { integerBelow } from '../../../base/random.ts'

@@ -282,7 +282,7 @@ export class Leader implements Leading {
   }
 
   #setMembers(members: readonly string[]): void {
-    this.#context.log.info({ site: this.#options.space, members }, 'the home edges of a store change')
+    this.#context.log.info({ site: this.#options.space, members }, 'the replicas of a store are changing')
     this.append([{ kind: 'members', bytes: jsonBytes(members) }])
   }
 

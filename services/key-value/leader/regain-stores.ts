@@ -57,7 +57,7 @@ async function markKnownStores(
     const replies = (await Promise.all(asking)).flatMap(reply => reply ?? [])
     if (replies.some(({ copy, pointer }) => copy?.isComplete || pointer?.index))
       damage.mark(storesFile, describeSpace(space), space)
-    // A founder needs a majority of the witnesses, which half of them cannot miss.
+    // A creator needs a majority of the witnesses, which half of them cannot miss.
     else if (2 * replies.filter(({ hasLostCopy }) => !hasLostCopy).length < witnesses.length)
       isCertain = false
   }

@@ -98,7 +98,7 @@ export class StoreCopy {
   /** Starts an election if there is no leader. Resolves when this edge serves clients, or after `waitMs`. */
   async want(waitMs: number): Promise<void> {
     const { clock, engines } = this.#context
-    // An engine whose trial failed may work by now.
+    // An engine whose self-test failed may work by now.
     if ((this.#ownFormat ?? embeddedFormat) === embeddedFormat) this.#ownFormat = await engines.format()
     if (this.#isClosed || this.leader !== undefined) return
     void this.prove()

@@ -1,4 +1,4 @@
-// This service in a reader thread: a lease on the knowledge of purges, and connections to shields.
+// This service in a worker: a lease on the knowledge of purges, and connections to shields.
 // Purges themselves need no message, because the cache is in shared memory.
 
 import type { Duplex } from 'node:stream'

@@ -1,4 +1,4 @@
-// The request log in a reader thread, which sends lines to the main thread in batches.
+// The request log in a worker, which sends lines to the main thread in batches.
 
 import { realClock } from '../../../base/io/clock.ts'
 import { topic } from '../../../base/io/threads/link.ts'
