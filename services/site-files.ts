@@ -31,7 +31,8 @@ export function siteFiles(getBlock: GetSiteBlock, needed: (path: string) => bool
       const site = parseCid(root)
       const get = (cid: CID): Promise<Uint8Array> => getBlock(cid, site, signal)
       const files = new Map<string, Uint8Array>()
-      let [bytes, entries] = [0, 0]
+      let bytes = 0
+      let entries = 0
       const read = async (at: string): Promise<void> => {
         // Folders count too: the same empty folders can contain each other many times.
         if (entries++ > 2 * filesMax) throw tooLarge(path, { bytesMax, filesMax })

@@ -137,7 +137,8 @@ export class StatementExchange {
     const { table, clock } = this.#options
     switch (request.ask) {
       case 'compare': {
-        const [damaged, current] = [table.damagedKinds(), table.currentKinds()]
+        const damaged = table.damagedKinds()
+        const current = table.currentKinds()
         return {
           ...(request.digest !== table.index.digest() && { digests: table.index.digests() }),
           ...(damaged.length > 0 && { damaged }),

@@ -84,7 +84,9 @@ const code = { load: 0x20, equal: 0x15, atLeast: 0x35, hasBits: 0x45, end: 0x06 
 const place = { call: 0, architecture: 4, firstArgument: 16 } as const
 const allow = 0x7fff0000
 const failWith = (errno: number): number => 0x50000 | errno
-const [notPermitted, notImplemented, noFamily] = [1, 38, 97].map(failWith) as [number, number, number]
+const notPermitted = failWith(1) // EPERM
+const notImplemented = failWith(38) // ENOSYS
+const noFamily = failWith(97) // EAFNOSUPPORT
 
 type Instruction = readonly [code: number, ifTrue: number, ifFalse: number, value: number]
 

@@ -59,10 +59,12 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
   }
   const isUnchecked = ({ check, hosts, isTied, sequence, expiresAt }: RegisteredInstance): boolean =>
     check !== 'none' && !isTied && !hosts.some(host => permits(host)) && expiresAt - sequence > heartbeatMs
-  const distance = (client: ClientPrefix | undefined) => (instance: RegisteredInstance) => {
+  const distanceOf = (instance: RegisteredInstance, client: ClientPrefix | undefined) => {
     if (client !== undefined && instance.hosts.some(host => isNeighbour(host, client))) return 0
     return instance.edge === '' ? undefined : rttMs(instance.edge, client)
   }
+  const bandsFor = (instances: readonly RegisteredInstance[], client: ClientPrefix | undefined) =>
+    bandsOf(instances, instance => distanceOf(instance, client))
   return {
     available,
     registered,
@@ -71,9 +73,9 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
       registered(siteOf(host)).filter(
         ({ check }) => check === `http:${targetOf(discoveryApi.tunnel, { params: { host } })}`,
       ),
-    bands: instances => bandsOf(instances, distance(undefined)),
+    bands: instances => bandsFor(instances, undefined),
     nearest: (instances, client) =>
-      inProportion(bandsOf(instances, distance(client)), turn++, instances.length, ({ weight }) =>
+      inProportion(bandsFor(instances, client), turn++, instances.length, ({ weight }) =>
         Math.max(weight, 0.01),
       ),
     entries(site) {

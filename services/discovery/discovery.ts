@@ -95,8 +95,10 @@ export async function openDiscovery(
     tunnels,
     carriers,
     dns: {
-      records: (site, siteName, name) =>
-        (parentOf(siteName) === suffix ? answers : publicAnswers)(site, siteName, name),
+      records: (site, siteName, name) => {
+        const find = parentOf(siteName) === suffix ? answers : publicAnswers
+        return find(site, siteName, name)
+      },
       withZones: (zones, names, labelOf) => discovery.withZones(zones, names, labelOf),
       wrap: respond => withSrpRegistrar(withAccessLists(respond, () => discovery.closedDomains())),
       scope: memoize(

@@ -254,7 +254,8 @@ export class BuiltZones {
     const needed = needs.get(log)!
     const site = host.registry.labelOf(claim.site)
     const sites = [...needed.sites, ...(site === undefined ? [] : [site])].flatMap(label => {
-      const [name, owner] = [names.site(label), host.sites.ownerOf(label)]
+      const name = names.site(label)
+      const owner = host.sites.ownerOf(label)
       const isOwn = host.sites.ownersOf(label)?.some(one => holdersOf(claim).includes(one))
       if (name === undefined || owner === undefined) return []
       const mayShow = label === site || isOwn || isOfSameTeam(host.team(), owner, claim)

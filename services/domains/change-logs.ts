@@ -199,7 +199,8 @@ export class ChangeLogs {
   /** Writes a log again from memory if its file is damaged. */
   #verify(key: string): Promise<void> {
     return this.#mutex(key, async () => {
-      const [log, file] = [this.#logs.get(key), this.#fileOf(key)]
+      const log = this.#logs.get(key)
+      const file = this.#fileOf(key)
       if (log !== undefined && (await this.#open(file).repair(log))) this.#options.damage.noteRepaired(file)
     })
   }

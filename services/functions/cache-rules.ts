@@ -100,9 +100,11 @@ function sized(status: number, fields: readonly Field[], body: Uint8Array): Bind
 
 /** RFC 9110 §13.2.2. */
 function isUnchanged(request: readonly Field[], fields: readonly Field[], now: number): boolean {
-  const [tags, tag] = [fieldValue(request, 'if-none-match'), fieldValue(fields, 'etag')]
+  const tags = fieldValue(request, 'if-none-match')
+  const tag = fieldValue(fields, 'etag')
   if (tags !== undefined) return tag !== undefined && matchesWeakly(tags, tag.replace(/^W\//, ''))
-  const [since, changedAt] = [dateOf(request, 'if-modified-since', now), dateOf(fields, 'last-modified', now)]
+  const since = dateOf(request, 'if-modified-since', now)
+  const changedAt = dateOf(fields, 'last-modified', now)
   return since !== undefined && changedAt !== undefined && changedAt <= since
 }
 

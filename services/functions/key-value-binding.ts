@@ -95,7 +95,8 @@ async function put(
   const metadata = fieldValue(request.fields, metadataField.toLowerCase())
   if ((metadata?.length ?? 0) > metadataBytesMax)
     return refusal(413, `the metadata of a key can have at most ${metadataBytesMax} bytes`)
-  const [at, inS] = [Number(query.get('expiration') ?? 0), Number(query.get('expiration_ttl') ?? 0)]
+  const at = Number(query.get('expiration') ?? 0)
+  const inS = Number(query.get('expiration_ttl') ?? 0)
   const expiresAt = inS > 0 ? now + 1000 * inS : at > 0 ? 1000 * at : undefined
   const bytesMax = keys.valueBytesMax ?? valueBytesMax
   const value = await collect(request.body, bytesMax).catch(error => {

@@ -44,7 +44,8 @@ export function withOwnModules(path: string, code: Uint8Array): Uint8Array {
 function replaceImports(code: Uint8Array, builtIn: string, name: string, own: string): Uint8Array {
   const parts: Uint8Array[] = []
   const bytes = asBuffer(code)
-  let [copied, end] = [0, 0]
+  let copied = 0
+  let end = 0
   // Only the surroundings are decoded, because a module has up to 10 MB.
   for (let at = bytes.indexOf(builtIn); at >= 0; at = bytes.indexOf(builtIn, end)) {
     const before = bytes.toString('latin1', Math.max(end, at - importBytesMax), at)

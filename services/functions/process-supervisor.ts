@@ -382,7 +382,8 @@ export class ProcessSupervisor<Process extends PooledProcess> {
     const usage = running.usage()
     if (usage === undefined) return
     const at = clock.now()
-    const [cpuMs, elapsedMs] = [Math.max(0, usage.cpuMs - this.#last.cpuMs), at - this.#last.at]
+    const cpuMs = Math.max(0, usage.cpuMs - this.#last.cpuMs)
+    const elapsedMs = at - this.#last.at
     this.#last = { at, cpuMs: usage.cpuMs }
     this.memoryBytes = usage.memoryBytes
     onUsage(label, { cpuMs, byteHours: (usage.memoryBytes * elapsedMs) / 3_600_000 })

@@ -33,7 +33,8 @@ function secretSigners(host: Host): CallerCheck<'signer', Permit & { readonly js
   return {
     caller: 'signer',
     async check({ params, bytes, route }) {
-      const [label, box] = [params['name']!, await bytes()]
+      const label = params['name']!
+      const box = await bytes()
       requireAdmitted(host, label)
       const json = jsonOf(host.peers.open(box, secretsPurpose))
       const secret = parseSecret(json)

@@ -137,10 +137,10 @@ function merge(
     const isNewer = before === undefined || isLater(secret, before) || isSigned(before) === false
     if (isValid ? isNewer : isValid === undefined && before === undefined) newest.set(secret.key, secret)
   }
-  const [removed, used] = [true, false].map(isRemoved =>
-    [...newest.values()].filter(({ value }) => (value === null) === isRemoved).sort((a, b) => a.at - b.at),
-  )
-  return [...used!, ...removed!.reverse()].slice(0, entriesMax)
+  const oldestFirst = [...newest.values()].sort((a, b) => a.at - b.at)
+  const used = oldestFirst.filter(({ value }) => value !== null)
+  const removed = oldestFirst.filter(({ value }) => value === null)
+  return [...used, ...removed.reverse()].slice(0, entriesMax)
 }
 
 /** Two sides of a partition may have stored different values with the same time. */
@@ -261,7 +261,8 @@ export function createSiteSecrets(
   const seen = new LRUCache<string, SiteSecret[]>({ max: sitesMax })
   /** Merges what all reachable replicas have, and gives the result to them if one lacks something. */
   const catchUp = async (tenure: string): Promise<SiteSecret[]> => {
-    const [space, label] = [spaceOf(tenure, 'secrets'), labelOfTenure(tenure)]
+    const space = spaceOf(tenure, 'secrets')
+    const label = labelOfTenure(tenure)
     const { copies, isBehind } = await values.copiesOf(space, secretsKey)
     if (isBehind)
       throw new OutdatedSecrets('net/unreachable', `this edge has not caught up with the secrets of ${label}`)

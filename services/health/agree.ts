@@ -24,9 +24,12 @@ export function agree(
     votes.flatMap(({ edge, verdict }) =>
       typeof verdict === 'object' && verdict.state === state ? { edge, ...verdict } : [],
     )
-  const [failed, passed, [unchecked]] = [having('failing'), having('healthy'), having('not-checked')]
+  const failed = having('failing')
+  const passed = having('healthy')
+  const [unchecked] = having('not-checked')
   const count = (kind: Vote['verdict']): number => votes.filter(({ verdict }) => verdict === kind).length
-  const [awaited, silent] = [count('awaited'), count('silent')]
+  const awaited = count('awaited')
+  const silent = count('silent')
   const voters = failed.length + passed.length + awaited + silent
   const needed = isReplicated ? voters : Math.min(2, voters)
   const [first] = failed

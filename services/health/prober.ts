@@ -83,7 +83,8 @@ export class Prober {
   async #check(run: Run): Promise<void> {
     const { clock, contextOf } = this.#options
     const { intervalS, retryS = intervalS, tlsIntervalS = intervalS } = run.target.pace
-    const [beganAt, stalledBeforeMs] = [clock.now(), this.#stalledSoFarMs()]
+    const beganAt = clock.now()
+    const stalledBeforeMs = this.#stalledSoFarMs()
     run.isRunning = true
     run.dueAt = beganAt + 1000 * retryS
     this.#running++

@@ -119,7 +119,8 @@ export class VerdictExchange {
 
   async #tell(peer: string, other: Other): Promise<void> {
     const version = this.#version
-    const [heard, wantsReport] = [other.heard, other.heard === undefined]
+    const heard = other.heard
+    const wantsReport = other.heard === undefined
     other.isTelling = true
     other.told = version
     this.#telling++

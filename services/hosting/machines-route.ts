@@ -156,10 +156,8 @@ const earlierPerS = 100
 
 /** Returns the offers by peer. They are read again after a time in proportion to their number. */
 function createEarlierOffers(peers: Peers, now: () => number) {
-  let [offers, nextAt] = [
-    Promise.resolve<ReadonlyMap<string, MachineOffer>>(new Map()),
-    Number.NEGATIVE_INFINITY,
-  ]
+  let offers = Promise.resolve<ReadonlyMap<string, MachineOffer>>(new Map())
+  let nextAt = Number.NEGATIVE_INFINITY
   const read = async (): Promise<ReadonlyMap<string, MachineOffer>> => {
     const records = await peers.records.range(earlierPrefix, earlierMax).finally(() => (nextAt = now()))
     nextAt = now() + Math.max(answerMs, (1000 * records.length) / earlierPerS)

@@ -396,7 +396,8 @@ export class Supervisor {
   }
 
   #watchEntrance(): void {
-    const [entrance, askedAt] = [this.#entrance, this.#now()]
+    const entrance = this.#entrance
+    const askedAt = this.#now()
     if (entrance.hasAnswered && askedAt >= (entrance.silentAt ?? askedAt) + silentMs) {
       const ending: Ending = { cause: 'check', what: `was restarted, because its health path failed` }
       for (const program of this.#entrances) if (program.isRunning) program.renew(ending)

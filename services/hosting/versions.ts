@@ -143,7 +143,8 @@ export class Versions {
 
   /** Whether the machine has room for a version, if `replaced` ends. */
   fits({ application }: Deployment, replaced?: Running): boolean {
-    const [free, needs] = [this.#machine.free(), needsOf(application)]
+    const free = this.#machine.free()
+    const needs = needsOf(application)
     const more = needsOf(replaced?.application ?? { services: [] })
     return (
       free.processors + more.processors >= needs.processors &&

@@ -57,7 +57,8 @@ export function checkPinners(
   return {
     caller: 'pinner',
     check({ params, fields }) {
-      const [name, header] = [params['name']!, fieldValue(fields, 'authorization') ?? '']
+      const name = params['name']!
+      const header = fieldValue(fields, 'authorization') ?? ''
       const token = header.replace(/^bearer +/i, '')
       const account = access.accountOfToken(token)
       return account === undefined ? withPinningKey(name, header) : withTeamKey(name, account, token)

@@ -43,7 +43,8 @@ export async function openIpfs(host: Host, resolveEns: ResolveEns): Promise<Serv
         delegates: () => addresses().map(address => `${address}/p2p/${peers.self}`),
       }),
       ...serve(followingApi.state, ({ params: { name }, query }) => {
-        const [site, edge] = [following.find(name, query.source), self()]
+        const site = following.find(name, query.source)
+        const edge = self()
         if (edge === undefined) throw new Fault('net/unreachable', 'this edge is not registered yet')
         const note = site && notes.get(name, site.source)
         return { ...(site?.state() ?? notFollowing), note, url: urlOf(edge, suffix) }

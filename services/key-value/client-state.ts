@@ -30,7 +30,12 @@ const commandStart = /^\*([1-9]\d*)\r\n\$\d+\r\n(\w+)\r\n(?:\$\d+\r\n(\w+)\r\n)?
 const commandStartBytes = 64
 /** The embedded store closes a connection at 10,000 arguments. */
 const sharedWordsMax = 1000
-const [lineFeed, carriageReturn, dollar, asterisk, minus, zero] = [0x0a, 0x0d, 0x24, 0x2a, 0x2d, 0x30]
+const lineFeed = 0x0a
+const carriageReturn = 0x0d
+const dollar = 0x24
+const asterisk = 0x2a
+const minus = 0x2d
+const zero = 0x30
 
 export class ClientState {
   readonly #commands = new RedisScanner('commands')

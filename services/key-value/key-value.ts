@@ -86,8 +86,10 @@ export async function replicateValues(
   const { sites, tenures, peers, stack, log } = host
   const openedAt = host.clock.now()
   const isFormer = (space: string): boolean => hasMoved(space) || isFormerSpace(tenures, space)
-  const edgesOf = (space: string): string[] =>
-    idsOf((isSecretSpace(space) ? sites.trustedEdgesOf : sites.edgesOf)(labelOfSpace(space)))
+  const edgesOf = (space: string): string[] => {
+    const label = labelOfSpace(space)
+    return idsOf(isSecretSpace(space) ? sites.trustedEdgesOf(label) : sites.edgesOf(label))
+  }
   const formerHomes = await host.openStateFile('former-homes.json', {
     parse: parseIncomplete,
     text: () => formatIncomplete(values.incompleteSites()),

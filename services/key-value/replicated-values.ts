@@ -421,9 +421,8 @@ export class ReplicatedValues {
     const homes = this.#homesOf(site).filter(home => home !== except)
     if (homes.length === 0 && except !== undefined) return []
     // Silent replicas are asked too, as they may have come back, but nobody waits for them again.
-    const [silent = [], awake = []] = [true, false].map(isSilent =>
-      homes.filter(home => this.#isSilent(home) === isSilent).map(home => this.#ask(home, question)),
-    )
+    const silent = homes.filter(home => this.#isSilent(home)).map(home => this.#ask(home, question))
+    const awake = homes.filter(home => !this.#isSilent(home)).map(home => this.#ask(home, question))
     const late = Promise.allSettled(silent)
     let outcomes = await Promise.allSettled(awake)
     if (except === undefined && !outcomes.some(({ status }) => status === 'fulfilled'))

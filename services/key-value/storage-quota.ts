@@ -68,7 +68,8 @@ export class StorageQuota {
   }
 
   ownUse(space: string): LimitUse {
-    const [name, site] = ['functions.storeBytesMax', labelOfSpace(space)] as const
+    const name = 'functions.storeBytesMax'
+    const site = labelOfSpace(space)
     const hint = `Delete values of ${site}, or raise ${name} on all servers.`
     return {
       name,

@@ -96,7 +96,8 @@ export class StoreAccounts {
 
   /** Restore points count only when they outgrow the room that the file leaves for a log. */
   #estimatedBytes(space: string): number {
-    const [databaseBytes, logBytes] = [this.databaseBytesOf(space), this.logBytes(space)]
+    const databaseBytes = this.databaseBytesOf(space)
+    const logBytes = this.logBytes(space)
     return databaseBytes === undefined
       ? logBytes
       : Math.max(databaseBytes, Math.ceil(logBytes / logBytesPerValueByte))

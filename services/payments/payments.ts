@@ -84,7 +84,8 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
     log,
     onRestored: () => damage.resolve(ledgerFile),
   })
-  const [sender, ownerOf] = [createSender(host, chain), host.sites.ownerOf]
+  const sender = createSender(host, chain)
+  const ownerOf = host.sites.ownerOf
   const reports: ReportParts = {
     contracts,
     prices,

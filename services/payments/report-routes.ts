@@ -57,7 +57,8 @@ export function reportRoutes(parts: ReportParts): Routes {
       return { reports: report ? [report] : [], next: null, withheld: privateUse }
     }),
     ...serve(paymentApi.sendReports, async ({ body, client }) => {
-      const [exchange, periodS] = [active(), await contracts.periodS()]
+      const exchange = active()
+      const periodS = await contracts.periodS()
       // An edge passes on the reports of others, so an invalid one does not refuse the rest.
       for (const json of body.reports as (UsageReport | null)[]) {
         if (exchange?.has(Number(json?.start) || 0, `${json?.peerKey}`)) continue

@@ -209,7 +209,8 @@ export class Purges {
   /** Compares with the live edges until it is clear whether every purge since the last run is applied. */
   async #judge(history: PurgeHistory): Promise<boolean> {
     const { peers, clock } = this.#host
-    const [heard, beganAt] = [this.#heard!, clock.now()]
+    const heard = this.#heard!
+    const beganAt = clock.now()
     while (clock.now() < beganAt + verdictMs && !this.#isStopped) {
       const others = peers.members().filter(({ peer }) => peer !== peers.self)
       const first = others.filter(({ peer }) => history.has(peer))

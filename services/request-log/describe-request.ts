@@ -59,7 +59,8 @@ export function describeRequest(ended: EndedRequest, now: number, date: number):
 }
 
 function originText(origin: string): string {
-  const [application, tunnel] = [applicationIn(origin), tunnelIn(origin)]
+  const application = applicationIn(origin)
+  const tunnel = tunnelIn(origin)
   if (application !== undefined) return `app:${application}`
   return tunnel === undefined ? withoutCredentials(origin) : `tunnel:${tunnel}`
 }

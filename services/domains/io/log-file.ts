@@ -154,7 +154,8 @@ export class LogFile {
       yield Buffer.from(text)
     }
     const parts: Uint8Array[] = []
-    let [size, sum] = [sealBytes, 0]
+    let size = sealBytes
+    let sum = 0
     for (const part of chunks()) {
       parts.push(part)
       size += part.length

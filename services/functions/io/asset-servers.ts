@@ -27,7 +27,8 @@ export class AssetServers {
   ): Promise<BindingsServer | undefined> {
     const [leastUsed] = [...this.#byThread].sort(([, a], [, b]) => a.size - b.size)
     if (leastUsed === undefined) return undefined
-    const [[link, servers], id] = [leastUsed, ++lastId]
+    const [link, servers] = leastUsed
+    const id = ++lastId
     const close = (): void => {
       servers.delete(onLost)
       link.send(toReader.closeAssets, id)

@@ -54,8 +54,11 @@ export class BorrowedProcesses {
   }
 
   async #ask({ label, root, isPreview }: FunctionVersion, client: string): Promise<Lease<Borrowed>> {
-    const [link, id, site] = [this.#link, ++this.#lastRequestId, { label, root, isPreview }]
-    const [epoch, askedAt] = [Atomics.load(this.#epoch, 0), realClock.now()]
+    const link = this.#link
+    const id = ++this.#lastRequestId
+    const site = { label, root, isPreview }
+    const epoch = Atomics.load(this.#epoch, 0)
+    const askedAt = realClock.now()
     const { value: grant, validMs } = await link.call(toMain.acquire, { id, site, client })
     const running = this.#byId.get(grant.processId) ?? this.#borrow(grant, id)
     this.#byVersion.set(keyOf(site), { running, epoch, expiresAt: askedAt + validMs })

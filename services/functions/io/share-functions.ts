@@ -75,7 +75,8 @@ function lendProcesses(link: Link, runner: FunctionRunner, { secrets }: Function
   const grants = new WeakMap<Process, Grant>()
   const grantOf = ({ running, supervisor }: SupervisedLease<Process>): Grant => {
     if (!grants.has(running)) {
-      const [processId, pass] = [++lastId, supervisor.issuePass()]
+      const processId = ++lastId
+      const pass = supervisor.issuePass()
       grants.set(running, { processId, origin: running.origin, pass: pass.memory })
       passes.set(processId, pass)
       void supervisor.ended.then(() => passes.delete(processId))

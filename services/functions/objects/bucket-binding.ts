@@ -147,7 +147,9 @@ async function read(
 
 async function list(bucket: Bucket, request: Extract<Operation, { method: 'list' }>) {
   const { prefix = '', delimiter = '', cursor = '', startAfter = '', include = [], limit = 1000 } = request
-  const [, after] = [Buffer.from(cursor, 'base64'), Buffer.from(startAfter)].sort(Buffer.compare)
+  const cursorKey = Buffer.from(cursor, 'base64')
+  const startKey = Buffer.from(startAfter)
+  const after = cursorKey.compare(startKey) > 0 ? cursorKey : startKey
   const countMax = include.length > 0 && limit <= 1000 ? Math.min(limit, withMetadataMax) : limit
   const { objects, delimitedPrefixes, next } = await bucket.list({
     prefix,

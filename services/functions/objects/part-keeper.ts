@@ -4,6 +4,7 @@
 // time also lets readers finish an object that was replaced.
 
 import { batchRuns } from '../../../base/concurrency/batched-runs.ts'
+import { mapConcurrently } from '../../../base/concurrency/map-concurrently.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { inSlice } from '../../../base/io/yield.ts'
 import type { PinnedObjects } from '../../../content/replication/pinned-objects.ts'
@@ -98,20 +99,17 @@ export class PartKeeper {
     )
     let isComplete = true
     let storedBytes = this.#bytes().stored
-    const waiting = named.entries()
-    const fetchAll = async (): Promise<void> => {
-      for (const [root, size] of waiting) {
-        await inSlice()
-        if (pins.isComplete(root)) continue
-        const known = this.#held.get(root)
-        if (known === undefined) storedBytes += counted(size)
-        const fits = known !== undefined || storedBytes <= 2 * bytesMax
-        if (fits) this.#held.set(root, Object.assign(known ?? { heldAt: now() }, { size }))
-        if (fits) await pins.fetch(root, size).catch(withoutFault)
-        isComplete &&= pins.isComplete(root)
+    await mapConcurrently(named, fetchesMax, async ([root, size]) => {
+      await inSlice()
+      if (pins.isComplete(root)) return
+      const known = this.#held.get(root)
+      if (known === undefined) storedBytes += counted(size)
+      if (known !== undefined || storedBytes <= 2 * bytesMax) {
+        this.#held.set(root, Object.assign(known ?? { heldAt: now() }, { size }))
+        await pins.fetch(root, size).catch(withoutFault)
       }
-    }
-    await Promise.all(Array.from({ length: fetchesMax }, fetchAll))
+      isComplete &&= pins.isComplete(root)
+    })
     return {
       isComplete,
       hasUnnamed: [...this.#held.values()].some(({ unnamedAt }) => unnamedAt !== undefined),

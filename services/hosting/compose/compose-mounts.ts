@@ -32,7 +32,8 @@ const scriptFolders = /^\/docker-entrypoint(-initdb)?\.d(\/|$)/
 const machinePaths = /^\/($|(var\/)?run\b|dev\b|proc\b|sys\b|etc\b|lib\b|boot\b|var\/(lib|log)\b)/
 
 export function readMounts(service: ComposeObject, project: ComposeProject, report: Report): Mounts {
-  const [temporary, tmpfsOptions]: [string[], TmpfsOptions[]] = [[], []]
+  const temporary: string[] = []
+  const tmpfsOptions: TmpfsOptions[] = []
   const addTmpfs = (key: string, path: string, words: readonly string[]): void => {
     const options = readTmpfsOptions(path, words, what => report(key, what))
     temporary.push(path)
@@ -42,7 +43,9 @@ export function readMounts(service: ComposeObject, project: ComposeProject, repo
     const [path, ...words] = `${entry}`.split(/[:,]/)
     addTmpfs('tmpfs', path!, words)
   }
-  const [volumes, unnamed, copies]: [Volume[], string[], ComposeCopy[]] = [[], [], []]
+  const volumes: Volume[] = []
+  const unnamed: string[] = []
+  const copies: ComposeCopy[] = []
   for (const entry of entriesOf(service['volumes'])) {
     const { type, source, path, isReadOnly } = isObject(entry)
       ? longForm(entry, report)

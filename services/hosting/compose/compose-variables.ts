@@ -67,7 +67,8 @@ export class Interpolation {
 
   #inText(text: string, lookUp: LookUp, depth: number): string {
     const pattern = /\$(?:(\$)|([a-z_]\w*)|\{(?:([a-z_]\w*)(:?[-?+])?)?)/gi
-    let [result, at] = ['', 0]
+    let result = ''
+    let at = 0
     for (let found = pattern.exec(text); found !== null; found = pattern.exec(text)) {
       const [, dollar, plain, braced, operator] = found
       result += text.slice(at, found.index)
@@ -75,7 +76,8 @@ export class Interpolation {
       if (dollar !== undefined) result += '$'
       else if (plain !== undefined) result += this.#valueOf(plain, '', () => '', lookUp)
       else {
-        const [start, end] = [at, closingBrace(text, at)]
+        const start = at
+        const end = closingBrace(text, at)
         if (braced === undefined || end < 0 || (operator === undefined && end > start) || depth > depthMax) {
           this.#report(`${found[0]} does not start a valid variable: write $$ for a dollar sign`)
           return text
@@ -106,7 +108,8 @@ export class Interpolation {
 
 /** Returns -1 if the brace before `start` is not closed. */
 function closingBrace(text: string, start: number): number {
-  for (let [at, open] = [start, 1]; at < text.length; at++) {
+  let open = 1
+  for (let at = start; at < text.length; at++) {
     if (text[at] === '{') open++
     if (text[at] === '}' && --open === 0) return at
   }

@@ -77,7 +77,8 @@ function correctNumber(scalar: Scalar): void {
 }
 
 function checkTokens(text: string): void {
-  let [tokens, line] = [0, 1]
+  let tokens = 0
+  let line = 1
   for (const token of new Lexer().lex(text)) {
     // The lexer marks the kind of the next token with a control character.
     if (token.trim() > ' ' && ++tokens > tokensMax)

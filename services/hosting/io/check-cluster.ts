@@ -39,7 +39,8 @@ export async function checkCluster(settings: Settings): Promise<{ what: string; 
     const needed = settings['hosting.userNamespaces'] === 'on' ? userNamespacesMinorMin : minorMin
     if (Number.parseInt(minor, 10) < needed)
       throw new Fault('config/invalid', `the cluster has ${gitVersion}, and these settings need 1.${needed}`)
-    const [user, lacking] = [await api.userName(), [] as string[]]
+    const user = await api.userName()
+    const lacking: string[] = []
     for (const right of rights)
       if (!(await isAllowed(api, right))) lacking.push(`${right.verb} ${right.resource}`)
     if (lacking.length > 0)

@@ -113,7 +113,8 @@ export class ClusterApi {
       'content-length': Buffer.byteLength(content),
     }
     const options: RequestOptions = { method, signal, headers }
-    let [status, details] = [0, '']
+    let status = 0
+    let details = ''
     try {
       await this.#config.applyToHTTPSOptions(options)
       if (!proxyUrl) options.agent = this.#agent
@@ -123,7 +124,8 @@ export class ClusterApi {
           .end(content),
       )
       if (response.statusCode! < 300) return response
-      ;[status, details] = [response.statusCode!, await text(response)]
+      status = response.statusCode!
+      details = await text(response)
     } catch (error) {
       throw silence(error)
     }

@@ -29,7 +29,8 @@ export async function runCommand(api: ClusterApi, execution: Execution): Promise
   query.set('container', container)
   query.set('tty', `${hasTerminal}`)
   for (const word of command) query.append('command', word)
-  const [output, errorOutput] = [new PassThrough(), new PassThrough()]
+  const output = new PassThrough()
+  const errorOutput = new PassThrough()
   let status = ''
   let pause = (): void => {}
   const socket = await api.connect(`${pathOf('Pod', namespace, pod)}/exec?${query}`, (channel, bytes) => {

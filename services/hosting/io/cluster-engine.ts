@@ -134,7 +134,8 @@ export class ClusterEngine implements Engine {
     const { tenure, application } = launch.deployment
     const api = this.#api
     const plan = await this.#planOf(launch)
-    const [objects, namespace] = [new ApplicationObjects(plan), new ClusterNamespace(api, plan.namespace)]
+    const objects = new ApplicationObjects(plan)
+    const namespace = new ClusterNamespace(api, plan.namespace)
     const hasData = volumesOf(application).length > 0
     const remove = (): Promise<void> => {
       this.#used.delete(namespace.name)

@@ -206,7 +206,8 @@ export class ClusterInstance implements Instance {
 
   async #checkEntrance(): Promise<void> {
     const { deployment, now } = this.#options
-    const [rollout, askedAt] = [this.#rollout, now()]
+    const rollout = this.#rollout
+    const askedAt = now()
     if (!rollout.isReady) return
     const path = deployment.application.entrance.health
     // The kubelet connects to the port for the pod's readiness, so the edge need not go on with it.

@@ -26,7 +26,8 @@ export async function exportFolder(
   to: string,
   { bytesMax, filesMax }: ExportLimits,
 ): Promise<void> {
-  let [bytes, entries] = [0, 0]
+  let bytes = 0
+  let entries = 0
   const write = async (at: string): Promise<void> => {
     if (++entries > filesMax) throw new Fault('bytes/too-large', `${path} has more than ${filesMax} files`)
     const found = await resolvePath(getBlock, parseCid(root), at)

@@ -45,7 +45,8 @@ export async function holdResponses(path: string, target: string, holding: Holdi
 export function connectHeld(path: string, { when, barrier }: Holding): Duplex {
   const application = connect({ path, allowHalfOpen: true })
   // Edges send a request only after the last response, so its first bytes follow bytes of the application.
-  let [isHeld, isRequestNext] = [true, true]
+  let isHeld = true
+  let isRequestNext = true
   let passed: Promise<unknown> = Promise.resolve()
   let heldBytes = 0
   const resume = (): void => {

@@ -39,7 +39,8 @@ export async function identifyCopies(
 
 /** Returns the hashes of the files of each entry. */
 async function hashFiles(archive: string): Promise<Map<string, string[]>> {
-  const [file, entries] = [createReadStream(archive), tar.extract()]
+  const file = createReadStream(archive)
+  const entries = tar.extract()
   file.on('error', error => entries.destroy(error)).pipe(entries as unknown as NodeJS.WritableStream)
   const hashes = new Map<string, string[]>()
   let count = 0

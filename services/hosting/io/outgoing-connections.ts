@@ -38,18 +38,16 @@ export function outgoingWays(
   report: Report,
 ): WayOut[] {
   const seldom = withoutRepeats(report)
-  const accepting = (serve: (socket: Socket) => Promise<void>) => (socket: Socket) =>
-    void serve(socket).catch(() => socket.destroy())
   const dns = (ask: Ask) => ({
     address: bridgeAddress,
     port: dnsPort,
-    accept: accepting(socket => passQueries(socket, ask, { outgoing, hosts }, seldom)),
+    accept: (socket: Socket) => void passQueries(socket, ask, { outgoing, hosts }, seldom).catch(() => socket.destroy()),
   })
   return [
     {
       address: '0.0.0.0',
       port: outgoingPort,
-      accept: accepting(one => passConnection(one, outgoing, seldom)),
+      accept: socket => void passConnection(socket, outgoing, seldom).catch(() => socket.destroy()),
     },
     dns(askByTcp),
     { ...dns(askByUdp), isUdp: true },

@@ -112,7 +112,8 @@ export class PodmanEngine implements Engine {
     }
     await this.#removingLeftovers
 
-    const hasPrivateSubnet = !earlierVersionsIn(this.#host.folder)(deployment.name, deployment.root)
+    const isOfEarlierRelease = earlierVersionsIn(this.#host.folder)
+    const hasPrivateSubnet = !isOfEarlierRelease(deployment.name, deployment.root)
     const common = { deployment, copyIds, hasPrivateSubnet }
     const present = before && this.#instances.get(before.pod)
     if (present !== undefined) {

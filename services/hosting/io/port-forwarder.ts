@@ -143,7 +143,11 @@ async function follow(next: ForwarderPlan): Promise<void> {
   for (const [key, open] of wanted) if (!listeners.has(key)) listeners.set(key, await open())
 }
 
-await listen({ path: outSocket }, socket => (waiting.shift() ?? (() => socket.destroy()))(socket))
+await listen({ path: outSocket }, socket => {
+  const accept = waiting.shift()
+  if (accept === undefined) socket.destroy()
+  else accept(socket)
+})
 await listen({ path: probeSocket }, probe)
 const first = Promise.withResolvers<Socket>()
 const controlServer = await listen({ path: controlSocket }, first.resolve)

@@ -66,7 +66,9 @@ export function createOfferPublication(
 
 /** Withdraws the offer of an earlier run. A machine without the folder has made none. */
 export async function withdrawOffer(peers: Pick<Peers, 'records' | 'self'>, folder: string): Promise<void> {
-  if (existsSync(folder)) await createOfferPublication(peers, folder)(undefined)
+  if (!existsSync(folder)) return
+  const publish = createOfferPublication(peers, folder)
+  await publish(undefined)
 }
 
 /** Withdraws the last offer, ends its containers, and deletes its images. Volumes may have no copy, and stay. */

@@ -34,7 +34,8 @@ export async function pushImage(
   source: string,
   repository: string,
 ): Promise<string> {
-  const [registry, authFile] = [settings['hosting.registry'], settings['hosting.registryAuth']]
+  const registry = settings['hosting.registry']
+  const authFile = settings['hosting.registryAuth']
   const common = ['--insecure-policy', `--tmpdir=${folder}`]
   const manifest = await skopeo([...common, 'inspect', '--raw', source], folder)
   if (!isWhole(manifest))

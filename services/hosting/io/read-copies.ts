@@ -21,15 +21,18 @@ export async function readCopies(
   )
   const copies = new Map([...owners.keys()].map(entry => [entry, [] as CopiedFile[]]))
   if (copies.size === 0) return copies
-  const [archive, entries] = [createReadStream(join(folder, copiesFile)), tar.extract()]
+  const archive = createReadStream(join(folder, copiesFile))
+  const entries = tar.extract()
   archive.on('error', error => entries.destroy(error)).pipe(entries as unknown as NodeJS.WritableStream)
   const folders: [CopiedFile[], string][] = []
-  let [bytesLeft, entriesLeft] = [bytesMax, entriesMax]
+  let bytesLeft = bytesMax
+  let entriesLeft = entriesMax
   try {
     for await (const stream of entries) {
       const { name, type, size = 0, mode = 0 } = stream.header
       const [entry, ...parts] = name.split('/').filter(part => part !== '.' && part !== '')
-      const [files, path] = [copies.get(Number(entry)), parts.join('/')]
+      const files = copies.get(Number(entry))
+      const path = parts.join('/')
       const refusal = (what: string) =>
         new Fault(
           'config/invalid',

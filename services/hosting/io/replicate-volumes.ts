@@ -162,13 +162,15 @@ export class Volumes implements Copies, EngineVolumes {
         await draft.apply({ epoch, index: index + 1, members })
       }),
     )
-    await replica.barrier()()
+    const awaitCopy = replica.barrier()
+    await awaitCopy()
   }
 
   async clean(used: ReadonlySet<string>): Promise<void> {
     const date = this.#host.date()
     for (const tenure of new Set([...(await readdir(this.#folder)), ...this.#stored])) {
-      const [folder, file] = [join(this.#folder, tenure), join(this.#folder, tenure, unusedFile)]
+      const folder = join(this.#folder, tenure)
+      const file = join(this.#folder, tenure, unusedFile)
       const since = await readOptionalText(file)
       if (used.has(tenure) || this.#opened.has(tenure)) await rm(file, { force: true })
       // A damaged date would make the deletion due at once.

@@ -150,7 +150,8 @@ export class Runner {
       const barrier = this.#reconciler.barrierOf(name)
       return session => this.#engine.attach(running, { ...task, service }, session).finally(barrier)
     }
-    const [{ kind, volume }, all] = [task, volumesOf(running.application)]
+    const { kind, volume } = task
+    const all = volumesOf(running.application)
     if (!all.includes(volume))
       throw new Fault(
         'input/invalid',

@@ -203,7 +203,8 @@ export class ApplicationObjects {
 
   #workload(service: FullService, spec: V1PodSpec): ClusterObject {
     const { services } = this.#plan
-    const [name, labels] = [idOf(service.name), this.#selectorOf(service)]
+    const name = idOf(service.name)
+    const labels = this.#selectorOf(service)
     const template = { metadata: { labels }, spec }
     if (service.isEntrance) labels[labelNames.entrance] = 'true'
     const others = volumesOf({ services: services.filter(other => other !== service) })

@@ -76,7 +76,8 @@ export function idsOf({ user }: FullService): number[] {
 
 /** Returns notes on the differences from Compose. Fault config/invalid names all that a cluster cannot do. */
 export function checkPlan({ services, copies }: Pick<ClusterPlan, 'services' | 'copies'>): string[] {
-  const [problems, notes]: [string[], string[]] = [[], []]
+  const problems: string[] = []
+  const notes: string[] = []
   for (const service of services) {
     const { name, entrypoint, command, stopSignal } = service
     const key = `services.${name}`

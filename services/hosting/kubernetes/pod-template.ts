@@ -86,7 +86,8 @@ export class ServicePod {
     this.#plan = plan
     this.#service = service
     for (const [name, value] of Object.entries(service.environment)) this.#addVariable(name, value)
-    const [container, initContainers] = [this.#container(), this.#initContainers()]
+    const container = this.#container()
+    const initContainers = this.#initContainers()
     this.spec = {
       ...confinedPod(plan),
       hostname: idOf(service.hostName),

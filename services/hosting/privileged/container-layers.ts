@@ -25,7 +25,8 @@ export async function fitLayers(folder: string): Promise<DiskUse | null> {
   if (!isMounted(folder)) return null
   const path = join(folder, 'ballast')
   await using ballast = await open(path, 'a', 0o600)
-  const [{ size }, { bsize, blocks, bfree, bavail }] = [await ballast.stat(), await statfs(folder)]
+  const { size } = await ballast.stat()
+  const { bsize, blocks, bfree, bavail } = await statfs(folder)
   const freeBytes = bsize * bavail + size
   const blockedBytes = Math.max(0, freeBytes - (await growthBytesMax(dirname(folder))))
   if (blockedBytes < size) await ballast.truncate(blockedBytes)

@@ -138,7 +138,8 @@ export class Podman {
     const podman = new Podman(resolve(folder))
     await mkdir(folder, { recursive: true })
     // A runtime must also start on a full disk, or the running containers would get no traffic.
-    const [file, settings] = [join(folder, 'containers.conf'), podmanSettings()]
+    const file = join(folder, 'containers.conf')
+    const settings = podmanSettings()
     if ((await readOptionalText(file)) !== settings) await writeWhole(file, settings)
     await rm(podman.#imports, { recursive: true, force: true })
     return podman

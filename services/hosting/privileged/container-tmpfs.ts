@@ -41,7 +41,8 @@ export async function prepareTmpfs(pid: number, all: readonly TmpfsOptions[]): P
 /** Follows links as a process with this root would, such as /var/run to /run. */
 async function resolveIn(root: string, path: string): Promise<string> {
   const rest = path.split('/')
-  let [resolved, links] = ['/', 0]
+  let resolved = '/'
+  let links = 0
   while (rest.length > 0) {
     const next = join(resolved, rest.shift()!)
     const target = await readlink(root + next).catch(() => undefined)

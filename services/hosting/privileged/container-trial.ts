@@ -18,7 +18,9 @@ import { writeProgramImage } from './program-image.ts'
 import { volumeOperations } from './volume-operations.ts'
 
 /** No application has such a pod or tenure. */
-const [pod, tenure, service] = ['trial', 'trial__volume', 'web']
+const pod = 'trial'
+const tenure = 'trial__volume'
+const service = 'web'
 const mib = 2 ** 20
 const answerMs = 60_000
 

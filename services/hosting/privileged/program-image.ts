@@ -14,7 +14,9 @@ export async function writeProgramImage(
   program: string,
   aliases: readonly string[] = [],
 ): Promise<string> {
-  const [files, parts, name] = [join(root, 'files'), join(root, 'parts'), basename(program)]
+  const files = join(root, 'files')
+  const parts = join(root, 'parts')
+  const name = basename(program)
   await mkdir(parts)
   await cp(program, join(files, 'bin', name), { dereference: true })
   // ldd fails for a static program.

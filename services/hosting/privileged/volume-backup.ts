@@ -67,7 +67,8 @@ async function requireOwnDisk(path: string): Promise<void> {
 async function takeSnapshot(folder: string, disk: string, snapshot: string): Promise<Copy> {
   for (let attempt = 1; ; attempt++) {
     const before = await readDiskState(folder)
-    const [head, isOwn] = [before.copies.at(-1)!, before.isOwn]
+    const head = before.copies.at(-1)!
+    const isOwn = before.isOwn
     try {
       const source = await checked(isOwn ? join(disk, 'live') : join(disk, 'copies', head.id))
       await btrfs('subvolume', 'snapshot', '-r', source, snapshot)

@@ -97,7 +97,8 @@ export class VolumeDisk {
   /** Returns the folder of a volume. `fill` creates a missing one at the path that it gets. */
   volume(name: string, fill: (folder: string) => Promise<void>): Promise<string> {
     return this.#use(undefined, async () => {
-      const [folder, draft] = [join(this.#live, name), join(this.#live, `.${name}`)]
+      const folder = join(this.#live, name)
+      const draft = join(this.#live, `.${name}`)
       if (!(await readdir(await checked(this.#live))).includes(name)) {
         await runTool('rm', '-rf', draft)
         await fill(draft)

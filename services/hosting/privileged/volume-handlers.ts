@@ -100,7 +100,8 @@ async function namesIn(folder: string): Promise<string[]> {
 
 /** tar takes an archive that is empty, or breaks off between two files, for complete. */
 async function unpack(input: AsyncIterable<Uint8Array>, folder: string): Promise<void> {
-  let [bytes, failure]: [number, unknown] = [0, undefined]
+  let bytes = 0
+  let failure: unknown = undefined
   const watched = async function* () {
     try {
       for await (const part of input) {

@@ -92,7 +92,8 @@ export class VolumeQuota {
   }
 
   async #countFiles(pause: number): Promise<number> {
-    const [at, writtenBytes] = [performance.now(), this.#writtenBytes()]
+    const at = performance.now()
+    const writtenBytes = this.#writtenBytes()
     if (this.#files === undefined || at >= this.#files.at + pause * this.#files.tookMs)
       this.#files = {
         bytes: await bytesIn([this.#subvolume]),

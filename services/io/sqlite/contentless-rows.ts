@@ -19,7 +19,8 @@ export function* contentlessRows(
   const isTrigram = /\btokenize\s*=\W*trigram/i.test(sql)
   if (/\bcontentless_unindexed\s*=\W*1/i.test(sql) || (isTrigram && /\bdetail\s*=\W*(none|col)/i.test(sql)))
     throw noContent(table)
-  const [name, terms] = [quotedName(table), `temp.${quotedName(`terms of ${table}`)}`]
+  const name = quotedName(table)
+  const terms = `temp.${quotedName(`terms of ${table}`)}`
   const vocabulary = `CREATE VIRTUAL TABLE IF NOT EXISTS ${terms} USING fts5vocab(main, ${name}, instance)`
   const scratch = new DatabaseSync(':memory:')
   try {

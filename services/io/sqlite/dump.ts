@@ -77,13 +77,15 @@ function* insertsOf(
 ): Generator<string> {
   const insert = (rows: string[]) =>
     `INSERT INTO ${quotedName(table)} (${columns}) VALUES\n${rows.join(',\n')};`
-  let [rows, length]: [string[], number] = [[], 0]
+  let rows: string[] = []
+  let length = 0
   for (const row of values) {
     const text = `(${row.map(literal)})`
     const isFull = length + text.length > insertLengthMax || rows.length * columns.length >= insertValuesMax
     if (isFull && rows.length > 0) {
       yield insert(rows)
-      ;[rows, length] = [[], 0]
+      rows = []
+      length = 0
     }
     rows.push(text)
     length += text.length

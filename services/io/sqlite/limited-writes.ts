@@ -25,9 +25,10 @@ function rewrite(sqlite: DatabaseSync, sql: string): string | undefined {
   const table = verb + (words[verb] === 'DELETE' ? 2 : words[verb + 1] === 'OR' ? 3 : 1)
   const isJoin = words.some((word, i) => i > table && word === 'FROM' && words[i - 1] !== 'DISTINCT')
   // Each clause ends where the next begins, so one that is missing is empty.
-  const [set, where, returning, order] = [0, 1, 2, 3].map(i =>
-    first(...['SET', 'WHERE', 'RETURNING', 'ORDER', 'LIMIT'].slice(i)),
-  ) as [number, number, number, number]
+  const set = first('SET', 'WHERE', 'RETURNING', 'ORDER', 'LIMIT')
+  const where = first('WHERE', 'RETURNING', 'ORDER', 'LIMIT')
+  const returning = first('RETURNING', 'ORDER', 'LIMIT')
+  const order = first('ORDER', 'LIMIT')
   if (isJoin || set <= table || words.includes(')')) return undefined
   // A line break ends a comment.
   const text = (from: number, to: number): string => `${sql.slice(tokens[from]?.at, tokens[to]?.at)}\n`

@@ -44,9 +44,11 @@ export class Queries {
     const { sql } = query
     if (Buffer.byteLength(sql) > queryBytesMax) throw new SqlError('statement too long: SQLITE_TOOBIG')
     if (sql.includes('\0')) throw new SqlError('the SQL contains a zero byte')
-    const [before, startedAt] = [this.#counters(), performance.now()]
+    const before = this.#counters()
+    const startedAt = performance.now()
     const { columns, rows } = this.#copy.asSite('query', () => this.#rows(query, asObjects))
-    const [duration, after] = [performance.now() - startedAt, this.#counters()]
+    const duration = performance.now() - startedAt
+    const after = this.#counters()
     const changes = after.changes - before.changes
     const meta = JSON.stringify({
       served_by: 'inxt',

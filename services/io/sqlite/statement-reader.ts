@@ -16,7 +16,8 @@ export class StatementReader {
   push(part: string): string[] {
     const text = this.rest + part
     const statements: string[] = []
-    let [start, afterSemicolon] = [0, 0]
+    let start = 0
+    let afterSemicolon = 0
     opening.lastIndex = 0
     for (let found = opening.exec(text); found !== null; found = opening.exec(text)) {
       const at = opening.lastIndex

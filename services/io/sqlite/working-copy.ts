@@ -126,7 +126,8 @@ export class WorkingCopy {
 
   /** Returns the records of the next pages that have changed since the last checkpoint. */
   takePages(): { pages: Buffer[]; hasMorePages: boolean } {
-    const [{ size }, pages]: [{ size: number }, Buffer[]] = [fstatSync(this.#log), []]
+    const { size } = fstatSync(this.#log)
+    const pages: Buffer[] = []
     if (size === 0) return { pages, hasMorePages: false }
     const length = Math.min(size - this.#nextFrameAt, framesAtOnce * frameBytes)
     if (length < frameBytes) throw new Error('the write-ahead log has no commit')

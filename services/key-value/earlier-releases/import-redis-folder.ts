@@ -24,7 +24,8 @@ export async function importRedisFolder(
   { settings, folder, log, peers }: ImportHost,
   store: ValueStore,
 ): Promise<void> {
-  const [wanted, values] = [settings['functions.storage'], join(folder, 'values')]
+  const wanted = settings['functions.storage']
+  const values = join(folder, 'values')
   const configuration = join(values, 'server.conf')
   if (wanted === 'file' || !(await readFile(configuration).catch(() => false))) return
   // An Ed25519 signature is always the same, and nobody else can make it.

@@ -141,7 +141,8 @@ export class EmbeddedEngine implements Engine {
     const sorted = this.#sorted
     const isBefore = (key: string): boolean =>
       (after !== '' && compareKeys(key, after) <= 0) || compareKeys(key, prefix) < 0
-    let [at, end] = [0, sorted.length]
+    let at = 0
+    let end = sorted.length
     while (at < end) {
       const middle = (at + end) >> 1
       if (isBefore(sorted[middle]!)) at = middle + 1

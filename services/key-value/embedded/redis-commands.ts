@@ -126,9 +126,12 @@ const removeAll: Run = async ({ values, site }, [mode]) => {
 const scan: Run = async (context, [cursor, ...words]) => {
   const text = cursor!.toString()
   if (!/^\d{1,20}$/.test(text)) throw new RedisError('ERR invalid cursor')
-  let [pattern, count, type] = ['*', scanCount, 'any']
+  let pattern = '*'
+  let count = scanCount
+  let type = 'any'
   for (let i = 0; i < words.length; i += 2) {
-    const [name, value] = [words[i]!.toString().toLowerCase(), words[i + 1]?.toString()]
+    const name = words[i]!.toString().toLowerCase()
+    const value = words[i + 1]?.toString()
     if (value === undefined) throw syntaxError()
     if (name === 'match') pattern = value
     else if (name === 'type') type = value.toLowerCase()

@@ -142,7 +142,8 @@ const scan: Run = async (context, [key, cursor, ...words]) => {
   if (!/^\d{1,20}$/.test(cursor!.toString())) throw new RedisError('ERR invalid cursor')
   let pattern = '*'
   for (let i = 0; i < words.length; i += 2) {
-    const [name, value] = [words[i]!.toString().toLowerCase(), words[i + 1]?.toString('latin1')]
+    const name = words[i]!.toString().toLowerCase()
+    const value = words[i + 1]?.toString('latin1')
     if (value === undefined || !/^(match|count)$/.test(name)) throw syntaxError()
     if (name === 'match') pattern = value
     else if (integerOf(value) < 1n) throw syntaxError()

@@ -129,7 +129,10 @@ function setOf(set: string): (character: string) => boolean {
 
 /** After a mismatch only the last star can take more, so the time is at most pattern times text. */
 function matches(tokens: readonly ('*' | ((character: string) => boolean))[], text: string): boolean {
-  let [token, at, star, starAt] = [0, 0, -1, 0]
+  let token = 0
+  let at = 0
+  let star = -1
+  let starAt = 0
   while (at < text.length) {
     const current = tokens[token]
     if (current === '*') [star, starAt] = [token++, at]

@@ -124,7 +124,8 @@ export class DatabaseEngines {
 
   #engineOf(copies: WorkingCopies, { space, leading }: EngineOptions): DatabaseEngine {
     const { settings, clock, date, memory, log, limits } = this.#host
-    const [bytesMax, site] = [this.#bytesMax, labelOfSpace(space)]
+    const bytesMax = this.#bytesMax
+    const site = labelOfSpace(space)
     const process = { sandbox: settings['functions.sandbox'], folder: copies.folder, bytesMax }
     return new DatabaseEngine({
       ...{ copies, leading, clock, date, bytesMax },
@@ -170,7 +171,8 @@ export class DatabaseEngines {
   }
 
   async #followOne(space: string): Promise<void> {
-    const [{ peers }, known] = [this.#host, this.#copies.get(space)]
+    const { peers } = this.#host
+    const known = this.#copies.get(space)
     if (!isComplete(this.#logs.of(space))) {
       await known?.remove()
       this.#copies.delete(space)

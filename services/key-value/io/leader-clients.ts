@@ -85,7 +85,8 @@ class Client implements Sharer {
   }
 
   start(first: Buffer): void {
-    const [socket, own] = [this.#socket, this.#own]
+    const socket = this.#socket
+    const own = this.#own
     own.on('data', (chunk: Buffer) => {
       this.#adjustAllowance(chunk, this.#state.receive(chunk))
       if (socket.writable && !socket.write(chunk)) own.pause()

@@ -70,7 +70,8 @@ export class LocalPages implements PageStore {
 
   copy(database: string): Promise<void> {
     return this.#inTransaction('DEFERRED', async () => {
-      const [head, path] = [this.headOf(database), join(this.folder, fileNameOf(database))]
+      const head = this.headOf(database)
+      const path = join(this.folder, fileNameOf(database))
       await applyRecords(this.#recordsOf(database, head), () => path)
       this.#copied.set(database, head.version)
     })

@@ -78,7 +78,8 @@ export class LogFile<Name extends string> {
 
   /** Faults: store/full, net/unreachable. */
   write(action: () => void, how?: 'synced' | 'one statement'): void {
-    const [database, isSynced] = [this.#database, how === 'synced']
+    const database = this.#database
+    const isSynced = how === 'synced'
     if (this.isSalvaging) throw this.#salvage!.fault()
     if (!database.isOpen || !this.#user.hasSpace())
       throw new Fault('store/full', 'the logs of stores cannot be written')

@@ -56,7 +56,8 @@ export class LogPages implements PageStore {
   }
 
   async write(_database: string, _before: Head, batches: RecordBatches): Promise<void> {
-    const [{ leading }, { log }] = [this.#options, this.#copies]
+    const { leading } = this.#options
+    const { log } = this.#copies
     if (this.#snapshot && log.bytes > this.#snapshot.logBytesMax) await this.#snapshot.promise
     if (leading === undefined || this.#isClosed) throw leaderChanged()
     const listed: PageRecord[] = []
@@ -101,7 +102,8 @@ export class LogPages implements PageStore {
 
   /** Compacts the log itself, so a snapshot needs neither SQLite nor the working copies. */
   snapshot(): { readonly at: number; readonly parts: AsyncIterable<Uint8Array> } {
-    const [{ log, catalog }, { date, retention }] = [this.#copies, this.#options]
+    const { log, catalog } = this.#copies
+    const { date, retention } = this.#options
     this.#advance()
     const view = new LogView(log, () => this.#isClosed)
     const records = compacted(view, { ...retention(), droppedUpTo: catalog.droppedUpTo(date()) })

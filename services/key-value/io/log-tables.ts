@@ -135,7 +135,8 @@ export async function verifyLogTables(database: DatabaseSync, pause: () => unkno
   const rows = database.prepare('SELECT rowid, * FROM entry1 WHERE rowid > ? AND rowid <= ? LIMIT 100')
   const indexed = database.prepare('SELECT rowid FROM entry1 WHERE space = ? AND place = ?')
   const end = Number(database.prepare('SELECT max(rowid) AS id FROM entry1').get()!['id'])
-  for (let [after, before] = [0, -1]; after > before && database.isOpen; await pause()) {
+  let after = 0
+  for (let before = -1; after > before && database.isOpen; await pause()) {
     before = after
     let bytes = 0
     for (const row of rows.iterate(after, end)) {

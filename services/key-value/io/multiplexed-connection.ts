@@ -89,7 +89,8 @@ export class MultiplexedConnection {
         this.close()
         return
       }
-      let [end, count] = [start, 0]
+      let end = start
+      let count = 0
       while (count < turn.count && end < chunk.length) {
         end = this.#scanner.end(chunk, end)
         if (end < 0) end = chunk.length

@@ -29,7 +29,8 @@ export function openEngines(
   databases: DatabaseEngines,
 ): Engines {
   const { settings, memory, clock } = host
-  const [takeRedisSlot, takeSqlSlot] = [createEngineSlots(host), createEngineSlots(host)]
+  const takeRedisSlot = createEngineSlots(host)
+  const takeSqlSlot = createEngineSlots(host)
   const installed = installedEngine(host)
   const running = new Map<WatchedEngine, EngineOptions['onEnd']>()
   memory.addIdle(() => {

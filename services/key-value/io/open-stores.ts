@@ -154,7 +154,8 @@ function recoveryRoute(host: Host, stores: SiteStores): Routes {
   const signers: CallerCheck<'signer', Permit> = {
     caller: 'signer',
     async check({ params, bytes, route }) {
-      const [name, text] = [params['name']!, fromUtf8(await bytes()) ?? '']
+      const name = params['name']!
+      const text = fromUtf8(await bytes()) ?? ''
       const { at, signature } = parseJson(
         storeApi.recover.body,
         text,

@@ -4,7 +4,7 @@ import { lstat, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { Engine, EngineOptions } from '../leader/engine.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
@@ -120,7 +120,8 @@ export class RedisEngine implements Engine {
 
 /** Waits until the engine has loaded its values, and makes it a primary whose changes this edge follows. */
 async function takeOver(process: EngineProcess, folder: string, onChange: () => void): Promise<Parts> {
-  const [data, socket] = [join(folder, 'data'), join(folder, 'socket')]
+  const data = join(folder, 'data')
+  const socket = join(folder, 'socket')
   let hasEnded = false
   void process.ended.then(() => {
     hasEnded = true
@@ -157,7 +158,10 @@ async function takeOver(process: EngineProcess, folder: string, onChange: () => 
   return { socket, process, offsets, stream, format, control }
 }
 
+/** Returns true for an error of an engine that is still starting, and throws all others. */
 function isPassing(error: NodeJS.ErrnoException): boolean {
-  if (error.code === 'ENOENT' || (isFault(error) && /LOADING|ECONNREFUSED/.test(error.message))) return true
+  const cause = error.cause as NodeJS.ErrnoException | undefined
+  const isLoading = cause?.message.includes('LOADING') ?? false
+  if (error.code === 'ENOENT' || cause?.code === 'ECONNREFUSED' || isLoading) return true
   throw error
 }

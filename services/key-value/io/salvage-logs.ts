@@ -61,7 +61,9 @@ async function copyRows(
   to.exec('BEGIN')
   try {
     for (const row of rows()) {
-      const [space, place, entry] = [`${row['space']}`, Number(row['place']), entryOf(row)]
+      const space = `${row['space']}`
+      const place = Number(row['place'])
+      const entry = entryOf(row)
       if (place > (dropped.get(space) ?? Number.POSITIVE_INFINITY))
         insert.run(...entryRow(space, place, entry))
       if ((bytes += entry.bytes.length) >= commitBytes) {

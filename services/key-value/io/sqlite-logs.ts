@@ -106,10 +106,8 @@ export async function openSqliteLogs(
 export function storesElsewhere(database: DatabaseSync): string[] {
   const rows = database.prepare(statements.stores).all()
   return rows.flatMap(({ space, pointer, state }) => {
-    const [known, copy]: [Pointer | null, CopyState | null] = [
-      JSON.parse(`${pointer}`),
-      JSON.parse(`${state}`),
-    ]
+    const known: Pointer | null = JSON.parse(`${pointer}`)
+    const copy: CopyState | null = JSON.parse(`${state}`)
     const isReplaced = known !== null && copy !== null && compareIds(known.id, copy.id) > 0
     return known !== null && known.index > 0 && (!copy?.isVoter || isReplaced) ? `${space}` : []
   })
@@ -238,7 +236,8 @@ class SqliteLog implements StoreLog {
     }
     this.#write(insert, isAppended && entries.length === 1 ? 'one statement' : undefined)
     this.#sweepLater(dropped)
-    const [index, entry] = [from + entries.length - 1, entries.at(-1)!]
+    const index = from + entries.length - 1
+    const entry = entries.at(-1)!
     const bytes = entries.reduce((sum, { bytes }) => sum + bytes.length + rowBytes, summary.bytes)
     this.#known = isAppended
       ? { ...summary, ...marks, bytes, last: { epoch: entry.epoch, index } }
@@ -266,7 +265,9 @@ class SqliteLog implements StoreLog {
   /** Deletes the first entries up to `index`, within a transaction. Returns `index` if more remain, and else 0. */
   #drop(index: number): number {
     const { sql } = this.#file
-    let [upTo, bytes, count] = [index, 0, 0]
+    let upTo = index
+    let bytes = 0
+    let count = 0
     for (const row of sql.sizes.iterate(this.#space, index))
       if ((bytes += Number(row['bytes'])) >= sweptBytesMax || ++count === entriesMax) {
         upTo = Number(row['place'])

@@ -54,7 +54,8 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
         return encode(await local().answer(from, spaceIn(host, about), request))
       },
     })
-  const [requests, queries] = [open('stores', answerMs), open('databases', sqlAnswerMs)]
+  const requests = open('stores', answerMs)
+  const queries = open('databases', sqlAnswerMs)
   // Large values have a stream of their own, where they delay no other request.
   const large = open('large-values', largeAnswerMs, valueBytesMax + messageBytesMax)
   const inTurn = createKeyedMutex()

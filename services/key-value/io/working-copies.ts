@@ -36,7 +36,8 @@ export class WorkingCopies {
     const { log } = this
     const isUntouched = this.#seal === undefined || this.#seal === (await this.#describe())
     if (!isComplete(log)) throw new LogMoved()
-    const [{ mark }, view] = [this, new LogView(log, () => this.#isClosed)]
+    const { mark } = this
+    const view = new LogView(log, () => this.#isClosed)
     const continues =
       mark !== undefined && isUntouched && continuesFrom(log, mark) && !this.catalog.isOutdated
     const catalog = continues ? this.catalog : new Catalog(log)

@@ -212,7 +212,8 @@ export class Databases {
       'input/invalid',
       'the request',
     )
-    const [history, before] = [this.#history(), this.#options.store.headOf(database)]
+    const history = this.#history()
+    const before = this.#options.store.headOf(database)
     const target = findPoint(history.points(), database, id)
     if ((target.pageCount - before.pageCount) * pageBytes > Math.max(0, this.#options.store.freeBytes()))
       throw this.#full('store')
@@ -251,7 +252,8 @@ export class Databases {
   }
 
   async #updateCopy(database: string): Promise<void> {
-    const [{ store }, sqlite] = [this.#options, this.#sqlite]
+    const { store } = this.#options
+    const sqlite = this.#sqlite
     if (store.isCopied(database)) return
     await sqlite?.send({ action: 'close' }, [], queryMsMax).catch(() => sqlite.end())
     await store.copy(database)
@@ -260,7 +262,8 @@ export class Databases {
   /** A database beyond its limit keeps its size. */
   #roomFor(pageCount: number): { pagesMax: number; limit: 'database' | 'store' } {
     const { store, bytesMax } = this.#options
-    const [own, shared] = [bytesMax / pageBytes, pageCount + store.freeBytes() / pageBytes]
+    const own = bytesMax / pageBytes
+    const shared = pageCount + store.freeBytes() / pageBytes
     return {
       pagesMax: Math.max(pageCount, Math.floor(Math.min(own, shared))),
       limit: own <= shared ? 'database' : 'store',
@@ -291,7 +294,8 @@ const forbiddenPages = (): Fault =>
 
 /** Fetches the pages of a transaction from the process, as fast as the store takes them. */
 async function* pagesOf(sqlite: SqlProcess, database: string, first: Reply, countMax: number): RecordBatches {
-  for (let [reply, count] = [first, 0]; ; reply = await sqlite.send({ action: 'pages' }, [], scriptMsMax)) {
+  let count = 0
+  for (let reply = first; ; reply = await sqlite.send({ action: 'pages' }, [], scriptMsMax)) {
     const length = Math.floor(reply.pages.length / recordBytes)
     if ((count += Math.max(1, length)) > countMax) throw forbiddenPages()
     const records = Array.from({ length }, (_, i) => {

@@ -24,7 +24,10 @@ class Numbers {
 
   set(index: number, value: number): void {
     const former = this.#values
-    if (index >= former.length) (this.#values = new Uint32Array(2 * index)).set(former)
+    if (index >= former.length) {
+      this.#values = new Uint32Array(2 * index)
+      this.#values.set(former)
+    }
     this.#values[index] = value
   }
 }
@@ -66,7 +69,8 @@ async function findNeeded(view: LogView, droppedUpTo: number) {
       latest.set(record.database, places)
       const [slot, isDeletion] =
         record.kind === 'page' ? [record.number, !record.bytes] : [0, record.head.version === 0]
-      const [replaced, lastPoint] = [places.at(slot), lastPoints.get(record.database) ?? 0]
+      const replaced = places.at(slot)
+      const lastPoint = lastPoints.get(record.database) ?? 0
       const isKept = replaced > 0 && replaced < (points[lastPoint - 1]?.place ?? 0)
       if (isKept && neededUntil.at(replaced) === forever) points[lastPoint - 1]!.bytes += pageBytes
       neededUntil.set(replaced, isKept ? Math.min(lastPoint, neededUntil.at(replaced)) : 0)
@@ -79,8 +83,11 @@ async function findNeeded(view: LogView, droppedUpTo: number) {
 
 /** Yields the pages of a restore point that have changed since. Fault input/invalid. */
 export async function* pagesAt(view: LogView, { database, serial }: Point): AsyncGenerator<PageRecord[]> {
-  const [atPoint, wanted] = [new Numbers(), new Numbers()]
-  let [place, lastWanted, isPassed] = [0, 0, false]
+  const atPoint = new Numbers()
+  const wanted = new Numbers()
+  let place = 0
+  let lastWanted = 0
+  let isPassed = false
   for await (const records of view.all())
     for (const record of records) {
       place++

@@ -30,7 +30,8 @@ export function createSiteDatabases(keysOf: (space: string) => InternalKeys, now
     const keys = keysOf(space)
     return {
       async run(request) {
-        const [queue, arrivedAt] = [queues.get(space) ?? { running: 0, waiting: [] }, now()]
+        const queue = queues.get(space) ?? { running: 0, waiting: [] }
+        const arrivedAt = now()
         queues.set(space, queue)
         if (queue.waiting.length >= waitingMax) return { error: overloaded }
         if (queue.running < runningMax) queue.running++

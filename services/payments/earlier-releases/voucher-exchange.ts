@@ -82,12 +82,14 @@ export class VoucherExchange {
   /** Call it several times a period, and right after its end. Faults of the chain. */
   async step(): Promise<void> {
     const { contracts, neighbours, now, log } = this.#parts
-    const [periodS, isActive] = [await contracts.periodS(), await contracts.takesVouchers()]
+    const periodS = await contracts.periodS()
+    const isActive = await contracts.takesVouchers()
     if (this.isActive && !isActive && !contracts.hasTerms)
       log.warn({}, 'the payment contract was replaced: set chain.addresses to the new file of the network')
     this.isActive = isActive
     this.#sql.run`DELETE FROM report1 WHERE start < ${now() - keptS}`
-    const [start, before] = [periodStart(now(), periodS), this.#seen]
+    const start = periodStart(now(), periodS)
+    const before = this.#seen
     if (before?.start !== start) this.#seen = { start, steps: [] }
     const alive = new Set(neighbours().map(({ peerKey }) => peerKey))
     // An edge knows no others right after its start.

@@ -128,7 +128,8 @@ export class Ledger {
 
   /** Yields the periods with use of one payer, oldest first. */
   *periodsOf(payer: string, from: number): Generator<PeriodUse> {
-    const [weekS, servedSMin] = [weekPeriods * this.#periodS, servedShareMin * this.#periodS]
+    const weekS = weekPeriods * this.#periodS
+    const servedSMin = servedShareMin * this.#periodS
     for (let start = from; ; start++) {
       const row = this.#sql.get`
         SELECT start, prices, (

@@ -133,7 +133,8 @@ export class RequestStore {
   }
 
   async #open(): Promise<BatchTable> {
-    const [path, bytesMax] = [this.#path, this.#host.settings['requestLog.bytesMax']]
+    const path = this.#path
+    const bytesMax = this.#host.settings['requestLog.bytesMax']
     // An SQLite file does not shrink, so the log begins again when its limit was lowered.
     if (((await stat(path).catch(unlessMissing))?.size ?? 0) > bytesMax) await this.#delete()
     await appendFile(path, '', { mode: 0o600 })
