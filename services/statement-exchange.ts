@@ -97,7 +97,7 @@ export const tickMs = 500
 const roundMs = 5000
 /** One round compares with at most this many edges that have appeared. */
 const partnersMax = 4
-/** In a large network, a statement misses one edge of 3,000 (e to the 8th), which gets it at its next round. */
+/** In a large network, a statement misses one edge in 3,000 (e^8), which gets it in its next round. */
 const receiversMax = 8
 const neighboursAsked = 3
 const witnessesMax = 5
@@ -256,8 +256,8 @@ export class StatementExchange {
   }
 
   /**
-   * Whether other edges accepted a statement while its signer had the right. The name decides which edges are asked, so
-   * a former owner with an edge of its own gains nothing by trying again.
+   * Whether other edges accepted a statement while its signer had the right. The edges to ask are derived from
+   * the name, so a former owner who runs an edge gains nothing by retrying.
    */
   async #isWitnessed(row: Row): Promise<boolean> {
     const others = this.#others().map(({ peer }) => peer)

@@ -1,8 +1,7 @@
 // A filter for system calls (seccomp, linux/seccomp.h) as a classic BPF program: what a sandbox never needs is refused.
 //
-// A flaw in the runtime gives a function all system calls of a process without rights. Most flaws of kernels that lead
-// out of a sandbox from there are in the calls of this list. Threads are possible; processes and network sockets are
-// not.
+// Code that exploits the runtime can make any system call of an unprivileged process. Most kernel bugs that allow a
+// sandbox escape are in the calls listed here. Threads are allowed; child processes and network sockets are not.
 
 /** System call numbers on x86-64 and ARM64 (asm/unistd.h); 0 if an architecture lacks the call. */
 const refused: Readonly<Record<string, readonly [x64: number, arm64: number]>> = {
@@ -108,7 +107,7 @@ export function systemCallFilter(architecture: string, { mayFork = false } = {})
     [code.atLeast, 0, 1, x32],
     end(notPermitted),
     ...numbers.filter(number => number > 0).flatMap(number => endIf(number, notPermitted)),
-    // Its flags are in memory, where a filter cannot look. The C library then uses `clone`.
+    // A filter cannot read the flags of `clone3`, which are in memory. The C library falls back to `clone`.
     ...endIf(clone3, notImplemented),
     [code.equal, 0, 4, clone],
     load(place.firstArgument),

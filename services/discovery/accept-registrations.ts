@@ -38,7 +38,7 @@ export interface Acceptance {
   accept(record: SignedRecord, isForwarded: boolean): boolean
   /** Applies a record of the P-Grid, which other edges can read too. Returns whether it is new. */
   restore(record: SignedRecord): boolean
-  /** Call it when names changed. */
+  /** Retries the records that arrived before their name was registered. Call it when names change. */
   namesChanged(): void
 }
 
@@ -72,7 +72,7 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
         hint: 'In a team, use a member who may publish the site, or a key with the scope "services".',
       })
     }
-    // A machine repeats its request; another edge does not.
+    // Machines retry, but other edges do not, so a forwarded record waits for its name.
     if (isForwarded) unowned.set(entry.key, entry.record)
     if (unowned.size > unownedMax) unowned.delete(unowned.keys().next().value!)
     throw new Fault('name/invalid', `the name ${entry.site} is not registered`, {

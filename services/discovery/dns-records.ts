@@ -25,7 +25,7 @@ const priorityStep = 10
 interface Made {
   readonly index: number
   readonly nodes: ServiceNodes | undefined
-  /** Earlier changes are not shown. */
+  /** Earliest time of the next rebuild. Until then, answers omit new changes. */
   readonly renewAt: number
 }
 

@@ -238,7 +238,7 @@ export class DomainZones implements Service {
     if (file !== undefined) return file
     const { registry } = host
     const label = registry.labelOf(claim.site)
-    // Time 0 includes expired names.
+    // A lookup at time 0 also finds expired names.
     const hasFile = label !== undefined && registry.lookup(label, 0)?.zonehash !== '0x'
     const isAwaited =
       hasFile && (host.sites.ownerOf(label) === undefined || published.awaits(label, parseName(domain)))

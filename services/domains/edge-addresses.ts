@@ -10,7 +10,7 @@ const addressesMax = 4096
 
 export class EdgeAddresses {
   readonly #peers: BaseHost['peers']
-  /** The longest unused come first. */
+  /** Least recently used first. */
   readonly #addresses = new Set<string>()
   #file: StateFile<unknown> | undefined
   #noted: readonly Peer[] | undefined

@@ -30,7 +30,7 @@ export async function applyMigrations(
 ): Promise<MissingMigrations | undefined> {
   const { name, migrations } = database
   const plan = await planMigrations(database, rule, target)
-  // The rule `always` is that of previews.
+  // Previews use the rule `always`.
   if (plan.isDue && rule !== 'always') {
     const undone = await findUndoneMigrations(target.access, database, plan.pending)
     if (undone !== undefined) {

@@ -10,7 +10,7 @@ export interface ScheduleOptions {
   readonly clock: Clock
   /** Returns the system time in ms since the epoch. */
   readonly date: () => number
-  /** Returns the sites whose schedules this edge keeps, each with this edge's rank among the replicas. The first is 0. */
+  /** Returns the sites whose schedules this edge keeps, each with this edge's rank among the replicas, from 0. */
   readonly sites: () => Iterable<{ readonly label: string; readonly rank: number }>
   readonly cronsOf: (label: string) => Promise<readonly string[]>
   /** Whether this edge is the first to run `cron` at this time. */

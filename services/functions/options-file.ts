@@ -11,7 +11,7 @@ import { type LinkOptions, linkErrors, linkKeys } from '../../edge/sites/link-op
 import { isEnvName, reservedEnvNames } from '../../registry-contract/signed/site-secret.ts'
 import { parseCron } from './cron-schedule.ts'
 
-/** Most of this is for the migrations of databases. */
+/** Size limit of the file, mostly for database migrations. */
 export const optionsBytesMax = 2 * 1024 * 1024
 
 export interface FunctionOptions extends LinkOptions {

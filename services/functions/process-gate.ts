@@ -67,7 +67,7 @@ export class Gate {
   read(): Traffic {
     const traffic = { left: 0, freed: 0, answered: 0, entered: 0, peak: 0 }
     for (const [{ totals }, last] of this.#passes) {
-      // In this order, no request is seen to leave before it has entered.
+      // Reading `left` first keeps it from exceeding `entered`.
       for (const name of ['left', 'freed', 'answered', 'entered'] as const) {
         const total = Atomics.load(totals, at[name])
         traffic[name] += (total - last[at[name]]!) | 0

@@ -127,7 +127,7 @@ export class ProcessPool<Process extends PooledProcess> {
         idle.end()
         continue
       }
-      // Starting sites return most of what was set aside for them.
+      // Sites release most of their reserved memory once they have started, so waiting longer may help.
       const isPromising = shortage === 'memory' && memory.spareBytes >= limits.startBytes
       if (clock.now() >= deadlineAt + (isPromising ? limits.answerMs : 0)) {
         const fault = this.#refuse(site, shortage)

@@ -15,7 +15,7 @@ import { RequestQueue } from './request-queue.ts'
 
 export interface BackgroundWork {
   readonly count: number
-  /** Method and path of some requests that began it. */
+  /** Method and path of some of the requests that started the work. */
   readonly requests: readonly string[]
 }
 

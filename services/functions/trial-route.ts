@@ -118,7 +118,7 @@ export function trialRoute(
   /** Promotions and keys without the scope `values` cannot check the migrations themselves. */
   async function migrate(label: string, root: string) {
     const options = await functions.optionsOf({ label, root }).catch(error => {
-      // The start page reports code that does not load.
+      // If the code does not load, the request for the start page reports that.
       if (!isFault(error, 'function/failed')) throw error
     })
     const appliedMigrations: string[] = []

@@ -1,8 +1,8 @@
-// Whether a machine runs an application beside those that always do, because there is much to do. Each machine decides
+// Whether a machine runs an application beside those that always do, because its load is high. Each machine decides
 // for itself from what the others say about their load, so there is no scheduler here either.
 //
 // The next machine of the list starts when the running ones have been busy for a while. The last one ends when the
-// others could do all of the work at half of their power. Between the two limits nothing changes.
+// others could do all of the work at half of their capacity. Between the two limits nothing changes.
 
 export interface AutoscalingView {
   /** Holds the loads of the running machines before this one in `autoscalingOrder`. A load of 1 is the limit. */
@@ -33,7 +33,7 @@ export function autoscalingOrder(
       )
       const requests = Object.values(visitors).reduce((sum, one) => sum + one, 0)
       const mean = times.reduce((sum, one) => sum + one, 0) / Math.max(1, requests)
-      // In large steps, so that the order is the same on all machines and rarely changes.
+      // Coarse rounding makes all machines agree on the order, and keeps it stable.
       return [machine, Math.round(Math.log2(nearMs + mean))]
     }),
   )

@@ -27,7 +27,7 @@ export interface Instance {
   /** Returns why the whole instance must be stopped, or an empty string. */
   failure(): string
   /**
-   * Of the last seconds: the CPU time as a share of what is allowed, or the time of a health check as a share of
+   * Returns the recent load: CPU time as a share of its limit, or the time of a health check as a share of
    * `slowMs` if that is more. Measured if `countMax` is set.
    */
   load(): number

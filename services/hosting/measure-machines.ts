@@ -57,7 +57,7 @@ export function startMeasuring(host: Host): (machine: PeerId) => Promise<Measure
   const measure = async (edge: Peer): Promise<void> => {
     const cid = parseCid(warmupCid)
     let bytesPerS = 0
-    // The first one opens the connection, and other work of both machines may delay another one.
+    // Several downloads, because the first opens the connection, and other work may delay any of them.
     for (let i = 0; i < blocks; i++) {
       const signal = AbortSignal.any([stopped.signal, AbortSignal.timeout(requestMs)])
       const startedAt = clock.now()

@@ -114,7 +114,7 @@ export class Reconciler {
     return (replica?.holds ?? !needsLease) ? running : undefined
   }
 
-  /** Resolves when what an application has written so far cannot get lost with this machine. Fault app/failed. */
+  /** Resolves when an application's writes so far would survive the loss of this machine. Fault app/failed. */
   barrierOf(name: string): () => Promise<void> {
     return this.#hosted.get(name)?.replica?.barrier() ?? (async () => {})
   }

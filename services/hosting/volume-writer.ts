@@ -74,7 +74,7 @@ export class VolumeWriter {
   async close(one: Hosted): Promise<void> {
     if (one.replica === undefined) return
     one.replica = undefined
-    // Its data is no longer there for a fallback.
+    // The previous version's data is gone, so it cannot serve as a fallback.
     one.previous = one.running
     await this.#options.copies!.close(one.tenure)
   }

@@ -1,6 +1,6 @@
 // The values of sites whose owner no longer admits any edge that stored them.
 //
-// Those edges refuse changes, but answer the edges that replace them: each new replica copies all values from there, and
+// Those edges refuse changes, but answer the edges that replace them: each new replica copies all their values, and
 // asks for one that it still lacks when somebody wants to read or change it. This continues after a restart.
 
 import * as v from 'valibot'

@@ -3,7 +3,7 @@
 //
 // Every site has a few replicas, chosen by rendezvous hashing. A value is written to all of them and read from the
 // nearest that answers, so a dead edge costs one deadline once, and no value. The highest version of a key wins,
-// and a write goes above the versions that the replicas have, whatever the clocks said. If no replica answers, this edge
+// and a write goes above the versions that the replicas have, whatever the clocks said. If none answers, this edge
 // takes their place until they have returned or have been replaced, except for the keys of private code.
 
 import { LRUCache } from 'lru-cache'
@@ -228,7 +228,7 @@ export class ReplicatedValues {
   }
 
   /**
-   * Replaces a value by what `next` makes of it, as one step: the first replica of the site compares versions, so that no
+   * Replaces a value by what `next` makes of it, as one step: the site's first replica compares versions, so that no
    * change of another edge is lost. `next` returns undefined to change nothing, and may be called several times.
    * Faults: net/unreachable, store/full.
    */

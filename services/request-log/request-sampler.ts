@@ -70,7 +70,7 @@ export class RequestSampler {
     const line = describe(ended)
     stratum.lines.push({ count: 1, json: JSON.stringify(line) })
     stratum.lastAt = Math.max(stratum.lastAt, line.at)
-    // A crowd that has left must not hide the visitors after it, so skips grow with the requests of this window.
+    // A past spike must not hide later visitors, so the sampling rate follows the requests of this window.
     const meanSkips = Math.min(8 * stratum.seen, Math.max(stratum.seen, stratum.seenBefore) / this.#quota - 1)
     stratum.skipsLeft = Math.floor(2 * meanSkips * random() + random())
   }

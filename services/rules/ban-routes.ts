@@ -19,7 +19,7 @@ export function banRoutes(host: Host, store: RuleStore, ownAddresses: readonly s
           rule?.action === 'limit' && rule.banS && isInForce({ rule }, store.now()) ? [[id, rule]] : [],
         ),
     )
-  // An edge sends health checks, and the requests of all visitors of a site whose origin is on this network.
+  // Edges are never banned: they send health checks, and all requests of a site whose origin is on this network.
   let spared: readonly Peer[] | undefined
   const spareEdges = (): void => {
     if (spared === host.peers.registered()) return

@@ -8,7 +8,7 @@ import type { BaseHost, Peer } from '../host.ts'
 import type { Comparison } from '../statement-exchange.ts'
 
 const partnersMax = 4
-/** After one current edge, the others have this long to add what it lacks. */
+/** Time that the other edges get to answer once one up-to-date edge has. */
 const graceMs = 500
 /** A live edge that fails may still be starting, and a new edge first has to hear of the members. */
 const patienceMs = { short: 1000, long: 8000 }

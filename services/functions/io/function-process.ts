@@ -66,7 +66,7 @@ const unmeasured: ProcessUsage = { cpuMs: 0, memoryBytes: 0 }
 const folderStart = 'inxt-function-'
 const startMsMax = 60_000
 const checkMs = 100
-/** The last lines of an error explain it. */
+/** Number of final error lines kept to explain an exit. */
 const errorsMax = 5
 /** workerd prints this in every sandbox without /proc. */
 const isNoise = /program executable/

@@ -23,7 +23,7 @@ export const tickMs = 3000
 /** After a change of the admitted edges, the objects are at others. A small network is searched completely. */
 const sourcesMax = 32
 const dayMs = 86_400_000
-/** The store of a former owner stays as long. An expired name can be renewed for 90 days more. */
+/** Retention of objects: 30 days as for a former owner's store, plus the 90 days to renew an expired name. */
 const keptMs = { sold: 30 * dayMs, expired: 120 * dayMs }
 
 /** Returns the objects of a space. */

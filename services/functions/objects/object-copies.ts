@@ -1,6 +1,6 @@
 // The objects of one space at this edge, and their copies at others. docs/internals/objects.md explains the protocol.
 //
-// The first edges of the site by rendezvous hashing are its replicas. Each of them reads the index, and stores all parts.
+// The first edges of the site by rendezvous hashing are its replicas. Each reads the index, and stores all parts.
 
 import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
@@ -134,7 +134,7 @@ export class ObjectCopies implements ObjectSpace {
     const root = await this.#keeper.add(size, ciphered(padded(exactly(chunks, size), size), key, 0))
     this.changed()
     await this.#copy(root, size)
-    // The time in which the index must name the part begins now.
+    // Restarts the grace period within which the index must reference the part.
     await this.#keeper.hold(root, size)
     return { root, key: key.toString('base64url'), size }
   }

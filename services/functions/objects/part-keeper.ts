@@ -132,7 +132,7 @@ export class PartKeeper {
     await Promise.all(releases)
   }
 
-  /** Deleted parts do not count against the limit, but may take only as much again. */
+  /** Deleted parts do not count against `bytesMax`, but all parts together may use at most twice that. */
   async #reserve(size: number): Promise<() => void> {
     const { bytesMax } = this.#options
     const fits = (): boolean => {

@@ -99,7 +99,7 @@ function rankedPorts(services: readonly ComposeService[]): Candidate[] {
     .sort((a, b) => rank(a) - rank(b))
 }
 
-/** Beside nothing but databases, pgAdmin is the application. It has a login, unless a variable turns that off. */
+/** pgAdmin counts as the application if all other services are databases, unless a variable disables its login. */
 function isTool(service: ComposeService, services: readonly ComposeService[]): boolean {
   const isDatabase = ({ ports }: ComposeService): boolean =>
     ports.length > 0 && ports.every(({ port }) => privatePorts.has(port))

@@ -1,4 +1,4 @@
-// Finds the keys of a Compose file that are accepted and have no effect, so that none is dropped without a word.
+// Finds the keys of a Compose file that are accepted and have no effect, so that none is dropped silently.
 
 import { type ComposeObject, entriesOf, isObject, tableOf } from './compose-values.ts'
 

@@ -59,7 +59,7 @@ export function readOptions(value: unknown, problems: string[]) {
   check('countries', countries?.every(one => /^[A-Z]{2}$/.test(one)) === true, 'a list such as [DE, AT]')
   const waitForCopy = waitsForCopy.find(word => word === options['wait-for-copy'])
   check('wait-for-copy', waitForCopy !== undefined, `one of ${waitsForCopy.join(', ')}`)
-  // A word that is taken for `false` by mistake would publish the images.
+  // Checked strictly, because a typo that counted as `false` would publish the images.
   const hasPrivateImages = isOn(options['private-images'])
   check(
     'private-images',

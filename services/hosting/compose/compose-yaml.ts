@@ -67,7 +67,7 @@ function correctNumber(scalar: Scalar): void {
     if (typeof value === 'number' && !Number.isFinite(value)) scalar.value = source
     return
   }
-  // A longer one is a key or an address, and Compose has no whole number for it.
+  // More digits than a 64-bit integer has mean a key or an address, which stays a string.
   const size = digits.length > 66 ? undefined : BigInt(digits.replace(/^0(?=[0-7]+$)/, '0o'))
   if (size === undefined || size >= 2n ** 64n) scalar.value = source
   else {

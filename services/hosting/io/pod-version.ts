@@ -81,7 +81,7 @@ export function parseNote(note: string): PodVersion | undefined {
   return [1, 2].includes(version) ? { ...rest, hasPrivateSubnet: version === 2 } : undefined
 }
 
-/** Another result for the same service would make the upgrade of an edge restart it. Leave new fields out if unset. */
+/** Must stay stable across releases, or an upgrade of the edge restarts the service. Omit new fields if unset. */
 function definitionOf(
   service: PodService,
   copyIds: PodVersion['copyIds'],

@@ -384,7 +384,7 @@ export class Pod {
   }
 
   async #removeSecrets(secrets: readonly string[]): Promise<void> {
-    // They are gone already if no pod was left in between.
+    // Podman's secrets are already gone if its last pod was removed meanwhile.
     if (secrets.length > 0) await this.#podman.run(['secret', 'rm', ...secrets]).catch(withoutFault)
   }
 

@@ -28,8 +28,8 @@ export interface EngineProcess {
 }
 
 /**
- * The name decides what these programs do. Debian's valkey-tools and redis-tools have only the last two, and unlike
- * the packages of the servers, start no service at the port of Redis.
+ * The last two are the same binaries, which act as servers when started under a server's name. Debian's valkey-tools
+ * and redis-tools have only those, and unlike the server packages, start no service on the Redis port.
  */
 const names = ['valkey-server', 'redis-server', 'valkey-check-rdb', 'redis-check-rdb']
 const bufferBytes = 256 * 1024 * 1024
@@ -49,7 +49,7 @@ export async function findEngine(wanted: string): Promise<EngineProgram | undefi
 }
 
 /**
- * The engine starts as the replica of nobody, because a replica lets no key expire. An expiry before the edge follows
+ * The engine starts as a replica of an unreachable primary, because a replica lets no key expire. An expiry before the edge follows
  * the changes would be missing in the log. engine-limit.ts sets `maxmemory` when the values are loaded.
  */
 function configuration({ label, bytesMax }: EngineSettings, password: string): string {

@@ -142,7 +142,7 @@ function variablesFor(folder: string): NodeJS.ProcessEnv {
   return { PATH: process.env['PATH'], TZ: 'UTC', SQLITE_TMPDIR: folder }
 }
 
-/** Among them are write-ahead logs, from which SQLite would recover a transaction that the store may lack. */
+/** Also removes write-ahead logs, from which SQLite would recover a transaction that the store may lack. */
 async function removeTemporaryFiles(folder: string): Promise<void> {
   for (const name of await readdir(folder))
     if (!name.endsWith('.db')) await rm(join(folder, name), { recursive: true, force: true })

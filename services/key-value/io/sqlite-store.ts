@@ -116,7 +116,7 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
   const failedWrite = (cause: unknown): never => {
     space.forget()
     if (!isEnvironmental(cause)) throw cause
-    // A limit of the operator refuses the write. A broken or full disk only takes this edge out of it.
+    // An operator's limit fails the whole write. A broken or full disk only makes it skip this replica.
     const isLimit = isFull(cause) && !isDiskFull(dirname(options.path))
     throw new Fault(
       isLimit ? 'store/full' : 'net/unreachable',

@@ -22,7 +22,7 @@ export async function tryEngine(wanted: string): Promise<string> {
       throw new Error(wanted === 'auto' ? 'no engine is installed' : `${wanted} is not an executable`)
     const failure = await failureOf(program)
     if (failure === undefined) return program.path
-    // The sandbox may be the cause, and has the better hint then.
+    // If the sandbox is the cause, this throws a more useful error.
     await tryNamespaces('tool/missing')
     throw new Error(`${program.path} does not start (${failure})`)
   } catch (cause) {

@@ -236,7 +236,7 @@ export class LocalStores {
     return true
   }
 
-  /** Nobody has a promise of this edge for a new store. */
+  /** This edge has made no lease promise for a new store. */
   #startAlone(space: string): void {
     this.#close(space)
     if (!this.#isClosed)

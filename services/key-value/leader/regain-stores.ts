@@ -57,7 +57,7 @@ async function markKnownStores(
     const replies = (await Promise.all(asking)).flatMap(reply => reply ?? [])
     if (replies.some(({ copy, pointer }) => copy?.isComplete || pointer?.index))
       damage.mark(storesFile, describeSpace(space), space)
-    // A creator needs a majority of the witnesses, which half of them cannot miss.
+    // Creating a store takes a majority of the witnesses, which overlaps with any half of them.
     else if (2 * replies.filter(({ hasLostCopy }) => !hasLostCopy).length < witnesses.length)
       isCertain = false
   }

@@ -102,7 +102,7 @@ export class Replica implements StateMachine<MemberMessage, never> {
     const { vote } = this.#log.state!
     const mayHaveVoted =
       epoch > vote.epoch || (epoch > 0 && epoch === vote.epoch && vote.candidate === undefined)
-    // The empty name uses up the vote of that epoch.
+    // Voting for an empty name keeps this member from voting again in that epoch.
     if (this.isProven || !mayHaveVoted || this.#save({ vote: { epoch, candidate: '' } }))
       this.#floor = position
   }
