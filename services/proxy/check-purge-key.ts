@@ -31,8 +31,7 @@ export function checkPurgeKey(
       checked.set(`${name} ${header}`, key)
       if (1000 * key.untilS <= date()) throw new Fault('access/denied', 'the purge key has expired', { hint })
       const isCurrent = await access.watchGeneration(name, key.generation, purgeGenerationKey)
-      if (!isCurrent())
-        throw new Fault('access/denied', 'the owner has revoked the purge key', { hint })
+      if (!isCurrent()) throw new Fault('access/denied', 'the owner has revoked the purge key', { hint })
       access.noteExpiry({ kind: 'purge', site: name, untilAt: 1000 * key.untilS })
       return { isValid }
     },

@@ -52,7 +52,7 @@ export function definedPairs(pairs: Iterable<readonly [string, string | undefine
 /** Splits a text as a shell does it, but without variables. Returns undefined if a quote is not closed. */
 export function wordsOf(text: string): string[] | undefined {
   const words: string[] = []
-  let word: string | undefined = undefined
+  let word: string | undefined
   let quote = ''
   for (let at = 0; at < text.length; at++) {
     const one = text[at]!

@@ -41,7 +41,8 @@ export function outgoingWays(
   const dns = (ask: Ask) => ({
     address: bridgeAddress,
     port: dnsPort,
-    accept: (socket: Socket) => void passQueries(socket, ask, { outgoing, hosts }, seldom).catch(() => socket.destroy()),
+    accept: (socket: Socket) =>
+      void passQueries(socket, ask, { outgoing, hosts }, seldom).catch(() => socket.destroy()),
   })
   return [
     {

@@ -101,7 +101,7 @@ async function namesIn(folder: string): Promise<string[]> {
 /** tar takes an archive that is empty, or breaks off between two files, for complete. */
 async function unpack(input: AsyncIterable<Uint8Array>, folder: string): Promise<void> {
   let bytes = 0
-  let failure: unknown = undefined
+  let failure: unknown
   const watched = async function* () {
     try {
       for await (const part of input) {

@@ -49,8 +49,8 @@ export async function findEngine(wanted: string): Promise<EngineProgram | undefi
 }
 
 /**
- * The engine starts as a replica of an unreachable primary, because a replica lets no key expire. An expiry before the edge follows
- * the changes would be missing in the log. engine-limit.ts sets `maxmemory` when the values are loaded.
+ * The engine starts as a replica without a primary, because a replica lets no key expire. An expiry before the edge
+ * follows the changes would be missing in the log. engine-limit.ts sets `maxmemory` when the values are loaded.
  */
 function configuration({ label, bytesMax }: EngineSettings, password: string): string {
   return `port 0
