@@ -63,7 +63,7 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
     if (client !== undefined && instance.hosts.some(host => isNeighbour(host, client))) return 0
     return instance.edge === '' ? undefined : rttMs(instance.edge, client)
   }
-  const bandsFor = (instances: readonly RegisteredInstance[], client: ClientPrefix | undefined) =>
+  const bandsFor = <T extends RegisteredInstance>(instances: readonly T[], client?: ClientPrefix) =>
     bandsOf(instances, instance => distanceOf(instance, client))
   return {
     available,
@@ -73,7 +73,7 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
       registered(siteOf(host)).filter(
         ({ check }) => check === `http:${targetOf(discoveryApi.tunnel, { params: { host } })}`,
       ),
-    bands: instances => bandsFor(instances, undefined),
+    bands: instances => bandsFor(instances),
     nearest: (instances, client) =>
       inProportion(bandsFor(instances, client), turn++, instances.length, ({ weight }) =>
         Math.max(weight, 0.01),

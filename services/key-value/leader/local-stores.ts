@@ -236,7 +236,7 @@ export class LocalStores {
     return true
   }
 
-  /** This edge has made no lease promise for a new store. */
+  /** Skips the wait after a start, because this edge has made no lease promise for a new store. */
   #startAlone(space: string): void {
     this.#close(space)
     if (!this.#isClosed)
