@@ -32,7 +32,8 @@ export interface StorageContext extends EdgeContext {
 export interface ServiceContext extends StorageContext {
   readonly limits: LimitMonitor
   /** The counters of each group of threads. */
-  readonly threadMeters: ThreadMeters[]
+  readonly threadMeters: readonly ThreadMeters[]
+  readonly addThreadMeters: (meters: ThreadMeters) => void
   readonly usage: UsageStore
   /** Kept in a separate file, so that visitors' paths never evict billing data. */
   readonly trafficDetails: UsageStore

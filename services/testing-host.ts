@@ -111,12 +111,11 @@ export class TestNetwork {
       const restored = parse(this.#files.get(`${self} ${name}`)) ?? []
       return { restored, write, saved: async () => {}, touch() {}, close: async () => write() }
     }
+    const hasPeers = (): boolean => this.#registered.size > 1
     const damage =
       folder === undefined
         ? DamagedFiles.ofCaches(silentLog)
-        : Object.assign(new DamagedFiles(folder, silentLog, () => 'irreplaceable').refresh(), {
-            hasPeers: () => this.#registered.size > 1,
-          })
+        : new DamagedFiles(folder, silentLog, () => 'irreplaceable', hasPeers).refresh()
     return only<Host>({
       settings: { ...settingsFrom([]), ...options.settings },
       ...(folder !== undefined && { folder }),

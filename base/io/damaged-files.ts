@@ -65,20 +65,27 @@ export function keepAside(path: string, isUnique: boolean, staysInPlace = false)
 
 /** Paths are absolute, or begin in the data folder. */
 export class DamagedFiles {
-  hasPeers = (): boolean => false
   readonly #folder: string
   readonly log: Pick<Log, 'warn'>
   readonly #classOf: (file: string) => FileClass
+  readonly #hasPeers: () => boolean
   #marks = new Map<string, Damage>()
   /** Marks that could not be written to disk yet. */
   readonly #unsaved = new Map<string, Damage>()
   readonly #repairedAt = new Map<string, number>()
   readonly #watched = new Map<string, Watched>()
 
-  constructor(folder: string, log: Pick<Log, 'warn'>, classOf: (file: string) => FileClass) {
+  /** `hasPeers` tells whether other edges may have a copy of the data. */
+  constructor(
+    folder: string,
+    log: Pick<Log, 'warn'>,
+    classOf: (file: string) => FileClass,
+    hasPeers = (): boolean => false,
+  ) {
     this.#folder = folder
     this.log = log
     this.#classOf = classOf
+    this.#hasPeers = hasPeers
   }
 
   /** Returns the policy for files that are all rebuildable. */
@@ -122,7 +129,7 @@ export class DamagedFiles {
 
   /** Marks a file or a part of it as lost, and leaves the file in place. */
   mark(path: string, what: string, part = ''): void {
-    const damage = { file: this.#nameOf(path), part, what, hadPeers: this.hasPeers() }
+    const damage = { file: this.#nameOf(path), part, what, hadPeers: this.#hasPeers() }
     const name = markNameOf(damage)
     if (this.#marks.get(name)?.part === part) return
     this.log.warn({ file: damage.file, part, what }, 'irreplaceable data is damaged')

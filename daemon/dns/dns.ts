@@ -25,7 +25,7 @@ interface Parts extends DnsParts {
   readonly isPrivateNetwork: boolean
 }
 
-interface Dns {
+export interface Dns {
   /** Answers on the main thread, to explain an answer. */
   readonly respond: Respond
   /** Resolves when the store has all queries so far. Undefined if the statistics are off. */
@@ -48,7 +48,7 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
   const hasStartPage = names.hasStartPage === true
   const thread = stack.use(new DnsThread({ settings, log, protection, state, hasStartPage }))
   const { group } = thread
-  context.threadMeters.push(shareMeter(group, meter))
+  context.addThreadMeters(shareMeter(group, meter))
   group.each(link => answerPassedQueries(link, handlers))
   group.handle(toMain.readPolicy, admission.readPolicy)
   group.handle(toMain.handshake, sample => clients.rttMeasured(...sample))

@@ -15,13 +15,13 @@ const reportMs = 2000
 const scrubMs = 10_000
 
 /** Fault config/unreadable. */
-export async function openDamagedFiles({
-  folder,
-  log,
-}: Pick<StorageContext, 'folder' | 'log'>): Promise<DamagedFiles> {
+export async function openDamagedFiles(
+  { folder, log }: Pick<StorageContext, 'folder' | 'log'>,
+  hasPeers?: () => boolean,
+): Promise<DamagedFiles> {
   // A full disk has no space for the folder later.
   await makeFolder(marksIn(folder)).catch(() => {})
-  return new DamagedFiles(folder, log, classOfFile).refresh()
+  return new DamagedFiles(folder, log, classOfFile, hasPeers).refresh()
 }
 
 /** Writes the key again from memory if its file changes in place. A new or deleted file is the operator's work. */

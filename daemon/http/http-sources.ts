@@ -32,46 +32,66 @@ import type { CidSubdomains } from './roots-with-subdomain.ts'
 import type { UploadsOptions } from './upload-routes.ts'
 
 export interface HttpSources {
+  readonly edge: EdgeSources
+  readonly sites: SiteSources
+  readonly api: ApiSources
+  readonly traffic: TrafficSources
+}
+
+/** The parts that sites and the API both use. */
+interface EdgeSources {
   readonly network: Network
-  readonly isPrivateNetwork: boolean
-  readonly access: SiteAccess
   readonly content: ContentPart
-  readonly privacy: TeamPrivacy
+  readonly services: Service
+  readonly workers: HttpWorkers
   readonly health: Pick<Health, 'guard' | 'setHttp3'>
-  readonly watch: Pick<Watch, 'onAnswers'>
-  readonly reachability: Pick<Reachability, 'connect'>
-  readonly changeBlocks: ChangeBlocks
-  readonly status: () => EdgeStatus
-  readonly hasLocalSecret: SeesDetails
-  readonly domains: Pick<Domains, 'labelOf' | 'sitesByDomain' | 'onLabelsChange'>
-  /** The copies that this edge serves for partners. An open network has none. */
-  readonly mirrors: Pick<HostSide, 'table' | 'countTraffic'> | undefined
-  readonly readers: HttpWorkers
-  /** Content that is served under a host for each CID. Undefined turns that off. */
-  readonly subdomains: CidSubdomains | undefined
-  readonly preview: UploadsOptions['preview']
-  readonly otherVersions: VersionsPart
-  readonly countryOfClient: Countries
-  readonly hashVisitor: HashVisitor
-  readonly siteOfHost: (host: string) => string | undefined
+  readonly privacy: TeamPrivacy
+  readonly tenures: Tenures
   /** Undefined turns HTTPS off. */
   readonly certificates: CertificatePart | undefined
   /** The gateway for ENS and IPFS sites, at hosts outside the network. */
   readonly gateway: EdgeGateway | undefined
+}
+
+/** The parts that decide what a host serves. */
+interface SiteSources {
+  readonly domains: Pick<Domains, 'labelOf' | 'sitesByDomain' | 'onLabelsChange'>
+  /** The copies that this edge serves for partners. An open network has none. */
+  readonly mirrors: Pick<HostSide, 'table' | 'countTraffic'> | undefined
+  /** Content that is served under a host for each CID. Undefined turns that off. */
+  readonly subdomains: CidSubdomains | undefined
+  readonly otherVersions: VersionsPart
+  readonly payments: PaymentPart
+  readonly siteRules: RuleStore
+  readonly origins: OriginRules
+  /** Starts the health checks of origins, whose results the workers share through `state`. */
+  readonly checkOrigins: (content: Content, state: OriginState) => void
+}
+
+/** The parts behind the edge's own API. */
+interface ApiSources {
+  readonly isPrivateNetwork: boolean
+  readonly access: SiteAccess
+  readonly status: () => EdgeStatus
+  readonly hasLocalSecret: SeesDetails
+  readonly changeBlocks: ChangeBlocks
+  readonly preview: UploadsOptions['preview']
+  readonly logs: SiteLogs
+  /** Further routes of the edge's own interface, by the name of their part. */
+  readonly routes: Readonly<Record<string, Routes | undefined>>
   /** Signs blocks for other edges. */
   readonly sign: GatewayOptions['sign'] & {}
   /** The dashboard for https://SUFFIX/. */
   readonly dashboard?: StreamHandler | undefined
-  readonly services: Service
-  readonly logs: SiteLogs
-  readonly tenures: Tenures
-  readonly siteRules: RuleStore
-  readonly origins: OriginRules
-  /** Starts the health checks of origins, whose results the reader threads share through `state`. */
-  readonly checkOrigins: (content: Content, state: OriginState) => void
-  /** Further routes of the edge's own interface, by the name of their part. */
-  readonly routes: Readonly<Record<string, Routes | undefined>>
-  readonly payments: PaymentPart
+}
+
+/** The parts that count and measure requests. */
+interface TrafficSources {
+  readonly countryOfClient: Countries
+  readonly hashVisitor: HashVisitor
+  readonly siteOfHost: (host: string) => string | undefined
+  readonly watch: Pick<Watch, 'onAnswers'>
+  readonly reachability: Pick<Reachability, 'connect'>
   /** Called with each measured round trip to a client. */
   readonly onRoundTrip: (client: string, rttMs: number) => void
 }

@@ -17,16 +17,15 @@ async function openWith(route: string): Promise<void> {
   const onChange = (): void => {}
   const overlay = { key: processKey(), publicKey: new Uint8Array(32) }
   const sources = {
-    network: { onChange, overlay, follower: { registry: {} } },
-    content: { onDenyListChange: onChange, blocks: {} },
-    payments: { onChange },
-    readers: { group: { handle: onChange } },
-    origins: {},
-    otherVersions: {},
-    privacy: {},
-    domains: {},
-    routes: { health: { 'GET /inxt/condition': {} } },
-    services: { routes: { [route]: {} } },
+    edge: {
+      network: { onChange, overlay, follower: { registry: {} } },
+      content: { onDenyListChange: onChange, blocks: {} },
+      workers: { group: { handle: onChange } },
+      privacy: {},
+      services: { routes: { [route]: {} } },
+    },
+    sites: { payments: { onChange }, origins: {}, otherVersions: {}, domains: {} },
+    api: { routes: { health: { 'GET /inxt/condition': {} } } },
   }
   const context = { settings: settingsFrom([]), folder: data.path, stack, meter: createMeter() }
   await openHttp(context as ServiceContext, sources as unknown as HttpSources)

@@ -22,11 +22,12 @@ import { shareDecisions } from './version-decisions.ts'
 /** Returns a function that makes routes answer only when every thread has the state that they report. */
 export function shareSites(
   context: ServiceContext,
-  sources: HttpSources,
+  sources: Pick<HttpSources, 'edge' | 'sites'>,
   sites: Required<Sites>,
 ): (routes: Routes) => Routes {
-  const { network, privacy, services, tenures, subdomains, certificates, mirrors } = sources
-  const { group } = sources.readers
+  const { network, content, privacy, services, tenures, certificates } = sources.edge
+  const { domains, subdomains, mirrors, otherVersions, siteRules, payments } = sources.sites
+  const { group } = sources.edge.workers
   const { registry } = network.follower
   const hosts = new SharedHosts(group, {
     sites,
@@ -41,7 +42,7 @@ export function shareSites(
         : (network.name(label)?.expiresAt ?? 0),
     }),
     domains() {
-      const all = sources.domains.sitesByDomain()
+      const all = domains.sitesByDomain()
       for (const [domain, byHost] of mirrors?.table.domains ?? [])
         if (!all.has(domain)) all.set(domain, { label: undefined, byHost })
       return all
@@ -64,7 +65,7 @@ export function shareSites(
     hasCertificate: async host => (await certificates?.find(host)) !== undefined,
     challenges: async (host, token) => certificates?.challengeText(host, token),
   })
-  sources.otherVersions.onNote(revoke)
+  otherVersions.onNote(revoke)
   // All other subscribers of an event must have run before the sites are read.
   const afterEvent = (publish: () => void): void =>
     queueMicrotask(() => {
@@ -73,10 +74,10 @@ export function shareSites(
     })
   network.onChain(({ labels }) => afterEvent(() => hosts.namesChanged(labels)))
   network.onChange(() => afterEvent(() => hosts.networkChanged()))
-  sources.content.onDenyListChange(() => afterEvent(() => hosts.refresh()))
-  sources.siteRules.onChange(labels => afterEvent(() => hosts.refresh(labels)))
-  sources.payments.onChange(() => afterEvent(() => hosts.refresh()))
-  sources.domains.onLabelsChange(() => afterEvent(() => hosts.domainsChanged()))
+  content.onDenyListChange(() => afterEvent(() => hosts.refresh()))
+  siteRules.onChange(labels => afterEvent(() => hosts.refresh(labels)))
+  payments.onChange(() => afterEvent(() => hosts.refresh()))
+  domains.onLabelsChange(() => afterEvent(() => hosts.domainsChanged()))
   mirrors?.table.onSites(labels =>
     afterEvent(() => {
       hosts.namesChanged(labels)
@@ -106,21 +107,22 @@ export function shareSites(
 /** The returned function resolves when the stores of usage have all that the threads have counted. */
 export function receiveTraffic(
   context: ServiceContext,
-  sources: HttpSources,
+  sources: Pick<HttpSources, 'edge' | 'sites' | 'traffic'>,
   sites: Sites,
   ingress: Handler,
 ): () => Promise<unknown> {
   const { settings, usage, trafficDetails } = context
-  const { countryOfClient, watch, reachability, services, tenures, readers } = sources
+  const { services, tenures, workers } = sources.edge
+  const { countryOfClient, hashVisitor, siteOfHost, watch, reachability } = sources.traffic
   const { suspects, quiet } = reachability.connect(ingress)
-  receiveFailures(readers.group, failure => {
+  receiveFailures(workers.group, failure => {
     if (!MirrorTable.isMirrored(failure.label)) suspects.add(failure)
   })
   const isOwnHost = (site: string, host: string): boolean =>
-    host.endsWith(`.${site}.${settings['edge.suffix']}`) || sources.siteOfHost(host) === site
+    host.endsWith(`.${site}.${settings['edge.suffix']}`) || siteOfHost(host) === site
   const store = storeTraffic({
     usage,
-    hashVisitor: sources.hashVisitor,
+    hashVisitor,
     tenureOf: site => tenures.keyOf(site),
     isServed: (site, host) => typeof sites.find(site) !== 'string' || services.tunnels?.siteOf(host) === site,
     countries: countCountries(usage, countryOfClient, Date.now, realRandom),
@@ -130,13 +132,13 @@ export function receiveTraffic(
       if (isForReaders(host, settings['edge.suffix'])) quiet.add(site, requests)
     },
   })
-  const collect = shareTraffic(readers.group, report => {
+  const collect = shareTraffic(workers.group, report => {
     // The visitors of a partner count towards its quota, and towards no statistics of this team.
     if (MirrorTable.isMirrored(report.site))
-      return sources.mirrors?.countTraffic(report.site, report.sums.bytes)
+      return sources.sites.mirrors?.countTraffic(report.site, report.sums.bytes)
     const { requests, hits, blocked, serverErrors } = report.sums
     if (requests > hits + blocked + serverErrors) suspects.addSuccess(report.site)
     store(report)
   })
-  return () => Promise.all([collect(), readers.meters.collect()])
+  return () => Promise.all([collect(), workers.meters.collect()])
 }

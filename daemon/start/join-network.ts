@@ -1,0 +1,125 @@
+// The core of an edge: the chain, the overlay, the block store, and what the edge knows about the other edges.
+
+import type { Routes } from '../../edge/dependencies.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import type { Follower } from '../../registry-contract/io/follow-chain.ts'
+import { Activity } from '../activity/activity.ts'
+import { noticeDeletions } from '../backup/deleted-files.ts'
+import { RestoredCopy } from '../backup/restored-copy.ts'
+import { joinUnlessTrial } from '../backup/watch-copy.ts'
+import { awaitNames, type ChainPart, openChain } from '../chain/chain.ts'
+import { openSiteAccess } from '../chain/site-access.ts'
+import { openHeaders } from '../chain/trusted-headers.ts'
+import { openContent } from '../content/content.ts'
+import { openFollowedRoots } from '../content/followed-roots.ts'
+import type { BaseParts } from '../create-host.ts'
+import type { ServiceContext } from '../edge-context.ts'
+import { createEvents, type EdgeEvents } from '../edge-events.ts'
+import { refuseTwin } from '../health/find-twin.ts'
+import { Health } from '../health/health.ts'
+import { watchLimits } from '../health/watch-limits.ts'
+import { createLoadMeter } from '../io/measure-load.ts'
+import { createNetwork } from '../live-network.ts'
+import { NameCache } from '../names/names.ts'
+import { openStatements, type StatementPart } from '../open-statements.ts'
+import { type Overlay, openOverlay } from '../overlay/overlay.ts'
+import { createEvidenceFolder } from '../reputation/io/evidence-folder.ts'
+import { followDraws } from '../reputation/read-draw.ts'
+import { openReputation } from '../reputation/reputation.ts'
+import { startAudits } from '../reputation/schedule-audits.ts'
+import { followCountries } from '../selection/edge-countries.ts'
+import { openLoadRequests } from '../selection/load-requests.ts'
+import { openEdgeSelector } from '../selection/select-edges.ts'
+import { Targets } from '../targets/targets.ts'
+
+export interface CoreParts extends BaseParts {
+  readonly events: EdgeEvents
+  readonly overlay: Overlay
+  readonly statements: StatementPart
+  readonly targets: Targets
+  /** Undefined on an open network. */
+  readonly activity: Activity | undefined
+  /** Undefined on a private network. */
+  readonly attesterRoutes: Routes | undefined
+}
+
+/** Follows the chain, joins the other edges, and opens the block store. Resolves when the names are known. */
+export async function joinNetwork(
+  context: ServiceContext,
+  onNamesKnown: (chain: ChainPart) => void,
+): Promise<CoreParts> {
+  const markDeletedFiles = await noticeDeletions(context)
+  const copy = await RestoredCopy.open(context.folder)
+  const events = createEvents()
+  const chain = await openChain(context, changes => events.emit('chain', changes))
+  const names = new NameCache(context, chain, await openHeaders(context, chain))
+  await awaitNames(context, chain)
+  onNamesKnown(chain)
+  await markDeletedFiles()
+  await refuseTwin(context, chain.follower.registry, copy)
+  const overlay = await openOverlay(
+    context,
+    () => events.emit('network'),
+    names.proofs,
+    chain.follower.registry,
+    () => chain.team().people.requiresKeys,
+  )
+  events.on('chain', ({ edges, teams }) => void ((edges || teams) && overlay.registryChanged()))
+  chain.builtIn?.possibleEdges.watch(overlay)
+  const followed = await openFollowedRoots(context, chain.follower.registry)
+  const network = createNetwork(events, chain, overlay, followed, context.stack)
+  const statements = openStatements(context, network, isPrivateNetwork(chain.addresses))
+  chain.turns?.connect(network)
+  const draws = followDraws(context, chain)
+  const attesterRoutes = await names.start(events, network, draws)
+  const reputation = openReputation(context, network, draws)
+  const content = await openContent(context, network, reputation)
+  watchLimits(context, content, isPrivateNetwork(chain.addresses))
+  const health = await Health.open(context, { network, chain, content, copy })
+  startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))
+  joinUnlessTrial(context, { copy, chain, network }, () =>
+    joinThroughRegistry(events, chain.follower, overlay),
+  )
+  const clients = await openEdgeSelector(context, {
+    serving: network.readyEdges,
+    rttMs: overlay.rttMs,
+    coordinateOf: overlay.coordinateOf,
+    self: overlay.peer,
+    records: overlay.records,
+    openRequests: answer => openLoadRequests(overlay.channel, answer, context.log),
+    loads: network.loads,
+    ownLoad: createLoadMeter(context),
+  })
+  const access = await openSiteAccess(context, chain, network)
+  const countries = followCountries(context, overlay)
+  const activity =
+    chain.builtIn && (await Activity.open({ statements, network, access, log: context.log, now: Date.now }))
+  return {
+    copy,
+    events,
+    chain,
+    overlay,
+    network,
+    reputation,
+    content,
+    health,
+    clients,
+    access,
+    statements,
+    targets: new Targets(),
+    activity,
+    attesterRoutes,
+    countries,
+  }
+}
+
+/** Joins the network through the registered edges. The first edges of a network start when nobody is registered. */
+function joinThroughRegistry(events: EdgeEvents, { registry }: Follower, overlay: Overlay): void {
+  const join = (): void => {
+    overlay.join(registry.edges().map(({ address, overlayPort }) => ({ host: address, port: overlayPort })))
+  }
+  join()
+  events.on('chain', ({ edges }) => {
+    if (edges) join()
+  })
+}

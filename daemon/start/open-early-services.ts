@@ -1,0 +1,57 @@
+// The services that need no zones. They open first because names get records from discovery, which refuses unpaid
+// sites.
+
+import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
+import { type DiscoveryService, openDiscovery } from '../../services/discovery/discovery.ts'
+import { HealthChecks } from '../../services/health/health-checks.ts'
+import type { BaseHost } from '../../services/host.ts'
+import { openPayments, type PaymentPart } from '../../services/payments/payments.ts'
+import { RuleStore } from '../../services/rules/rules.ts'
+import { agreedViews } from '../chain/agreed-calls.ts'
+import { operatorKey } from '../chain/operator-key.ts'
+import { type BaseParts, createBaseHost } from '../create-host.ts'
+import type { ServiceContext } from '../edge-context.ts'
+import { type Admission, openAdmission } from '../selection/admitted-edges.ts'
+import type { CoreParts } from './join-network.ts'
+
+export interface EarlyServices {
+  readonly host: BaseHost
+  readonly payments: PaymentPart
+  readonly siteRules: RuleStore
+  readonly admission: Admission
+  /** Whether the visitors of a site are refused because its owner has not paid. */
+  readonly isUnpaid: (label: string) => boolean
+  readonly checks: HealthChecks
+  readonly discovery: DiscoveryService
+}
+
+type Needs = BaseParts & Pick<CoreParts, 'events' | 'targets'>
+
+export async function openEarlyServices(context: ServiceContext, core: Needs): Promise<EarlyServices> {
+  const { addresses, endpoints } = core.chain
+  const host = createBaseHost(context, core)
+  const payments = await openPayments(host, {
+    addresses,
+    endpoints,
+    readKey: () => operatorKey(context, addresses),
+    contractOwners: new ContractOwners(agreedViews(endpoints), host.clock.now),
+  })
+  const isUnpaid = (label: string): boolean => {
+    const name = core.network.name(label)
+    return name !== undefined && payments.refusesReaders(name)
+  }
+  const isRefused = (label: string): boolean => {
+    const name = core.network.name(label)
+    return name !== undefined && payments.isRefused(name)
+  }
+  const withdraw = (): void => core.health.setUnpaidSites(payments.refusedSites().filter(isRefused))
+  payments.onChange(withdraw)
+  core.events.on('chain', withdraw)
+  withdraw()
+  const admission = openAdmission(context, core, payments.prices)
+  const siteRules = await RuleStore.open(host)
+  const checks = await HealthChecks.open(host)
+  core.targets.readFrom(() => checks.list())
+  const discovery = await openDiscovery(host, isUnpaid, checks)
+  return { host, payments, siteRules, admission, isUnpaid, checks, discovery }
+}

@@ -1,0 +1,145 @@
+// The hosts that an edge answers for: names, domains, their zones and their certificates, and who may see them.
+
+import { serverHost } from '../../base/text/server-host.ts'
+import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
+import type { Names } from '../../resolver/zone/registered-names.ts'
+import type { Zone } from '../../resolver/zone/zone.ts'
+import { DomainZones } from '../../services/domains/domain-zones.ts'
+import { type Domains, openDomains } from '../../services/domains/domains.ts'
+import { openDomainSockets } from '../../services/domains/io/domain-sockets.ts'
+import type { Partners } from '../../services/partners/partners.ts'
+import { type CertificatePart, openCertificates } from '../certificates/certificates.ts'
+import { ChallengeTable } from '../certificates/challenge-table.ts'
+import { openKeptVersions, type VersionsPart } from '../content/open-kept-versions.ts'
+import { openPreviews, type Previews } from '../content/previews.ts'
+import { createPendingCheck, labelBelow } from '../dns/edge-authorization.ts'
+import { createNames } from '../dns/site-names.ts'
+import type { ServiceContext } from '../edge-context.ts'
+import { type CidSubdomains, createCidSubdomains } from '../http/roots-with-subdomain.ts'
+import { openPartners } from '../partners/partners.ts'
+import { openPrivacy } from '../privacy/privacy.ts'
+import type { TeamPrivacy } from '../privacy/team-privacy.ts'
+import { openZones } from '../zones/open-owner-zones.ts'
+import type { CoreParts } from './join-network.ts'
+import type { EarlyServices } from './open-early-services.ts'
+
+export interface NamingParts {
+  readonly names: Names
+  readonly domains: Domains
+  /** Returns the site of a host, which may be below a domain or below the suffix. */
+  readonly labelOf: (host: string) => string | undefined
+  /** The zones that owners publish as files. */
+  readonly ownerZones: OwnerZones
+  readonly domainZones: DomainZones
+  /** Returns the zones of owners, domains and services, as the same array until one changes. */
+  readonly zones: () => readonly Zone[]
+  readonly previews: Previews | undefined
+  readonly otherVersions: VersionsPart
+  readonly subdomains: CidSubdomains | undefined
+  /** Undefined if HTTPS is off. */
+  readonly certificates: CertificatePart | undefined
+  /** Undefined on an open network. */
+  readonly partners: Partners | undefined
+  readonly privacy: TeamPrivacy
+}
+
+/** Some parts need each other. The callbacks that name `domains`, `partners` and `privacy` run after these exist. */
+export async function openNaming(
+  context: ServiceContext,
+  core: Pick<CoreParts, 'events' | 'chain' | 'network' | 'content' | 'access' | 'activity' | 'statements'>,
+  {
+    host,
+    discovery,
+    admission,
+    siteRules,
+    checks,
+  }: Pick<EarlyServices, 'host' | 'discovery' | 'admission' | 'siteRules' | 'checks'>,
+): Promise<NamingParts> {
+  const { events, chain, network, content, access } = core
+  const suffix = context.settings['edge.suffix']
+  const previews = await openPreviews(context, network, () => events.emit('network'))
+  const otherVersions = await openKeptVersions(context, core)
+  const subdomains = createCidSubdomains(network, previews, otherVersions.kept, context.settings)
+  const challenges = new ChallengeTable(host.clock.now)
+  const names = createNames(context, network, subdomains, {
+    service: discovery.dns.records,
+    challenges: parent => challenges.valuesAt(parent),
+    admittedByToken: () => domains.admittedByToken(),
+    // Browsers take a name without a dot for a search term.
+    hasStartPage: suffix.includes('.'),
+  })
+  const sockets = openDomainSockets(context.settings)
+  const domains: Domains = await openDomains(host, names, sockets, host.hasOldEdges)
+  const ownerZones = await openZones(context, network, content, domains, events, host.isPrivateNetwork)
+  const domainZones = await DomainZones.open({
+    host,
+    names,
+    domains,
+    published: ownerZones,
+    sockets,
+    checks,
+    keys: {
+      hasValidKey: (caller): Promise<boolean> => privacy.keys.hasValidKey(caller),
+      zonesReadableBy: (caller): Promise<(domain: string) => boolean> => privacy.keys.zonesReadableBy(caller),
+    },
+    checkZoneFile:
+      chain.builtIn && ((account, root): Promise<void> => privacy.content.requireVersion(account, root)),
+    isPartnerServer: (domain, server): boolean => partners?.owning.isPartnerServer(domain, server) ?? false,
+  })
+  network.addReferences(() => ownerZones.roots())
+  const labelOf = (name: string): string | undefined =>
+    domains.labelOf(name) ?? labelBelow(suffix, name) ?? siteOfVersionHost(name, suffix)
+  const zones = discovery.dns.withZones(() => domains.zones(domainZones.zones()), names, labelOf)
+  const isPending = createPendingCheck(context.settings, domains, ownerZones)
+  const isPrivate = isPrivateNetwork(chain.addresses)
+  const partners = isPrivate
+    ? await openPartners(host, { network, content, domains, domainZones, siteRules })
+    : undefined
+  const certificates = await openCertificates(context, network, {
+    isPrivate,
+    partners,
+    mayBeTrial: host.mayBeTrial,
+    challenges,
+    namedFor: name => admission.named.of(labelOf(name) ?? ''),
+    carriersOf(name) {
+      if (partners?.isMirrored(name)) return network.liveEdges().map(({ address }) => address)
+      if (!name.endsWith(`.ns.${suffix}`)) return discovery.tunnels.addressesOf(name)
+      // The host of an edge has a certificate that only this edge gets.
+      const edge = network.liveEdges().find(({ peerKey }) => serverHost(peerKey, suffix) === name)
+      return edge === undefined ? [] : [edge.address]
+    },
+    domains,
+    subdomains,
+    zones,
+    isPending,
+    isZoneLoading: name => !domainZones.exchange.hasCaughtUp && domains.labelOf(name) !== undefined,
+  })
+  const privacy = openPrivacy({
+    siteBytesMax: context.settings['content.siteBytesMax'],
+    builtIn: chain.builtIn,
+    log: context.log,
+    logs: domains.logs,
+    network,
+    access,
+    content,
+    otherVersions,
+    zones: ownerZones,
+    isRestricted: label => siteRules.isRestricted(label),
+  })
+  return {
+    privacy,
+    previews,
+    otherVersions,
+    subdomains,
+    names,
+    domains,
+    labelOf,
+    ownerZones,
+    domainZones,
+    zones,
+    certificates,
+    partners,
+  }
+}
