@@ -18,8 +18,10 @@ import { switchVersion } from '../publish/promote-or-rollback.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 import { signedGrant } from '../signed-grant.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 import { formatOf, receiverUrl } from './notifications.ts'
 import { partnerTrust, usualQuota } from './partner-terms.ts'
+import { beginLogs } from './partner-zones.ts'
 
 export interface PartnerState extends Partner {}
 
@@ -95,15 +97,27 @@ export async function addPartner(request: AddPartnerRequest): Promise<PartnerSta
     webhook: url === undefined ? undefined : { url, format: formatOf(url) },
   }
   await requireConsent(request, partnerTrust, 'Trust this partner with your visitors?')
-  return await withEdges(request, true, async ask => {
+  return await withEdges(request, true, async (ask, chain) => {
     const added = await ask((edge, signed) => callEdge(edge, partnerApi.add, { ...signed, body }))
+    const zones = added.copies.filter(({ kind }) => kind === 'zone')
+    const uncopied = zones.filter(({ state }) => state === 'behind').map(({ name }) => name)
+    const network = { ...request.network, edges: await edgesInRegistry(chain) }
+    const failures = await beginLogs(chain, network, uncopied)
     let last = added
     await poll({ withinMs: firstCopiesMs, pauseMs: 1000 }, async () => {
       const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
       last = partners.find(({ id, role }) => id === added.id && role === 'owner') ?? last
-      return last.state !== 'behind' || last.copies.every(({ state }) => state !== 'behind')
+      const isCopying = last.state === 'behind' && last.copies.some(({ state }) => state === 'behind')
+      return !isCopying || failures.length > 0
     })
-    return { ...last, registrar: [...new Set([...added.registrar, ...last.registrar])] }
+    // Only the first answer names the domains that were left out.
+    const leftOut = zones.filter(zone => !last.copies.some(({ name }) => name === zone.name))
+    return {
+      ...last,
+      copies: [...last.copies, ...leftOut],
+      registrar: [...new Set([...added.registrar, ...last.registrar])],
+      problems: [...failures, ...last.problems],
+    }
   })
 }
 
@@ -204,7 +218,11 @@ async function requireConsent(
 }
 
 /** Any edge may come to talk to the partners, so `needsAll` refuses a network with an earlier release. */
-function withEdges<T>(request: SignedRequest, needsAll: boolean, use: (ask: Ask) => Promise<T>): Promise<T> {
+function withEdges<T>(
+  request: SignedRequest,
+  needsAll: boolean,
+  use: (ask: Ask, chain: OpenChain) => Promise<T>,
+): Promise<T> {
   return withWallet(request, async (chain, wallet) => {
     if (!isPrivateNetwork(chain.addresses))
       throw new Fault('input/invalid', 'only private networks have partners', {
@@ -223,6 +241,6 @@ function withEdges<T>(request: SignedRequest, needsAll: boolean, use: (ask: Ask)
           throw error
         },
       )
-    return await use(ask)
+    return await use(ask, chain)
   })
 }

@@ -4,6 +4,7 @@ import { withoutFault } from '../../base/fault.ts'
 import { createHostResolver } from '../../base/io/host-addresses.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { memoize } from '../../base/memoize.ts'
+import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { sourceOf } from '../../resolver/replica/zone-sources.ts'
 import { nameText } from '../../resolver/wire/name.ts'
@@ -63,11 +64,15 @@ function ownContent(
   const lookedUp = new Map<string, { readonly hosts: readonly string[]; readonly at: number }>()
   const zoneOf: OwnContent['zoneOf'] = domain => {
     if (claimsTo(host.registry.claims(), domain).length === 0) return 'released'
-    const owner = domains.confirmedOf(domain)?.claim.owner
+    const claim = domains.confirmedOf(domain)?.claim
     const zone = zones().get(domain)
-    if (owner === undefined || zone?.isUnavailable) return 'waiting'
-    const [source, log] = [zone && sourceOf(zone), domains.logs.find({ domain, owner })]
-    if (!log?.hasZone) return 'unsupported'
+    if (claim === undefined || zone?.isUnavailable) return 'waiting'
+    const log = domains.logs.find({ domain, owner: claim.owner })
+    if (!log?.hasZone) {
+      if (zone !== undefined) return 'file'
+      return claim.site === noSite || log?.settings.primary ? 'waiting' : 'generated'
+    }
+    const source = zone && sourceOf(zone)
     return source?.kind === 'log' && source.log === log
       ? { source, log, healthy: domainZones.healthy }
       : 'waiting'
@@ -79,7 +84,7 @@ function ownContent(
       network.standing.isCurrent &&
       host.isClockRight() &&
       !host.mayBeTrial(),
-    domains: () => [...zones().keys()].filter(domain => typeof zoneOf(domain) !== 'string'),
+    domains: () => [...new Set(host.registry.claims().map(({ name }) => name))],
     zoneOf,
     rootOf: host.sites.rootOf,
     obstacleOf(label) {

@@ -128,9 +128,12 @@ export function openCopy(source: CopySource): Zone {
     },
     soa: apex => whole.soa(apex),
     node(name, apex) {
-      // Only the owner knows its pending DNS-01 challenges, so SERVFAIL sends an authority there.
-      if (!source.isAlone && name.startsWith(challengePrefix)) return unknown
-      return zoneOf(name).node(name, apex)
+      const node = zoneOf(name).node(name, apex)
+      if (source.isAlone || !name.startsWith(challengePrefix)) return node
+      // Only the owner knows the DNS-01 challenges of its edges, so SERVFAIL sends an authority there. Clients such
+      // as lego store theirs as records, and wait until every name server has them.
+      const isStored = node?.cut ?? node?.rrset(types.TXT) ?? node?.rrset(types.CNAME)
+      return isStored ? node : unknown
     },
   }
 }

@@ -1,7 +1,8 @@
 // Turns the invitation of a host into a partnership of the owner.
 
-import { partnerApi, partnerLimits } from '../../base/api/partners.ts'
+import { type PartnerCopy, partnerApi, partnerLimits } from '../../base/api/partners.ts'
 import { Fault } from '../../base/fault.ts'
+import { zoneFileReason } from './describe-feed.ts'
 import type { FeedOptions } from './feed.ts'
 import type { OwnContent } from './mirror-plan.ts'
 import { deriveSeed, idOfInvitation, PartnerKey, parseInvitation } from './partner-key.ts'
@@ -29,11 +30,11 @@ export async function acceptInvitation(
       hint: 'Ask for a new one.',
     })
   if (known !== undefined) return known
-  const domains = chosen ?? own.domains().sort()
+  const domains = chosen ?? defaultDomains(own)
   const { domainsMax } = partnerLimits
   if (domains.length === 0 || domains.length > domainsMax)
     throw new Fault('input/invalid', `a partner takes 1 to ${domainsMax} domains, not ${domains.length}`, {
-      hint: 'Add a domain with `inxt domain add`, or choose some with --domain. The invitation is still valid.',
+      hint: 'Use `inxt domain add`, `inxt domain import` for a zone file, or --domain. The invitation is still valid.',
     })
   const seed = deriveSeed(host.peers.sign, `owner ${invitationKey.peer}`)
   const body = {
@@ -46,6 +47,24 @@ export async function acceptInvitation(
   return { type: 'owner', id, version: 0, name, seed, edges, domains }
 }
 
+function defaultDomains(own: OwnContent): string[] {
+  const isCopyable = (zone: ReturnType<OwnContent['zoneOf']>) => typeof zone !== 'string' || zone === 'generated'
+  return own.domains().filter(domain => isCopyable(own.zoneOf(domain))).sort()
+}
+
+/** Returns the domains of the team that a partner does not get, each with the reason. */
+export function leftOutDomains(own: OwnContent, { domains }: Owned): PartnerCopy[] {
+  const reasons = new Map<unknown, string>([
+    ['file', zoneFileReason],
+    ['waiting', 'the edges do not serve it now: name it with --domain when they do'],
+  ])
+  const others = own.domains().filter(domain => !domains.includes(domain))
+  return others.sort().map(name => {
+    const reason = reasons.get(own.zoneOf(name)) ?? 'it is not in the list: name all domains with --domain'
+    return { kind: 'zone', name, state: 'excluded', reason }
+  })
+}
+
 /** Fault input/invalid. */
 export function requireCopyable(own: OwnContent, domain: string): void {
   const zone = own.zoneOf(domain)
@@ -53,12 +72,8 @@ export function requireCopyable(own: OwnContent, domain: string): void {
     throw new Fault('input/invalid', `${domain} is not a domain of this team`, {
       hint: '`inxt domain list` shows the domains.',
     })
-  if (zone === 'unsupported')
-    throw new Fault(
-      'input/invalid',
-      `the zone of ${domain} is generated or a zone file, and cannot be copied`,
-      {
-        hint: 'Give the domain records at the edges with `inxt domain import`.',
-      },
-    )
+  if (zone === 'file')
+    throw new Fault('input/invalid', `${domain} is served from a zone file, which a partner cannot copy`, {
+      hint: `Import its records: inxt domain import ${domain} FILE`,
+    })
 }

@@ -11,6 +11,8 @@ import { itemKey } from './sent-copies.ts'
 
 export type FeedState = Pick<Partner, 'state' | 'quota' | 'used' | 'heardAt' | 'copies' | 'problems'>
 
+export const zoneFileReason = 'it has a zone file: import its records with `inxt domain import`'
+
 const coveredMs = 14 * 86_400_000
 /** A copy that takes longer is a problem, even if the host names none. */
 const lagMs = 60_000
@@ -84,12 +86,12 @@ function copiesAt(feed: Feed, links: readonly Link[], date: number): PartnerCopy
 
 function zoneCopy(feed: Feed, zone: PlannedZone, links: readonly Link[]): PartnerCopy {
   const { name, own } = zone
-  if (own === 'released' || own === 'unsupported') {
-    const { id } = feed.owned
+  const { id } = feed.owned
+  if (own === 'released' || own === 'file') {
     const reason =
       own === 'released'
         ? `the team no longer has this domain: name the others with \`inxt partner add ${id} --domain\``
-        : 'its zone is generated or a zone file: import its records with `inxt domain import`'
+        : zoneFileReason
     return { kind: 'zone', name, state: 'excluded', reason }
   }
   const all = links.map(link => ({ link, ...link.holdings?.zones.find(there => there.name === name) }))
@@ -97,15 +99,18 @@ function zoneCopy(feed: Feed, zone: PlannedZone, links: readonly Link[]): Partne
   const [refusal] = lagging.flatMap(
     ({ link, refusal }) => refusal ?? link.deliveries.get(name)?.failure ?? [],
   )
-  const waiting =
-    own === 'waiting' ? 'the edge that talks to the partners does not serve this zone' : undefined
+  const obstacles = {
+    waiting: 'the edge that talks to the partners does not serve this zone',
+    generated: `the edges keep no records of it yet: run \`inxt partner add ${id}\``,
+  }
+  const obstacle = typeof own === 'string' ? obstacles[own] : undefined
   return {
     kind: 'zone',
     name,
     state: refusal !== undefined ? 'refused' : lagging.length === 0 ? 'current' : 'behind',
     copiedAt: earliest(all.map(({ held }) => held?.at)),
     validUntilAt: earliest(all.map(({ held }) => held?.validUntilAt)),
-    reason: refusal === undefined ? waiting : printableText(refusal),
+    reason: refusal === undefined ? obstacle : printableText(refusal),
   }
 }
 

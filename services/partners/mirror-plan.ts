@@ -25,10 +25,10 @@ export interface OwnZone {
 export interface OwnContent {
   /** False while it may lack changes or rules, has a wrong clock, or may be a test restore. */
   isReady(): boolean
-  /** Returns the domains whose records the edges keep. */
+  /** Returns all domains of the team. */
   domains(): string[]
-  /** A zone is `waiting` while this edge cannot build it, and `unsupported` if it is generated or a zone file. */
-  zoneOf(domain: string): OwnZone | 'waiting' | 'unsupported' | 'released'
+  /** A zone is `waiting` while this edge cannot build it, and `generated` until a command starts its record log. */
+  zoneOf(domain: string): OwnZone | 'waiting' | 'generated' | 'file' | 'released'
   rootOf(label: string): string | undefined
   /** Returns what keeps any version of a site from partners, such as its rules. */
   obstacleOf(label: string): string | undefined

@@ -35,8 +35,8 @@ function namesOf(items: readonly PartnerItem[], kind: PartnerItem['kind']): stri
 function offeredZones({ plan, own, digestOf }: Terms, newer: readonly string[]): OfferedZone[] {
   const planned = plan.zones.flatMap((zone): OfferedZone[] => {
     const { name } = zone
-    if (newer.includes(name) || zone.own === 'released' || zone.own === 'unsupported') return []
-    return [zone.own === 'waiting' ? { name } : { name, digest: digestOf(zone) }]
+    if (newer.includes(name) || zone.own === 'released' || zone.own === 'file') return []
+    return [typeof zone.own === 'string' ? { name } : { name, digest: digestOf(zone) }]
   })
   return [...planned, ...newer.map(name => ({ name, isOrphan: own.zoneOf(name) === 'released' }))]
 }

@@ -10,7 +10,7 @@ import {
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { pairHosts } from '../../base/name-server-pair.ts'
-import { acceptInvitation, requireCopyable } from './accept-invitation.ts'
+import { acceptInvitation, leftOutDomains, requireCopyable } from './accept-invitation.ts'
 import { describeFeed } from './describe-feed.ts'
 import { Feed, type FeedOptions } from './feed.ts'
 import { NewerFetcher } from './fetch-newer.ts'
@@ -81,7 +81,11 @@ export class OwnerSide {
     await this.#round()
     const described = await this.refreshed(owned)
     const dropped = before.domains.filter(domain => !owned.domains.includes(domain))
-    return { ...described, registrar: [...described.registrar, ...this.#advice.removals(owned, dropped)] }
+    return {
+      ...described,
+      copies: [...described.copies, ...(chosen === undefined ? leftOutDomains(own, owned) : [])],
+      registrar: [...described.registrar, ...this.#advice.removals(owned, dropped)],
+    }
   }
 
   async remove(owned: Owned): Promise<Partner> {

@@ -7,6 +7,7 @@ import { backUp, setStates } from './actions.ts'
 import { damageFaults } from './damage.ts'
 import { fillDisk } from './disk.ts'
 import type { Host } from './host.ts'
+import { discardNewerCopies } from './partner.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away, forServer, suffer } from './suffer.ts'
 import { absence } from './troubles.ts'
@@ -177,6 +178,7 @@ async function loseDisk(soak: Soak, server: Host, what: string, putBack: () => P
   soak.log(`${server} ${what}`)
   const end = soak.troubles.begin(away(server))
   await putBack()
+  if (others.length === 0 && soak.network.hasPartner) discardNewerCopies(soak)
   await startLagging()
   end()
   if (witness !== undefined)

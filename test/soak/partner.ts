@@ -1,5 +1,5 @@
 // Rule 20: a second team with one server keeps copies of the domains. Its name server is not in the parent zone, so
-// the rules about readers stay as strict as without it.
+// the rules about visitors stay as strict as without it.
 
 import type { Partner } from '../../base/api/partners.ts'
 import { until } from '../harness/processes.ts'
@@ -14,7 +14,7 @@ import { type Domain, staffPage } from './team.ts'
 
 const partnerSuffix = `friend.${parentZone}`
 /** With the TTL of 30 s, this makes a minute. */
-const takeOverMs = 30_000
+const failoverMs = 30_000
 const catchUpMs = 120_000
 
 export class PartnerTeam {
@@ -40,7 +40,7 @@ export class PartnerTeam {
         await soak.insist(sides[0]!)
         const hasLeft = async () => (await this.#partner(soak)) === undefined || undefined
         await within(catchUpMs, 'the team learns of the end', hasLeft)
-        await within(takeOverMs, 'the partner refuses the domains', async () => {
+        await within(failoverMs, 'the partner refuses the domains', async () => {
           const answers = this.#domains.map(({ name }) => lookUp(this.#host.address, name, 'A'))
           return (await Promise.allSettled(answers)).every(({ status }) => status === 'rejected') || undefined
         })
@@ -64,7 +64,7 @@ export class PartnerTeam {
       soak.log('all servers lose power, and stay off until the partner answers alone')
       const end = soak.troubles.begin(away(...edges))
       await Promise.all(edges.map(edge => edge.cutPower()))
-      await within(takeOverMs, 'the partner answers alone', () => this.#requireAnswers(soak))
+      await within(failoverMs, 'the partner answers alone', () => this.#requireAnswers(soak))
       await Promise.all(edges.map(edge => edge.boot()))
       await Promise.any(edges.map(edge => edge.untilReady()))
       end()
@@ -85,6 +85,10 @@ export class PartnerTeam {
     await soak.act('connect a domain')
     await this.#begin(soak)
     soak.furtherChecks.push(() => this.#check(soak))
+    for (const name of Object.keys(this.actions)) {
+      await soak.check('some')
+      await soak.act(name)
+    }
   }
 
   get #host(): Host {
@@ -151,6 +155,12 @@ export class PartnerTeam {
     }
     return true
   }
+}
+
+/** The only server of a team has lost its disk, and with it perhaps the record of the last copies that it sent. */
+export function discardNewerCopies(soak: Soak): void {
+  const discard = () => soak.on(soak.network.sequencer, `partner take ${partnerSuffix} --discard --yes`)
+  soak.later(async () => void (await soak.insist(discard)), 'partner')
 }
 
 function within(ms: number, what: string, probe: () => Promise<true | undefined>): Promise<true> {
