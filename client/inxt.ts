@@ -99,12 +99,14 @@ const partners = () => import('./team/partners.ts')
 export const invitePartner = lazy(partners, 'invitePartner')
 export const addPartner = lazy(partners, 'addPartner')
 export const listPartners = lazy(partners, 'listPartners')
+export const setPartnerQuota = lazy(partners, 'setPartnerQuota')
 export const takeFromPartner = lazy(partners, 'takeFromPartner')
 export const removePartner = lazy(partners, 'removePartner')
 export type {
   AddPartnerRequest,
   InvitePartnerRequest,
   PartnerInvitation,
+  PartnerQuotaRequest,
   PartnerRequest,
   PartnerState,
   TakenCopy,

@@ -15,6 +15,8 @@ export const partnerLimits = {
   zoneBytesMax: 16 * 1024 * 1024,
 } as const
 
+export const partnerInvitationPrefix = 'inxtpartner1_'
+
 const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
 const upTo = <S extends v.GenericSchema>(item: S, lengthMax: number) =>
   v.pipe(v.array(item), v.maxLength(lengthMax))
@@ -114,6 +116,7 @@ const partner = v.object({
   nameServer: v.string(),
   quota: v.optional(amounts),
   used: v.optional(amounts),
+  expiresAt: about(v.optional(v.number()), 'When an unused invitation expires.'),
   heardAt: about(v.optional(v.number()), 'The last contact.'),
   copies: v.array(
     v.object({
@@ -153,6 +156,15 @@ export const partnerApi = defineRoutes({
     bytesMax: 1024,
     body: v.object({ quota: amounts }),
     response: v.object({ id: v.string(), invitation: v.string(), expiresAt: v.number() }),
+  },
+  setQuota: {
+    ...forAdministrators,
+    method: 'POST',
+    path: '/inxt/partners/quota',
+    summary: 'Changes the quota of a team that has copies here. Only administrators may call it.',
+    bytesMax: 1024,
+    body: v.object({ partner: partnerName, quota: v.partial(amounts) }),
+    response: partner,
   },
   add: {
     ...forAdministrators,
@@ -209,6 +221,7 @@ export const partnerApi = defineRoutes({
     rate: { perS: 20, burst: 200 },
     bytesMax: 16,
     response: v.object({
+      left: about(v.optional(v.array(v.string())), 'Partners that have stopped serving the site.'),
       unreached: about(
         v.optional(v.array(v.string())),
         'Partners that may still serve the site. Absent if another edge talks to the partners.',
@@ -294,3 +307,11 @@ export type Holdings = Infer<typeof holdings>
 export type Partner = Infer<typeof partner>
 export type PartnerCopy = Partner['copies'][number]
 export type PartnerItem = Infer<typeof item>
+
+/** The partners that had a site when it was withdrawn. */
+export interface Withdrawal {
+  /** Partners that have stopped serving it. */
+  readonly left: readonly string[]
+  /** Partners that may still serve it. */
+  readonly unreached: readonly string[]
+}

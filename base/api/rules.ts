@@ -225,6 +225,7 @@ export const ruleApi = defineRoutes({
     bytesMax: ruleLimits.ruleBytesMax,
     body: ruleChange,
     response: v.object({
+      leftPartners: about(v.optional(v.array(v.string())), 'Partners that have stopped serving the site.'),
       unreachedPartners: about(v.optional(v.array(v.string())), 'Partners that may still serve the site.'),
     }),
   },

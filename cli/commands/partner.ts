@@ -1,9 +1,10 @@
-// `inxt partner invite`, `add`, `list`, `take` and `remove`.
+// `inxt partner invite`, `add`, `list`, `quota`, `take` and `remove`.
 
 import type { Partner, PartnerCopy } from '../../base/api/partners.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { dayOf } from '../../base/usage.ts'
 import { durationText } from '../../client/duration-text.ts'
 import { withRegisteredEdges } from '../../client/registry-from-edges.ts'
 import type { SignedRequest } from '../../client/signed-request.ts'
@@ -13,6 +14,7 @@ import {
   invitePartner,
   listPartners,
   removePartner,
+  setPartnerQuota,
   takeFromPartner,
 } from '../../client/team/partners.ts'
 import { parseQuantity } from '../../config/units.ts'
@@ -22,6 +24,7 @@ import { type AdministrationOptions, administrator } from './network/administrat
 import { invitationText } from './network/read-invitation.ts'
 
 type Options = AdministrationOptions & { readonly yes?: boolean }
+type QuotaOptions = Options & { readonly disk?: string; readonly traffic?: string }
 
 const stateTexts: Readonly<Record<Partner['state'], string>> = {
   invited: 'not used yet',
@@ -44,15 +47,12 @@ async function requestOf(options: Options): Promise<SignedRequest> {
   return { ...(await administrator(options)).request, ask: askerFor(options) }
 }
 
-export async function partnerInvite(options: Options & { disk?: string; traffic?: string }): Promise<void> {
-  const quota = {
-    diskBytes: sizeOf('--disk', options.disk),
-    trafficBytes: sizeOf('--traffic', options.traffic),
-  }
+export async function partnerInvite(options: QuotaOptions): Promise<void> {
+  const quota = quotaOf(options)
   const invited = await invitePartner({ ...(await requestOf(options)), ...quota })
   if (options.json) return printJson(invited)
   const { line, paint } = createTerminal()
-  const day = new Date(invited.expiresAt).toISOString().slice(0, 10)
+  const day = dayOf(invited.expiresAt)
   line(`\n  Send this to the other team over a private channel. It works once, until ${day}.\n`)
   line(`  ${paint('cyan', `inxt partner add ${invited.invitation}`)}\n`)
   for (const text of partnerTrust) line(`  ${text}`)
@@ -72,7 +72,8 @@ export async function partnerAdd(typed: string, options: Options & { domain: str
   const { line } = createTerminal()
   if (added.copies.some(({ kind, state }) => kind === 'site' && state === 'excluded'))
     line('\n  The DNS records of sites that are not mirrored survive, but their pages need your own servers.')
-  if (added.state !== 'current') line('\n  The edges keep trying. `inxt partner list` shows the progress.')
+  if (added.state !== 'current')
+    line('\n  The settings are stored, and the edges keep trying. `inxt partner list` shows the progress.')
   line('')
 }
 
@@ -84,6 +85,16 @@ export async function partnerList(options: Options): Promise<void> {
     line('\n  This network has no partners. `inxt partner invite` offers space to one.')
   for (const partner of partners) print(partner)
   line('')
+}
+
+export async function partnerQuota(partner: string, options: QuotaOptions): Promise<void> {
+  if (options.disk === undefined && options.traffic === undefined)
+    throw new Fault('input/invalid', 'specify --disk, --traffic or both')
+  const quota = quotaOf(options)
+  const changed = await setPartnerQuota({ ...(await requestOf(options)), partner, ...quota })
+  if (options.json) return printJson(changed)
+  print(changed)
+  createTerminal().line('')
 }
 
 export async function partnerRemove(partner: string, options: Options): Promise<void> {
@@ -109,6 +120,10 @@ export async function partnerTake(partner: string, options: Options & { discard:
   line('')
 }
 
+function quotaOf({ disk, traffic }: QuotaOptions) {
+  return { diskBytes: sizeOf('--disk', disk), trafficBytes: sizeOf('--traffic', traffic) }
+}
+
 function sizeOf(option: string, typed: string | undefined): number | undefined {
   if (typed === undefined) return undefined
   const bytes = parseQuantity(typed, 'bytes')
@@ -116,7 +131,8 @@ function sizeOf(option: string, typed: string | undefined): number | undefined {
   throw new Fault('input/invalid', `${option} needs a size such as 500MiB or 2GiB`)
 }
 
-function print({ id, name, role, state, quota, used, heardAt, copies, registrar, problems }: Partner): void {
+function print(partner: Partner): void {
+  const { id, name, role, state, quota, used, expiresAt, heardAt, copies, registrar, problems } = partner
   const { line, paint } = createTerminal()
   const row = (title: string, text: string): void =>
     line(`    ${paint('dim', title.padEnd(10))} ${printableText(text)}`)
@@ -124,6 +140,7 @@ function print({ id, name, role, state, quota, used, heardAt, copies, registrar,
   const direction = role === 'host' ? 'has copies here' : 'keeps your copies'
   const title = name === '' ? `The invitation ${id}` : `${name} (${id}) ${direction}`
   line(`\n  ${printableText(title)}: ${stateTexts[state]}`)
+  if (state === 'invited' && expiresAt !== undefined) row('expires', dayOf(expiresAt))
   if (heardAt !== undefined) row('contact', ago(heardAt))
   if (quota !== undefined && used !== undefined && state !== 'ended') {
     row('disk', `${sizeText(used.diskBytes)} of ${sizeText(quota.diskBytes)}`)
@@ -133,7 +150,7 @@ function print({ id, name, role, state, quota, used, heardAt, copies, registrar,
     const facts = [
       copyTexts[copy.state],
       copy.copiedAt && `copied ${ago(copy.copiedAt)}`,
-      copy.validUntilAt && `signed until ${new Date(copy.validUntilAt).toISOString().slice(0, 10)}`,
+      copy.validUntilAt && `signed until ${dayOf(copy.validUntilAt)}`,
     ]
     const reason =
       copy.reason !== undefined && (copy.state === 'excluded' || role === 'host') ? `: ${copy.reason}` : ''

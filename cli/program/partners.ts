@@ -35,6 +35,13 @@ export function addPartners(program: Command): void {
     .description('show the state of each partnership, the age of the copies and the use of the quota')
     .action(async options => (await commands()).partnerList(options))
 
+  example(administering(partner.command('quota')), 'inxt partner quota cdn.example.org --traffic 200GiB')
+    .description('change the quota of a team that has copies here')
+    .argument(...name)
+    .option('--disk <size>', 'space for the copies on each edge')
+    .option('--traffic <size>', 'traffic of all edges in a month')
+    .action(async (typed, options) => (await commands()).partnerQuota(typed, options))
+
   example(administering(partner.command('take')), 'inxt partner take cdn.example.org')
     .description('after a restore, publish the sites and records that are newer at a partner')
     .argument(...name)

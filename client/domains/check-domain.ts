@@ -9,6 +9,8 @@ import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import { checkGlueOf, cutOffSuffix } from '../checks/domain-glue.ts'
 import { leftoverDelegation } from '../checks/leftover-delegation.ts'
 import { listEdges } from '../registry-from-edges.ts'
+import type { EdgeReport } from '../status.ts'
+import { partnerNotes, reportsOnPartners } from '../team/partner-notes.ts'
 import { addedRecords } from './added-records.ts'
 import { nameServersFor } from './admit-edges.ts'
 import { otherServersOf } from './ask-parent.ts'
@@ -58,7 +60,8 @@ export async function checkDomain(
   const chain = await session.chain()
   // Some endpoints of open networks cannot list the events of an owner.
   const own = await ownDomains(chain, holderOf((await session.claim()).claim)).catch(withoutFault)
-  const check = await checkSession(session, own ?? [], request.from)
+  const reports = await reportsOnPartners(chain, session.network)
+  const check = await checkSession(session, own ?? [], request.from, reports)
   // A check of all domains reports this once, for the domain that has the glue.
   const cutOff = await cutOffSuffix(session, own ?? [], check.servers)
   return cutOff === undefined ? check : { ...check, problems: [cutOff, ...check.problems] }
@@ -69,6 +72,7 @@ export async function checkSession(
   session: DomainSession,
   own: readonly OwnDomain[],
   from: string | undefined,
+  reports: readonly EdgeReport[],
 ): Promise<DomainCheck> {
   const { zone, domain } = session
   const [parent, { sets, file }, edges, { claim, label }] = await Promise.all([
@@ -142,6 +146,11 @@ export async function checkSession(
       ...(bound.notes ?? []).map(({ text }) => text),
       ...review.warnings,
       ...(https?.notes ?? []),
+      ...partnerNotes(
+        reports,
+        domain,
+        own.map(one => one.claim.name),
+      ),
     ],
     certificates: https?.certificates ?? [],
     servers: hosts,

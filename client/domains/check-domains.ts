@@ -3,6 +3,7 @@
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { type SignedRequest, signerAddress } from '../signed-request.ts'
+import { reportsOnPartners } from '../team/partner-notes.ts'
 import { checkSession, type DomainCheck } from './check-domain.ts'
 import { type DomainError, domainErrorOf, domainsAtOnce, ownDomains, sessionOn } from './own-domains.ts'
 
@@ -20,12 +21,13 @@ export async function checkDomains(
 ): Promise<CheckedDomain[]> {
   await using chain = await openChainOf(request, request.network.edges)
   const own = await ownDomains(chain, (await signerAddress(request, chain)).toLowerCase())
+  const reports = await reportsOnPartners(chain, request.network)
   const check = async (claimed: (typeof own)[number]): Promise<CheckedDomain> => {
     const domain = claimed.claim.name
     try {
       return {
         domain,
-        check: await checkSession(await sessionOn(chain, request, claimed), own, request.from),
+        check: await checkSession(await sessionOn(chain, request, claimed), own, request.from, reports),
       }
     } catch (error) {
       return { domain, error: domainErrorOf(error) }

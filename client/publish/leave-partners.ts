@@ -1,6 +1,6 @@
 // Takes a site from the partners of its network before it gets a version that they must not serve.
 
-import { partnerApi } from '../../base/api/partners.ts'
+import { partnerApi, type Withdrawal } from '../../base/api/partners.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { listed } from '../../base/text/counted.ts'
@@ -18,7 +18,7 @@ interface NextVersion {
 
 const timeoutMs = 15_000
 
-/** Warns if a partner may still serve the site. For a static version, no partner is contacted. */
+/** Warns if a partner had the site. For a static version, no partner is contacted. */
 export async function leavePartners(
   { name, root, wallet, reports }: NextVersion,
   onWarning: ((text: string) => void) | undefined,
@@ -29,18 +29,27 @@ export async function leavePartners(
   const answers = await Promise.all(
     edges.map(edge => callEdge(edge, partnerApi.prepare, call).catch(withoutFault)),
   )
-  const verdicts = answers.map(answer => answer?.unreached).filter(unreached => unreached !== undefined)
-  const warning =
-    verdicts.length > 0
-      ? unreachedWarning(name, verdicts.flat())
-      : `The edge that talks to the partners did not answer. They may serve the last version of ${name} for now.`
-  if (warning !== undefined) onWarning?.(warning)
+  const verdicts = answers.filter(answer => answer?.unreached !== undefined)
+  const left = verdicts.flatMap(answer => answer?.left ?? [])
+  const unreached = verdicts.flatMap(answer => answer?.unreached ?? [])
+  if (verdicts.length === 0)
+    onWarning?.(
+      `The edge that talks to the partners did not answer. They may serve the last version of ${name} for now.`,
+    )
+  for (const warning of withdrawalWarnings(name, { left, unreached })) onWarning?.(warning)
 }
 
-export function unreachedWarning(site: string, partners: readonly string[] = []): string | undefined {
-  if (partners.length === 0) return undefined
-  return (
-    `The partner ${listed(partners)} could not be reached, and may go on serving the public copy of ${site} until ` +
-    'it hears of this change. To stop that now, remove its name server at the registrar.'
-  )
+export function withdrawalWarnings(site: string, { left, unreached }: Withdrawal): string[] {
+  const warnings: string[] = []
+  if (left.length > 0)
+    warnings.push(
+      `The partner ${listed(left)} no longer serves ${site}, because it mirrors only static sites without rules. ` +
+        'The site now needs your own servers.',
+    )
+  if (unreached.length > 0)
+    warnings.push(
+      `The partner ${listed(unreached)} could not be reached, and may go on serving the public copy of ${site} ` +
+        'until it hears of this change. To stop that now, remove its name server at the registrar.',
+    )
+  return warnings
 }

@@ -29,7 +29,7 @@ import { type MissingFeature, missingFeature } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
-import { unreachedWarning } from '../publish/leave-partners.ts'
+import { withdrawalWarnings } from '../publish/leave-partners.ts'
 import { readRights, requireRight, type SiteRights } from '../rights.ts'
 import { signedGrant } from '../signed-grant.ts'
 import { withWallet } from '../signed-request.ts'
@@ -232,10 +232,9 @@ export class RuleEdges implements AsyncDisposable {
       // An edge may refuse a repeated change whose signer has left since.
       const isStored = this.#stored.get(edge)?.some(({ signature }) => signature === change.signature)
       if (isFault(answer) && !isStored) faults.set(edge.address, answer)
-      const warning = isFault(answer)
-        ? undefined
-        : unreachedWarning(this.#site.name, answer.unreachedPartners)
-      if (warning !== undefined) warn(warning)
+      if (isFault(answer)) return
+      const { leftPartners: left = [], unreachedPartners: unreached = [] } = answer
+      for (const warning of withdrawalWarnings(this.#site.name, { left, unreached })) warn(warning)
     }
     const unable = change.rule && !keepsOut(change.rule) ? this.unableFor(change.rule) : undefined
     const reports = this.#reports.filter(({ edge }) => !unable?.addresses.includes(edge.address))

@@ -1,11 +1,11 @@
 // A partner copies zones from their record logs. A domain that was only claimed has none yet, so it gets one here.
 
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { isFault } from '../../base/fault.ts'
 import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import type { DomainSession } from '../domains/domain-session.ts'
 import { domainsAtOnce, type OwnDomain, ownDomains, sessionOn } from '../domains/own-domains.ts'
-import { inParallel } from '../domains/scan-zone.ts'
 import { recordsOf } from '../domains/served-records.ts'
 import type { Network } from '../network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -29,11 +29,11 @@ export async function beginLogs(
       return [`${claimed.claim.name} could not be prepared for the partner: ${error.message}`]
     }
   }
-  return (await inParallel(claims, begin, domainsAtOnce)).flat()
+  return (await mapConcurrently(claims, domainsAtOnce, begin)).flat()
 }
 
 /** The log has only an SOA record, so the domain and `www` keep showing the site of the claim. */
-async function beginLog(session: DomainSession): Promise<void> {
+export async function beginLog(session: DomainSession): Promise<void> {
   const { zone } = session
   if (zone.log.hasZone || zone.log.settings.primary || (await recordsOf(session)).file !== undefined) return
   await zone.change(await session.author(), 'prepare for a partner', draft => beginZone(draft))

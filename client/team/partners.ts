@@ -1,6 +1,11 @@
 // Invites, adds, lists and removes the partners of a private network, and takes newer copies back after a restore.
 
-import { type Partner, type PartnerItem, partnerApi } from '../../base/api/partners.ts'
+import {
+  type Partner,
+  type PartnerItem,
+  partnerApi,
+  partnerInvitationPrefix,
+} from '../../base/api/partners.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
@@ -43,6 +48,13 @@ export interface PartnerInvitation {
 export interface PartnerRequest extends SignedRequest {
   /** Name or id of the partnership. */
   readonly partner: string
+}
+
+export interface PartnerQuotaRequest extends PartnerRequest {
+  /** Space for the copies on each edge. */
+  readonly diskBytes?: number | undefined
+  /** Bytes that all edges send to the partner's visitors in a calendar month. */
+  readonly trafficBytes?: number | undefined
 }
 
 export interface AddPartnerRequest extends SignedRequest {
@@ -96,7 +108,9 @@ export async function addPartner(request: AddPartnerRequest): Promise<PartnerSta
     domains: request.domains?.length ? request.domains.map(domain => requireDomain(domain)) : undefined,
     webhook: url === undefined ? undefined : { url, format: formatOf(url) },
   }
-  await requireConsent(request, partnerTrust, 'Trust this partner with your visitors?')
+  if (body.partner.startsWith(partnerInvitationPrefix))
+    await requireConsent(request, partnerTrust, 'Trust this partner with your visitors?')
+  else await requireConsent(request, [], 'Change what this partner gets?')
   return await withEdges(request, true, async (ask, chain) => {
     const added = await ask((edge, signed) => callEdge(edge, partnerApi.add, { ...signed, body }))
     const zones = added.copies.filter(({ kind }) => kind === 'zone')
@@ -122,18 +136,36 @@ export async function addPartner(request: AddPartnerRequest): Promise<PartnerSta
 }
 
 /** Returns the partnerships of both directions. Faults as `invitePartner`. */
-export function listPartners(request: SignedRequest): Promise<readonly PartnerState[]> {
-  return withEdges(
-    request,
-    false,
-    async ask => (await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))).partners,
+export async function listPartners(request: SignedRequest): Promise<readonly PartnerState[]> {
+  try {
+    const list = (ask: Ask) => ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
+    return (await withEdges(request, false, list)).partners
+  } catch (cause) {
+    if (!isFault(cause, 'chain/unreachable')) throw cause
+    throw new Fault(cause.code, cause.message, {
+      cause,
+      meaning:
+        'Only your own edges know your partners. If all are down, the partners keep serving their copies.',
+      hint: `${cause.hint} The team of a partner sees your state with \`inxt partner list\`.`,
+    })
+  }
+}
+
+/** Changes the given parts of the quota of a team that has copies here. Faults as `invitePartner`. */
+export function setPartnerQuota(request: PartnerQuotaRequest): Promise<PartnerState> {
+  const { partner, diskBytes, trafficBytes } = request
+  const body = { partner, quota: { diskBytes, trafficBytes } }
+  return withEdges(request, false, ask =>
+    ask((edge, signed) => callEdge(edge, partnerApi.setQuota, { ...signed, body })),
   )
 }
 
 /** Ends a partnership from either side, or revokes an invitation. `ask` must agree. Faults as `invitePartner`. */
 export async function removePartner(request: PartnerRequest): Promise<PartnerState> {
-  const details = ['The host deletes the copies, and stops answering for the domains.']
-  await requireConsent(request, details, `End the partnership ${request.partner}?`)
+  const details = [
+    'An unused invitation stops working. In a partnership, the host deletes the copies and stops answering.',
+  ]
+  await requireConsent(request, details, `Remove ${request.partner}?`)
   const body = { partner: request.partner }
   return await withEdges(request, false, ask =>
     ask((edge, signed) => callEdge(edge, partnerApi.remove, { ...signed, body })),

@@ -117,10 +117,13 @@ function tellOwner(host: BaseHost): HostSideOptions['tell'] {
   const guard = { resolve: createHostResolver(), permits: (to: string) => permits(to) && !isOurs(to) }
   const client = createHttpClient({ connectionsMax: 2, guard })
   host.stack.defer(() => client.close())
-  return async ({ url, format }, { owner, isDown }) => {
+  return async ({ url, format }, { owner, isDown, isOverTraffic }) => {
+    const served = isOverTraffic
+      ? 'its domains, but serves no sites, because the traffic quota is used up'
+      : 'its domains and static sites'
     const fact = {
       kind: 'partner',
-      what: `its partner ${suffix} reaches none of its servers, and answers alone for its domains and static sites`,
+      what: `its partner ${suffix} reaches none of its servers, and answers alone for ${served}`,
       hint: 'Repair or restore a server within 14 days.',
       subjects: [],
     }

@@ -97,7 +97,7 @@ function Dashboard() {
             <img src="/icon.svg" alt="" width="26" height="26" />
             INXT
           </a>
-          <nav aria-label="Main">
+          <nav aria-label="Main" class="wraps">
             {pages.map(name => (
               <a key={name} href={`#${name}`} aria-current={name === page ? 'page' : undefined}>
                 {titles[name]}

@@ -7,6 +7,7 @@
 
 import { createHash } from 'node:crypto'
 import * as v from 'valibot'
+import { partnerInvitationPrefix } from '../../base/api/partners.ts'
 import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseJson, wholeNumber } from '../../base/schema.ts'
@@ -96,6 +97,10 @@ export function formatInvitation({
  */
 export function parseInvitation(text: string): Invitation {
   const word = text.replace(/\s/g, '').replace(/^https?:[^#]*#(join|device)\//, '')
+  if (word.startsWith(partnerInvitationPrefix))
+    throw new Fault('input/invalid', 'this invitation is for a partner, and not for a member or a server', {
+      hint: 'Use it in your own network: inxt partner add INVITATION',
+    })
   const bytes = Buffer.from(word.slice(invitationPrefix.length), 'base64url')
   const body = bytes.subarray(0, -4)
   const [role, count = 0] = [roles[body[0] ?? 0], body[headBytes - 1]]

@@ -14,7 +14,7 @@ import { challengeLabel } from '../zone/acme-challenges.ts'
 import { openZone, type PackedZone } from '../zone/binary-zone.ts'
 import { packZone } from '../zone/build-zone.ts'
 import type { Rrset } from '../zone/rrset.ts'
-import type { Zone, ZoneNode } from '../zone/zone.ts'
+import { encloserOf, type Zone, type ZoneNode } from '../zone/zone.ts'
 
 /** A copy in binary form. Choosing the sites for which the partner names itself needs no further packing. */
 export interface PackedCopy {
@@ -132,8 +132,9 @@ export function openCopy(source: CopySource): Zone {
       if (source.isAlone || !name.startsWith(challengePrefix)) return node
       // Only the owner knows the DNS-01 challenges of its edges, so SERVFAIL sends an authority there. Clients such
       // as lego store theirs as records, and wait until every name server has them.
-      const isStored = node?.cut ?? node?.rrset(types.TXT) ?? node?.rrset(types.CNAME)
-      return isStored ? node : unknown
+      const stored = node?.rrset(types.TXT) ?? node?.rrset(types.CNAME)
+      const { cut } = node ?? encloserOf(whole, name, apex).node
+      return stored === undefined && cut === undefined ? unknown : node
     },
   }
 }

@@ -1,7 +1,7 @@
 // Turns the invitation of a host into a partnership of the owner.
 
 import { type PartnerCopy, partnerApi, partnerLimits } from '../../base/api/partners.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { zoneFileReason } from './describe-feed.ts'
 import type { FeedOptions } from './feed.ts'
 import type { OwnContent } from './mirror-plan.ts'
@@ -43,13 +43,22 @@ export async function acceptInvitation(
     edges: partnerEdgesOf(host.peers.registered()),
   }
   const call = { key: invitationKey, body }
-  await askAny(edges, edge => callPartner(wire, edge, partnerApi.accept, call))
+  await askAny(edges, edge => callPartner(wire, edge, partnerApi.accept, call)).catch(cause => {
+    if (!isFault(cause)) throw cause
+    // The command puts the address of this edge before the message, so the message must name the partner.
+    const { code, message, meaning, hint } = cause
+    throw new Fault(code, `the request to the partner ${name} failed: ${message}`, { cause, meaning, hint })
+  })
   return { type: 'owner', id, version: 0, name, seed, edges, domains }
 }
 
 function defaultDomains(own: OwnContent): string[] {
-  const isCopyable = (zone: ReturnType<OwnContent['zoneOf']>) => typeof zone !== 'string' || zone === 'generated'
-  return own.domains().filter(domain => isCopyable(own.zoneOf(domain))).sort()
+  const isCopyable = (zone: ReturnType<OwnContent['zoneOf']>) =>
+    typeof zone !== 'string' || zone === 'generated'
+  return own
+    .domains()
+    .filter(domain => isCopyable(own.zoneOf(domain)))
+    .sort()
 }
 
 /** Returns the domains of the team that a partner does not get, each with the reason. */

@@ -20,8 +20,11 @@ const lagMs = 60_000
 export function describeFeed(feed: Feed, date: number): FeedState {
   const answering = feed.links.filter(isAnswering)
   const links = answering.length > 0 ? answering : feed.links
-  const copies = copiesAt(feed, links, date)
   const { quota, used } = links.find(({ holdings }) => holdings !== undefined)?.holdings ?? {}
+  const copies = copiesAt(feed, links, date).map(copy => {
+    const isOffered = copy.kind === 'site' && (copy.state === 'current' || copy.state === 'behind')
+    return isOffered && exceedsTraffic({ quota, used }) ? { ...copy, state: 'refused' as const } : copy
+  })
   const problems = problemsOf(feed, { copies, quota, used }, date)
   const isCurrent =
     problems.length === 0 && copies.every(({ state }) => state === 'current' || state === 'excluded')
@@ -35,6 +38,10 @@ export function describeFeed(feed: Feed, date: number): FeedState {
   }
 }
 
+function exceedsTraffic({ quota, used }: Pick<FeedState, 'quota' | 'used'>): boolean {
+  return quota !== undefined && used !== undefined && used.trafficBytes >= quota.trafficBytes
+}
+
 function problemsOf(
   { owned: { id, name }, links }: Feed,
   { copies, quota, used }: Pick<FeedState, 'copies' | 'quota' | 'used'>,
@@ -46,10 +53,11 @@ function problemsOf(
     problems.push(
       `${name} has newer copies of ${listed(newer)} than this restored network: run \`inxt partner take ${id}\``,
     )
-  const isOverTraffic = quota !== undefined && used !== undefined && used.trafficBytes >= quota.trafficBytes
+  const isOverTraffic = exceedsTraffic({ quota, used })
   if (isOverTraffic)
     problems.push(
-      `the monthly traffic of ${sizeText(quota.trafficBytes)} at ${name} is used up, so it serves no sites`,
+      `the monthly traffic of ${sizeText(quota!.trafficBytes)} at ${name} is used up, so it serves no sites until ` +
+        'the next month (UTC), or until its team raises the quota',
     )
   for (const copy of copies) {
     const isExpected = copy.kind === 'site' && (copy.state === 'excluded' || isOverTraffic)
@@ -62,11 +70,12 @@ function problemsOf(
 }
 
 function copiesAt(feed: Feed, links: readonly Link[], date: number): PartnerCopy[] {
-  const { zones, sites } = feed.plan()
+  const { zones, sites, wildcards } = feed.plan()
   const newer = feed.sent.newer()
   const planned = [
     ...zones.map(zone => zoneCopy(feed, zone, links)),
     ...sites.map(site => siteCopy(site, links)),
+    ...wildcards.map(wildcardCopy),
   ]
   const withLag = (copy: PartnerCopy): PartnerCopy => {
     const isUnexplained = copy.state === 'behind' && copy.reason === undefined && links.every(isAnswering)
@@ -127,6 +136,10 @@ function siteCopy({ name, root, hosts, obstacle }: PlannedSite, links: readonly 
     copiedAt: earliest(all.map(there => there?.held?.at)),
     reason: reason && printableText(reason),
   }
+}
+
+function wildcardCopy(name: string): PartnerCopy {
+  return { kind: 'site', name, state: 'excluded', reason: 'a partner cannot get a wildcard certificate' }
 }
 
 function earliest(dates: readonly (number | undefined)[]): number | undefined {

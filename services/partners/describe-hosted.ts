@@ -31,14 +31,18 @@ export function holdingsOf({ host, mirrors, traffic }: HostedSources, hosted: Ho
 export function describeHosted(sources: HostedSources, hosted: Hosted): Partner {
   const { id, name, quota } = hosted
   const mirror = hosted.endedBy === undefined ? sources.mirrors.get(id) : undefined
-  const copies = mirror === undefined ? [] : copiesOf(mirror)
+  const isOverTraffic = mirror !== undefined && sources.traffic.isOverQuota(id)
+  const copies = mirror === undefined ? [] : copiesOf(mirror, isOverTraffic)
   const problems: string[] = []
   if (mirror?.isOwnerForbidden) problems.push(`the edges of ${name} are not in origin.privateNetworks`)
   else if (mirror?.isOwnerDown)
     problems.push(`all servers of ${name} are down, and only this team answers for it`)
   else if (mirror?.isOwnerSilent) problems.push(`${name} sends no updates, although its servers answer`)
-  if (mirror !== undefined && sources.traffic.isOverQuota(id))
-    problems.push(`${name} has used its monthly traffic of ${sizeText(quota.trafficBytes)}`)
+  if (isOverTraffic)
+    problems.push(
+      `${name} has used its monthly traffic of ${sizeText(quota.trafficBytes)}, so its sites are not served until ` +
+        `the next month (UTC): \`inxt partner quota ${id} --traffic SIZE\` raises it`,
+    )
   const isCurrent = problems.length === 0 && copies.every(({ state }) => state === 'current')
   return {
     id,
@@ -48,6 +52,7 @@ export function describeHosted(sources: HostedSources, hosted: Hosted): Partner 
     nameServer: pairHosts(sources.host.settings['edge.suffix'])[0]!,
     quota,
     used: holdingsOf(sources, hosted).used,
+    expiresAt: hosted.ownerKey === undefined ? hosted.expiresAt : undefined,
     heardAt: mirror?.contact.heardAt,
     copies,
     registrar: [],
@@ -63,7 +68,7 @@ function stateOf(hosted: Hosted, mirror: Mirror | undefined, isCurrent: boolean)
   return isCurrent ? 'current' : 'behind'
 }
 
-function copiesOf(mirror: Mirror): PartnerCopy[] {
+function copiesOf(mirror: Mirror, isOverTraffic: boolean): PartnerCopy[] {
   const { zones, sites } = mirror.copies.describe()
   return [
     ...zones.map(({ name, held, refusal }) => ({
@@ -77,7 +82,9 @@ function copiesOf(mirror: Mirror): PartnerCopy[] {
     ...sites.map(({ name, held, refusal }) => ({
       kind: 'site' as const,
       name,
-      state: copyState(refusal, held !== undefined && (mirror.isOwnerDown || mirror.isApproved(name))),
+      state: isOverTraffic
+        ? ('refused' as const)
+        : copyState(refusal, held !== undefined && (mirror.isOwnerDown || mirror.isApproved(name))),
       copiedAt: held?.at,
       reason: refusal,
     })),

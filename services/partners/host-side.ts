@@ -1,7 +1,7 @@
 // The side of a team that offers space, as its administrators and the rest of its edge use it.
 
 import type { Partner, PartnerEdge } from '../../base/api/partners.ts'
-import { withoutFault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { describeHosted } from './describe-hosted.ts'
 import { HostedTraffic } from './hosted-traffic.ts'
@@ -15,6 +15,11 @@ import { routesForOwners } from './routes-for-owners.ts'
 export type HostSideOptions = Omit<MirrorsOptions, 'traffic'>
 
 type Parts = MirrorsOptions & { readonly mirrors: Mirrors }
+
+interface ChangedQuota {
+  readonly diskBytes?: number | undefined
+  readonly trafficBytes?: number | undefined
+}
 
 const invitationMs = 7 * 86_400_000
 const shareTrafficMs = 30_000
@@ -33,13 +38,14 @@ export class HostSide {
     const traffic = new HostedTraffic(host, partnerships)
     const share = () => traffic.share().catch(withoutFault)
     host.stack.defer(share)
-    host.every(shareTrafficMs, 'counting the traffic of partners', share)
+    partnerships.every(shareTrafficMs, 'counting the traffic of partners', share)
     const mirrors = await Mirrors.open({ ...options, traffic })
     return new HostSide({ ...options, traffic, mirrors })
   }
 
   async invite(quota: Hosted['quota']): Promise<{ id: string; invitation: string; expiresAt: number }> {
     const { host, partnerships } = this.#parts
+    requireUsable(quota)
     const seed = deriveSeed(host.peers.sign, `invitation ${host.date()} ${host.random.next()}`)
     const key = new PartnerKey(seed)
     const id = idOfInvitation(key)
@@ -48,6 +54,19 @@ export class HostSide {
     const edges = partnerEdgesOf(host.peers.registered())
     const invitation = invitationText({ name: host.settings['edge.suffix'], seed, edges, quota, expiresAt })
     return { id, invitation, expiresAt }
+  }
+
+  /** Takes a name or an id. A lower disk quota deletes nothing, and applies to new copies. Fault input/invalid. */
+  async setQuota(partner: string, changed: ChangedQuota): Promise<Partner> {
+    const { partnerships, mirrors } = this.#parts
+    const active = partnerships.hosted().filter(({ endedBy }) => endedBy === undefined)
+    const hosted = partnerships.find(partner, active)
+    const { diskBytes = hosted.quota.diskBytes, trafficBytes = hosted.quota.trafficBytes } = changed
+    const next = { ...hosted, quota: { diskBytes, trafficBytes } }
+    requireUsable(next.quota)
+    await partnerships.put(next)
+    await mirrors.settle()
+    return this.describe(next)
   }
 
   async remove(hosted: Hosted): Promise<Partner> {
@@ -87,4 +106,15 @@ export class HostSide {
   routes(): Routes {
     return routesForOwners(this.#parts)
   }
+}
+
+function requireUsable({ diskBytes, trafficBytes }: Hosted['quota']): void {
+  if (diskBytes > 0 && trafficBytes > 0) return
+  throw new Fault(
+    'input/invalid',
+    `a quota of 0 for ${diskBytes > 0 ? 'traffic' : 'the disk'} allows nothing`,
+    {
+      hint: 'Use a size such as 2GiB. `inxt partner remove` ends a partnership.',
+    },
+  )
 }

@@ -135,7 +135,7 @@ test('a used invitation cannot rename the partner', async () => {
   assert.equal((await host.listed('host'))!.name, owner.suffix)
 })
 
-test('a host that may not contact the owner says so, and does not take over', async () => {
+test('a host that may not contact the owner says so, and does not answer alone', async () => {
   const { world, owner, host, add } = await invited()
   host.wire.permits = () => false
   await assert.rejects(add(), /may not contact the edges of the owner: 192.0.2.1/)

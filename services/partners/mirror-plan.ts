@@ -58,12 +58,15 @@ export interface PlannedSite {
 export interface Plan {
   readonly zones: readonly PlannedZone[]
   readonly sites: readonly PlannedSite[]
+  /** Wildcard hosts with a SITE record. They name the owner, also if other hosts of their site are mirrored. */
+  readonly wildcards: readonly string[]
 }
 
 interface ZoneFacts {
   readonly hosts: ReadonlyMap<string, readonly string[]>
   /** Hosts that MX and SRV records name, with what that means. A partner serves only HTTP. */
   readonly otherUses: ReadonlyMap<string, string>
+  readonly wildcards: readonly string[]
   readonly checked: ReturnType<typeof checkedHosts>
   readonly fingerprint: string
 }
@@ -116,6 +119,7 @@ export class Planner {
     )
     return {
       sites,
+      wildcards: allFacts.flatMap(facts => facts.wildcards),
       zones: zones.map(({ name, own, facts }) => {
         const shown = mirrored.flatMap(site => {
           const hosts = facts?.hosts.get(site.name)
@@ -187,7 +191,7 @@ export class Planner {
 }
 
 function obstacleAt(host: string, zones: readonly ZoneFacts[]): string | undefined {
-  // A wildcard may be an alias of another host, and a wildcard certificate needs the key of the zone.
+  // A wildcard alias would lead visitors to the partner, and a wildcard certificate needs the key of the zone.
   if (!v.is(domainName, host)) return `a partner cannot get a certificate for ${host}`
   const use = zones.find(({ otherUses }) => otherUses.has(host))?.otherUses.get(host)
   return use && `its host ${host} ${use}`
@@ -204,10 +208,14 @@ function factsOf({ source, log }: OwnZone): ZoneFacts {
     const use = type === 'MX' ? 'also receives mail' : 'is the target of an SRV record'
     for (const { data } of entries) otherUses.set(data.split(' ').at(-1)!.slice(0, -1).toLowerCase(), use)
   }
+  const wildcards = log
+    .recordSets()
+    .filter(({ name, type }) => type === 'SITE' && name.split('.')[0] === '*')
+    .map(({ name }) => `${name}.${log.id.domain}`)
   const hosts = new Map<string, string[]>()
   for (const [name, site] of source.hosts?.sites ?? []) {
     const host = nameText(name).slice(0, -1).toLowerCase()
-    hosts.set(site, [...(hosts.get(site) ?? []), host])
+    if (!wildcards.includes(host)) hosts.set(site, [...(hosts.get(site) ?? []), host])
   }
   const { around, keys } = source
   // A publication changes a zone only through a DNSLink record.
@@ -216,7 +224,7 @@ function factsOf({ source, log }: OwnZone): ZoneFacts {
     around.unlinked?.includes(site) ? !cid : cid,
   ])
   const fingerprint = hash('sha256', JSON.stringify([log.digest, keys.length, { ...around, sites }]))
-  const facts = { hosts, otherUses, checked: checkedHosts(source), fingerprint }
+  const facts = { hosts, otherUses, wildcards, checked: checkedHosts(source), fingerprint }
   knownFacts.set(source, facts)
   return facts
 }

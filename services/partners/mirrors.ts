@@ -50,6 +50,7 @@ export class Mirrors {
   /** Tasks that are running, as their kind and partnership. */
   readonly #running = new Set<string>()
   #files!: Record<'zones' | 'sites', StateFile<unknown>>
+  #hasHadMirrors = false
 
   private constructor(options: MirrorsOptions) {
     this.#options = options
@@ -57,12 +58,14 @@ export class Mirrors {
   }
 
   static async open(options: MirrorsOptions): Promise<Mirrors> {
-    const { host } = options
+    const { host, partnerships } = options
     const all = new Mirrors(options)
     await all.#restore()
     // A domain that the host has just added must not wait for the next round.
     host.peers.onChange(() => all.#update())
-    host.every(1000, 'serving the copies of partners', async () => all.#round())
+    // A damaged table may lack the partnerships of these copies.
+    if (all.#mirrors.size > 0) partnerships.startTimers()
+    partnerships.every(1000, 'serving the copies of partners', async () => all.#round())
     all.#update()
     return all
   }
@@ -113,7 +116,10 @@ export class Mirrors {
       const held = await Promise.all(saved.map(([, zone]) => restoreZone(zone).catch(withoutFault)))
       this.#add(id, { copies, contact, zones: held.filter(zone => zone !== undefined) })
     }
-    host.stack.defer(async () => void (await Promise.all([zones.close(), sites.close()])))
+    host.stack.defer(async () => {
+      // Closing writes the files, which an edge without copies does not need.
+      if (this.#hasHadMirrors) await Promise.all([zones.close(), sites.close()])
+    })
   }
 
   #add(id: string, restored?: Restored): Mirror {
@@ -142,6 +148,7 @@ export class Mirrors {
     }
     const mirror = new Mirror(terms, copies, restored?.contact)
     this.#mirrors.set(id, mirror)
+    this.#hasHadMirrors = true
     return mirror
   }
 
@@ -186,9 +193,10 @@ export class Mirrors {
         continue
       }
       const owner = this.#options.partnerships.hostedById(id)?.name ?? ''
+      const isOverTraffic = this.#options.traffic.isOverQuota(id)
       this.#start(`fetch ${id}`, () => mirror.copies.work())
       this.#start(`probe ${id}`, () => mirror.probe())
-      this.#start(`report ${id}`, () => this.#alarms.report(owner, mirror))
+      this.#start(`report ${id}`, () => this.#alarms.report(owner, mirror, isOverTraffic))
       this.#files.sites.touch()
     }
   }

@@ -7,6 +7,8 @@ import type { Mirror } from './mirror.ts'
 export interface OwnerNews {
   readonly owner: string
   readonly isDown: boolean
+  /** Whether the traffic quota is used up, so that the host serves no sites. */
+  readonly isOverTraffic: boolean
 }
 
 export interface AlarmOptions {
@@ -30,14 +32,14 @@ export class OwnerAlarms {
   }
 
   /** Calls for one mirror must not overlap. */
-  async report(owner: string, mirror: Mirror): Promise<void> {
+  async report(owner: string, mirror: Mirror, isOverTraffic: boolean): Promise<void> {
     const { host, tell, isInCharge } = this.#options
     const { downSinceAt, isReported = false } = mirror.contact
     const isDown = downSinceAt !== undefined && (isReported || host.date() - downSinceAt >= reportAfterMs)
     if (isDown === isReported || host.clock.now() < (this.#retryAt.get(mirror) ?? 0)) return
     const webhook = mirror.copies.offer?.webhook
     const mustTell = webhook !== undefined && isInCharge() && !host.mayBeTrial()
-    if (mustTell && !(await tell(webhook, { owner, isDown })))
+    if (mustTell && !(await tell(webhook, { owner, isDown, isOverTraffic })))
       this.#retryAt.set(mirror, host.clock.now() + retryMs)
     else mirror.setReported(isDown)
   }

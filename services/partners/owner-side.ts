@@ -6,6 +6,7 @@ import {
   type PartnerItem,
   type PartnerWebhook,
   partnerApi,
+  type Withdrawal,
 } from '../../base/api/partners.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
@@ -47,14 +48,16 @@ export class OwnerSide {
   readonly #fetcher: NewerFetcher
 
   constructor(options: OwnerSideOptions) {
-    const { host, own, store } = options
+    const { host, own, store, partnerships } = options
     this.#options = { ...options, planner: new Planner(host, own, store) }
     this.#advice = new RegistrarAdvice(own, () => this.#active())
     this.#fetcher = new NewerFetcher(options)
-    host.every(1000, 'updating partners', () => this.#round())
-    host.every(tellEveryMs, 'telling former partners', () => this.#forEach(owned => this.#tellEnd(owned)))
+    partnerships.every(1000, 'updating partners', () => this.#round())
+    partnerships.every(tellEveryMs, 'telling former partners', () =>
+      this.#forEach(owned => this.#tellEnd(owned)),
+    )
     // The NS set of a zone follows the parent, and resolvers that prefer it must find the partner there too.
-    host.every(lookUpEveryMs, 'looking up the name servers of partners', () =>
+    partnerships.every(lookUpEveryMs, 'looking up the name servers of partners', () =>
       this.#forEach(owned => this.#advice.lookUp(owned)),
     )
   }
@@ -114,9 +117,7 @@ export class OwnerSide {
     const feed = this.#feedOf(owned)
     if (feed !== undefined) {
       const state = describeFeed(feed, this.#options.host.date())
-      const held = state.copies.filter(({ kind, copiedAt }) => kind === 'zone' && copiedAt !== undefined)
-      const domains = held.map(zone => zone.name)
-      return { ...common, ...state, registrar: this.#advice.additions(owned, domains) }
+      return { ...common, ...state, registrar: this.#advice.additions(owned, heldZones(state.copies)) }
     }
     const problems: string[] = []
     if (owned.endedBy === 'host' && !owned.isRemoved)
@@ -130,19 +131,21 @@ export class OwnerSide {
   }
 
   /**
-   * Takes a site from all partners, unless `root` is a static version. Returns those that may still serve it, or
-   * undefined if only the edge in charge can tell.
+   * Withdraws a site from all partners, unless `root` is a static version. Returns undefined if only the edge in charge
+   * knows the result.
    */
-  async withdraw(label: string, root?: string): Promise<string[] | undefined> {
+  async withdraw(label: string, root?: string): Promise<Withdrawal | undefined> {
     const { planner, isInCharge } = this.#options
     const concerned = this.#active().filter(owned => this.#mayHave(owned, label))
-    if (concerned.length === 0 || (root !== undefined && (await planner.isStatic(root)))) return []
+    if (concerned.length === 0 || (root !== undefined && (await planner.isStatic(root))))
+      return { left: [], unreached: [] }
     // Every edge notes it, because any of them may be in charge a moment later.
     planner.withdraw(label)
     if (!isInCharge()) return undefined
     const feeds = concerned.flatMap(owned => this.#feedOf(owned) ?? [])
     const taken = await Promise.all(feeds.map(feed => this.#syncAll(feed)))
-    return feeds.filter((_, i) => !taken[i]).map(feed => feed.owned.name)
+    const names = feeds.map(feed => feed.owned.name)
+    return { left: names.filter((_, i) => taken[i]), unreached: names.filter((_, i) => !taken[i]) }
   }
 
   /** Returns the edges of the partners that may order a certificate for a host. */
@@ -160,6 +163,12 @@ export class OwnerSide {
     return this.#active().some(({ edges }) =>
       edges.some(edge => edge.address === address || edge.ipv6 === address),
     )
+  }
+
+  /** Returns the domains that a partner holds, and whose parent zones are known to lack its name server. */
+  undelegated({ id, copies }: Partner): string[] {
+    const owned = this.#active().find(one => one.id === id)
+    return owned === undefined ? [] : this.#advice.confirmedMissing(owned, heldZones(copies))
   }
 
   /** Whether a name server belongs to a partner that gets the domain. */
@@ -254,4 +263,10 @@ export class OwnerSide {
     }
     await partnerships.put({ ...this.#present(owned), isTold: true })
   }
+}
+
+function heldZones(copies: Partner['copies']): string[] {
+  return copies
+    .filter(({ kind, copiedAt }) => kind === 'zone' && copiedAt !== undefined)
+    .map(({ name }) => name)
 }

@@ -9,7 +9,7 @@ import {
   type KeyObject,
 } from 'node:crypto'
 import * as v from 'valibot'
-import { amounts, domainName, partnerEdges } from '../../base/api/partners.ts'
+import { amounts, domainName, partnerEdges, partnerInvitationPrefix } from '../../base/api/partners.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { type Infer, parseJson, wholeNumber } from '../../base/schema.ts'
@@ -28,7 +28,6 @@ const invitation = v.object({
 
 export type PartnerInvitation = Infer<typeof invitation>
 
-const invitationPrefix = 'inxtpartner1_'
 /** RFC 8410 §7. */
 const pkcs8Prefix = '302e020100300506032b657004220420'
 const nonceBytes = 12
@@ -88,15 +87,15 @@ export function deriveSeed(sign: Sign, purpose: string): string {
 
 export const idOfInvitation = (key: PartnerKey): string => hash('sha256', key.peer).slice(0, 8)
 
-export const isInvitation = (text: string): boolean => text.trim().startsWith(invitationPrefix)
+export const isInvitation = (text: string): boolean => text.trim().startsWith(partnerInvitationPrefix)
 
 export function invitationText(terms: PartnerInvitation): string {
-  return invitationPrefix + Buffer.from(JSON.stringify(terms)).toString('base64url')
+  return partnerInvitationPrefix + Buffer.from(JSON.stringify(terms)).toString('base64url')
 }
 
 /** Fault input/invalid, which does not quote the text. */
 export function parseInvitation(text: string): PartnerInvitation {
-  const json = Buffer.from(text.trim().slice(invitationPrefix.length), 'base64url').toString('utf8')
+  const json = Buffer.from(text.trim().slice(partnerInvitationPrefix.length), 'base64url').toString('utf8')
   try {
     return parseJson(invitation, json, 'input/invalid', 'the invitation')
   } catch {

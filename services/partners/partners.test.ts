@@ -17,6 +17,7 @@ const dayMs = 86_400_000
 const roomy = { diskBytes: 1_000_000, trafficBytes: 1_000_000 }
 const failure = `rcode ${rcodes.SERVFAIL}`
 const refusal = `rcode ${rcodes.REFUSED}`
+const untouched = { left: [], unreached: [] }
 const blog = `blog.${domain}`
 const page = (text: string) => ({
   'index.html': text,
@@ -27,7 +28,8 @@ const page = (text: string) => ({
 /** `example.com` and `www` show the site `shop`. The site `blog` has functions. */
 async function partnered({ quota = roomy, records = [] as string[] } = {}) {
   const world = new World()
-  const [owner, host] = [await world.add(), await world.add()]
+  const owner = await world.add()
+  const host = await world.add()
   const lines = ['@ MX 10 mail.example.com.', 'mail A 198.51.100.25', 'blog SITE blog', ...records]
   owner.log = await signedLog(await logWith(...lines))
   await owner.publish('shop', page('first'))
@@ -61,7 +63,7 @@ function requireValid(host: Team, name: string, type: number, date: number): voi
 }
 
 /** Returns the calls of an owner that does not run this code. */
-async function stranger(world: World, host: Team) {
+async function otherOwner(world: World, host: Team) {
   const team = await world.add()
   const { invitation } = await host.call(partnerApi.invite, { body: { quota: roomy } })
   const { seed, edges } = parseInvitation(invitation)
@@ -130,7 +132,8 @@ describe('while both teams are healthy', () => {
 
   test('a record with a health check fails over at the host too', async () => {
     const { world, owner, host } = await partnered()
-    const [usual, backup] = ['198.51.100.1', '198.51.100.2']
+    const usual = '198.51.100.1'
+    const backup = '198.51.100.2'
     owner.log = await edited(owner.log!, draft => {
       draft.add('api', 'A', { ttlS: 60, data: usual, check: 'tcp:80' })
       draft.add('api', 'A', { ttlS: 60, data: backup, isBackup: true })
@@ -179,6 +182,46 @@ describe('while both teams are healthy', () => {
     assert.equal(host.addressesOf(`_acme-challenge.${domain}`), failure)
   })
 
+  test('the host answers a DNS-01 challenge only if its copy has it', async () => {
+    const records = [
+      '_acme-challenge.mail TXT token',
+      '_acme-challenge.app CNAME acme.example.net.',
+      '_acme-challenge.other A 198.51.100.9',
+      'child NS ns.example.net.',
+    ]
+    const { world, host } = await partnered({ records })
+    const kindAt = (label: string) => host.lookUp(`_acme-challenge.${label}.${domain}`, types.TXT).kind
+    assert.deepEqual(['mail', 'www', 'other', 'child'].map(kindAt), ['answer', 'error', 'error', 'referral'])
+    requireValid(host, `_acme-challenge.mail.${domain}`, types.TXT, world.date())
+    requireValid(host, `_acme-challenge.app.${domain}`, types.CNAME, world.date())
+  })
+
+  test('a name server that the registrar lacks is a problem', async () => {
+    const { world, owner, host } = await partnered()
+    assert.deepEqual(owner.problems, [], 'the parent has not answered yet')
+    owner.nameServers = [`a.ns.${owner.suffix}`]
+    await world.pass(3)
+    assert.deepEqual(owner.problems, [
+      `the registrar of ${domain} lacks the name server a.ns.${host.suffix} of its partner`,
+    ])
+    owner.nameServers.push(`a.ns.${host.suffix}`)
+    await world.pass(3)
+    assert.deepEqual([owner.problems, host.problems], [[], []])
+  })
+
+  test('a wildcard host stays with the owner, and the other hosts of its site are mirrored', async () => {
+    const { world, owner, host } = await partnered({ records: ['*.apps SITE shop'] })
+    assert.deepEqual(await statesOf(owner), [
+      `site *.apps.${domain} excluded`,
+      'site blog excluded',
+      'site shop current',
+      `zone ${domain} current`,
+    ])
+    assert.equal(host.addressesOf(domain), host.address)
+    assert.equal(host.addressesOf(`one.apps.${domain}`), owner.address)
+    requireValid(host, `*.apps.${domain}`, types.A, world.date())
+  })
+
   for (const [record, reason] of [
     ['* CNAME example.com.', /cannot get a certificate/],
     ['lists MX 10 example.com.', /also receives mail/],
@@ -189,6 +232,53 @@ describe('while both teams are healthy', () => {
       assert.match((await owner.listed('owner'))!.copies.find(({ name }) => name === 'shop')!.reason!, reason)
       assert.equal(host.addressesOf(domain), owner.address)
     })
+})
+
+describe('a domain without a record log', () => {
+  async function invited() {
+    const world = new World()
+    const owner = await world.add()
+    const host = await world.add()
+    owner.otherZones.set(domain, 'generated').set('file.example', 'file').set('new.example', 'waiting')
+    await owner.publish('shop', page('first'))
+    const { invitation } = await host.call(partnerApi.invite, { body: { quota: roomy } })
+    return { world, owner, host, invitation }
+  }
+
+  test('is copied once its log has begun, and the domains that are left out are named', async () => {
+    const { world, owner, host, invitation } = await invited()
+    const { copies } = await owner.call(partnerApi.add, { body: { partner: invitation } })
+    assert.deepEqual(
+      copies.map(({ name, state }) => `${name} ${state}`),
+      [`${domain} behind`, 'file.example excluded', 'new.example excluded'],
+    )
+    assert.match(copies[0]!.reason!, /inxt partner add/)
+    assert.match(copies[1]!.reason!, /zone file/)
+    owner.log = await logWith()
+    owner.otherZones.delete(domain)
+    await world.pass(15)
+    assert.deepEqual([host.addressesOf(domain), await textAt(host)], [host.address, 'first'])
+  })
+
+  test('can be chosen, unless it has a zone file', async () => {
+    const { owner, invitation } = await invited()
+    const add = (name: string) =>
+      owner.call(partnerApi.add, { body: { partner: invitation, domains: [name] } })
+    await assert.rejects(add('file.example'), /is served from a zone file/)
+    assert.deepEqual(
+      (await add(domain)).copies.map(({ name }) => name),
+      [domain],
+    )
+  })
+})
+
+test('a network without partners runs no timers for them, and writes no copies', async () => {
+  const team = await new World().add()
+  await team.stop()
+  await team.start()
+  assert.deepEqual([team.timers, team.closedFiles], [[], []])
+  await team.call(partnerApi.invite, { body: { quota: roomy } })
+  assert.equal(team.timers.length, 6)
 })
 
 describe('a host leaves the answers within 30 s, which is a minute with the TTL', () => {
@@ -253,7 +343,7 @@ describe('when the owner is gone', () => {
       for (const type of [types.A, types.MX, types.CAA]) requireValid(host, name, type, world.date())
     await world.pass(5)
     assert.match(`${host.problems}`, /all servers of cdn.team1.org are down/)
-    assert.deepEqual(host.news, [{ owner: owner.suffix, isDown: true }])
+    assert.deepEqual(host.news, [{ owner: owner.suffix, isDown: true, isOverTraffic: false }])
 
     await owner.start()
     await world.pass(15)
@@ -264,6 +354,14 @@ describe('when the owner is gone', () => {
     ])
     assert.deepEqual([host.problems, host.news.map(({ isDown }) => isDown)], [[], [true, false]])
     requireValid(host, domain, types.A, world.date() + 14 * dayMs)
+  })
+
+  test('the message says if the traffic quota keeps the sites offline', async () => {
+    const { world, owner, host } = await partnered()
+    host.partners.hosting.countTraffic(host.table.labelOf(domain)!, roomy.trafficBytes)
+    await owner.stop()
+    await world.pass(60)
+    assert.deepEqual(host.news, [{ owner: owner.suffix, isDown: true, isOverTraffic: true }])
   })
 
   test('a test restore changes nothing at the host', async () => {
@@ -278,12 +376,14 @@ describe('when the owner is gone', () => {
 describe('after a restore from an older backup', () => {
   async function restored() {
     const { world, owner, host } = await partnered()
-    const [files, log, root] = [owner.network.snapshotOfFiles(), owner.log, owner.roots.get('shop')!]
+    const restoreFiles = owner.network.snapshotOfFiles()
+    const { log } = owner
+    const root = owner.roots.get('shop')!
     const newer = await owner.publish('shop', page('second'))
     owner.log = await edited(owner.log!, adding('new A 198.51.100.7'))
     await world.pass(15)
     await owner.stop()
-    files()
+    restoreFiles()
     owner.log = log
     owner.roots.set('shop', root)
     await owner.store.erase(newer)
@@ -341,10 +441,16 @@ describe('a site that stops being static', () => {
   test('has left the host when the withdrawal returns, and a static version contacts nobody', async () => {
     const { world, owner, host } = await partnered()
     const count = host.received.length
-    assert.deepEqual(await owner.partners.owning.withdraw('shop', await owner.upload(page('second'))), [])
+    assert.deepEqual(
+      await owner.partners.owning.withdraw('shop', await owner.upload(page('second'))),
+      untouched,
+    )
     assert.equal(host.received.length, count)
     const proxied = await owner.upload({ _redirects: '/* https://origin.example/:splat 200\n' })
-    assert.deepEqual(await owner.partners.owning.withdraw('shop', proxied), [])
+    assert.deepEqual(await owner.partners.owning.withdraw('shop', proxied), {
+      left: [host.suffix],
+      unreached: [],
+    })
     assert.deepEqual([host.addressesOf(domain), await textAt(host)], [owner.address, 'status 421'])
     await world.pass(3)
     assert.equal(host.store.blocks.size, 0)
@@ -363,7 +469,7 @@ describe('a site that stops being static', () => {
   test('names a host that cannot be reached, which drops it later', async () => {
     const { world, owner, host } = await partnered()
     host.isReachable = false
-    assert.deepEqual(await owner.partners.owning.withdraw('shop'), [host.suffix])
+    assert.deepEqual(await owner.partners.owning.withdraw('shop'), { left: [], unreached: [host.suffix] })
     owner.withRules.add('shop')
     host.isReachable = true
     await world.pass(140)
@@ -393,11 +499,11 @@ describe('an owner with two edges', () => {
     assert.equal((await other.listed('owner'))!.state, 'current')
   })
 
-  test('keeps a site withdrawn when the other edge takes over', async () => {
+  test('keeps a site withdrawn after a failover to the other edge', async () => {
     const { world, host, leader, other } = await withTwoEdges()
-    assert.deepEqual(await other.partners.owning.withdraw('shop', other.roots.get('shop')), [])
+    assert.deepEqual(await other.partners.owning.withdraw('shop', other.roots.get('shop')), untouched)
     assert.equal(await other.partners.owning.withdraw('shop'), undefined)
-    assert.deepEqual(await leader.partners.owning.withdraw('shop'), [])
+    assert.deepEqual(await leader.partners.owning.withdraw('shop'), { left: [host.suffix], unreached: [] })
     await leader.stop()
     await world.pass(30)
     assert.deepEqual([await textAt(host), host.addressesOf(domain)], ['status 421', other.address])
@@ -449,7 +555,7 @@ describe('the host keeps control', () => {
   test('no owner gets a name that the host or another owner has, or one above or below it', async () => {
     const { world, host } = await partnered()
     host.network.claims = [{ name: 'own.example.net' } as ClaimEntry]
-    const { offer, putZone } = await stranger(world, host)
+    const { offer, putZone } = await otherOwner(world, host)
     const taken = [
       host.suffix,
       `shop.${host.suffix}`,
@@ -477,7 +583,7 @@ describe('the host keeps control', () => {
 
   test("an owner can neither run code at the host, nor have the host's files served by their hash", async () => {
     const { world, host } = await partnered()
-    const { team, offer, putZone } = await stranger(world, host)
+    const { team, offer, putZone } = await otherOwner(world, host)
     const roots = {
       'does not deliver': await host.publish('intranet', { 'index.html': 'salaries' }),
       'has functions': await team.upload({ '_functions.json': '{}' }),
@@ -504,15 +610,47 @@ describe('the host keeps control', () => {
     assert.deepEqual([host.store.blocks.size, host.addressesOf(domain)], [before, owner.address])
   })
 
+  test('sites beyond the traffic quota are shown as refused, and return when it is raised', async () => {
+    const { world, owner, host } = await partnered()
+    host.partners.hosting.countTraffic(host.table.labelOf(domain)!, roomy.trafficBytes)
+    await world.pass(10)
+    for (const { copies, problems } of [(await owner.listed('owner'))!, (await host.listed('host'))!]) {
+      assert.equal(copies.find(({ name }) => name === 'shop')!.state, 'refused')
+      assert.match(`${problems}`, /until the next month/)
+    }
+    const trafficBytes = 2 * roomy.trafficBytes
+    await host.call(partnerApi.setQuota, { body: { partner: owner.suffix, quota: { trafficBytes } } })
+    await world.pass(30)
+    const { state, quota } = (await owner.listed('owner'))!
+    assert.deepEqual(
+      [state, quota, host.addressesOf(domain)],
+      ['current', { ...roomy, trafficBytes }, host.address],
+    )
+  })
+
+  test('an invitation needs a quota above 0, and is listed with its expiry', async () => {
+    const host = await new World().add()
+    const invite = (trafficBytes: number) =>
+      host.call(partnerApi.invite, { body: { quota: { ...roomy, trafficBytes } } })
+    await assert.rejects(invite(0), /a quota of 0 for traffic/)
+    const { id, expiresAt } = await invite(1)
+    assert.equal((await host.listed('host'))!.expiresAt, expiresAt)
+    await assert.rejects(
+      host.call(partnerApi.setQuota, { body: { partner: id, quota: { diskBytes: 0 } } }),
+      /a quota of 0 for the disk/,
+    )
+  })
+
   test('an invitation works once, and not after its revocation or its end', async () => {
     const { world, owner, host, invitation } = await partnered()
     const other = await world.add()
     other.log = owner.log
     const add = (partner: string) => other.call(partnerApi.add, { body: { partner } })
     const invite = () => host.call(partnerApi.invite, { body: { quota: roomy } })
-    await assert.rejects(add(invitation), /used or revoked/)
+    await assert.rejects(add(invitation), /request to the partner cdn.team2.org failed: .*used or revoked/)
     await assert.rejects(add(invitation.slice(0, -9)), /incomplete or damaged/)
-    const [revoked, late] = [await invite(), await invite()]
+    const revoked = await invite()
+    const late = await invite()
     assert.equal(idOfInvitation(new PartnerKey(parseInvitation(revoked.invitation).seed)), revoked.id)
     await host.call(partnerApi.remove, { body: { partner: revoked.id } })
     await assert.rejects(add(revoked.invitation), /used or revoked/)

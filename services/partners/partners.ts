@@ -47,7 +47,7 @@ export class Partners {
     this.#partnerships = partnerships
     this.hosting = hosting
     this.owning = new OwnerSide({ ...options, partnerships, isInCharge: () => isInCharge(host) })
-    host.every(2000, 'reporting the problems of partners', async () => this.#report())
+    partnerships.every(2000, 'reporting the problems of partners', async () => this.#report())
   }
 
   static async open(options: PartnersOptions): Promise<Partners> {
@@ -91,6 +91,7 @@ export class Partners {
         return { partners: this.#list() }
       }),
       ...serve(partnerApi.invite, inCharge, ({ body }) => hosting.invite(body.quota)),
+      ...serve(partnerApi.setQuota, inCharge, ({ body }) => hosting.setQuota(body.partner, body.quota)),
       ...serve(partnerApi.add, inCharge, ({ body }) => owning.add(body)),
       ...serve(partnerApi.remove, inCharge, ({ body }) => {
         const found = partnerships.find(body.partner, [...partnerships.hosted(), ...partnerships.owned()])
@@ -104,7 +105,7 @@ export class Partners {
         return {}
       }),
       ...serve(partnerApi.prepare, publishers, async ({ params, caller }) => ({
-        unreached: await owning.withdraw(params.name, caller.grant.root),
+        ...(await owning.withdraw(params.name, caller.grant.root)),
       })),
       ...serve(partnerApi.ready, () => ({ isReady: this.#own.isReady() })),
       ...serve(partnerApi.challenges, async ({ params: { host } }) => {
@@ -144,7 +145,8 @@ export class Partners {
 
   #report(): void {
     const now = this.#host.clock.now()
-    const troubled = (isInCharge(this.#host) ? this.#list() : [])
+    const partners = isInCharge(this.#host) ? this.#list() : []
+    const troubled = partners
       .map(partner => ({ ...partner, key: `${partner.role} ${partner.id}` }))
       .filter(
         ({ problems, state, registrar }) =>
@@ -160,7 +162,16 @@ export class Partners {
       const hint = [...removal, '`inxt partner list` shows the details.'].join(' ')
       return causes.map(cause => ({ subject: name, cause, hint }))
     })
-    this.#host.setProblem('partner', findings)
+    const owned = partners.filter(({ role }) => role === 'owner')
+    this.#host.setProblem('partner', [...findings, ...owned.flatMap(one => this.#registrarFindings(one))])
+  }
+
+  #registrarFindings(partner: Partner) {
+    return this.owning.undelegated(partner).map(domain => ({
+      subject: domain,
+      cause: `the registrar of ${domain} lacks the name server ${partner.nameServer} of its partner`,
+      hint: `Add ${partner.nameServer} at the registrar, beside your own. \`inxt partner list\` checks it again.`,
+    }))
   }
 }
 

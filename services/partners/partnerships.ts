@@ -77,6 +77,8 @@ function replaces(one: Statement, known: Statement): boolean {
 export class Partnerships {
   readonly #host: BaseHost
   #table!: SharedStatements<Statement>
+  /** Timers that wait for the first partnership or invitation. Undefined once they run. */
+  #deferred: Parameters<BaseHost['every']>[] | undefined = []
 
   private constructor(host: BaseHost) {
     this.#host = host
@@ -90,8 +92,22 @@ export class Partnerships {
       subjectOf,
       judge: (_, one, known) => (all.#isNeeded(one) && (!known || replaces(one, known)) ? 'new' : 'old'),
       isNeeded: (_, one) => all.#isNeeded(one),
+      onAdded: () => all.startTimers(),
     })
+    if (all.#table.labels().length > 0) all.startTimers()
     return all
+  }
+
+  /** Like `BaseHost.every`, but a network that has never had a partner runs no timer. */
+  every(...timer: Parameters<BaseHost['every']>): void {
+    if (this.#deferred === undefined) this.#host.every(...timer)
+    else this.#deferred.push(timer)
+  }
+
+  startTimers(): void {
+    const timers = this.#deferred ?? []
+    this.#deferred = undefined
+    if (!this.#host.stack.disposed) for (const timer of timers) this.#host.every(...timer)
   }
 
   /** Leaves out invitations that have expired. */

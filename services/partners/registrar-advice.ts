@@ -24,6 +24,13 @@ export class RegistrarAdvice {
       .map(domain => `Add the name server ${nameServerOf(owned)} to those of ${domain}.`)
   }
 
+  /** Like `additions`, but returns domains, and omits those whose parent has not answered. */
+  confirmedMissing(owned: Owned, held: readonly string[]): string[] {
+    return this.#undelegated(owned).filter(
+      domain => held.includes(domain) && (this.#own.nameServersOf(domain) ?? []).length > 0,
+    )
+  }
+
   /** `former` are domains that the partner no longer has. */
   removals(owned: Owned, former: readonly string[]): string[] {
     return this.#lame(owned, former).map(

@@ -103,6 +103,11 @@ export class Team {
   readonly received: string[] = []
   readonly news: OwnerNews[] = []
   readonly challenges: string[] = []
+  /** Domains besides `example.com`, none of which has a record log. */
+  readonly otherZones = new Map<string, 'generated' | 'file' | 'waiting'>()
+  /** Names of the timers that have started, and of the state files that were closed. */
+  readonly timers: string[] = []
+  readonly closedFiles: string[] = []
   log: ChangeLog | undefined
   nameServers: string[] = []
   problems: string[] = []
@@ -145,6 +150,18 @@ export class Team {
         },
       },
     )
+    const { every, openStateFile } = host
+    const recorders: Pick<Host, 'every' | 'openStateFile'> = {
+      every: (intervalMs, what, task) => {
+        this.timers.push(what)
+        every(intervalMs, what, task)
+      },
+      openStateFile: async (name, codec) => {
+        const file = await openStateFile(name, codec)
+        return { ...file, close: () => file.close().then(() => void this.closedFiles.push(name)) }
+      },
+    }
+    Object.assign(host, recorders)
     const tell = async (_: unknown, news: OwnerNews): Promise<boolean> => this.news.push(news) > 0
     this.partners = await Partners.open({ host, own: this.#own(), store: this.store, wire: this.wire, tell })
     this.#routes = this.partners.routes({
@@ -287,8 +304,10 @@ export class Team {
   #own(): OwnContent {
     return {
       isReady: () => this.isReady,
-      domains: () => (this.log ? [domain] : []),
-      zoneOf: name => (this.hasZone ? (name === domain && this.#zoneOf()) || 'released' : 'waiting'),
+      domains: () => [...(this.log ? [domain] : []), ...this.otherZones.keys()],
+      zoneOf: name =>
+        this.otherZones.get(name) ??
+        (this.hasZone ? (name === domain && this.#zoneOf()) || 'released' : 'waiting'),
       rootOf: label => this.roots.get(label),
       obstacleOf: label => (this.withRules.has(label) ? 'it has rules' : undefined),
       nameServersOf: () => this.nameServers,

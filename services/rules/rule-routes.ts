@@ -1,5 +1,6 @@
 // The routes that list, add and remove the rules of a site.
 
+import type { Withdrawal } from '../../base/api/partners.ts'
 import { isInForce, type RuleChange, ruleApi, ruleChange } from '../../base/api/rules.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
@@ -12,8 +13,8 @@ import type { Host } from '../host.ts'
 import { requireRoom, requireSigned } from './rule-statements.ts'
 import type { RuleStore } from './rules.ts'
 
-/** Takes a site from the partners, and returns those that could not be reached. */
-export type LeavePartners = (label: string) => Promise<readonly string[] | undefined>
+/** Withdraws a site from the partners. */
+export type LeavePartners = (label: string) => Promise<Withdrawal | undefined>
 
 export function ruleRoutes(host: Host, store: RuleStore, leavePartners?: LeavePartners): Routes {
   return {
@@ -24,9 +25,9 @@ export function ruleRoutes(host: Host, store: RuleStore, leavePartners?: LeavePa
     ...serve(ruleApi.change, signers(host), async ({ params: { name }, body: change }) => {
       await store.requireKnown()
       requireAcceptable(name, change, store.changesOf(name), store.now())
-      const unreachedPartners = change.rule && (await leavePartners?.(name))
+      const withdrawal = change.rule && (await leavePartners?.(name))
       await store.add(name, change)
-      return { unreachedPartners }
+      return { leftPartners: withdrawal?.left, unreachedPartners: withdrawal?.unreached }
     }),
   }
 }

@@ -8,6 +8,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { unlessMissing, writeWhole } from '../../base/io/file.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { providerAddress, recordIn } from '../e2e/domain-lab.ts'
 import { webHost } from '../e2e/https-lab.ts'
 import { stopProcess, until } from '../harness/processes.ts'
@@ -43,9 +44,9 @@ describe('a partner keeps a team online', () => {
 
   const at = (...path: string[]): string => join(teams.lab.namespace.folder, ...path)
   /** Runs a command with the key of the owner's edge. */
-  const onServer = (words: string): Promise<string> => teams.on(owner, `${words} --data ${owner.data}`)
+  const onServer = (args: string): Promise<string> => teams.on(owner, `${args} --data ${owner.data}`)
   /** Runs a command as the administrator who joined on that machine. */
-  const asMember = (words: string, input = ''): Promise<string> => teams.on(owner, words, input)
+  const asMember = (args: string, input = ''): Promise<string> => teams.on(owner, args, input)
 
   async function publish(name: string, page: string, more = {}, options = ''): Promise<string> {
     const files = {
@@ -217,8 +218,11 @@ describe('a partner keeps a team online', () => {
   })
 
   test('an older backup names what is newer at the partner, and takes it', async () => {
-    const place = `--address ${owner.address} --listen ${owner.address}`
-    assert.match(await onServer(`edge restore ./old.tar.gz ${place} --original-is-gone`), /inxt partner list/)
+    const addresses = `--address ${owner.address} --listen ${owner.address}`
+    assert.match(
+      await onServer(`edge restore ./old.tar.gz ${addresses} --original-is-gone`),
+      /inxt partner list/,
+    )
     await teams.resume(owner)
     await until('the newer copies are named', 60_000, async () => {
       const newer = (await teams.partnerOf(owner)).copies.filter(({ state }) => state === 'newer')
@@ -243,5 +247,46 @@ describe('a partner keeps a team online', () => {
     const files = await filesOfHost()
     for (const needle of ['the last version', 'mail.example.com'])
       assert.deepEqual(pathsWith(files, needle), [])
+  })
+
+  test('a domain that was only claimed gets a partner too, and keeps its answers', async () => {
+    const domain = 'claimed.com'
+    const claim = await onServer(`domain claim ${domain} shop --yes --json`)
+    const servers: NameServer[] = JSON.parse(claim).servers
+    await teams.register(domain, servers.map(server => `${domain}. NS ${server.host}.\n`).join(''))
+    const answersOf = async ({ address }: { address: string }): Promise<string> => {
+      const names = [domain, `www.${domain}`]
+      return (await teams.lab.dig(address, '+short', ...names)).trim()
+    }
+    const untilNamed = (team: { address: string }) =>
+      until(`${team.address} names itself`, 120_000, async () => {
+        assert.equal(await answersOf(team), `${team.address}\n${team.address}`)
+        return true
+      })
+    await untilNamed(owner)
+    const { invitation } = JSON.parse(await teams.on(host, `partner invite --json --data ${host.data}`))
+    const output = await onServer(`partner add ${invitation} --yes`)
+    console.log(output)
+    assert.match(output, /zone +claimed.com +current/)
+    assert.equal(await answersOf(owner), `${owner.address}\n${owner.address}`)
+    await untilNamed(host)
+
+    await onServer(`domain dns add ${domain} _acme-challenge.mail TXT token`)
+    await until('the partner has the challenge', 30_000, async () => {
+      assert.match(await teams.lab.dig(host.address, `_acme-challenge.mail.${domain}`, 'TXT'), /"token"/)
+      return true
+    })
+    for (const command of ['doctor', `domain check ${domain}`])
+      assert.match(
+        await teams.on(owner, `${command} --json --data ${owner.data} || true`),
+        /registrar of claimed.com lacks/,
+        command,
+      )
+    const ruleOutput = await teams.on(
+      owner,
+      `rule add shop password --yes --data ${owner.data} 2>&1`,
+      hidden.password,
+    )
+    assert.match(ruleOutput, /no longer serves shop/)
   })
 })

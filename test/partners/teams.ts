@@ -43,10 +43,10 @@ export class Teams {
   }
 
   /** Runs a command on the server of a team. */
-  on({ data }: Team, words: string, input = ''): Promise<string> {
+  on({ data }: Team, args: string, input = ''): Promise<string> {
     const clock = `export NODE_OPTIONS=--import=${clockModule} INXT_TEST_CLOCK=$PWD/clock`
     const trust = 'export NODE_EXTRA_CA_CERTS=$PWD/roots.pem'
-    return this.lab.type(`${clock}\n${trust}\nprintf '${input}' | inxt ${words}`, `${data}-home`)
+    return this.lab.type(`${clock}\n${trust}\nprintf '${input}' | inxt ${args}`, `${data}-home`)
   }
 
   /** Returns the only partnership of a team. */

@@ -16,6 +16,7 @@ export const administratorPaths: Readonly<Record<string, string>> = {
   '/inxt/notifications': notificationsRoot,
   '/inxt/partners': partnersRoot,
   '/inxt/partners/invite': partnersRoot,
+  '/inxt/partners/quota': partnersRoot,
   '/inxt/partners/add': partnersRoot,
   '/inxt/partners/remove': partnersRoot,
   '/inxt/partners/fetch': partnersRoot,

@@ -1,5 +1,5 @@
 // Rule 20: a second team with one server keeps copies of the domains. Its name server is not in the parent zone, so
-// the rules about visitors stay as strict as without it.
+// the rules about visitors stay as strict as without it. The edges therefore always report the problem `partner`.
 
 import type { Partner } from '../../base/api/partners.ts'
 import { until } from '../harness/processes.ts'
@@ -160,7 +160,7 @@ export class PartnerTeam {
 /** The only server of a team has lost its disk, and with it perhaps the record of the last copies that it sent. */
 export function discardNewerCopies(soak: Soak): void {
   const discard = () => soak.on(soak.network.sequencer, `partner take ${partnerSuffix} --discard --yes`)
-  soak.later(async () => void (await soak.insist(discard)), 'partner')
+  soak.later(async () => void (await soak.insist(discard)))
 }
 
 function within(ms: number, what: string, probe: () => Promise<true | undefined>): Promise<true> {

@@ -11,6 +11,8 @@ const factsAtOnce = 4
 const pauseMs = 250
 /** An edge looks at these only every few minutes, so they outlast their cause. */
 const slowKinds = ['errors', 'delegation', 'repaired']
+/** Rule 20 checks the partner, whose name server is left out of the parent zone on purpose. */
+const ignoredKinds = [...slowKinds, 'partner']
 
 /** Waits until each edge names all edges, has the same chain, and reports no problem but the `excused` kinds. */
 export async function requireHealth(edges: readonly Host[], excused: readonly string[] = []): Promise<void> {
@@ -22,7 +24,7 @@ export async function requireHealth(edges: readonly Host[], excused: readonly st
     for (const edge of edges) {
       const { serving, problems: all = [], chain, isWithheld } = await edge.status()
       if (!isWithheld) throw new Error(`${edge} shows its sites to a stranger`)
-      const problems = all.filter(({ kind }) => !slowKinds.includes(kind) && !excused.includes(kind))
+      const problems = all.filter(({ kind }) => !ignoredKinds.includes(kind) && !excused.includes(kind))
       if (problems.length > 0) throw new Error(`${edge} says: ${problems.map(({ what }) => what).join('; ')}`)
       if (`${serving.toSorted()}` !== `${wanted}`) throw new Error(`${edge} names ${serving.join(', ')}`)
       if (!chain.healthy) throw new Error(`${edge} does not follow the chain`)

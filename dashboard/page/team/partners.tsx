@@ -1,16 +1,18 @@
 // The teams that keep this one online, and those that it keeps online.
 
+import { sizeText } from '../../../base/bytes.ts'
 import { partnerTrust, usualQuota } from '../../../client/team/partner-terms.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Check, Copyable, Field, type FormValues } from '../controls/fields.tsx'
 import { Heading, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Warnings } from '../controls/states.tsx'
-import { agoText, bytesText, dayText, sentenceText } from '../format-text.ts'
+import { agoText, dayText, sentenceText } from '../format-text.ts'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 
 type Partner = ResultOf<'partner.list'>[number]
+type Quota = NonNullable<Partner['quota']>
 
 const gib = 2 ** 30
 
@@ -32,6 +34,11 @@ const copyStates = {
 } as const
 
 const domainsIn = ({ domains = '' }: FormValues): string[] => domains.split(/[\s,]+/).filter(Boolean)
+const quotaIn = ({ disk, traffic }: FormValues): Quota => ({
+  diskBytes: gib * Number(disk),
+  trafficBytes: gib * Number(traffic),
+})
+const quotaOptionsIn = ({ disk, traffic }: FormValues) => ({ disk: `${disk}GiB`, traffic: `${traffic}GiB` })
 const warningsOf = ({ problems, registrar }: Partner): string[] => [
   ...problems.map(sentenceText),
   ...registrar,
@@ -74,7 +81,7 @@ function PartnerList() {
 }
 
 function Partnership({ partner }: { readonly partner: Partner }) {
-  const { id, name, role, state, quota, used, heardAt, copies } = partner
+  const { id, name, role, state, quota, used, expiresAt, heardAt, copies } = partner
   const title =
     name === '' ? `Invitation ${id}` : `${name} ${role === 'host' ? 'has copies here' : 'keeps your copies'}`
   return (
@@ -84,13 +91,14 @@ function Partnership({ partner }: { readonly partner: Partner }) {
       </p>
       {quota && used && state !== 'ended' && (
         <p class="soft">
-          Disk: {bytesText(used.diskBytes)} of {bytesText(quota.diskBytes)}. Traffic this month:{' '}
-          {bytesText(used.trafficBytes)} of {bytesText(quota.trafficBytes)}.
+          Disk: {sizeText(used.diskBytes)} of {sizeText(quota.diskBytes)}. Traffic this month:{' '}
+          {sizeText(used.trafficBytes)} of {sizeText(quota.trafficBytes)}.
+          {expiresAt !== undefined && ` It expires on ${dayText(expiresAt)}.`}
           {heardAt !== undefined && ` Last contact: ${agoText(heardAt)}.`}
         </p>
       )}
       {copies.length > 0 && (
-        <Table class="rows" heads={['Copy', 'State', 'Copied', 'Signed until']}>
+        <Table class="rows" heads={['Copy', 'State', 'Age', 'DNSSEC']}>
           {copies.map(copy => (
             <tr key={`${copy.kind} ${copy.name}`}>
               <td class="breaks">
@@ -99,8 +107,8 @@ function Partnership({ partner }: { readonly partner: Partner }) {
               <td>
                 <Badge tone={copyStates[copy.state][0]}>{copyStates[copy.state][1]}</Badge>
               </td>
-              <td>{copy.copiedAt !== undefined && agoText(copy.copiedAt)}</td>
-              <td>{copy.validUntilAt !== undefined && dayText(copy.validUntilAt)}</td>
+              <td>{copy.copiedAt !== undefined && `Copied ${agoText(copy.copiedAt)}`}</td>
+              <td>{copy.validUntilAt !== undefined && `Signed until ${dayText(copy.validUntilAt)}`}</td>
             </tr>
           ))}
         </Table>
@@ -108,6 +116,7 @@ function Partnership({ partner }: { readonly partner: Partner }) {
       <Warnings texts={warningsOf(partner)} />
       <div class="buttons">
         {copies.some(copy => copy.state === 'newer') && <TakeButton partner={partner} />}
+        {role === 'host' && state !== 'ended' && quota && <QuotaButton id={id} quota={quota} />}
         {role === 'owner' && state !== 'ended' && <AddButton partner={partner} />}
         <OperationButton
           label="Remove"
@@ -134,11 +143,8 @@ function InviteButton() {
       title="Offer space to another team"
       confirm="Invite"
       operation="partner.invite"
-      input={({ disk, traffic }) => ({ diskBytes: gib * Number(disk), trafficBytes: gib * Number(traffic) })}
-      command={({ disk, traffic }) => ({
-        command: 'partner invite',
-        options: { disk: `${disk}GiB`, traffic: `${traffic}GiB` },
-      })}
+      input={quotaIn}
+      command={values => ({ command: 'partner invite', options: quotaOptionsIn(values) })}
       done={({ invitation, expiresAt }) => (
         <>
           <p>
@@ -151,12 +157,37 @@ function InviteButton() {
         </>
       )}
     >
+      <QuotaFields quota={usualQuota} />
+    </OperationButton>
+  )
+}
+
+function QuotaButton({ id, quota }: { readonly id: string; readonly quota: Quota }) {
+  return (
+    <OperationButton
+      label="Quota"
+      class="small"
+      title="Change the quota"
+      confirm="Save"
+      operation="partner.quota"
+      input={values => ({ partner: id, ...quotaIn(values) })}
+      command={values => ({ command: 'partner quota', arguments: [id], options: quotaOptionsIn(values) })}
+      done="The quota is changed."
+    >
+      <QuotaFields quota={quota} />
+    </OperationButton>
+  )
+}
+
+function QuotaFields({ quota }: { readonly quota: Quota }) {
+  return (
+    <>
       <Field
         label="Disk on each edge, in GiB"
         name="disk"
         type="number"
         min={1}
-        value={usualQuota.diskBytes / gib}
+        value={Math.ceil(quota.diskBytes / gib)}
         required
       />
       <Field
@@ -164,10 +195,10 @@ function InviteButton() {
         name="traffic"
         type="number"
         min={1}
-        value={usualQuota.trafficBytes / gib}
+        value={Math.ceil(quota.trafficBytes / gib)}
         required
       />
-    </OperationButton>
+    </>
   )
 }
 
@@ -196,11 +227,13 @@ function AddButton({ partner }: { readonly partner?: Partner }) {
       })}
       warningsOf={added => [
         ...warningsOf(added),
-        ...added.copies.flatMap(({ kind, name, state, reason }) =>
-          kind === 'site' && state === 'excluded'
-            ? `Only the DNS records of ${name} are copied, because ${reason}.`
-            : [],
-        ),
+        ...added.copies
+          .filter(({ state }) => state === 'excluded')
+          .map(({ kind, name, reason }) =>
+            kind === 'site'
+              ? `Only the DNS records of ${name} are copied, because ${reason}.`
+              : `${name} is not copied, because ${reason}.`,
+          ),
       ]}
       done="The partner is set up."
     >

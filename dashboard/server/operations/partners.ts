@@ -6,6 +6,7 @@ import {
   invitePartner,
   listPartners,
   removePartner,
+  setPartnerQuota,
   takeFromPartner,
 } from '../../../client/team/partners.ts'
 import { domain, flag, listOf, operation, text, whole } from './operation.ts'
@@ -22,6 +23,10 @@ export const partnerOperations = {
   'partner.add': operation({
     input: { partner: text(4096), domains: listOf(domain, 100), webhook: v.optional(text(2048)) },
     run: (input, { request }) => addPartner({ ...input, ...request }),
+  }),
+  'partner.quota': operation({
+    input: { partner, diskBytes: size, trafficBytes: size },
+    run: (input, { request }) => setPartnerQuota({ ...input, ...request }),
   }),
   'partner.take': operation({
     input: { partner, discard: flag },

@@ -34,13 +34,13 @@ export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWir
     permits,
     async request(edge, { method, target, json, key, bytesMax, timeoutMs }) {
       requirePermitted(edge.address)
-      const place = { ...edge, ownKey: key?.privateKey, isFromOutside: true }
+      const endpoint = { ...edge, ownKey: key?.privateKey, isFromOutside: true }
       const { status, body } = await client
         .request(edgeOrigin(edge) + target, {
           method,
           ...(json !== undefined && { body: json, headers: { 'content-type': 'application/json' } }),
           // Without a last resort, there is no way back to plain HTTP.
-          connect: async () => (await dialEdge(place, AbortSignal.timeout(dialMs)))!,
+          connect: async () => (await dialEdge(endpoint, AbortSignal.timeout(dialMs)))!,
           pool: `${edge.peerKey} ${key?.peer}`,
           bytesMax,
           totalMs: timeoutMs,
@@ -55,13 +55,13 @@ export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWir
       // A local authority issues no certificates for domains.
       const isSecure = httpsPort !== 0 && settings['certificates.authority'] !== 'local'
       const port = isSecure ? httpsPort : httpPort
-      const place =
+      const endpoint =
         address === undefined ? visitedAt(settings['edge.address'], port) : { host: address, port }
       // The edge cannot know the root of a private authority.
       const rejectUnauthorized = address !== undefined && settings['certificates.trustFile'] === ''
       const socket = isSecure
-        ? connectTls({ ...place, servername: name, rejectUnauthorized })
-        : connect(place)
+        ? connectTls({ ...endpoint, servername: name, rejectUnauthorized })
+        : connect(endpoint)
       const timer = setTimeout(() => socket.destroy(new Error('the request timed out')), visitMs)
       try {
         await connected(socket, isSecure ? 'secureConnect' : 'connect')
@@ -78,7 +78,7 @@ export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWir
         const sizeBytes = size === undefined ? undefined : Number(size)
         return { status, location: headers.location, sizeBytes, body: body ?? new Uint8Array(0) }
       } catch (cause) {
-        return unreachable(place.host, cause as Error)
+        return unreachable(endpoint.host, cause as Error)
       } finally {
         clearTimeout(timer)
         socket.destroy()

@@ -1,0 +1,78 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
+import { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { Draft } from '../../resolver/changes/draft.ts'
+import { impliedRecords } from '../../resolver/changes/implied-records.ts'
+import { logWith } from '../../resolver/changes/testing-changes.ts'
+import type { DomainSession } from '../domains/domain-session.ts'
+import type { Edit } from '../domains/remote-zone.ts'
+import { withdrawalWarnings } from '../publish/leave-partners.ts'
+import type { EdgeReport } from '../status.ts'
+import { partnerNotes } from './partner-notes.ts'
+import { beginLog } from './partner-zones.ts'
+import { type AddPartnerRequest, addPartner } from './partners.ts'
+
+/** Returns the draft that `beginLog` would sign. */
+async function draftFor(log: ChangeLog): Promise<Draft> {
+  const draft = new Draft(log)
+  const session = {
+    domain: log.id.domain,
+    network: { edges: [] },
+    zone: { log, change: (_author: unknown, _note: string, edit: Edit) => edit(draft) },
+    chain: async () => ({}),
+    claim: async () => ({}),
+    author: async () => ({}),
+  }
+  await beginLog(session as unknown as DomainSession)
+  return draft
+}
+
+test('a claimed domain gets only an SOA record, and a domain with records is left alone', async () => {
+  const log = await logWith('mail A 198.51.100.25')
+  assert.deepEqual((await draftFor(log)).writes(), [])
+  const begun = await draftFor(new ChangeLog(log.id))
+  assert.deepEqual(
+    begun.writes().map(({ type }) => type),
+    ['SOA'],
+  )
+  assert.deepEqual(
+    impliedRecords(begun, 'shop').map(({ name }) => name),
+    ['@', 'www'],
+  )
+})
+
+test('a domain check names the problems of partners, but not those of other domains', () => {
+  const notesFor = (kind: string, subject: string): string[] => {
+    const report = {
+      status: { problems: [{ kind, what: 'It fails', hint: 'Fix it.', subjects: [subject] }] },
+    }
+    return partnerNotes([report as unknown as EdgeReport], 'example.com', ['example.com', 'example.org'])
+  }
+  assert.deepEqual(notesFor('partner', 'example.com'), ['It fails. Fix it.'])
+  assert.deepEqual(notesFor('partner', 'cdn.example.net'), ['It fails. Fix it.'])
+  assert.deepEqual(notesFor('partner', 'example.org'), [])
+  assert.deepEqual(notesFor('delegation', 'example.com'), [])
+})
+
+test('a site that leaves a partner causes a warning', () => {
+  assert.deepEqual(withdrawalWarnings('shop', { left: [], unreached: [] }), [])
+  const [left, unreached] = withdrawalWarnings('shop', { left: ['a.example'], unreached: ['b.example'] })
+  assert.match(left!, /a.example no longer serves shop/)
+  assert.match(unreached!, /b.example could not be reached/)
+})
+
+test('only an invitation comes with the terms of trust', async () => {
+  const counts: number[] = []
+  const ask: AddPartnerRequest['ask'] = async question => {
+    if (question.kind === 'consent') counts.push(question.details?.length ?? 0)
+    return false
+  }
+  for (const partner of ['inxtpartner1_abc', 'cdn.example.net'])
+    await assert.rejects(addPartner({ partner, ask } as AddPartnerRequest), { code: 'input/declined' })
+  assert.deepEqual(counts, [2, 0])
+})
+
+test('joining a network with the invitation of a partner names the right command', () => {
+  assert.throws(() => parseInvitation('inxtpartner1_abc'), { hint: /inxt partner add/ })
+})
