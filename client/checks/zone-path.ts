@@ -135,7 +135,7 @@ export class ZonePath implements Disposable {
       const edge = edges.find(({ address }) => address === one.address)
       const hint =
         edge === undefined
-          ? `If that is the old address of a server, correct the records of the parent zone. ${recordsHint}`.trim()
+          ? otherServerHint(one.isSilent, recordsHint)
           : one.isSilent
             ? startHint(one.address, edge.pid !== 0)
             : doctorHint(one.address)
@@ -222,4 +222,11 @@ function addressesIn(message: Message | undefined): string[] {
 function caaIn(message: Message | undefined): string[] {
   const records = message?.answers.filter(({ type }) => type === types.CAA) ?? []
   return records.map(({ data }) => printableText(dataText(data, types.CAA)))
+}
+
+/** For a failing name server that is no edge. A partner answers SERVFAIL while its copy is outdated or newer. */
+export function otherServerHint(isSilent: boolean, recordsHint: string): string {
+  const ofPartner = isSilent ? '' : 'If it belongs to a partner, `inxt partner list` says what to do.'
+  const ofOldServer = 'If that is the old address of a server, correct the records of the parent zone.'
+  return `${ofPartner} ${ofOldServer} ${recordsHint}`.trim()
 }

@@ -5,6 +5,7 @@ import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import { logWith } from '../../resolver/changes/testing-changes.ts'
+import { otherServerHint } from '../checks/zone-path.ts'
 import type { DomainSession } from '../domains/domain-session.ts'
 import type { Edit } from '../domains/remote-zone.ts'
 import { withdrawalWarnings } from '../publish/leave-partners.ts'
@@ -53,6 +54,11 @@ test('a domain check names the problems of partners, but not those of other doma
   assert.deepEqual(notesFor('partner', 'cdn.example.net'), ['It fails. Fix it.'])
   assert.deepEqual(notesFor('partner', 'example.org'), [])
   assert.deepEqual(notesFor('delegation', 'example.com'), [])
+})
+
+test('doctor considers that a name server which refuses a zone belongs to a partner', () => {
+  assert.match(otherServerHint(false, ''), /^If it belongs to a partner/)
+  assert.doesNotMatch(otherServerHint(true, ''), /partner/)
 })
 
 test('a site that leaves a partner causes a warning', () => {
