@@ -1,4 +1,4 @@
-// The first step of a stop: the edge sends its readers to the other edges, if there are any.
+// The first step of a stop: the edge sends its visitors to the other edges, if there are any.
 
 import { delay } from '../base/io/clock.ts'
 
@@ -11,7 +11,7 @@ export interface LeavingEdge {
 
 /**
  * Leaves DNS, and waits until resolvers have forgotten this edge. The last serving edge stays and does not wait: its
- * readers have nowhere else to go.
+ * visitors have nowhere else to go.
  */
 export async function leaveDns(edge: LeavingEdge, delayMs: number, hurry?: AbortSignal): Promise<void> {
   if (!edge.hasOthers()) return

@@ -157,7 +157,7 @@ export function createNetwork(
     members() {
       if (alive !== undefined) return alive
       const own = overlay.self()
-      // An edge that has left is all that its readers have when the others go too.
+      // An edge that has left DNS still names itself if no other edge remains.
       const others = own.status === 'left' ? liveEdges(registry.edges(), overlay.routable()) : []
       const edges = others.length > 0 ? others : liveEdges(registry.edges(), [own, ...overlay.routable()])
       return (alive = edges.map(edge =>

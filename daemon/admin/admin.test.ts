@@ -107,7 +107,7 @@ test('all other paths are those of the dashboard', async () => {
   assert.equal(await bodyOf('/healthz'), 'ok\n')
 })
 
-test('health checks fail while a thread for readers is missing or hangs', async t => {
+test('health checks fail while a worker is missing or hangs', async t => {
   const [group, { main, thread }] = [new ThreadGroup(), linkPair(t)]
   const { collect } = shareMeter(group, createMeter())
   const lifecycle: Lifecycle = { phase: 'serving', status: undefined, collect: () => collect(1) }

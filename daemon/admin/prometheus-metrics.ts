@@ -45,7 +45,7 @@ const gauges: readonly GaugeRow[] = [
   ],
   [
     'inxt_failing',
-    '1 while a problem makes readers or changes fail',
+    '1 while a problem makes visits or changes fail',
     ({ problems = [] }) => Number(problems.some(isFailing)),
   ],
   [
@@ -124,7 +124,7 @@ const gauges: readonly GaugeRow[] = [
   ],
 ]
 
-/** Counter names of earlier versions, which the status also contains. */
+/** Counter names of earlier releases, which the status also contains. */
 const oldNames = Object.keys(renamedMetrics)
 function isOldName(event: string): boolean {
   return oldNames.some(name => (name.endsWith('.') ? event.startsWith(name) : event === name))

@@ -33,7 +33,7 @@ export async function addBackup(
   { folder, peer, keep }: BackupFolder,
   source: BackupSource,
 ): Promise<AddedBackup> {
-  // A trial copy may have the folder of its original, and must not displace the archives there.
+  // A test restore may have the folder of its original, and must not displace the archives there.
   const prefix = `inxt-${peer.slice(-8)}-${(await readOriginal(source.data)) ? 'copy-' : ''}`
   const names = await readdir(folder).catch(cause => {
     throw unreadable(folder, cause, 'Specify an existing folder, or mount its disk.')
@@ -87,7 +87,7 @@ async function spareOf(files: readonly string[], data: string): Promise<string[]
   return [...incomplete, ...(await exceptLastGood(files.filter(file => !isIncomplete(file))))]
 }
 
-/** Spares the newest valid backup. If none is valid, all stay: the disk or this version may be at fault. */
+/** Spares the newest valid backup. If none is valid, all stay: the disk or this release may be at fault. */
 async function exceptLastGood(files: readonly string[]): Promise<string[]> {
   for (const file of files.toReversed())
     if ((await readArchive(file).catch(withoutFault)) !== undefined) return files.filter(one => one !== file)

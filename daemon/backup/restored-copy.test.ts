@@ -30,7 +30,7 @@ async function restore(t: TestContext): Promise<string> {
   return folder
 }
 
-test('a copy replaces its original only when other edges or readers come to it', async t => {
+test('a copy replaces its original only when other edges or visitors come to it', async t => {
   const rows: [Partial<Standing>, isUnconfirmed: boolean][] = [
     [{}, true],
     [{ others: 'alive' }, true],

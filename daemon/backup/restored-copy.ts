@@ -18,7 +18,7 @@ export interface Standing {
   readonly address: string
   readonly isRegisteredHere: boolean
   readonly others: 'none' | 'silent' | 'alive'
-  /** Whether the parent zone sends readers to this address. */
+  /** Whether the parent zone sends clients to this address. */
   isDelegated(): Promise<boolean>
   isOriginalRunning(): Promise<boolean>
 }

@@ -56,7 +56,7 @@ interface PlacedOrder {
   /** DER in base64url. */
   readonly csr: string
   readonly key: string
-  /** Challenge types with which the order resumes. Earlier versions did not record them. */
+  /** Challenge types with which the order resumes. Earlier releases did not record them. */
   readonly types?: readonly ChallengeType[]
 }
 

@@ -32,7 +32,7 @@ test('a certificate is issued elsewhere only if an edge announces it and hands i
   assert.equal(await isIssued('stranger', '', true), false)
 })
 
-test('edges that DNS names order first, and the refusal of a stranger does not count for the others', async () => {
+test('edges that DNS names order first, and a refusal by another operator does not count for the others', async () => {
   const host = 'shop.example.org'
   const certificate = await challengeCertificate({ host, keyAuthorization: 'any' }, Date.now())
   for (const isPrivate of [false, true]) {

@@ -24,7 +24,7 @@ import { AcmeAccount, currentCertificate, orderMs } from './acme-account.ts'
 import type { DnsChallenges } from './dns-challenges.ts'
 import { PublicDns } from './public-dns.ts'
 
-/** Number of strangers' edges to try. A team tries all, because only one may have an account at the authority. */
+/** Edges to try on an open network. A team tries all, because only one may have an account at the authority. */
 const orderersMax = 3
 /** No order lasts longer, so the record of an edge that crashed during an order blocks nobody for long. */
 const challengeTtlMs = 2 * orderMs
@@ -119,7 +119,7 @@ export class CertificateIssuer {
         failure = new Fault('net/unreachable', `edge ${edges.get(peer)!.address} cannot reach the authority`)
       } catch (error) {
         const isOfOther = peer !== network.overlay.peer && isFault(error)
-        // A rejection is valid for all edges of a team. That of a stranger may be due to its own server or account.
+        // A rejection is valid for all edges of a team. Another operator's may be due to their server or account.
         if (isOfOther && isPrivate) await this.account.adoptPause(host, error.message)
         // A refused account concerns only this edge. So does a firewall that refuses in place of the authority.
         const isOutage =

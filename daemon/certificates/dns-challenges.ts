@@ -80,7 +80,7 @@ export class DnsChallenges {
         'certificate/refused',
         `${host}: these name servers do not answer the DNS-01 challenge: ${missing.join(', ')}`,
         {
-          hint: 'Every name server must be an edge of this version, and edges must be able to sign the zone.',
+          hint: 'Every name server must be an edge of this release, and edges must be able to sign the zone.',
         },
       )
     }

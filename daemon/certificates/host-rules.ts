@@ -61,7 +61,7 @@ export class HostRules {
     // A suffix of one label does not exist in the public DNS.
     if (!suffix.includes('.')) return false
     const label = labelBelow(suffix, host)
-    // Any site may restrict its edges later, and a key cannot be taken back from a stranger.
+    // Any site may restrict its edges later, and a key cannot be taken back from another operator.
     if (label === '*') return isPrivate
     if (label !== undefined) return hasContent(label)
     if (host === suffix) return true

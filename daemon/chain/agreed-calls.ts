@@ -20,7 +20,7 @@ import { decodeRoot } from '../live-network.ts'
 const votingOf = (endpoints: readonly Rpc[]) =>
   new Voting({ endpoints, now: realClock.now, pauseMsMax: 5000 })
 
-/** A revert counts as an answer, because strangers can cause one. */
+/** A revert counts as an answer, because anybody can cause one. */
 export function agreedViews(endpoints: readonly Rpc[]): CallView {
   const voting = votingOf(endpoints)
   return call => voting.vote('a signature', endpoint => viewsAt(endpoint)(call))

@@ -276,7 +276,7 @@ export class BuiltIn implements Rpc {
     return !isBehind && this.#parts.replica.hasCompany() ? height : undefined
   }
 
-  /** As `Replica.compare`. Readers see the chain up to `height` afterwards. */
+  /** As `Replica.compare`. Clients see the chain up to `height` afterwards. */
   async compare(patienceMs: number): Promise<Comparison & { readonly height: number }> {
     const { replica, copy } = this.#parts
     return { ...(await replica.compare(patienceMs)), height: copy.confirmed.number }

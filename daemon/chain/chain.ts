@@ -122,7 +122,7 @@ export async function openChain(
       if (labels.length > 0 || changes.edges || changes.claims || changes.teams) turns?.confirm(block)
     },
     async afterRound(head) {
-      // The registry sees no log of a private team, and reader threads must drop what the old rights allowed.
+      // The registry sees no log of a private team, and workers must drop what the old rights allowed.
       if (teams?.hasChangedAt(head.number)) reportTeams()
       await openTeams?.catchUp(head)
       faultLog.onRead()

@@ -40,7 +40,7 @@ export async function watchChainFiles({ folder, damage, stack }: Context, copy: 
   const verify = async (): Promise<void> => {
     const before = copy.tip.number
     const found = await countBlocks(join(folder, chainFile))
-    // A take-over may have shortened the chain meanwhile.
+    // A failover may have shortened the chain meanwhile.
     if (!isFault(found) && found > Math.min(before, copy.tip.number)) return damage.resolve(chainFile)
     const remedy = copy.tip.edges.length > 1 ? '; a restart of the edge fetches it again' : ''
     damage.mark(chainFile, `${isFault(found) ? found.message : 'it is truncated'}${remedy}`)

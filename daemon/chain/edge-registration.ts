@@ -1,5 +1,5 @@
 // Keeps the entry of the edge in the EdgeRegistry: creates it at the first start, updates it when the edge has moved,
-// and restores it after a twin that replaced it has stopped.
+// and restores it after a server with a duplicate identity has replaced it and stopped.
 //
 // An edge without funds or without an endpoint still serves, and retries until it is registered.
 
@@ -57,7 +57,7 @@ export async function registerEdge(
     const entry = entryElsewhere(context.settings, registry, identity.publicKey)
     return entry?.address === context.settings['edge.address'] ? undefined : entry
   }
-  // The names on disk may have been too old to show a twin at the start.
+  // The names on disk may have been too old to show a duplicate identity at the start.
   const entry = foreignEntry()
   const hasTwin = entry !== undefined && (await findRunning(entry, registry)) === 'answers'
   if (!hasTwin) await update()
@@ -85,7 +85,7 @@ function watchEntry(
   { problems, update, foreignEntry, wasHere }: EntryWatch,
 ): void {
   let restoreAt: number | undefined
-  // The pause grows, so that two twins that cannot see each other do not spend their funds on the entry.
+  // The pause grows, so that two servers with one identity do not spend their funds on replacing the entry.
   let pauseMs = restoreMs
   const check = async (): Promise<void> => {
     const entry = foreignEntry()
@@ -131,7 +131,7 @@ async function updateEntry(
         const { message: what, hint } = error as Fault
         // An edge of a private network has no other usual reason to be without an entry.
         const isRefused = chain.builtIn && !isFault(error, 'chain/unreachable')
-        // After a restore, the operator waits for this entry, which can be made only after the take-over.
+        // After a restore, the operator waits for this entry, which can be made only after the failover.
         if (chain.builtIn && !isRefused) retryMs = retryMsMin
         log.error(
           { what, hint: isRefused ? removedHint : hint, againInS: retryMs / 1000 },

@@ -86,7 +86,7 @@ export interface ContentPart {
   readonly isResponsible: (root: string) => boolean
 }
 
-/** The shell starts now, while no reader waits. */
+/** The shell starts now, while no visitor waits. */
 function startShell({ stack }: EdgeContext): Shell {
   const shell = new Shell(output => new Error(output))
   if (thisPlatform.flushesFileSystems) shell.start()
@@ -276,7 +276,7 @@ const prefetchedPerTurn = 8
 const prefetchAfterMs = [1000, 10_000]
 
 /**
- * Fetches the directory and the providers of each new version of a site, which saves its first reader two round trips.
+ * Fetches the directory and the providers of each new version of a site, which saves its first visitor two round trips.
  * Versions that find the queue full are not prefetched.
  */
 function prefetchNewVersions({ stack, meter }: EdgeContext, network: Network, blocks: Blocks): void {

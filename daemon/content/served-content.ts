@@ -1,4 +1,4 @@
-// Turns blocks into the paths and files that the HTTP pipeline serves, on the main thread and on reader threads.
+// Turns blocks into the paths and files that the HTTP pipeline serves, on the main thread and on workers.
 
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
@@ -56,7 +56,7 @@ export function filesOver({ blocks, replication, denied }: FileSource): Omit<Con
         now: realClock.now,
       })
     } finally {
-      // The rest of the site is fetched after the reader has been served.
+      // The rest of the site is fetched after the visitor has been served.
       replication.siteRequested(root)
     }
   }

@@ -1,7 +1,8 @@
-// Finds a twin: another process with the identity of this edge, such as a server that was started from its snapshot.
+// Finds a duplicate identity: another process with the key of this edge, such as a server that was started from its
+// snapshot.
 //
-// Gossip and the registry know one address for each identity, so a twin would replace the original in both. An edge
-// therefore starts at a new address only when nothing runs at the registered one.
+// Gossip and the registry know one address for each identity, so a duplicate would replace the original in both. An
+// edge therefore starts at a new address only when nothing runs at the registered one.
 
 import { join } from 'node:path'
 import { edgeApi } from '../../base/api/edge.ts'

@@ -1,4 +1,4 @@
-// Tracks whether the machine has the IPv6 address at which readers reach this edge.
+// Tracks whether the machine has the IPv6 address at which visitors reach this edge.
 
 import { addressCheckMs, isMissingIpv6 } from '../../base/io/missing-address.ts'
 import type { Settings } from '../../config/all-settings.ts'

@@ -10,7 +10,7 @@ interface Kind {
   readonly effect: string
   readonly hint: string
   readonly end: string
-  /** Readers and changes still work, unless `set` says otherwise. */
+  /** Visits and changes still work, unless `set` says otherwise. */
   readonly isWarning?: true
 }
 
@@ -21,7 +21,7 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the clock is correct again',
   },
   disk: {
-    effect: 'this edge serves readers, but only other edges can store new sites and values',
+    effect: 'this edge serves visitors, but only other edges can store new sites and values',
     hint: 'Free some space. The edge recovers automatically.',
     end: 'the disk has free space again',
   },
@@ -59,7 +59,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   edge: {
-    effect: 'readers depend on the remaining edges',
+    effect: 'visitors depend on the remaining edges',
     hint: 'Check that the server runs and can be reached. `inxt network members` shows all edges.',
     end: 'all edges answer again',
     isWarning: true,
@@ -119,7 +119,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   errors: {
-    effect: 'readers get error pages',
+    effect: 'visitors get error pages',
     hint: 'Read the logs of the site, and check its origin or application.',
     end: 'the sites answer without errors again',
     isWarning: true,
@@ -240,7 +240,7 @@ export class Problems {
     this.#present.set(kind, { kind, what, hint, isFailing })
   }
 
-  /** Makes one problem of all findings. Those that make readers fail come first, and the first gives the hint. */
+  /** Makes one problem of all findings. Those that affect visitors come first, and the first gives the hint. */
   setAll(kind: ProblemKind, findings: readonly Finding[]): void {
     const rank = ({ isFailing, isUrgent }: Finding): number => (isFailing ? 0 : isUrgent ? 1 : 2)
     const own = findings.filter(({ subject }) => kind !== 'pages' || !this.downSites.has(subject))

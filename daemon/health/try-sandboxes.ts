@@ -46,7 +46,7 @@ function resultOf(error: Fault, effect: string): TrialResult {
   return { works: false, what: `${effect}: ${error.message}`, hint: error.hint }
 }
 
-/** Repeats each trial while it fails. */
+/** Repeats each test while it fails. */
 export function watchSandboxes(
   { settings, log, stack }: Pick<EdgeContext, 'settings' | 'log' | 'stack'>,
   problems: Problems,

@@ -27,7 +27,7 @@ export type CheckSuffix = (
 ) => Promise<readonly Finding[] | undefined>
 
 export interface WatchSources {
-  /** The sites and domains of an open network belong to strangers, so their faults are no problems of the edge. */
+  /** The sites and domains of an open network belong to other people, so their faults are no problems of the edge. */
   readonly isPrivate: boolean
   readonly network: Network
   readonly problems: Problems

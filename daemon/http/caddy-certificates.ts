@@ -48,7 +48,7 @@ export async function serveCertificatesToCaddy(
     try {
       if (await isCaddy(socket)) {
         const pem = await pemForCaddy(certificates, url.split('?')[1])
-        // After 204, Caddy would order a certificate for any name that a stranger asks for.
+        // After 204, Caddy would order a certificate for any name that a client asks for.
         response.writeHead(pem === undefined ? 404 : 200).end(pem)
       } else {
         noteRefusal()

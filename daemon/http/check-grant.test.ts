@@ -76,7 +76,7 @@ test('nobody else runs one, and a grant is for one command at one machine', asyn
   assert.deepEqual(commands, [])
 })
 
-test('a trial and a migration need their own grant, of a key that still has the right', async () => {
+test('a smoke test and a migration need their own grant, of a key that still has the right', async () => {
   const [cid, other] = ['a', 'b'].map(letter => `bafkrei${letter.repeat(51)}a`) as [string, string]
   let revokes = false
   let delegate = stranger
@@ -138,7 +138,7 @@ function smokeTestRoutes() {
   }
 }
 
-test('the grant of a trial is useless to an edge that has received it', async () => {
+test('the grant of a smoke test is useless to an edge that has received it', async () => {
   const openedBy = smokeTestRoutes()
   const grant = await grantOf(owner, trialRoot + version, holder)
   assert.deepEqual(await openedBy(grant, holder.key), ['tryVersion', 'tryPage', 'migrateVersion', 'visits'])
@@ -153,7 +153,7 @@ test('the grant of a trial is useless to an edge that has received it', async ()
   assert.deepEqual(await openedBy(elsewhere, holder.key), [])
 })
 
-test('a grant without a holder opens only the trial of release 0.5.0', async () => {
+test('a grant without a holder opens only the smoke test of release 0.5.0', async () => {
   const openedBy = smokeTestRoutes()
   for (const peer of [undefined, holder.key]) {
     assert.deepEqual(await openedBy(await grantOf(owner, trialRoot + version), peer), ['tryVersion'])

@@ -79,7 +79,7 @@ export function createGrantCheck(
     const signed = { text: grantText(grant), signature: grant.signature, signer }
     const account = (await access.contractSigner(name, signed, client)) ?? signer
     const isValid = await access.require(account, route.action, name)
-    // The chain would refuse the publication of a revoked key. A trial reads the secrets without a transaction.
+    // The chain would refuse the transaction of a revoked key. A smoke test reads secrets without one.
     if (isTrial(route)) {
       await access.confirmRights()
       await access.require(account, route.action, name)

@@ -18,7 +18,7 @@ import { serve } from '../../edge/serve-route.ts'
 const connectionsMax = 512
 const handshakeMs = 10_000
 
-/** The requests bypass the reader threads, which log and bill visits. So only `ownHosts` are served, and no site. */
+/** The requests bypass the workers, which log and bill visits. So only `ownHosts` are served, and no site. */
 export function pinnedRoute(
   identity: KeyObject,
   ownHosts: readonly string[],

@@ -27,7 +27,7 @@ async function tryOwnAddress({ settings, log }: Context): Promise<boolean> {
     ;(await dialEdge({ ...own, isFromOutside: true }, AbortSignal.timeout(3000)))?.destroy()
     return false
   } catch (error) {
-    // Only this status shows that the request arrived without its Upgrade. A stranger could cause a timeout.
+    // Only this status shows that the request arrived without its Upgrade. Anybody could cause a timeout.
     const isStripped = (error as DialError).errors.some(
       ({ cause }) => cause instanceof UpgradeRefused && cause.status === 426,
     )

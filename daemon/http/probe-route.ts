@@ -1,4 +1,4 @@
-// Answers the probes of other edges from the table of sites and the blocks that readers are served from.
+// Answers the probes of other edges from the table of sites and the blocks that visitors are served from.
 //
 // A probe runs no function and contacts no origin. It reads only sites that are stored here, or else every edge would
 // fetch every site.

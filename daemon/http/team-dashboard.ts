@@ -31,7 +31,7 @@ export interface TeamDashboardOptions {
 }
 
 const service = 'dashboard'
-/** Strangers can have requests forwarded, and stores and functions need the channel's other streams. */
+/** Unauthenticated requests are forwarded too, and must leave streams of the channel for stores and functions. */
 const forwardedMax = 256
 
 /** Sites are "same-site" with the suffix, so browsers would otherwise let them share a process and window handles. */

@@ -12,7 +12,7 @@ import type { GrantCheck } from './check-grant.ts'
 export interface UsageRouteOptions {
   readonly usage: UsageReader & Pick<UsageStore, 'readVisitors'>
   readonly trafficDetails: UsageReader & Pick<UsageStore, 'readInSteps'>
-  /** Resolves when the reader threads have reported what they have counted. */
+  /** Resolves when the workers have reported what they have counted. */
   readonly collectUsage?: () => Promise<unknown>
 }
 

@@ -1,4 +1,4 @@
-// Keeps the ports of readers open during a restart, in the descriptor store of systemd (decision 0055).
+// Keeps the HTTP and DNS ports open during a restart, in the descriptor store of systemd (decision 0055).
 //
 // The store holds the sockets only between two processes. So a start that fails closes them, as `systemctl stop` does.
 
@@ -28,7 +28,7 @@ function listenerAt(descriptor: number, settings: Ports): OpenSocket | undefined
   return { descriptor, transport: transport as OpenSocket['transport'], address, port: Number(port) }
 }
 
-/** Returns the sockets of all threads at the ports of readers. */
+/** Returns the sockets of all threads at the HTTP and DNS ports. */
 export function ownListeners(settings: Ports): OpenSocket[] {
   return readdirSync('/proc/self/fd').flatMap(name => listenerAt(Number(name), settings) ?? [])
 }
@@ -37,7 +37,7 @@ export function ownListeners(settings: Ports): OpenSocket[] {
 export function holdSockets(settings: Ports, log: Pick<Log, 'warn'>): void {
   const path = process.env['NOTIFY_SOCKET']
   if (path === undefined) return
-  const refused = 'readers are refused until the edge has started again'
+  const refused = 'visitors are refused until the edge has started again'
   const native = nativeTcp()
   if (native === undefined) {
     log.warn({ hint: addOnHint }, `the TCP add-on is missing: ${refused}`)

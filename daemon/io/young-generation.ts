@@ -5,7 +5,7 @@
 import { PerformanceObserver } from 'node:perf_hooks'
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8'
 
-/** Size of each of the generation's two halves, as in a reader thread. */
+/** Size of each of the generation's two halves, as in a worker. */
 const semiSpaceMib = 8
 
 /** A size among the options of Node.js takes precedence. */

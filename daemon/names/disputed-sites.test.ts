@@ -9,7 +9,7 @@ const registryOf = (count: number) => ({
   withoutProof: (label: string) => (label.startsWith('site') ? ({ label } as NameEntry) : undefined),
 })
 
-test('a witness that disputes every site takes a quarter of them, and at most sixteen', () => {
+test('a peer that disputes every site takes a quarter of them, and at most sixteen', () => {
   for (const [count, taken] of [
     [1, 1],
     [8, 2],

@@ -1,4 +1,4 @@
-// The sites that an edge leaves because too few witnesses to be believed say that they have changed.
+// The sites that an edge leaves because too few peers to be believed say that they have changed.
 //
 // Nothing distinguishes the only edge with a working endpoint from a dishonest one on a chain that has stopped. The
 // honest one usually names few sites, and the limits keep the dishonest one from taking over the network.

@@ -1,4 +1,4 @@
-// Reads the names that an edge lacks from the P-Grid. A witness only tells which ones to look up.
+// Reads the names that an edge lacks from the P-Grid. A peer only tells which ones to look up.
 
 import { witnessApi } from '../../base/api/witness.ts'
 import { withoutFault } from '../../base/fault.ts'
@@ -37,7 +37,7 @@ export async function fetchNames(sources: Sources, witness: Witness): Promise<Ma
   return found
 }
 
-/** Returns names that the witness has in another state, from some of the buckets that differ. Faults: net/*. */
+/** Returns names that the peer has in another state, from some of the buckets that differ. Faults: net/*. */
 export async function differences(digests: NameDigests, witness: Witness): Promise<Wanted[]> {
   const theirs = (await callEdge(witness, witnessApi.digests, { timeoutMs })).digests
   const buckets = (await digests.buckets()).flatMap((digest, bucket) =>
@@ -68,7 +68,7 @@ async function fetchName(
         const record = await readProof(value, proofTarget(addresses, label)).catch(withoutFault)
         if (record && recordDigest(record) === digest && (await attest(key, record.block))) return record
       }
-  // The question makes the witness publish the record if nobody else does.
+  // The question makes the peer publish the record if nobody else does.
   await ask(witness, { key: final })
   return undefined
 }

@@ -7,7 +7,7 @@ const current = { isCurrent: true, isBehind: false, isIncomplete: false }
 const disputing = { ...current, isCurrent: false, disputedSites: ['shop'] }
 const behind = { isCurrent: false, isBehind: true, isIncomplete: false }
 
-/** A chain with a block in each second, and six witnesses. */
+/** A chain with a block in each second, and six peers. */
 function setUp() {
   const world = {
     second: 1000,
@@ -19,10 +19,10 @@ function setUp() {
     isQuiet: false,
     slotS: 1,
     spreadS: 0,
-    /** Witnesses that share the frozen endpoint of this edge. */
+    /** Peers that share the frozen endpoint of this edge. */
     frozen: 0,
     isRegular: false,
-    /** Silent witnesses that gossip has given up. The others are silent because their endpoints have a fault. */
+    /** Silent peers that gossip has given up. The others are silent because their endpoints have a fault. */
     dead: 0,
   }
   const own = {
@@ -121,14 +121,14 @@ test('an edge that starts with a frozen endpoint denies no name', async () => {
   assert.equal(seen.standing!.isCurrent, false)
 })
 
-test('an edge that reads in turns asks one witness in four seconds, and its endpoint no more than before', async () => {
+test('an edge that reads in turns asks one peer in four seconds, and its endpoint no more than before', async () => {
   const { own, seen, pass } = setUp()
   own.readEveryS = 240
   await pass(2400, current)
   assert.ok(seen.asks <= 600 && seen.wakes === 0, JSON.stringify(seen))
 })
 
-test('all witnesses together do not overrule a live endpoint', async () => {
+test('all peers together do not overrule a live endpoint', async () => {
   for (const readEveryS of [1, 12, 240]) {
     const { world, own, pass } = setUp()
     world.liars = 6
@@ -153,7 +153,7 @@ test('nor do they if blocks are as rare and as late as on Ethereum', async () =>
     }
 })
 
-test('a minority of witnesses changes nothing on a quiet chain', async () => {
+test('a minority of peers changes nothing on a quiet chain', async () => {
   const { world, pass } = setUp()
   Object.assign(world, { liars: 2, isQuiet: true })
   await pass(300, current)
@@ -195,7 +195,7 @@ for (const [others, withinS, standing] of [
     assert.deepEqual(await pass(2), current)
   })
 
-test('an edge with an old block leaves DNS before any change if too few witnesses could attest one', async () => {
+test('an edge with an old block leaves DNS before any change if too few peers could attest one', async () => {
   const { world, own, pass } = setUp()
   Object.assign(world, { isRegular: true, silent: 3 })
   own.isFrozen = true
@@ -213,7 +213,7 @@ test('if all edges share a frozen endpoint, none withdraws, and none denies a na
 })
 
 for (const fault of [{ isFrozen: true }, { fails: true }])
-  test(`one witness cannot take an edge out of DNS during a shared fault: ${JSON.stringify(fault)}`, async () => {
+  test(`one peer cannot take an edge out of DNS during a shared fault: ${JSON.stringify(fault)}`, async () => {
     const { world, own, pass } = setUp()
     Object.assign(world, { isRegular: true, isQuiet: true, silent: 5, liars: 6 })
     Object.assign(own, fault)
@@ -221,7 +221,7 @@ for (const fault of [{ isFrozen: true }, { fails: true }])
     await pass(600, disputing)
   })
 
-test('an edge falls behind when a second witness confirms the first', async () => {
+test('an edge falls behind when a second peer confirms the first', async () => {
   const { world, own, pass } = setUp()
   world.silent = 5
   own.fails = true
@@ -230,13 +230,13 @@ test('an edge falls behind when a second witness confirms the first', async () =
   assert.deepEqual(await pass(5), behind)
 })
 
-test('one witness cannot use a short pause of the chain against an edge', async () => {
+test('one peer cannot use a short pause of the chain against an edge', async () => {
   const { world, pass } = setUp()
   Object.assign(world, { isRegular: true, isQuiet: true, liars: 1 })
   await pass(59, current)
 })
 
-test('an edge with fresh blocks still compares its names, with one witness in eight seconds', async () => {
+test('an edge with fresh blocks still compares its names, with one peer in eight seconds', async () => {
   const { seen, pass } = setUp()
   await pass(800, current)
   assert.equal(seen.asks, 100)

@@ -1,8 +1,8 @@
 // Finds out whether the endpoints of this edge lag behind those of other edges, and has its names completed if so.
 //
-// One witness is asked at a time, and all only if that one is ahead. No number of witnesses overrules endpoints that
+// One peer is asked at a time, and all only if that one is ahead. No number of peers overrules endpoints that
 // deliver blocks of the last seconds. On a chain with regular blocks, an old block is evidence by itself, so fewer
-// witnesses must be ahead: the others may share the frozen endpoint. Witnesses with such a fault do not answer, so a
+// peers must be ahead: the others may share the frozen endpoint. Peers with such a fault do not answer, so a
 // single dishonest one may be all that do. Without a quorum of the live ones, the edge therefore only doubts, and
 // leaves a few sites.
 
@@ -19,7 +19,7 @@ export interface Standing {
   readonly isIncomplete: boolean
   /** Whether the cause is that its endpoints have omitted events (missed-events.ts). */
   readonly missesEvents?: boolean
-  /** Sites that it leaves because witnesses without a quorum say that they have changed. */
+  /** Sites that it leaves because peers without a quorum say that they have changed. */
   readonly disputedSites?: readonly string[] | undefined
 }
 
@@ -29,14 +29,14 @@ export interface LagWatchOptions {
   readonly wake: () => void
   readonly digests: () => Promise<Digests>
   readonly witnesses: () => readonly Witness[]
-  /** Returns how many of the witnesses gossip knows to be alive. */
+  /** Returns how many of the peers gossip knows to be alive. */
   readonly liveWitnesses: () => number
   readonly ask: AskWitness
-  /** Whether this many answering witnesses can attest a block. */
+  /** Whether this many answering peers can attest a block. */
   readonly canAttest: (answers: number) => boolean
-  /** Fetches from the P-Grid the names on which this edge and a witness differ. */
+  /** Fetches from the P-Grid the names on which this edge and a peer differ. */
   readonly complete: (witness: Witness) => Promise<void>
-  /** Returns `sites` and some of those on which this edge and a witness differ. */
+  /** Returns `sites` and some of those on which this edge and a peer differ. */
   readonly dispute: (witness: Witness, sites: readonly string[]) => Promise<readonly string[]>
   readonly onChange: (standing: Standing) => void
   readonly now: () => number
@@ -60,20 +60,20 @@ const wakeMs = 20_000
 const dueBlock = { ageMsMin: 12_000, ageMsMax: 30_000, wakeMs: 2000 }
 /** Time to find missing records before the edge leaves DNS. */
 const incompleteMs = 10_000
-/** Interval at which an edge with an old block counts the witnesses that could attest the next change. */
+/** Interval at which an edge with an old block counts the peers that could attest the next change. */
 const recountMs = 12_000
 const triesMax = 3
-/** Witnesses that must be ahead, if that is fewer than half of those that answer. */
+/** Peers that must be ahead, if that is fewer than half of those that answer. */
 const aheadMin = { fresh: Number.POSITIVE_INFINITY, late: 2, stalled: 1 }
 
-/** Returns how many witnesses must be ahead before the edge counts as behind. */
+/** Returns how many peers must be ahead before the edge counts as behind. */
 const quorumOf = (live: number): number => Math.max(Math.min(2, live), Math.ceil(live / 3))
 
 const isSame = (a: Digests, b: Digests): boolean => a.names === b.names && a.claims === b.claims
 
 export class LagWatch {
   readonly #options: LagWatchOptions
-  /** Block that enough of the answering witnesses have and this edge lacks, and the start of the lag. */
+  /** Block that enough of the answering peers have and this edge lacks, and the start of the lag. */
   #lag: { readonly height: number; readonly since: number } | undefined
   #reports: readonly Report[] = []
   #lastSurvey = { at: 0, answers: 0, hasQuorum: false }
@@ -94,7 +94,7 @@ export class LagWatch {
     this.#options = options
   }
 
-  /** Compares with all witnesses. Call it before the edge answers its first query. */
+  /** Compares with all peers. Call it before the edge answers its first query. */
   async start(): Promise<void> {
     await this.#survey()
     if (this.#blockAgeMs() < askMs) this.#endLag()
@@ -196,7 +196,7 @@ export class LagWatch {
     if (now() < this.#askedAt + askMs) return false
     const view = await this.#askOne()
     if (view === undefined) return false
-    // A witness that shares a frozen endpoint says nothing about the others.
+    // A peer that shares a frozen endpoint says nothing about the others.
     if (this.#lag === undefined && status().pace !== 'fresh') return true
     const own = await digests()
     return this.#lag === undefined ? this.#isAhead(view, own) : !isSame(view, own)

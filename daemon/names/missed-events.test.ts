@@ -95,7 +95,7 @@ test('an endpoint that lists no events for a day costs few readings, and the edg
   assert.ok(!missed.isInDoubt())
 })
 
-test('a dishonest witness causes no reading and no withdrawal, and few requests', async () => {
+test('a dishonest peer causes no reading and no withdrawal, and few requests', async () => {
   const { seen, missed, pass } = setUp([])
   await pass(86_400, async () => {
     assert.equal(missed.wrong(), undefined)

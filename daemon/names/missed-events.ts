@@ -1,7 +1,7 @@
 // Notices events that the endpoints did not list, and has the chain read again until the registry is right.
 //
-// A witness with other digests at the same height only says where to look. The state of the contracts at the edge's own
-// endpoints decides, so one honest witness is enough, and a dishonest one costs a few requests an hour.
+// A peer with other digests at the same height only says where to look. The state of the contracts at the edge's own
+// endpoints decides, so one honest peer is enough, and a dishonest one costs a few requests an hour.
 
 import type { ChainView } from '../../base/api/witness.ts'
 import { withoutFault } from '../../base/fault.ts'
@@ -13,7 +13,7 @@ export interface MissedEventsOptions {
   /** Returns the blocks after which the registry was as it is now. */
   readonly unchanged: () => { readonly from: number; readonly to: number }
   readonly digests: () => Promise<Pick<ChainView, 'names' | 'claims' | 'edges'>>
-  /** Returns a few names that the witness has in another state. */
+  /** Returns a few names that the peer has in another state. */
   readonly differingNames: (witness: Witness) => Promise<readonly string[]>
   /** Returns the parts that the contracts contradict. Faults: chain/*. */
   readonly wrongParts: (parts: RegistryParts) => Promise<RegistryParts>
@@ -30,7 +30,7 @@ export interface MissedEventsOptions {
   readonly now: () => number
 }
 
-/** Pause after a witness has reported a difference that the contracts did not confirm. It doubles each time. */
+/** Pause after a peer has reported a difference that the contracts did not confirm. It doubles each time. */
 const ignoreMs = { min: 30_000, max: 3_600_000, forgotten: 86_400_000 }
 /** Between two attempts, the edge waits a quarter of the time that the fault has lasted. */
 const retryMs = { share: 0.25, min: 5000, max: 1_800_000 }
@@ -84,7 +84,7 @@ export class MissedEvents {
     return this.#inquiry?.isProven === true && this.#options.now() >= this.#inquiry.since + graceMs
   }
 
-  /** Call it with every view of a witness. */
+  /** Call it with every view of a peer. */
   async note(witness: Witness, view: ChainView): Promise<void> {
     const { digests, unchanged, now, onChange } = this.#options
     const own = await digests()
@@ -132,7 +132,7 @@ export class MissedEvents {
     }
   }
 
-  /** The witness is asked again after a repair, because the first names were only a sample. */
+  /** The peer is asked again after a repair, because the first names were only a sample. */
   async #findWrong({ witness, hasOtherNames, parts, isProven }: Inquiry): Promise<RegistryParts> {
     const { wrongParts, differingNames } = this.#options
     const wrong = isAny(parts) ? await wrongParts(parts) : parts

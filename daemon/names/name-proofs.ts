@@ -1,7 +1,7 @@
 // Verifies the name records that other peers send to this edge.
 //
 // A proof must lead to a block that the edge's own endpoints agree on, or that validators signed
-// (`chain/trusted-headers.ts`). Only an edge that is behind asks witnesses. A record that cannot be checked now is not
+// (`chain/trusted-headers.ts`). Only an edge that is behind asks attesters. A record that cannot be checked now is not
 // stored, and its sender is not penalised.
 
 import { LRUCache } from 'lru-cache'
@@ -101,7 +101,7 @@ export function createProofs(
     checkProof(record) {
       const name = parseNameKey(settings['edge.suffix'], record.key)
       const isOfEdge = isRegistered(record.publisher)
-      // Strangers must not cause requests for recent blocks, or to witnesses.
+      // Unregistered peers must not cause requests for recent blocks, or to attesters.
       if (name === undefined || (!isOfEdge && (!name.isFinal || standing.isBehind))) return undefined
       const budget = isOfEdge ? budgets.registered : budgets.others
       return budget.take(now()) ? check(record, name.label, name.isFinal) : undefined

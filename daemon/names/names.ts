@@ -47,7 +47,7 @@ const edgeFields = [
   'overlayPort',
   'stakeWei',
 ] as const
-/** Short, because every answer of a witness has it, and it only says where to look. */
+/** Short, because every answer to a peer has it, and it only says where to look. */
 const edgesDigestLength = 8
 
 export class NameCache {
@@ -69,7 +69,7 @@ export class NameCache {
     this.proofs = createProofs(context, chain, headers, this.#attest)
   }
 
-  /** Resolves to the routes of a witness, when the edge knows whether it may deny names. */
+  /** Resolves to the routes of an attester, when the edge knows whether it may deny names. */
   async start(events: EdgeEvents, network: Network, draws: Draws): Promise<Routes | undefined> {
     const [context, chain, { proofs }] = [this.#context, this.#chain, this]
     const publisher = openPublisher(context, chain, network, { headers: this.#headers, proofs })

@@ -11,7 +11,7 @@ const view = { height: 9, names: '', claims: '', hash: block.hash }
 const edgesOf = (length: number) =>
   Array.from({ length }, (_, i) => ({ peer: `${i}`, address: '', httpPort: 0 }))
 
-test('a block needs two thirds of all witnesses, and never only one', async () => {
+test('a block needs two thirds of all attesters, and never only one', async () => {
   for (const [count, needed] of [
     [0, 2],
     [1, 2],
@@ -31,7 +31,7 @@ test('a block needs two thirds of all witnesses, and never only one', async () =
       }
 })
 
-test('edges that registered after the draw are not witnesses', () => {
+test('edges that registered after the draw are not attesters', () => {
   const drawn = drawWitnesses({ seed: 'seed', entrants: new Set(['3', '4', '5']) }, edgesOf(100))
   assert.deepEqual(drawn.map(({ peer }) => peer).sort(), ['3', '4', '5'])
 })

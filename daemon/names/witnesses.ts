@@ -29,7 +29,7 @@ export type AskWitness = (edge: Witness, question?: Question) => Promise<ChainVi
 const witnessesMax = 15
 const witnessesMin = 2
 export const witnessTimeoutMs = 2000
-/** Shorter than the 21 days after which a witness can have withdrawn its stake. */
+/** Shorter than the 21 days after which an attester can have withdrawn its stake. */
 export const drawLifeMs = 14 * 86_400_000
 /** Short, because a reorganisation can remove an attested block. */
 const attestedMs = 30_000
@@ -63,7 +63,7 @@ export function createWitnessClient(network: string): AskWitness {
   }
 }
 
-/** Resolves to whether enough witnesses confirm the block that the record under `key` cites. */
+/** Resolves to whether enough attesters confirm the block that the record under `key` cites. */
 export type Attest = (key: string, block: BlockRef) => Promise<boolean>
 
 export const attestersNeeded = (witnesses: number): number =>

@@ -59,7 +59,7 @@ export function problemFacts(reports: readonly ProblemReport[]): Fact[] {
     for (const { kind, what, hint, subjects = [] } of problems) {
       if (kind === 'edge')
         for (const edge of i === 0 ? subjects : [])
-          add({ kind, edge, what: 'it does not serve readers', hint, subjects: [] })
+          add({ kind, edge, what: 'it does not serve visitors', hint, subjects: [] })
       else if (kind !== 'webhook') add({ kind, edge: edgeOf(kind, address), what, hint, subjects })
     }
   return [...facts.values()]

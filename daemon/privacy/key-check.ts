@@ -95,7 +95,7 @@ export class KeyCheck {
     return this.#options.roster() !== undefined && (await this.validKeysOf(caller)).length > 0
   }
 
-  /** Returns undefined if the caller may see everything. A stranger's view is empty. Fault net/limited. */
+  /** Returns undefined if the caller may see everything. An unauthenticated one sees nothing. Fault net/limited. */
   async viewOf(caller: Caller): Promise<View | undefined> {
     if (!this.isOn()) return undefined
     const { team, delegatesOf } = this.#options

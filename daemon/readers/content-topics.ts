@@ -1,4 +1,4 @@
-// The messages about content between the main thread and reader threads. CIDs are in their canonical form.
+// The messages about content between the main thread and workers. CIDs are in their canonical form.
 
 import type { CacheMemory } from '../../base/io/threads/byte-cache.ts'
 import { topic } from '../../base/io/threads/link.ts'
@@ -29,7 +29,7 @@ export const contentTopics = {
   block: topic<{ cid: string; site: string | undefined; client: string | undefined }, Uint8Array | undefined>(
     'content.block',
   ),
-  /** Blocks that were read from the disk, and sites that readers have requested. */
+  /** Blocks that were read from the disk, and sites that visitors have requested. */
   used: topic<{ blocks: readonly string[]; roots: readonly string[] }>('content.used'),
   schedule: topic<Compression>('variants.schedule'),
   compressNow: topic<Compression & { client: string }, CompressedFile | undefined>('variants.now'),

@@ -1,4 +1,4 @@
-// The request pipeline of an edge in a reader thread. share-edge.ts is the main thread's side.
+// The request pipeline of an edge in a worker. share-edge.ts is the main thread's side.
 
 import { publicPorts } from '../../config/public-ports.ts'
 import { createIngress } from '../../edge/ingress.ts'
@@ -58,7 +58,7 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
   })
   const route: Handler = request => (isForMain(request) ? askMain(request) : own(request))
   const ingress: Handler = request => hosts.catchUp()?.then(() => route(request)) ?? route(request)
-  // A version on trial asks for its files before any reader has asked for the site.
+  // A smoke test asks for the files of a version before any visitor has asked for the site.
   const forFunctions: Handler = request => {
     const label = request.filesOf?.label
     const loading = label !== undefined && hosts.recordOf(label) === undefined ? pending(label) : undefined

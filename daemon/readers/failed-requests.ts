@@ -1,4 +1,4 @@
-// Brings a sample of the failed requests of visitors from the reader threads to the main thread.
+// Brings a sample of the failed requests of visitors from the workers to the main thread.
 
 import { withoutFault } from '../../base/fault.ts'
 import { topic } from '../../base/io/threads/link.ts'

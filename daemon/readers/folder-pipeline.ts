@@ -1,4 +1,4 @@
-// The request pipeline of `inxt serve files` in a reader thread. standalone/site-folder.ts is the main thread's side.
+// The request pipeline of `inxt serve files` in a worker. standalone/site-folder.ts is the main thread's side.
 
 import type { Sites } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'

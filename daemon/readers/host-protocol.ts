@@ -1,4 +1,4 @@
-// What the main thread (share-hosts.ts) tells reader threads (host-table.ts) about hosts and sites.
+// What the main thread (share-hosts.ts) tells workers (host-table.ts) about hosts and sites.
 
 import type { Epoch } from '../../base/io/threads/leased-answers.ts'
 import { topic } from '../../base/io/threads/link.ts'

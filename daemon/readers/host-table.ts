@@ -1,4 +1,4 @@
-// A reader thread's snapshot of hosts and sites. Only the first request for a registered name asks the main thread.
+// A worker's snapshot of hosts and sites. Only the first request for a registered name asks the main thread.
 
 import { Fault } from '../../base/fault.ts'
 import type { Epoch } from '../../base/io/threads/leased-answers.ts'

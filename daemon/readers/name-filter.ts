@@ -1,4 +1,4 @@
-// The registered names as a Bloom filter in shared memory, by which a reader thread refuses invented ones alone.
+// The registered names as a Bloom filter in shared memory, by which a worker refuses invented ones alone.
 //
 // With 100,000 names, one invented name in 100,000 passes; with a million, one in fifty. Such a name costs one question
 // to the main thread. One thread adds names, and none is removed.

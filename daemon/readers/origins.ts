@@ -1,4 +1,4 @@
-// Origins for reader threads. Each has its own connections, and all share one cache and one set of limits.
+// Origins for workers. Each has its own connections, and all share one cache and one set of limits.
 
 import { createHostResolver } from '../../base/io/host-addresses.ts'
 import { SharedCache } from '../../base/io/threads/byte-cache.ts'

@@ -1,4 +1,4 @@
-// Two reader threads over real links, with a real store and a provider on loopback.
+// Two workers over real links, with a real store and a provider on loopback.
 
 import assert from 'node:assert/strict'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
@@ -139,7 +139,7 @@ test('a missing block comes from a peer once, and its response says so', async t
   assert.equal(asked.callCount(), 1)
 })
 
-test('damaged and removed files are replaced, and readers get the right bytes', async t => {
+test('damaged and removed files are replaced, and visitors get the right bytes', async t => {
   const { one, folder, meter } = await openEdge(t)
   const damaged = blockPathOf(folder, keyOf(files['first.jpg']))
   writeFileSync(damaged, files['second.jpg'])

@@ -1,4 +1,4 @@
-// The content of a reader thread. It reads memory and disk itself, and asks the main thread for the rest
+// The content of a worker. It reads memory and disk itself, and asks the main thread for the rest
 // (share-content.ts).
 
 import type { CID } from 'multiformats/cid'

@@ -1,4 +1,4 @@
-// What every part of a reader thread receives.
+// What every part of a worker receives.
 
 import type { Link } from '../../base/io/threads/link.ts'
 import type { EdgeContext } from '../edge-context.ts'

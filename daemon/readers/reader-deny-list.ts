@@ -1,4 +1,4 @@
-// The deny list in a reader thread (share-deny-list.ts).
+// The deny list in a worker (share-deny-list.ts).
 
 import type { Link } from '../../base/io/threads/link.ts'
 import { DenyChecks } from '../../content/deny/deny-checks.ts'

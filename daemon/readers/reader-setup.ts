@@ -1,4 +1,4 @@
-// What a reader thread learns from the main thread in order to build its pipeline.
+// What a worker learns from the main thread in order to build its pipeline.
 
 import { topic } from '../../base/io/threads/link.ts'
 import type { Settings } from '../../config/all-settings.ts'

@@ -1,4 +1,4 @@
-// The entry point of a reader thread. Every thread loads what this imports, so that must stay small.
+// The entry point of a worker. Every thread loads what this imports, so that must stay small.
 
 import { workerData } from 'node:worker_threads'
 import { HttpThread, type Pipeline } from '../../edge/io/workers/http-thread.ts'

@@ -9,7 +9,7 @@ import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
 import { settingsChanged } from './reader-setup.ts'
 import { startReaders } from './readers.ts'
 
-test('settings that the main thread refuses are undone, and reach no reader thread', async t => {
+test('settings that the main thread refuses are undone, and reach no worker', async t => {
   await using stack = new AsyncDisposableStack()
   const settings = { ...settingsFrom([]), 'http.workers': 1 }
   const reloaded: (() => void)[] = []

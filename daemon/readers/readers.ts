@@ -1,4 +1,4 @@
-// Starts the reader threads (decision 0070). They load their code while the main thread opens its parts.
+// Starts the workers (decision 0070). They load their code while the main thread opens its parts.
 
 import { Worker } from 'node:worker_threads'
 import { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
@@ -22,7 +22,7 @@ export function startReaders(context: EdgeContext, role: ReaderRole): HttpWorker
   const sendSettings = (): void =>
     void readers.group
       .broadcast(settingsChanged, settings)
-      .catch(err => log.error({ err }, 'a reader thread could not apply the new settings'))
+      .catch(err => log.error({ err }, 'a worker could not apply the new settings'))
   // A later subscriber may refuse the settings, which restores the previous ones.
   context.onReload(() => queueMicrotask(sendSettings))
   return stack.use(readers)

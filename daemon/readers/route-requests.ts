@@ -1,4 +1,4 @@
-// Decides in a reader thread which requests the main thread answers: the edge's API, tunnels, and the gateway.
+// Decides in a worker which requests the main thread answers: the edge's API, tunnels, and the gateway.
 
 import { publicPath } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'

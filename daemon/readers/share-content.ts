@@ -1,4 +1,4 @@
-// The main thread's work for the content of reader threads: fetching, eviction, replication and compression.
+// The main thread's work for the content of workers: fetching, eviction, replication and compression.
 
 import type { IncomingCall } from '../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'

@@ -1,4 +1,4 @@
-// Keeps the deny list of reader threads current: the rules in shared memory, and what they mean for each site.
+// Keeps the deny list of workers current: the rules in shared memory, and what they mean for each site.
 
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'

@@ -1,4 +1,4 @@
-// Gives the reader threads of an edge its hosts and decisions, and takes their traffic.
+// Gives the workers of an edge its hosts and decisions, and takes their traffic.
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { publisherApi } from '../../base/api/publisher.ts'

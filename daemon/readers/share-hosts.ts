@@ -1,6 +1,6 @@
-// Keeps the host tables of the reader threads current.
+// Keeps the host tables of the workers current.
 //
-// Threads have all domains, and the sites that readers have asked for. Only differences are sent, so a change of one
+// Threads have all domains, and the sites that visitors have asked for. Only differences are sent, so a change of one
 // name leaves all others warm.
 
 import { isDeepStrictEqual } from 'node:util'

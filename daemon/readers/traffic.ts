@@ -1,4 +1,4 @@
-// Brings the traffic of sites from the reader threads to the main thread.
+// Brings the traffic of sites from the workers to the main thread.
 
 import { withoutFault } from '../../base/fault.ts'
 import { topic } from '../../base/io/threads/link.ts'

@@ -1,4 +1,4 @@
-// The main thread's decisions on previews, earlier versions and hosts of CIDs, as a reader thread gets them.
+// The main thread's decisions on previews, earlier versions and hosts of CIDs, as a worker gets them.
 //
 // A decision is a short lease, which is renewed while in use and revoked by any change of the network. The link to a
 // team's preview is checked for each request, because that check also makes sure that the edge's chain is current.

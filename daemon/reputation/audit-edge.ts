@@ -1,4 +1,4 @@
-// Requests blocks of an edge that it must have, as edges do for their readers, and verifies them.
+// Requests blocks of an edge that it must have, as edges do for their visitors, and verifies them.
 //
 // An audit walks from the root of a site along random links to a leaf. So it can reach every block, and the auditor
 // needs no copy of the site.

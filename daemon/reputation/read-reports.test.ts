@@ -32,7 +32,7 @@ test('reports are kept for a minute after a peer did not answer, and end when th
   assert.equal(await accusers(60_100), '')
 })
 
-test('a flood of reports by strangers hides none of a registered edge', async () => {
+test('a flood of reports by unregistered peers hides none of a registered edge', async () => {
   const flood = Array.from({ length: reportsMax }, (_, i) => record(`stranger-${i}`, 'a'))
   const get = async (key: string): Promise<SignedRecord[]> => (key === 'trust/b' ? [record('c', 'b')] : [])
   const reports = await createReportReader({ range: async () => flood, get })(edges, 0)

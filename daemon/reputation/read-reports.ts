@@ -1,7 +1,7 @@
 // Reads what all edges report about each other.
 //
-// One range query returns all reports. If strangers publish so many that the range is cut off, the reports about each
-// registered edge are read one by one, because records of registered edges precede others under a key.
+// One range query returns all reports. If unregistered peers publish so many that the range is cut off, the reports
+// about each registered edge are read one by one, because records of registered edges precede others under a key.
 
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'

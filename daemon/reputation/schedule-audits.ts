@@ -1,8 +1,8 @@
 // Audits: this edge requests blocks of other edges that these must have, and verifies them.
 //
-// The requests are those with which edges fetch content for readers, so an edge cannot serve auditors well and readers
-// badly. Regular audits have a budget in bytes, and prefer edges from which no real transfer was verified lately. An
-// accused edge is asked for many signed blocks, until one is wrong. DNS answers are checked as well
+// The requests are those with which edges fetch content for visitors, so an edge cannot serve auditors well and
+// visitors badly. Regular audits have a budget in bytes, and prefer edges from which no real transfer was verified
+// lately. An accused edge is asked for many signed blocks, until one is wrong. DNS answers are checked as well
 // (`check-dns-answers.ts`).
 
 import { isFault } from '../../base/fault.ts'

@@ -1,5 +1,5 @@
-// The field `Inxt-Statement` of a response: what an edge signs about the block in it. The reader knows the rest of the
-// statement (registry-contract/proofs/served-block-statement.ts).
+// The field `Inxt-Statement` of a response: what an edge signs about the block in it. The recipient knows the rest of
+// the statement (registry-contract/proofs/served-block-statement.ts).
 
 import type { Statement } from '../../registry-contract/proofs/served-block-statement.ts'
 

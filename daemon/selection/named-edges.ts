@@ -1,4 +1,4 @@
-// The edges that DNS names for a site: those where a reader would get the current page, within the owner's rules.
+// The edges that DNS names for a site: those where a visitor would get the current page, within the owner's rules.
 //
 // Lists are made once and kept until the network or a verdict changes. While all edges are healthy, a query for a site
 // without rules costs a few look-ups.

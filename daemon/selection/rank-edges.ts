@@ -34,7 +34,7 @@ export const fallbackCount = 2
 const regionMs = 40
 /** Edges stored per client, with ties broken at random. An answer contains fewer. */
 const nearMax = 16
-/** Number of edges compared to find one worth a trial. */
+/** Number of edges compared to find one worth measuring. */
 const trialsAmongMax = 64
 
 export class EdgeRanker {

@@ -143,7 +143,7 @@ interface ServerContext {
   readonly readers?: ThreadGroup | undefined
 }
 
-/** The main thread of a single server has no other work, so it is the reader thread where one is enough. */
+/** The main thread of a single server has no other work, so it serves HTTP itself if one worker is enough. */
 function readersFor(
   { origin, site }: StandaloneHttpOptions,
   context: ServerContext,

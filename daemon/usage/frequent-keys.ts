@@ -1,4 +1,4 @@
-// Decides which of the keys that strangers choose, such as paths and query names, are stored for a day.
+// Decides which of the keys that clients choose, such as paths and query names, are stored for a day.
 //
 // A key is named only after some number of requests, which doubles as more keys are named. A scan thus adds few rows,
 // and a key that becomes popular in the evening is still named.

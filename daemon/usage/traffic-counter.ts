@@ -1,4 +1,4 @@
-// Sums the responses of a reader thread by host. The main thread stores the sums (traffic-usage.ts).
+// Sums the responses of a worker by host. The main thread stores the sums (traffic-usage.ts).
 
 import { probePath } from '../../base/api/edge.ts'
 import { pathLengthMax, smokeTestAgent } from '../../base/smoke-test-paths.ts'
@@ -71,7 +71,7 @@ interface HostCounts {
   epoch: number
 }
 
-/** Strangers choose hosts, paths and addresses, so more than these are reported early. */
+/** Visitors choose hosts, paths and addresses, so more than these are reported early. */
 const hostsMax = 5000
 const detailsMax = 50_000
 

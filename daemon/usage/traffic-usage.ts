@@ -22,7 +22,7 @@ export interface TrafficSinks {
   readonly onAnswers: (site: string, requests: number, failures: number, host: string) => void
 }
 
-/** Strangers choose the Host field, so the number of hosts between two calls of `onAnswers` is limited. */
+/** Visitors choose the Host field, so the number of hosts between two calls of `onAnswers` is limited. */
 const hostsMax = 10_000
 
 export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => void {

@@ -192,7 +192,7 @@ test('a proxy in front of release 0.4.0 need only pass on hosts below the suffix
   assert.equal(await probe(t, badGateway, earlier), 'HTTP')
 })
 
-test("a stranger's IPv6 address cannot lead a probe into the prober's machine", async t => {
+test("another operator's IPv6 address cannot lead a probe into the prober's machine", async t => {
   let connections = 0
   const http = await portOf(
     t,

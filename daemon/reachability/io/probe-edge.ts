@@ -1,4 +1,5 @@
-// Probes another edge as a reader reaches it: over a new connection, at the ports of browsers, with the host of a site.
+// Probes another edge as a visitor reaches it: over a new connection, at the ports of browsers, with the host of a
+// site.
 
 import * as v from 'valibot'
 import { edgeApi, probePath } from '../../../base/api/edge.ts'

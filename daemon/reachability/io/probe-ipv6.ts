@@ -35,7 +35,7 @@ export function ipv6Prober(options: Ipv6ProberOptions): Prober {
     async ports() {
       const { address, browserPorts } = target()
       if (!mayContact(address, options)) return { closed: [], failing: ['HTTP', 'HTTPS'] }
-      // In a container or behind a load balancer, an edge may have readers over IPv6 and no route of its own.
+      // In a container or behind a load balancer, an edge may have visitors over IPv6 and no route of its own.
       if ((await addressTowards(address)) === undefined) return { closed: [], failing: [] }
       const works = await Promise.all([
         browserPorts.http === 0 || answersHttp(),
@@ -48,7 +48,7 @@ export function ipv6Prober(options: Ipv6ProberOptions): Prober {
   }
 }
 
-/** Gossip confirms only IPv4 addresses, so a stranger can register one inside the prober's machine or network. */
+/** Gossip confirms only IPv4 addresses, so another operator can register an IPv6 address in the prober's network. */
 function mayContact(address: string, { ownAddress, isPrivate }: Ipv6ProberOptions): boolean {
   if (isPrivate || (isPrivateAddress(address) && isPrivateAddress(ownAddress))) return true
   const octets = parseIpv6(address)

@@ -1,4 +1,4 @@
-// Asks the observers of this edge to probe the sites whose readers have stopped (overlay/health/quiet-sites.ts).
+// Asks the observers of this edge to probe the sites whose visitors have stopped (overlay/health/quiet-sites.ts).
 
 import * as v from 'valibot'
 import { withoutFault } from '../../../base/fault.ts'

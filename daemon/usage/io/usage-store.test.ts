@@ -132,7 +132,7 @@ test('an owner reads only the usage of the own tenure, and payments read all of 
   network.owners.set('shop', ann)
   const store = await openUsageStore({ ...optionsIn(await folderOf(t)), now: () => firstDay })
   t.after(() => store.close())
-  // An earlier version stored the bare label.
+  // An earlier release stored the bare label.
   store.add(requests('shop', 1))
   const [day] = store.days()
   store.separateBy(network.start(1).tenures)
