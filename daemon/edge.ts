@@ -159,7 +159,7 @@ async function startParts(
   return { peer, status: reports.status, leave, onChange: network.onChange, hasOthers }
 }
 
-/** Secrets and files come from live edges, and a domain is refused until its parent zone was asked. */
+/** Whether a restored edge can serve: it has the newest block, a peer for secrets and files, and checked domains. */
 async function hasCaughtUp(
   { chain, network, access }: Pick<CoreParts, 'chain' | 'network' | 'access'>,
   domains: Pick<Domains, 'statusOf'>,

@@ -164,7 +164,7 @@ function withLength(response: IngressResponse): IngressResponse {
   return { ...response, fields: [...response.fields, ['Content-Length', String(response.sizeBytes)]] }
 }
 
-/** Browsers send Origin with every request that changes something, and a host name that they were given. */
+/** Browsers send Origin with every unsafe request, and a host name in Host after DNS rebinding. */
 function isFromWebPage(host = '', origin: string | undefined): boolean {
   const name = host.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1')
   return origin !== undefined || !(isIpAddress(name) || name === 'localhost' || name === '')

@@ -5,7 +5,7 @@ import { ProbeClient } from '../../client/checks/probe-client.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { ownEndpoint } from '../../config/listen-addresses.ts'
 
-/** Returns what keeps visitors away. A network has no certificate before its delegation, which is no fault. */
+/** Returns why visitors cannot be served. A missing certificate does not count before the network is delegated. */
 export async function findVisitorProblem(
   settings: Settings,
   { serving, certificates }: Pick<EdgeStatus, 'serving' | 'certificates'>,

@@ -58,7 +58,7 @@ export async function isOffDisk(folder: string, data: string): Promise<boolean> 
   return disksOf(folder).isDisjointFrom(disksOf(data))
 }
 
-/** The dot triggers an automount. */
+/** Appending `/.` to the path triggers an automount. */
 const deviceOf = async (folder: string): Promise<number | undefined> =>
   (await stat(`${folder}/.`).catch(() => undefined))?.dev
 

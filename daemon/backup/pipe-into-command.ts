@@ -35,7 +35,7 @@ export async function pipeIntoCommand<T>(
   const [input, output, control] = [child.stdin!, child.stdout!, child.stdio[3] as Duplex]
   const exited = once(child, 'exit')
   const report = text(child.stdio[4] as Duplex).catch(() => '')
-  // The report explains why nobody reads the line.
+  // A failed write means that the shell has ended, and its exit report says why.
   control.on('error', () => {})
   let printsArchive = false
   // The output is not passed on, because it could put the keys into the journal.

@@ -116,7 +116,7 @@ export async function repairFromBackup(
       const isTaken =
         file === blocksFolder ? blocks > 0 : await take(join(saved, file), join(data, file), damage)
       if (!isTaken) return 'this backup does not contain it'
-      // The edge ends the marks of blocks itself, when it finds their sites complete.
+      // The edge clears the damage marks of blocks itself, once their sites are complete.
       if (file !== blocksFolder) unmark(data, damage)
       return undefined
     })

@@ -63,7 +63,7 @@ export class RestoredCopy {
     if ((await readOriginal(this.#folder)) === undefined) return this.#confirm()
     const { address, isRegisteredHere, others } = standing
     if (!isRegisteredHere) return (await standing.isOriginalRunning()) ? this.refuse() : undefined
-    // A sole edge registers itself, so its entry proves nothing.
+    // The only edge of a network can register itself, so its entry does not prove that the original is gone.
     const getsReaders =
       others === 'none' && (address === this.#original.address || (await standing.isDelegated()))
     if (others === 'alive' || getsReaders) await this.#confirm()

@@ -384,7 +384,7 @@ export class BuiltIn implements Rpc {
   async #edgeDefaults(params: unknown): Promise<RpcAnswer> {
     const { addresses, context } = this.#parts
     const from = askerOfEdgeDefaults(addresses.chainId, params, Date.now())
-    // Whoever may revoke an invitation may make one. The ledger decides that on its own thread.
+    // Creating an invitation needs the same right as revoking one. The ledger decides that on its own thread.
     const data = selector('revoke(address)') + '0'.repeat(64)
     const trial = await this.request('eth_estimateGas', [{ from, to: addresses.builtIn!.members, data }])
     return 'refusal' in trial ? trial : { result: edgeDefaultsOf(context.settings) }

@@ -1,4 +1,4 @@
-// Keeps an edge from judging a credential by a chain that lacks its revocation.
+// Keeps an edge with an outdated chain from accepting a revoked credential.
 //
 // An edge cannot tell that it was paused or cut off, so it holds a lease: it accepts credentials only shortly after it
 // has compared its chain with the others. If none of them answers, it goes on with what it knows.
@@ -15,7 +15,7 @@ export interface CurrentRightsOptions {
   readonly compare: (patienceMs: number) => Promise<Comparison>
   /** Whether another edge has said that it has later blocks. That ends the lease. */
   readonly isOutrun: () => boolean
-  /** Whether a change that spreads needs certainty. That is so on a private network with a team. */
+  /** Whether `confirm` must hear from the other edges. True on a private network with a team. */
   readonly isStrict: () => boolean
   readonly clock: Clock
   /** Returns wall-clock time, which unlike the monotonic clock advances while the machine is suspended. */

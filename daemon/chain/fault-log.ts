@@ -13,7 +13,7 @@ export interface FaultLog {
 }
 
 export function createFaultLog(log: Pick<Log, 'warn' | 'info'>, now: () => number): FaultLog {
-  /** By code, because messages contain block numbers and waiting times. */
+  /** Keyed by fault code, because messages contain block numbers and waiting times. */
   const logged = new Map<string, { readonly at: number; pauseMs: number }>()
   let isRecoveryDue = false
   return {

@@ -1,7 +1,7 @@
 // Answers a caller with a limited view (privacy/caller-view.ts) from the built-in chain.
 //
-// A node or the hash of a transaction opens what belongs to it, so no answer has those of other sites. The present
-// record of a name that the caller knows is public, and commands need it to tell whether the name is free.
+// Knowing a name's node or a transaction's hash gives access to its data, so no answer has those of other sites. The
+// present record of a name that the caller knows is public, and commands need it to tell whether the name is free.
 
 import * as v from 'valibot'
 import { parse } from '../../base/schema.ts'

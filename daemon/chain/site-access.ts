@@ -124,12 +124,12 @@ export class SiteAccess {
     return knowsNone ? (this.#options.height?.() ?? -1) : this.#refreshedHeight
   }
 
-  /** Await it before a client's credential is judged. Fault net/unreachable. */
+  /** Waits until rights are current. Call it before checking a credential. Fault net/unreachable. */
   async caughtUp(): Promise<void> {
     await this.#options.current?.caughtUp()
   }
 
-  /** Await it before a client's statement is judged that other edges will take on trust. Fault net/unreachable. */
+  /** Waits for pending revocations. Call it before accepting a statement that is passed on. Fault net/unreachable. */
   async confirmRights(): Promise<void> {
     await this.#options.current?.confirm()
   }

@@ -20,8 +20,8 @@ export function namedNodes(view: View): Set<string> {
 }
 
 /**
- * Adds the domains above and below the caller's, so that no command hides their records unawares. Anybody can claim a
- * top-level domain, so only a domain that the team has added shows what is below it.
+ * Adds the domains above and below the caller's, so that commands can tell when a change would shadow their records.
+ * Anybody can claim a top-level domain, so only a domain that the team has added shows what is below it.
  */
 function withNeighbors({ team, domains }: View): Set<string> {
   const parentsOf = (name: string): string[] =>

@@ -86,7 +86,7 @@ export interface ContentPart {
   readonly isResponsible: (root: string) => boolean
 }
 
-/** The shell starts now, while no visitor waits. */
+/** Starts the shell at startup, so that spawning it delays no visitor. */
 function startShell({ stack }: EdgeContext): Shell {
   const shell = new Shell(output => new Error(output))
   if (thisPlatform.flushesFileSystems) shell.start()
@@ -391,7 +391,7 @@ function startReplication(
     replication.reconcile(realClock.now())
     cancel = realClock.after(reconcileMs, reconcile)
   }
-  // Once for all changes in one turn of the event loop.
+  // Coalesces the changes of one turn of the event loop.
   network.onChange(() => {
     if (isDue) return
     isDue = true

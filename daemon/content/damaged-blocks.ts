@@ -73,7 +73,7 @@ export class DamagedBlocks {
     }
     for (const { part } of damage.list(blocksFolder))
       if (pinnedSites.isPinned(part) && isIncomplete(part)) pinnedSites.blockLost(parseCid(part))
-    // A mark without a part stands for the whole folder, and gives way to those of its sites and objects.
+    // A mark without a part covers the whole folder. Marks for single sites and objects replace it.
     if (damage.list(blocksFolder).some(({ part }) => part === '')) {
       this.lost(pins, pinnedSites.roots().pinned.map(formatCid).filter(isIncomplete))
       for (const space of objects.spaces().filter(isIncomplete))

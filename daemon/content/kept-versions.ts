@@ -104,7 +104,7 @@ export class KeptVersions {
   }
 
   /**
-   * A version that has been live is no preview at its own host, but still is one at that of its branch. Fault
+   * A version that has been live counts as a preview only at its branch's host, not at its own. Fault
    * net/unreachable if the version may be in the damaged part of the list.
    */
   async find(label: string, hostLabel: string): Promise<FoundVersion | undefined> {

@@ -114,7 +114,7 @@ export function trimNotes(
   for (const one of all) if (!staying.includes(one) || surplus.includes(one)) notes.delete(label, one)
 }
 
-/** A preview that was signed while the clocks were ahead gives way to a new one of its branch. */
+/** A preview that was signed while the clocks were ahead is replaced by any new one of its branch. */
 function stays(rules: NoteRules, label: string, known: StoredNote, added: VersionNote): boolean {
   const { note } = known
   const givesWay =

@@ -135,7 +135,7 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
   const hasHosts = context.settings['gateway.subdomains'] === 'on'
   const rules = rulesOf(context, parts)
   const history = await openLiveHistory(context, parts)
-  // A change of the network looks at the roots of all names, so one serves for a whole batch of notes.
+  // A network change scans the roots of all names, so it is emitted once for a batch of notes.
   let cancelChange: (() => void) | undefined
   const changed = (): void => {
     cancelChange?.()

@@ -1,4 +1,4 @@
-// Decides whether other edges store a site so surely that this edge may give up its copy.
+// Decides whether enough other edges store a site for this edge to drop its copy.
 
 import { withoutFault } from '../../base/fault.ts'
 import { rendezvousWeight } from '../../base/rendezvous-hash.ts'

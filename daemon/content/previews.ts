@@ -36,7 +36,7 @@ export interface PreviewList {
 
 /** The previews of one name use as much space together as its uploads may (upload-quota.ts). */
 const previewsMax = 2
-/** Whoever wants to fill this list must pay the rent of as many names. */
+/** Table capacity. Names cost rent, so filling it is expensive. */
 const namesMax = 5000
 
 /** `now` is the system clock, because previews outlive the process. */

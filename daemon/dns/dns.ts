@@ -71,7 +71,7 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
         stack,
       }),
     respond(...query) {
-      // An explanation must not be ahead of the answers.
+      // Updates the DNS thread first, so that its answers match this explanation.
       thread.changed()
       return respond(...query)
     },

@@ -111,7 +111,7 @@ function edgesOf({ network, clients, named }: AnswerSources): EdgeSelection & Se
   }
 }
 
-/** `others` and the zone that is always there. */
+/** Adds the permanent zone to `others`. */
 function joined(others: () => readonly Zone[], own: Zone | undefined): () => readonly Zone[] {
   return own === undefined ? others : memoize(others, zones => [own, ...zones])
 }

@@ -38,7 +38,7 @@ export class Outsiders {
     this.#options = options
   }
 
-  /** Returns a few such edges. */
+  /** Returns a few registered edges that answer although gossip does not know them. */
   answering(): readonly LiveEdge[] {
     return this.#answering
   }

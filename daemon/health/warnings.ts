@@ -1,4 +1,4 @@
-// When a disk, a certificate or a signature is so near its limit that a person should look.
+// Warning thresholds for free disk space, and for the expiry of certificates and signatures.
 
 import { expiryText } from '../../registry-contract/names/key-expiry.ts'
 import type { ZoneStatus } from '../../resolver/owner-zones/zone-entry.ts'

@@ -138,7 +138,7 @@ export class Watch {
     const alive = new Set(network.members().map(({ peer }) => peer))
     const away = network.registered().filter(({ peer }) => {
       const { hasWrongClock, hasOldChain } = network.withdrawals.of(peer) ?? {}
-      // Such an edge names the cause itself.
+      // An edge in this state reports the cause itself.
       return !serving.has(peer) && !(alive.has(peer) && (hasWrongClock || hasOldChain))
     })
     this.#awaySince = new Map(away.map(({ peer }) => [peer, this.#awaySince.get(peer) ?? now]))

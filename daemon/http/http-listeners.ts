@@ -103,7 +103,7 @@ export function limitsOf(settings: Settings): Partial<HttpLimits> {
     headTimeoutMs: settings['http.headTimeoutMs'],
     idleTimeoutMs: settings['http.idleTimeoutMs'],
     keepAliveMs: settings['http.keepAliveMs'],
-    // The limits on origins decide, so this one must not end a request before them.
+    // This limit must not end a request before the origin's limits do.
     answerTimeoutMs: Math.max(
       defaultLimits.answerTimeoutMs,
       settings['origin.connectMs'] + settings['origin.headMs'] + 5000,

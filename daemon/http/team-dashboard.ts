@@ -47,7 +47,7 @@ export const notSignedIn = (): Fault =>
     hint: 'Sign in again.',
   })
 
-/** The result returns no handler while the network has no dashboard address. */
+/** The returned function finds no handler while the network has no dashboard address. */
 export function openTeamDashboard(options: TeamDashboardOptions): () => Handler | undefined {
   const { peer, channel, isOn, answer, onBug } = options
   const { countSignature } = createClientLimits(realClock.now)

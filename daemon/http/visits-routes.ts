@@ -62,7 +62,7 @@ export function createVisitsRoutes(options: VisitsOptions, granted: GrantCheck):
   }
 }
 
-/** Whoever may change a site has to know what the change could break, and needs no further signature for it. */
+/** The right to change a site includes reading its visited pages, which the smoke test of the change needs. */
 function anyChanger({ now }: VisitsOptions, granted: GrantCheck): GrantCheck {
   return {
     caller: 'publisher',

@@ -157,7 +157,7 @@ export class LagWatch {
     this.#report()
   }
 
-  /** Pause before the next `check`. An edge that has left DNS is in no hurry. */
+  /** Pause before the next `check`. The longer the lag lasts, the longer the pause. */
   pauseMs(): number {
     const differsMs = this.#options.now() - (this.#differsSince ?? Number.POSITIVE_INFINITY)
     return Math.min(Math.max(1000, differsMs / 20), 30_000)
@@ -253,7 +253,7 @@ export class LagWatch {
     onChange({
       isCurrent: now() < this.#workedAt + graceMs && !this.#isBehind && !isInDoubt,
       isBehind: this.#isBehind,
-      // Resolvers keep its address for a while, so it does not wait for the change that it would miss.
+      // Resolvers cache its address, so the edge leaves DNS before it misses a change.
       isIncomplete: lacksNames || (this.#isFrozen() && !canAttest(this.#lastSurvey.answers)),
       ...(this.#disputedSites.length > 0 && { disputedSites: this.#disputedSites }),
     })

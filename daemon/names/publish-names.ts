@@ -154,7 +154,7 @@ export class NamePublisher {
     const { registry, read, isOnChain, date, finalityMs } = this.#options
     if (registry.lookup(label, 0) === undefined) return 'done'
     const since = date() - renewMs - rank * sweepMs
-    // Anybody can sign an old proof again, so the age of its block counts, unless the chain has no later one.
+    // Anybody can sign an old proof again, so a record's age is that of its block, unless that block is the newest.
     const isGood = ({ record }: StoredProof): boolean =>
       this.#isCurrent(label, record) &&
       (record.block.minedAt > since || record.block.number >= (registry.head()?.number ?? 0))

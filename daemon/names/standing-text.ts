@@ -1,4 +1,4 @@
-// What follows for an edge while its endpoints lag, and what its operator is told.
+// The consequences of lagging endpoints for an edge, and the messages about them.
 
 import type { Settings } from '../../config/all-settings.ts'
 import type { FollowStatus } from '../../registry-contract/io/follow-chain.ts'

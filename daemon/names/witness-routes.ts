@@ -1,4 +1,5 @@
-// Answers as an attester (base/api/witness.ts), and only from this edge's own endpoints: hearsay would count twice.
+// Answers as an attester (base/api/witness.ts), and only from this edge's own endpoints: a relayed answer would count
+// twice.
 
 import { LRUCache } from 'lru-cache'
 import { bucketNamesMax, type ChainView, witnessApi } from '../../base/api/witness.ts'

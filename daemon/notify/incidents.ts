@@ -1,4 +1,4 @@
-// Decides when a fact is worth a message, and when it is over. Time is an argument.
+// Decides when to report an incident, and when to report its end. Callers pass the time.
 //
 // Every edge follows all incidents, so any of them can send the next message without waiting again. What the webhook
 // has been told is shared between the edges (notices.ts).

@@ -52,7 +52,7 @@ const label = '*'
 const targetsLabel = '*targets'
 const slotCount = targetPace.openMax + 100
 const textMax = 1000
-/** Each takes a request to every edge. The next comparison of the tables brings the others. */
+/** Each pushed notice costs a request to every edge. The rest arrive with the next comparison of the tables. */
 const spreadMax = 32
 const subjectOf = (one: Unversioned<Notice>): string => (one.type === 'told' ? keyOf(one.told) : one.type)
 

@@ -69,7 +69,7 @@ export class KeyCheck {
     return this.#options.roster()?.requiresKeys === true
   }
 
-  /** Judges without waiting for other edges, for responses that only leave something out. */
+  /** Decides without waiting for other edges. For responses that are only filtered, not refused. */
   async isStranger(caller: Caller): Promise<boolean> {
     try {
       return (await this.#judge(caller)) !== undefined

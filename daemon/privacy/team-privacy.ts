@@ -60,7 +60,7 @@ type Preview = Pick<VersionUse, 'label' | 'by'>
 
 const signaturesMax = 2000
 
-/** These routes show the records of a domain. */
+/** Routes that show the records of a domain. */
 const zoneRoutes = [domainApi.read, domainApi.excerpt, domainApi.proof, healthApi.ofDomain]
 
 const onlyForTeam = (): Fault =>

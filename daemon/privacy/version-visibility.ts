@@ -71,7 +71,7 @@ export class VersionVisibility {
     return (this.#index ??= this.#readIndex()).uses.get(root) ?? []
   }
 
-  /** One restricted site is enough, or a key for another site could open a version by naming its root. */
+  /** A version is restricted if any of its sites is. Otherwise a key for another site could open it by its CID. */
   isRestricted(root: string): boolean {
     return this.usesOf(root).some(({ label }) => this.#sources.isRestricted(label))
   }
@@ -111,7 +111,7 @@ export class VersionVisibility {
     return false
   }
 
-  /** Whether a version has rules that keep visitors out, or code that is not encrypted. In doubt it has. */
+  /** Whether a version has rules that keep visitors out, or code that is not encrypted. Fails closed. */
   async needsProtection(root: string): Promise<boolean> {
     if (!this.#protections.has(root)) this.#protections.set(root, this.#readProtection(root))
     try {

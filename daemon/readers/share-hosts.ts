@@ -44,7 +44,7 @@ export class SharedHosts implements Disposable {
   readonly #epoch = createEpoch()
   readonly #names = new NameFilter()
   readonly #records = new Map<string, SiteRecord>()
-  /** Sites with an earlier version in place of theirs. Nothing announces that the store has completed a version. */
+  /** Sites that still serve an earlier version. Polled, because no event says that a version is complete. */
   readonly #stale = new Set<string>()
   #domains: ReadonlyMap<string, DomainSites>
   #facts: NetworkFacts

@@ -4,7 +4,7 @@ import { availableParallelism, totalmem } from 'node:os'
 import type { Settings } from '../../config/all-settings.ts'
 import { filesBytesDefault } from '../../edge/sites/site-versions.ts'
 
-/** With up to 5 % of their work on the main thread, more could wait for it. */
+/** The main thread does up to 5 % of each worker's work, so more workers could overload it. */
 const threadsMax = 16
 /** A container may see many cores and have little memory. */
 const bytesPerThread = 512 * 1024 * 1024

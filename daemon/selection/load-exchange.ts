@@ -92,7 +92,7 @@ export function startLoadExchange<Client>(
     const edges = new Map(serving().map(edge => [edge.peer, edge]))
     const wanted = new Set([self, ...plan.named(), ...nearest(nearMax).map(({ peer }) => peer)])
     const asked = [...wanted].flatMap(peer => edges.get(peer) ?? []).slice(0, edgesMax)
-    // The own load belongs to the traffic that others report now.
+    // This edge's load is measured for the same period as the traffic that others report now.
     const others = await Promise.all(asked.filter(({ peer }) => peer !== self).map(ask))
     const own = edges.get(self)
     const answers = [own && (await ask(own)), ...others]

@@ -86,7 +86,7 @@ export class NamedEdges {
     return hasIpv6 && list.every(({ ipv6 }) => ipv6 === '') ? edges : list
   }
 
-  /** The last address stays: of two edges, the one with a broken route also accuses the other. */
+  /** Never removes the last IPv6 address: with two edges, the one with a broken route also reports the other. */
   #workingOverIpv6(edges: Edges): Edges {
     const { withoutIpv6 } = this.#options.standings()
     if (withoutIpv6.size === 0) return edges

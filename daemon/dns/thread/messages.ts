@@ -62,7 +62,7 @@ export interface Update {
   readonly number: number
   readonly snapshot: Partial<Snapshot>
   readonly zones: ReadonlyMap<Name, ZoneUpdate>
-  /** Whether the thread forgets its sites first, because all of them follow. */
+  /** Whether the thread clears its sites first, because a full list follows. */
   readonly clearsSites: boolean
   readonly sites: readonly (readonly [label: string, site: SiteCopy | undefined])[]
 }

@@ -182,7 +182,7 @@ function openReports(
   return reports
 }
 
-/** An edge with a local authority is no measure for the certificates of others. */
+/** An edge with a local authority cannot judge other edges' certificates. */
 function ownClientOf({ settings }: EdgeContext): ProbeClient | undefined {
   if (['local', 'none'].includes(settings['certificates.authority'])) return undefined
   // No public authority certifies hosts below a suffix of one label.

@@ -26,7 +26,7 @@ import type { AdmittedTo } from '../../selection/admitted-edges.ts'
 import { checkPath, checkTimeoutMs } from './check-path.ts'
 
 const turnMs = 1000
-/** Well below the timeout here, so that a page which is slow everywhere does not fall on both sides of it. */
+/** Well below the timeout here, so that a page that is slow everywhere cannot pass there and fail here. */
 const promptMs = 5000
 
 export interface ComparisonParts {
@@ -108,7 +108,7 @@ function openQuestions(
     const host = `${label}.${context.settings['edge.suffix']}`
     const { check = { label, host, target: '/', kind: 'page' } } = question
     const asker = network.registered().find(({ peer }) => peer === from)
-    // Another version of the site is no measure.
+    // Results for different versions of the site cannot be compared.
     if (asker === undefined || !isOfSite(context, parts, check) || root !== rootOf(check.label))
       return 'unclear'
     const startedAt = realClock.now()

@@ -21,7 +21,7 @@ export interface Ipv6ProberOptions {
   readonly isPrivate: boolean
 }
 
-/** Of two edges, each would be the whole jury of the other, however large the network is. */
+/** With only two IPv6 edges, each would be the other's only prober, however large the network is. */
 export const ipv6EdgesMin = 3
 
 export function ipv6Prober(options: Ipv6ProberOptions): Prober {

@@ -20,7 +20,7 @@ const dbIp = 'DB-IP'
 /** The date is stated here, so that a status need not load the file. A test compares the two. */
 const installed = { name: dbIp, builtAt: Date.parse('2026-06-01T20:32:58Z') }
 const dayMs = 86_400_000
-/** Networks change their owners all the time, and their countries rarely. */
+/** Networks often change their owner, but rarely their country. */
 const oldMs = 183 * dayMs
 /** How long the database counts as used after a rule has asked it. */
 const usedMs = 7 * dayMs
