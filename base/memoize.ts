@@ -18,3 +18,19 @@ export function memoize<Source, Result>(
     return known.result
   }
 }
+
+/** As `memoize`, for a value that is computed from two others. */
+export function memoizePair<First, Second, Result>(
+  first: () => First,
+  second: () => Second,
+  compute: (first: First, second: Second) => Result,
+): () => Result {
+  let known: { readonly first: First; readonly second: Second; readonly result: Result } | undefined
+  return () => {
+    const firstNow = first()
+    const secondNow = second()
+    if (known === undefined || known.first !== firstNow || known.second !== secondNow)
+      known = { first: firstNow, second: secondNow, result: compute(firstNow, secondNow) }
+    return known.result
+  }
+}

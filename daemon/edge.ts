@@ -88,9 +88,8 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
       status,
       async stop(hurry) {
         lifecycle.phase = 'stopping'
-        await control.handOver(
-          AbortSignal.any([AbortSignal.timeout(handoverMsMax), ...(hurry ? [hurry] : [])]),
-        )
+        const signal = AbortSignal.any([AbortSignal.timeout(handoverMsMax), ...(hurry ? [hurry] : [])])
+        await control.handOver(signal)
         await leaveDns(leaving, settings['edge.shutdownDelayMs'], hurry)
         // With other edges, a refused connection sends visitors there at once.
         if (!leaving.hasOthers()) holdSockets(settings, log)

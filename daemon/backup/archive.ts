@@ -182,7 +182,8 @@ async function readEntries(
     const bytesMax =
       name === sumsName ? fileLimits.large : name === manifestName ? fileLimits.json : undefined
     if (size > (bytesMax ?? size)) throw new Error(`${name} is too large`)
-    const [hash, kept] = [createHash('sha256'), [] as Uint8Array[]]
+    const hash = createHash('sha256')
+    const kept: Uint8Array[] = []
     const isWritten = into !== undefined && (await isWanted(name, size))
     await using output = isWritten ? await create(join(into, name), entry.header) : undefined
     for await (const part of entry as AsyncIterable<Uint8Array>) {

@@ -64,7 +64,8 @@ const deviceOf = async (folder: string): Promise<number | undefined> =>
 
 async function mountPointOf(folder: string): Promise<string> {
   const path = await realpath(folder).catch(() => folder)
-  const [device, parent] = [await deviceOf(path), dirname(path)]
+  const device = await deviceOf(path)
+  const parent = dirname(path)
   const isMountPoint = parent === path || (device !== undefined && device !== (await deviceOf(parent)))
   return isMountPoint ? path : mountPointOf(parent)
 }

@@ -63,7 +63,8 @@ export async function missingParts(contents: Contents): Promise<MissingParts> {
   const edges = registry?.edges().length ?? 0
   const pinned = new Set(await createPinnedRootsFile(join(copies, 'sites.json')).read())
   const hasAllSites = registry !== undefined && edges <= contents.settings['content.replicas']
-  const [ownSites, otherSites]: [string[], string[]] = [[], []]
+  const ownSites: string[] = []
+  const otherSites: string[] = []
   for (const [label, root] of hasContent ? roots : [])
     if (!(await requireWhole(contents, root).catch(withoutFault)))
       (hasAllSites || pinned.has(root) ? ownSites : otherSites).push(label)
@@ -127,7 +128,8 @@ async function requireWhole({ data, blocks }: Contents, root: string): Promise<t
     blocksMax: Number.POSITIVE_INFINITY,
     windowBlocks: 8,
     async visit(cid) {
-      const [inline, key] = [inlineBytes(cid), formatCid(cid)]
+      const inline = inlineBytes(cid)
+      const key = formatCid(cid)
       if (inline !== undefined) return inline
       if (!blocks.has(key)) throw new Fault('content/missing', `the backup lacks block ${key}`)
       if (cid.code !== dagPbCodec) return undefined

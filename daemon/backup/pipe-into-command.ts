@@ -32,7 +32,9 @@ export async function pipeIntoCommand<T>(
     stdio: ['pipe', 'pipe', 'inherit', 'pipe', 'pipe'],
   })
   await once(child, 'spawn').catch(cause => Promise.reject(failure(`did not start: ${cause.message}`)))
-  const [input, output, control] = [child.stdin!, child.stdout!, child.stdio[3] as Duplex]
+  const input = child.stdin!
+  const output = child.stdout!
+  const control = child.stdio[3] as Duplex
   const exited = once(child, 'exit')
   const report = text(child.stdio[4] as Duplex).catch(() => '')
   // A failed write means that the shell has ended, and its exit report says why.

@@ -42,7 +42,8 @@ async function resolveEach(
   all: readonly FoundDamage[],
   resolve: (damage: FoundDamage) => Promise<string | undefined>,
 ): Promise<Repair> {
-  const [resolved, remaining]: [FoundDamage[], Repair['remaining'][number][]] = [[], []]
+  const resolved: FoundDamage[] = []
+  const remaining: Repair['remaining'][number][] = []
   for (const damage of all) {
     const why = obstacleOf(damage) ?? (await resolve(damage))
     if (why === undefined) resolved.push(damage)

@@ -51,7 +51,8 @@ export class RestoredCopy {
 
   /** Keeps a copy from starting again, also while its original is down, and then throws Fault state/copied. */
   async refuse(): Promise<void> {
-    const [folder, original] = [this.#folder, this.#original]
+    const folder = this.#folder
+    const original = this.#original
     if (original === undefined) return
     await writeRestoreMark(folder, { ...original, wasRunning: true })
     throw refusedCopy(folder, original)

@@ -30,7 +30,7 @@ export async function addVolumes(add: AddFile, data: string): Promise<Manifest['
     const copy = await sendVolumes(folder, async stream => {
       let count = 0
       for await (const part of inParts(stream)) await add(fileOf(`volumes/${tenure}/${count++}`, part))
-    }).catch(naming(tenure))
+    }).catch(cause => rethrowForSite(tenure, cause))
     if (copy !== undefined) volumes.push({ tenure, copy })
   }
   return volumes
@@ -85,17 +85,15 @@ export async function restoreVolumes(
       }
     }
     const target = join(volumesIn(join(unpacked, 'data')), tenure)
-    await receiveVolumes(target, copy, parts(), bytesMax).catch(naming(tenure))
+    await receiveVolumes(target, copy, parts(), bytesMax).catch(cause => rethrowForSite(tenure, cause))
   }
 }
 
-const naming =
-  (tenure: string) =>
-  (cause: unknown): never => {
-    if (!isFault(cause, 'app/failed')) throw cause
-    const what = `the volumes of ${labelOfTenure(tenure)} cannot be copied: ${cause.message}`
-    throw new Fault('state/unwritten', what, {
-      hint: 'Check the free space of the disks, and try again.',
-      cause,
-    })
-  }
+function rethrowForSite(tenure: string, cause: unknown): never {
+  if (!isFault(cause, 'app/failed')) throw cause
+  const what = `the volumes of ${labelOfTenure(tenure)} cannot be copied: ${cause.message}`
+  throw new Fault('state/unwritten', what, {
+    hint: 'Check the free space of the disks, and try again.',
+    cause,
+  })
+}

@@ -178,7 +178,8 @@ async function addAll(
   await copyNamedFiles(settings, data, join(copies, 'files'))
   if (source.dropIns !== undefined && existsSync(source.dropIns))
     await fs.cp(source.dropIns, join(copies, 'service'), { recursive: true, dereference: true })
-  const [blocks, damaged] = [new Set<string>(), new Set<string>()]
+  const blocks = new Set<string>()
+  const damaged = new Set<string>()
   if (hasContent) await addBlocks(add, data, blocks, damaged)
   const createdAt = new Date().toISOString()
   await copyData(data, join(copies, 'data'), '', room)

@@ -4,6 +4,7 @@
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
 import type { TlsKeys, TlsReplacement } from '../../base/api/tls-keys.ts'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -66,7 +67,8 @@ export class ExposedKeys {
     const all = new Map<string, Pick<Entry, 'host' | 'notAfter'>>(this.#entries)
     for (const certificate of manager.all()) all.set(idOf(certificate), certificate)
     const keys = [...all].flatMap(([id, { host, notAfter }]): TlsKeys['keys'] => {
-      const [entry, isInUse] = [this.#entries.get(id), inUse.has(id)]
+      const entry = this.#entries.get(id)
+      const isInUse = inUse.has(id)
       const state = entry === undefined ? 'unmarked' : entry.isRevoked ? 'revoked' : 'exposed'
       const failure = isInUse ? manager.failureOf(host) : this.#revocationFailures.get(id)
       return notAfter > Date.now() ? [{ id, host, state, isInUse, failure }] : []
@@ -82,15 +84,13 @@ export class ExposedKeys {
     const revocable = new Set(unused)
     const endAt = realClock.now() + workMs
     // All edges work in the same order, so that each asks for a certificate while another one orders it.
-    const queue = [...this.#entries].sort(([, a], [, b]) => a.host.localeCompare(b.host, 'en')).values()
-    const work = async (): Promise<void> => {
-      for (const [id, entry] of queue) {
-        if (realClock.now() > endAt) return
-        if (inUse.has(id)) await manager.replace(entry)
-        else if (revocable.has(id)) await this.#revoke(id, entry)
-      }
-    }
-    await within(realClock, workMs, Promise.all(Array.from({ length: together }, work)))
+    const entries = [...this.#entries].sort(([, a], [, b]) => a.host.localeCompare(b.host, 'en'))
+    const replacing = mapConcurrently(entries, together, async ([id, entry]) => {
+      if (realClock.now() > endAt) return
+      if (inUse.has(id)) await manager.replace(entry)
+      else if (revocable.has(id)) await this.#revoke(id, entry)
+    })
+    await within(realClock, workMs, replacing)
     return this.list()
   }
 

@@ -31,7 +31,8 @@ export interface ReadParts {
 
 /** Faults: access/denied, input/invalid, net/*. */
 export async function answerRead(parts: ReadParts, request: RpcRequest, caller: Caller): Promise<RpcAnswer> {
-  const [{ chain, addresses, keys, inTurn }, { method, params }] = [parts, request]
+  const { chain, addresses, keys, inTurn } = parts
+  const { method, params } = request
   const read = (): Promise<RpcAnswer> => inTurn(() => chain.request(method, params))
   if (method === accessMethod) return { result: await accessOf(keys, caller) }
   if (method === nameMethod) return keys.isOn() ? inTurn(() => readName(parts, params)) : { result: null }

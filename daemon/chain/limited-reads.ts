@@ -104,14 +104,16 @@ export class LimitedReads {
     if (label !== undefined && !namedNodes(view).has(view.team.nodeOf(label)!)) throw outsideView(view, label)
     const answer = await this.#parts.request('eth_getLogs', params)
     if (!('result' in answer)) return answer
-    const [logs, isVisible] = [answer.result as (Log & { blockNumber: string })[], this.#logFilter()]
+    const logs = answer.result as (Log & { blockNumber: string })[]
+    const isVisible = this.#logFilter()
     // Block 0 only creates the contracts. Without its events, a follower takes the chain for pruned.
     return { result: logs.filter(log => log.blockNumber === '0x0' || isVisible(log)) }
   }
 
   #logFilter(): (log: Log) => boolean {
     const { EdgeRegistry, DomainClaims } = this.#parts.addresses.contracts
-    const [own, named] = [ownNodes(this.#view), namedNodes(this.#view)]
+    const own = ownNodes(this.#view)
+    const named = namedNodes(this.#view)
     const domains = new Set(this.#domainHashes())
     return log => {
       const [, subject = '', , site] = log.topics
@@ -129,7 +131,8 @@ export class LimitedReads {
   }
 
   async #team(domain: unknown): Promise<RpcAnswer> {
-    const [view, { request, noteSignersOf }] = [this.#view, this.#parts]
+    const view = this.#view
+    const { request, noteSignersOf } = this.#parts
     const claim = view.team.claims().find(({ name }) => name === domain)
     if (claim !== undefined && !view.domains.has(claim.name)) throw outsideView(view, claim.name)
     const team = teamEventsIn(await request(teamMethod, ['latest']))!
@@ -152,7 +155,8 @@ export class LimitedReads {
     const subjects = wantsAll ? [...own] : filter.subjects.filter(subject => own.has(subject))
     const result: PastTransaction[] = []
     if (filter.senders.length + subjects.length === 0) return { result }
-    const [isVisible, blocks] = [this.#logFilter(), new Set<number>()]
+    const isVisible = this.#logFilter()
+    const blocks = new Set<number>()
     for await (const transaction of newestTransactions(this.#parts, { ...filter, subjects })) {
       const logs = transaction.logs.filter(isVisible)
       if (logs.length === 0) continue

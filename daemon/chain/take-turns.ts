@@ -30,7 +30,8 @@ export class ChainTurns implements PollSchedule {
     { settings, log }: Pick<EdgeContext, 'settings' | 'log'>,
     records: Pick<TextRecords, 'version'>,
   ) {
-    const [turnMs, pollMs] = [settings['chain.turnMs'], settings['chain.pollMs']]
+    const turnMs = settings['chain.turnMs']
+    const pollMs = settings['chain.pollMs']
     this.pauseMsMax = turnsMax * turnMs
     this.#turns = new PollTurns({ turnMs, pollMs, random: realRandom, send: report => this.#send(report) })
     this.#records = records

@@ -34,7 +34,9 @@ function withNeighbors({ team, domains }: View): Set<string> {
 
 /** Leaves out other sites and domains, and their keys. The members stay. */
 export function eventsInView(events: readonly TeamEvent[], view: View): TeamEvent[] {
-  const [own, named, domains] = [ownNodes(view), namedNodes(view), withNeighbors(view)]
+  const own = ownNodes(view)
+  const named = namedNodes(view)
+  const domains = withNeighbors(view)
   const hashes = new Set([...domains].map(domainHash))
   // A claim needs its site. The node would give away the label, so another site gets a number instead.
   const aliases = new Map([...named].map(node => [node, node]))

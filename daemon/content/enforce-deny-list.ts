@@ -97,7 +97,8 @@ export class DenyListEnforcer {
   }
 
   erase(cid: CID): void {
-    const [storage, key] = [this.#storage, formatCid(cid)]
+    const storage = this.#storage
+    const key = formatCid(cid)
     if (storage === undefined || this.#erasing.has(key)) return
     this.#erasing.add(key)
     const { log } = this.#context

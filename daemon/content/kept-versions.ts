@@ -146,11 +146,12 @@ export class KeptVersions {
     const { bytesMax, sizeOf, nameOf } = this.#options
     for (const label of this.labels()) {
       const notes = this.notesOf(label)
-      const [earlier, previews] = [false, true].map(isPreview =>
+      const rootsOf = (isPreview: boolean): string[] =>
         notes
           .filter(note => note.isPreview === isPreview)
-          .flatMap(({ versions }) => versions.map(one => one.root)),
-      )
+          .flatMap(({ versions }) => versions.map(one => one.root))
+      const earlier = rootsOf(false)
+      const previews = rootsOf(true)
       const live = nameOf(label)?.root
       let bytes = 0
       for (const root of new Set([...previews!.slice(0, 2), ...earlier!, ...previews!])) {

@@ -22,7 +22,8 @@ const renewMs = 600_000
 
 /** Messages call the file `name`. Invalid lines go to `list.errors`. Faults: config/unreadable, config/invalid. */
 export async function addDenyFile(list: DenyList, file: string, name: string): Promise<void> {
-  const [rules, errors] = [list.size, list.errors.length]
+  const rules = list.size
+  const errors = list.errors.length
   await runInSlices(list.add(await readTextFile(file, bytesMax), name))
   if (list.size === rules && list.errors.length > errors)
     throw new Fault('config/invalid', `${name} has no valid rule\n${list.errors[errors]}`)

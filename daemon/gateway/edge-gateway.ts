@@ -54,7 +54,9 @@ export async function openEdgeGateway(
   const handler = own?.withChallenges(gateway.handler) ?? gateway.handler
   return {
     zones: own?.zones ?? [],
-    before: ingress => request => (isForeign(hostOf(request)) ? handler : ingress)(request),
+    before(ingress) {
+      return request => (isForeign(hostOf(request)) ? handler(request) : ingress(request))
+    },
     beside(certificates) {
       const of = (name = ''): Certificates => (own !== undefined && isForeign(name) ? own : certificates)
       return { find: name => of(name).find(name), challenge: name => of(name).challenge?.(name) }

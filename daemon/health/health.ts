@@ -162,7 +162,8 @@ export class Health {
     const members = network.members().filter(isOther)
     const voters =
       members.length > 0 ? members : network.follower.registry.edges().map(withPeer).filter(isOther)
-    const [drift, wasSet] = [driftMs(), this.#wasClockSet()]
+    const drift = driftMs()
+    const wasSet = this.#wasClockSet()
     this.#isClockInDoubt = false
     const own = { hasJumped: this.#hasJumped || wasSet, wasWrong: this.problems.has('clock') }
     const errorMs = await compareClocks(voters, chain.endpoints, own)

@@ -24,17 +24,19 @@ export function serveApiOverChannel(
   const limiters = { inxt: new RateLimiter(requests), ipfs: new RateLimiter(blockRequests) }
   channel.listen('api', {
     isPublic: true,
-    accept: from => stream =>
-      server.serve(stream, request => {
-        const limiter = request.target.startsWith('/ipfs/') ? limiters.ipfs : limiters.inxt
-        if (!isTrusted(from.peer) && !limiter.take(networkOf(from.address, 24), performance.now()))
-          return emptyResponse(429, [])
-        if (!/^\/(inxt|ipfs)\//.test(request.target)) return emptyResponse(404, [])
-        const fields: Field[] = [
-          ['Host', address],
-          ...request.fields.filter(([name]) => !/^host$/i.test(name)),
-        ]
-        return ingress({ ...request, fields, secure: true, client: from.address, peer: from.peer })
-      }),
+    accept(from) {
+      return stream =>
+        server.serve(stream, request => {
+          const limiter = request.target.startsWith('/ipfs/') ? limiters.ipfs : limiters.inxt
+          if (!isTrusted(from.peer) && !limiter.take(networkOf(from.address, 24), performance.now()))
+            return emptyResponse(429, [])
+          if (!/^\/(inxt|ipfs)\//.test(request.target)) return emptyResponse(404, [])
+          const fields: Field[] = [
+            ['Host', address],
+            ...request.fields.filter(([name]) => !/^host$/i.test(name)),
+          ]
+          return ingress({ ...request, fields, secure: true, client: from.address, peer: from.peer })
+        })
+    },
   })
 }

@@ -83,10 +83,8 @@ function trustedProxiesOf(settings: Settings): IpNetwork[] {
 
 /** The limits that have a setting. */
 export function limitsOf(settings: Settings): Partial<HttpLimits> {
-  const [requests, handshakes] = [
-    settings['http.requestsPerClientPerS'],
-    settings['http.handshakesPerClientPerS'],
-  ]
+  const requests = settings['http.requestsPerClientPerS']
+  const handshakes = settings['http.handshakesPerClientPerS']
   return {
     // Origins, blocks and peers need descriptors too.
     connectionsMax: Math.min(

@@ -22,7 +22,8 @@ export function receiptRoute(
   return serve(edgeApi.receipt, async ({ params: { name: label } }) => {
     await versions.pending(label)
     if (denied.sites().has(label)) throw deniedFault(label)
-    const [version, block] = [versions.find(label), follower.registry.head()]
+    const version = versions.find(label)
+    const block = follower.registry.head()
     if (version === undefined || block === undefined)
       throw new Fault('content/missing', `this edge serves no site named ${label}`, {
         meaning: unknownNameMeaning,

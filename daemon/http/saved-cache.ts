@@ -19,7 +19,8 @@ export async function openSavedCache(
   sites: Pick<Sites, 'find'>,
 ) {
   const { settings, log, stack } = context
-  const [memoryBytes, diskBytes] = [memoryBytesOf(settings), settings['cache.diskBytesMax']]
+  const memoryBytes = memoryBytesOf(settings)
+  const diskBytes = settings['cache.diskBytesMax']
   // After a change of these, a saved response would be wrong, or may have missed a purge.
   const terms = [sliceBytesOf(settings), settings['cache.setCookie'], settings['origin.proxy']].join(' ')
   const folder = await CacheFolder.open(context.folder, terms, log)

@@ -58,7 +58,9 @@ export function openTeamDashboard(options: TeamDashboardOptions): () => Handler 
   }
   const server = new StreamServer(onBug)
   channel.listen(service, {
-    accept: () => stream => server.serve(stream, request => here(request).catch(asJson)),
+    accept() {
+      return stream => server.serve(stream, request => here(request).catch(asJson))
+    },
   })
 
   const route = async (request: Parameters<Handler>[0]): Promise<IngressResponse> => {

@@ -51,7 +51,8 @@ const fetchesMax = 2
 const unpinnedUploadsMax = 1000
 
 /** Two messages of the block writer in flight per upload. More would lengthen garbage collection pauses. */
-const [writingBytesMax, writingBlocksMax] = [2 * 1024 * 1024, 256]
+const writingBytesMax = 2 * 1024 * 1024
+const writingBlocksMax = 256
 
 function withoutDenied(granted: GrantCheck, { isDenied }: UploadsOptions): GrantCheck {
   return {

@@ -7,7 +7,8 @@ import { createSocket } from 'node:dgram'
 import { isIPv4 } from 'node:net'
 import { createHttpClient, type HttpClient } from '../../base/io/http-client.ts'
 
-const [group, groupPort] = ['239.255.255.250', 1900]
+const group = '239.255.255.250'
+const groupPort = 1900
 const deviceType = 'urn:schemas-upnp-org:device:InternetGatewayDevice:1'
 /** UPnP services that forward ports, for routers connected by Ethernet or by PPP. */
 const connectionTypes = /^urn:schemas-upnp-org:service:(WANIPConnection|WANPPPConnection):[12]$/

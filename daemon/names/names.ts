@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
-import { memoize } from '../../base/memoize.ts'
+import { memoize, memoizePair } from '../../base/memoize.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { noDraw } from '../../overlay/daily-draw.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
@@ -71,7 +71,9 @@ export class NameCache {
 
   /** Resolves to the routes of an attester, when the edge knows whether it may deny names. */
   async start(events: EdgeEvents, network: Network, draws: Draws): Promise<Routes | undefined> {
-    const [context, chain, { proofs }] = [this.#context, this.#chain, this]
+    const context = this.#context
+    const chain = this.#chain
+    const { proofs } = this
     const publisher = openPublisher(context, chain, network, { headers: this.#headers, proofs })
     if (chain.builtIn) return undefined
     const { follower, addresses } = chain
@@ -93,9 +95,9 @@ export class NameCache {
     const others = memoize(registry.edges, all =>
       all.map(withPeer).filter(({ peer }) => peer !== overlay.peer),
     )
-    const drawn = memoize(draw, present => memoize(others, edges => drawWitnesses(present, edges)))
+    const drawn = memoizePair(draw, others, drawWitnesses)
     if (context.settings['chain.attestedHeaders'] === 'on')
-      this.#attesters = () => (draw() === noDraw ? [] : drawn()())
+      this.#attesters = () => (draw() === noDraw ? [] : drawn())
     const sources = { addresses, digests, records: overlay.records, ask: this.#ask, attest: this.#attest }
     let lag: Standing = { ...chain.standing }
     const updateStanding = (): void => {
@@ -119,10 +121,10 @@ export class NameCache {
       status: () => follower.status(),
       wake: () => follower.wake(),
       digests: ownDigests,
-      witnesses: () => drawn()(),
+      witnesses: drawn,
       liveWitnesses() {
         const live = new Set(network.members().map(({ peer }) => peer))
-        return drawn()().filter(({ peer }) => live.has(peer)).length
+        return drawn().filter(({ peer }) => live.has(peer)).length
       },
       ask: async witness => {
         const view = await this.#ask(witness)

@@ -59,7 +59,8 @@ export function openPublisher(
       // Replicas drop what exceeds their budget of checks.
       await delay((1000 * Math.min(network.members().length + 1, writersMax)) / checksPerS.registered)
       if (stopped.signal.aborted || value.length > valueBytesMax) return false
-      const [key, date] = [keyOf(label, finality), Date.now()]
+      const key = keyOf(label, finality)
+      const date = Date.now()
       const record = { key, value, publisher: overlay.peer, sequence: date, expiresAt: date + lifeMs }
       meter.count('names.published')
       return (await overlay.records.put(signRecord(record, overlay.sign))) > 0

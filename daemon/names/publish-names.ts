@@ -124,7 +124,8 @@ export class NamePublisher {
   /** Returns the names whose proof waits for its block to become final. */
   async #publish(batch: ReadonlyMap<string, Task>, queue: Queue): Promise<Set<string>> {
     const { prove, finalityMs } = this.#options
-    const [waiting, missing] = [new Set<string>(), new Set<string>()]
+    const waiting = new Set<string>()
+    const missing = new Set<string>()
     for (const [label, { rank }] of batch) {
       const state = await this.#inspect(label, rank, queue)
       if (state === 'waiting') waiting.add(label)

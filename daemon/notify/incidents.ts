@@ -146,7 +146,8 @@ export class Incidents {
           wasCutOff: false,
         })
     for (const [key, track] of this.#tracks) {
-      const [fact, last] = [facts.get(key), told.get(key)]
+      const fact = facts.get(key)
+      const last = told.get(key)
       if (fact === undefined) observeAbsent(track, view, passedMs)
       else this.#observePresent(track, fact, last, passedMs)
       track.wasCutOff ||= view.isCutOff

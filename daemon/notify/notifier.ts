@@ -213,7 +213,8 @@ export class Notifier {
     reports: readonly Report[],
   ): Promise<void> {
     const { notices, send, onWaiting, now } = this.#options
-    const [began, ended] = [news.flatMap(one => one.began), news.flatMap(one => one.ended)]
+    const began = news.flatMap(one => one.began)
+    const ended = news.flatMap(one => one.ended)
     const told = news.flatMap(one => one.told)
     const knowledge = notices.knowledge + (told.some(({ target }) => target) ? notices.targetKnowledge : 0)
     // Each attempt has the same id, also on another edge.

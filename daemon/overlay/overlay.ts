@@ -74,7 +74,14 @@ export async function openOverlay(
   // Before the host starts: an edge without this service counts as one of 0.4.0.
   channel.listen(plainQuestion, {
     isPublic: true,
-    accept: () => async stream => stream.resume().end(new Uint8Array(Number(await needsPlainCalls(context)))),
+    accept() {
+      return async stream => {
+        stream.resume()
+        // One byte means yes, and none means no.
+        const length = (await needsPlainCalls(context)) ? 1 : 0
+        return stream.end(new Uint8Array(length))
+      }
+    },
   })
   const listenHost = overlayListenAddress(settings)
   const host = await openHost({

@@ -41,7 +41,9 @@ export function viewOfKeys(team: Team, keys: readonly Key[], delegatesOf: Delega
     typeof key === 'string' && !isForPreviews(key) && reachOf(team, key).sites === 'all'
   if (keys.some(seesAll)) return undefined
 
-  const [sites, domains, zones] = [new Set<string>(), new Set<string>(), new Set<string>()]
+  const sites = new Set<string>()
+  const domains = new Set<string>()
+  const zones = new Set<string>()
   for (const key of keys) {
     const reach = typeof key === 'string' ? reachOf(team, key) : { sites: [], domains: [key.domain] }
     const labels = reach.sites === 'all' ? team.labels() : reach.sites

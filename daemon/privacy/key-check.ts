@@ -170,11 +170,9 @@ export class KeyCheck {
   async #judgeAccount(account: string): Promise<Refusal | undefined> {
     const { delegatesOf, isOpenInvitation, now } = this.#options
     const roster = this.#options.roster()!
-    const [member, key, invitation] = [
-      roster.member(account),
-      roster.key(account),
-      roster.invitation(account),
-    ]
+    const member = roster.member(account)
+    const key = roster.key(account)
+    const invitation = roster.invitation(account)
     if (member !== undefined) {
       if (!member.isRemoved) return undefined
       if (isRevokedDevice(roster, account)) return { what: endOfMember(roster, account), hint: hints.device }

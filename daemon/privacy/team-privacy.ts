@@ -136,7 +136,8 @@ export class TeamPrivacy implements Privacy {
       answer: async request => {
         if (definition.needsKey) await this.#requireKey(definition, request)
         if (definition.isForTeam && !this.isUnlimited(request)) {
-          const [key, name = ''] = [await this.#signerOf(request), request.params['name']]
+          const key = await this.#signerOf(request)
+          const name = request.params['name'] ?? ''
           if (!this.#options.may(key, 'previews', name) && !this.#options.may(key, 'publish-previews', name))
             throw new Fault('access/denied', `${key} may not see the versions of this site`)
         }
@@ -219,8 +220,10 @@ export class TeamPrivacy implements Privacy {
   async #isValid({ signer, generation }: LinkToken, { label, by }: Preview): Promise<boolean> {
     await this.#options.access.caughtUp()
     if (!this.#options.may(signer, signer === by ? 'publish-previews' : 'previews', label)) return false
-    const holds = async (one: number) =>
-      (await this.#options.access.watchGeneration(label, one, linkGenerationKey))()
+    const holds = async (one: number): Promise<boolean> => {
+      const isValid = await this.#options.access.watchGeneration(label, one, linkGenerationKey)
+      return isValid()
+    }
     return (await holds(generation)) && !(await holds(generation - 1))
   }
 

@@ -39,21 +39,26 @@ export async function openReaderContent({
 }: Pick<ReaderContext, 'link' | 'meter' | 'onReport'>): Promise<ReaderContent> {
   const denied = new ReaderDenyList(link)
   const shared = await link.call(topics.open, undefined)
-  const [blocks, roots] = [new Set<string>(), new Set<string>()]
+  const blocks = new Set<string>()
+  const roots = new Set<string>()
   const report = (): void => {
     if (blocks.size + roots.size === 0) return
     link.send(topics.used, { blocks: [...blocks], roots: [...roots] })
     blocks.clear()
     roots.clear()
   }
-  const addTo = (used: Set<string>) => (key: string) => {
+  const addTo = (used: Set<string>, key: string): void => {
     if (used.add(key).size >= reportedMax) report()
   }
   onReport(report)
-  const local = new LocalBlocks(readBlockFiles(shared.files, addTo(blocks)), shared.blocks, meter)
+  const local = new LocalBlocks(
+    readBlockFiles(shared.files, key => addTo(blocks, key)),
+    shared.blocks,
+    meter,
+  )
   const files = filesOver({
     blocks: { get: createGet(link, local, denied), inMemory: local.inMemory, ...guardFiles(local, denied) },
-    replication: { siteRequested: addTo(roots) },
+    replication: { siteRequested: root => addTo(roots, root) },
     denied,
   })
   return {
@@ -79,7 +84,8 @@ function createGet(link: Link, local: LocalBlocks, denied: DenyChecks): Blocks['
   }
   const fetches = createSingleFlight<Found>()
   return async (cid, { root = cid, position, signal, onSource } = {}) => {
-    const [key, site] = [formatCid(cid), formatCid(root)]
+    const key = formatCid(cid)
+    const site = formatCid(root)
     const fetch = (signal?: AbortSignal) =>
       link.call(topics.fetch, { cid: key, root: site, position }, { signal })
     // The main thread refuses a denied block, and deletes it.

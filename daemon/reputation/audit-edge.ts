@@ -73,7 +73,9 @@ export function createAuditor(options: AuditorOptions): (audit: AuditRequest) =>
   return async audit => {
     const endsAt = realClock.now() + auditMsMax
     const known = new Map<CID, readonly Link[]>()
-    let [requests, spentBytes, hasFailed] = [0, 0, false]
+    let requests = 0
+    let spentBytes = 0
+    let hasFailed = false
     const isOver = (): boolean => hasFailed || signal.aborted || realClock.now() >= endsAt
     const read = async (cid: CID): Promise<readonly Link[]> => {
       requests++

@@ -21,7 +21,8 @@ export type ReadReports = (edges: readonly PeerId[], now: number) => Promise<rea
 
 export function createReportReader(records: Pick<Records, 'range' | 'get'>): ReadReports {
   const reports = new Map<string, { readonly report: Report; readonly at: number }>()
-  let [nextAt, turn] = [Number.NEGATIVE_INFINITY, 0]
+  let nextAt = Number.NEGATIVE_INFINITY
+  let turn = 0
   const add = ({ key, value, publisher }: SignedRecord, now: number): void => {
     const about = key.slice(prefix.length)
     const name = `${publisher} ${about}`

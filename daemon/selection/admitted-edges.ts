@@ -3,7 +3,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { poll } from '../../base/io/poll.ts'
-import { memoize } from '../../base/memoize.ts'
+import { memoizePair } from '../../base/memoize.ts'
 import type { EdgePolicy } from '../../resolver/selection/edge-policy.ts'
 import { type ContentPart, contentFor } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -85,11 +85,12 @@ export function createAdmission(
   prices?: EdgePrices,
 ): (policy: EdgePolicy) => readonly LiveEdge[] {
   const empty = () => new LRUCache<EdgePolicy, readonly LiveEdge[]>({ max: sitesMax })
-  const filter = policyFilter(countries, prices)
-  const bySite = memoize(filter, () => memoize(liveEdges, empty))
+  const currentFilter = policyFilter(countries, prices)
+  const currentCache = memoizePair(currentFilter, liveEdges, empty)
   return policy => {
-    const known = bySite()()
-    const admitted = known.get(policy) ?? filter()(policy, liveEdges())
+    const known = currentCache()
+    const filter = currentFilter()
+    const admitted = known.get(policy) ?? filter(policy, liveEdges())
     known.set(policy, admitted)
     return admitted
   }

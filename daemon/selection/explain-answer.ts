@@ -98,7 +98,8 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
   const candidateOf = (edge: LiveEdge, reason: SelectionReason): Candidate => {
     const { rttMs = null, isMeasured } = description.distanceTo(edge.peer)
     const load = options.clients.loads.loadOf(edge.peer)?.load
-    const [isChosen, reputation] = [isNamed(edge), options.reputationOf(edge.peer)]
+    const isChosen = isNamed(edge)
+    const reputation = options.reputationOf(edge.peer)
     return {
       address: edge.address,
       peer: edge.peer,

@@ -4,11 +4,12 @@
 // without rules costs a few look-ups.
 
 import { LRUCache } from 'lru-cache'
-import { memoize } from '../../base/memoize.ts'
+import { memoize, memoizePair } from '../../base/memoize.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { EdgePolicy } from '../../resolver/selection/edge-policy.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
+import type { PolicyFilter } from './policy-filter.ts'
 
 type Edges = readonly LiveEdge[]
 
@@ -29,7 +30,7 @@ export interface NamedEdgesOptions
   readonly standings: () => Standings
   readonly policyOf: (label: string) => EdgePolicy | undefined
   /** Returns the filter for a policy, as the same function until countries or prices change. */
-  readonly admission: () => (policy: EdgePolicy, edges: Edges) => Edges
+  readonly admission: () => PolicyFilter
 }
 
 type Known = {
@@ -43,7 +44,7 @@ const anyAddress = {}
 
 export class NamedEdges {
   readonly #options: NamedEdgesOptions
-  readonly #sites: () => () => () => LRUCache<string, Known>
+  readonly #sites: () => LRUCache<string, Known>
   readonly #thinned: () => WeakMap<Edges, readonly Edges[]>
   readonly #overIpv6: () => WeakMap<Edges, Edges>
   #answers = 0
@@ -52,7 +53,8 @@ export class NamedEdges {
     const { liveEdges, standings, admission } = options
     this.#options = options
     const empty = () => new LRUCache<string, Known>({ max: sitesMax })
-    this.#sites = memoize(admission, () => memoize(standings, () => memoize(liveEdges, empty)))
+    const stateOfEdges = memoizePair(standings, liveEdges, (verdicts, live) => ({ verdicts, live }))
+    this.#sites = memoizePair(admission, stateOfEdges, empty)
     this.#thinned = memoize(standings, () => new WeakMap())
     this.#overIpv6 = memoize(standings, () => new WeakMap())
   }
@@ -63,7 +65,7 @@ export class NamedEdges {
     const policy = policyOf(label)
     const isUsual = policy === undefined && !withdrawals.concerns(label) && !standings().failingFor.has(label)
     if (isUsual && only === undefined && preferred().length === 0) return liveEdges()
-    const sites = this.#sites()()()
+    const sites = this.#sites()
     const key = isUsual ? '' : label
     let known = sites.get(key)
     if (known === undefined || known.policy !== policy)

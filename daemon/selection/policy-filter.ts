@@ -1,11 +1,13 @@
 // Applies the policy of a site to the present countries and prices of edges.
 
-import { memoize } from '../../base/memoize.ts'
+import { memoizePair } from '../../base/memoize.ts'
 import { admittedEdges, type EdgePolicy } from '../../resolver/selection/edge-policy.ts'
 import type { LiveEdge } from '../live-edges.ts'
 
 /** Returns the prices of edges in INXT wei by their key, as the same map until they change. */
 export type EdgePrices = () => ReadonlyMap<string, Readonly<Partial<Record<string, bigint>>>>
+
+export type PolicyFilter = (policy: EdgePolicy, edges: readonly LiveEdge[]) => readonly LiveEdge[]
 
 const noPrices: ReturnType<EdgePrices> = new Map()
 
@@ -13,11 +15,11 @@ const noPrices: ReturnType<EdgePrices> = new Map()
 export function policyFilter(
   countries: () => ReadonlyMap<string, string>,
   prices: EdgePrices = () => noPrices,
-) {
+): () => PolicyFilter {
   const countryOf = ({ peer }: LiveEdge) => countries().get(peer)
   const pricesOf = ({ peerKey }: LiveEdge) => prices().get(peerKey)
-  const create = () => (policy: EdgePolicy, edges: readonly LiveEdge[]) =>
-    admittedEdges(policy, edges, countryOf, pricesOf)
-  const filters = memoize(prices, () => memoize(countries, create))
-  return () => filters()()
+  function createFilter(): PolicyFilter {
+    return (policy, edges) => admittedEdges(policy, edges, countryOf, pricesOf)
+  }
+  return memoizePair(prices, countries, createFilter)
 }

@@ -9,7 +9,8 @@ import { bitsOf, type ClientSources, clientKey, repeatUntilStopped } from './cli
 /** Publishes measured round trips, withdraws those of networks without recent clients, and ages the rest. */
 export function startPublishing(context: EdgeContext, options: ClientSources, samples: RttSamples): void {
   const { settings, meter } = context
-  const [publishMs, publishMax] = [settings['clients.publishMs'], settings['clients.publishMax']]
+  const publishMs = settings['clients.publishMs']
+  const publishMax = settings['clients.publishMax']
   const { self, coordinateOf, records } = options
   const published = new Set<string>()
   repeatUntilStopped(context, options, publishMs, async () => {

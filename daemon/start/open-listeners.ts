@@ -1,7 +1,7 @@
 // The last step before an edge registers: opens its DNS and HTTP ports, and maps them on the router.
 
 import { toHex } from '../../base/bytes.ts'
-import { memoize } from '../../base/memoize.ts'
+import { memoize, memoizePair } from '../../base/memoize.ts'
 import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { Dashboard } from '../admin/admin.ts'
@@ -143,11 +143,5 @@ function withZones(others: readonly Zone[], own: readonly Zone[]): Zone[] {
 
 /** Adds the copies of partners' zones. The result returns the same array until a zone changes. */
 function withCopies(copies: () => readonly Zone[], own: () => readonly Zone[]): () => readonly Zone[] {
-  const currentSource = memoize(copies, held =>
-    held.length === 0 ? own : memoize(own, zones => withZones(held, zones)),
-  )
-  return () => {
-    const readZones = currentSource()
-    return readZones()
-  }
+  return memoizePair(copies, own, (held, zones) => (held.length === 0 ? zones : withZones(held, zones)))
 }

@@ -76,7 +76,8 @@ function defaultCheckOf(rules: readonly Redirect[]): OriginCheck {
 }
 
 function shownUrl(url: string): string {
-  const [tunnel, application] = [tunnelIn(url), applicationIn(url)]
+  const tunnel = tunnelIn(url)
+  const application = applicationIn(url)
   return tunnel ? `tunnel:${tunnel}` : application ? `app:${application}` : url
 }
 

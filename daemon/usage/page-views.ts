@@ -61,7 +61,10 @@ export function countPageView(
   fields: readonly Field[],
   { status, representation }: IngressResponse,
 ): void {
-  let [agent, accept, referrer, hasDestination] = ['', '', '', false]
+  let agent = ''
+  let accept = ''
+  let referrer = ''
+  let hasDestination = false
   for (const field of fields) {
     const name = field[0]
     if (isNamed(name, 'user-agent')) agent = field[1]

@@ -1,7 +1,7 @@
 // Reads what the DNS thread needs from the parts of an edge.
 
 import { realClock } from '../../../base/io/clock.ts'
-import { memoize } from '../../../base/memoize.ts'
+import { memoize, memoizePair } from '../../../base/memoize.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import type { Names } from '../../../resolver/zone/registered-names.ts'
 import type { Zone } from '../../../resolver/zone/zone.ts'
@@ -81,18 +81,13 @@ function snapshotOf({ network, clients, admission, names, discovery }: DnsParts)
 const distancesPerS = 200
 
 function distancesOf({ members, overlay }: Network): () => Snapshot['distances'] {
-  const ofMembers = memoize(members, edges => {
-    const periodMs = 1000 * Math.max(1, edges.length / distancesPerS)
-    return memoize(
-      () => Math.floor(realClock.now() / periodMs),
-      () =>
-        new Map(
-          edges.map(({ peer }) => [
-            peer,
-            { rttMs: overlay.rttMs(peer), coordinate: overlay.coordinateOf(peer) },
-          ]),
-        ),
-    )
+  const period = (): number => {
+    const periodMs = 1000 * Math.max(1, members().length / distancesPerS)
+    return Math.floor(realClock.now() / periodMs)
+  }
+  const distanceOf = (peer: string) => ({
+    rttMs: overlay.rttMs(peer),
+    coordinate: overlay.coordinateOf(peer),
   })
-  return () => ofMembers()()
+  return memoizePair(members, period, edges => new Map(edges.map(({ peer }) => [peer, distanceOf(peer)])))
 }

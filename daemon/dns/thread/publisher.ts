@@ -43,7 +43,8 @@ export class Publisher {
   /** The update applies to every query that arrives after the call. Resolves when the thread has applied it. */
   async publish(): Promise<void> {
     if (this.#labels.size > changedSitesMax) return this.publishAll()
-    const [snapshot, zones] = [this.#state.snapshot(), this.#state.zones()]
+    const snapshot = this.#state.snapshot()
+    const zones = this.#state.zones()
     const changed = Object.entries(snapshot).filter(
       ([key, value]) => this.#snapshot[key as keyof Snapshot] !== value,
     )

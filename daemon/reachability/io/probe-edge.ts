@@ -109,7 +109,8 @@ export class EdgeProber implements Prober {
     const label = this.#client.hasTlsFront ? this.#options.nextSite() : undefined
     // Some fronts have no certificate for the neutral host.
     const host = label === undefined ? this.#client.neutralHost : this.#hostOf(label)
-    let [tickAt, lateMs] = [realClock.now(), 0]
+    let tickAt = realClock.now()
+    let lateMs = 0
     const tick = (): void => {
       lateMs += Math.max(0, realClock.now() - tickAt - tickMs)
       tickAt = realClock.now()
@@ -163,7 +164,9 @@ export class EdgeProber implements Prober {
 
   async #frontFault(label: string, isThorough: boolean): Promise<WebPort | 'stale' | undefined> {
     const { target, sequenceOf, own, isPrivate } = this.#options
-    const [client, host, sequence] = [this.#client, this.#hostOf(label), sequenceOf(label)]
+    const client = this.#client
+    const host = this.#hostOf(label)
+    const sequence = sequenceOf(label)
     if (sequence === undefined) return undefined
     if (this.#hasRoute && target().browserPorts.http !== 0) {
       const state = await probeStartPage(client, host, sequence, isThorough)

@@ -9,13 +9,13 @@ import { types } from '../../../resolver/wire/codes.ts'
 export function reachesTcp(host: string, port: number, timeoutMs: number): Promise<boolean> {
   return new Promise(resolve => {
     const socket = connect({ host, port, timeout: timeoutMs })
-    const end = (isReached: boolean) => (): void => {
+    const end = (isReached: boolean): void => {
       socket.destroy()
       resolve(isReached)
     }
-    socket.on('connect', end(true))
-    socket.on('timeout', end(false))
-    socket.on('error', end(false))
+    socket.on('connect', () => end(true))
+    socket.on('timeout', () => end(false))
+    socket.on('error', () => end(false))
   })
 }
 
