@@ -27,9 +27,6 @@ export const targetTitle = (target: TargetHealth): string => cut(titleOf(target)
 
 export const stateWords = { healthy: 'healthy', failing: 'failing', 'not-checked': 'not checked' } as const
 
-/** Begins the reason of a healthy target that fails at one edge. */
-export const failsOnlyAt = (edge: string): string => `it fails only at the edge ${edge}, where `
-
 /** An edge may report a time beyond the last one that a Date holds. */
 export const changeTimeText = (at: number): string =>
   `${new Date(Math.min(at, 8.64e15)).toISOString().slice(0, 19).replace('T', ' ')} UTC`

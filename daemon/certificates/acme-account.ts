@@ -52,7 +52,15 @@ interface ManagedHosts
 /** Timeout of one order at one authority. */
 export const orderMs = 120_000
 const accountName = 'account'
-const testRestoreText = 'a test restore orders and revokes no certificate until it replaces its original'
+
+class TestRestoreFault extends Fault {
+  constructor() {
+    super(
+      'certificate/refused',
+      'a test restore orders and revokes no certificate until it replaces its original',
+    )
+  }
+}
 
 export class AcmeAccount {
   readonly #context: CertificateContext
@@ -94,7 +102,7 @@ export class AcmeAccount {
         hasLostEdge?.(host) ||
         this.#orders!.isCauseGone(host),
       // A change of the delegation also ends a test restore.
-      waitsForDns: reason => reason === testRestoreText || waitsForDns(reason),
+      waitsForDns: error => error instanceof TestRestoreFault || waitsForDns(error.message),
       proposalFor: certificate => this.#proposalFor(certificate),
       store: async certificate => {
         onStored?.(certificate)
@@ -174,7 +182,7 @@ export class AcmeAccount {
   }
 
   #refuseInTestRestore(): void {
-    if (this.#options.mayBeTrial?.()) throw new Fault('certificate/refused', testRestoreText)
+    if (this.#options.mayBeTrial?.()) throw new TestRestoreFault()
   }
 
   /** Asks the authorities in turn, because only the issuer knows the certificate. */

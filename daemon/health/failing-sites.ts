@@ -1,7 +1,7 @@
 // Finds the sites that keep answering with server errors. Only sites with recent errors take memory and time.
 
 import type { TargetHealth } from '../../base/api/health.ts'
-import { causesErrors, failsOnlyAt } from '../../base/text/target-text.ts'
+import { causesErrors } from '../../base/text/target-text.ts'
 
 interface Suspect {
   requests: number
@@ -47,10 +47,11 @@ export class FailingSites {
   }
 
   /** Drops the errors of the sites for which a failure of a target has ended. Returns whether one has. */
-  followTargets(targets: readonly TargetHealth[], ownAddress: string): boolean {
-    const failsHere = ({ kind, reason }: TargetHealth): boolean =>
-      kind === 'origin' && reason.startsWith(failsOnlyAt(ownAddress))
-    const causes = targets.filter(one => (one.state === 'failing' ? causesErrors(one) : failsHere(one)))
+  followTargets(targets: readonly TargetHealth[], failingOnlyHere: readonly TargetHealth[]): boolean {
+    const causes = [
+      ...targets.filter(one => one.state === 'failing' && causesErrors(one)),
+      ...failingOnlyHere.filter(({ kind }) => kind === 'origin'),
+    ]
     const explained = new Set(causes.flatMap(({ site }) => site ?? []))
     const recovered = this.#explained.difference(explained)
     this.#explained = explained

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { testTarget } from '../../base/api/testing-targets.ts'
 import { silentLog } from '../../base/io/log.ts'
-import { failsOnlyAt } from '../../base/text/target-text.ts'
 import { FailingSites, isForReaders } from './failing-sites.ts'
 import { Problems } from './problems.ts'
 import { endFinding, isFilling } from './warnings.ts'
@@ -79,14 +78,18 @@ test('a failing site counts as such only while its errors are recent', () => {
 })
 
 test('the errors of a site end when its origin recovers, also if that failed only at this edge', () => {
-  const onlyAt = (edge: string) =>
-    testTarget('shop', { state: 'healthy', reason: `${failsOnlyAt(edge)}its port is closed` })
-  const listed = [testTarget('shop'), onlyAt('192.0.2.1'), onlyAt('192.0.2.10')].map(cause => {
+  const healthy = testTarget('shop', { state: 'healthy', reason: '' })
+  const causes = [
+    { target: testTarget('shop'), failingOnlyHere: [] },
+    { target: healthy, failingOnlyHere: [healthy] },
+    { target: healthy, failingOnlyHere: [] },
+  ]
+  const listed = causes.map(({ target, failingOnlyHere }) => {
     const sites = new FailingSites()
     for (const now of [0, 60_000]) sites.add('shop', 9, 9, now)
-    sites.followTargets([cause], '192.0.2.1')
+    sites.followTargets([target], failingOnlyHere)
     assert.deepEqual(sites.list(60_000), ['shop'])
-    sites.followTargets([testTarget('shop', { state: 'healthy', reason: '' })], '192.0.2.1')
+    sites.followTargets([healthy], [])
     return sites.list(65_000)
   })
   assert.deepEqual(listed, [[], [], ['shop']])

@@ -37,6 +37,8 @@ export interface WatchSources {
   readonly domains: Pick<Domains, 'wrongDelegations'>
   readonly checkSuffix: CheckSuffix | undefined
   readonly targets: () => readonly TargetHealth[]
+  /** Returns the targets that count as healthy, but fail at this edge. */
+  readonly failingOnlyHere: () => readonly TargetHealth[]
 }
 
 const lookMs = 10_000
@@ -117,7 +119,8 @@ export class Watch {
 
   #checkEnds(): void {
     const { problems, isPrivate } = this.#sources
-    const [certificates, signatures] = [this.#sources.certificates?.ends() ?? [], this.#sources.signatures()]
+    const certificates = this.#sources.certificates?.ends() ?? []
+    const signatures = this.#sources.signatures()
     this.#ends = { certificates: soonestOf(certificates), signatures: soonestOf(signatures) }
     if (!isPrivate) return
     const findings = (noun: string, ends: readonly End[]): Finding[] =>
@@ -163,7 +166,7 @@ export class Watch {
     for (const kind of ['origin', 'record', 'service'] as const)
       problems.setAll(kind, failing.filter(one => one.kind === kind).map(findingOf))
     problems.downSites = new Set(failing.filter(causesErrors).flatMap(({ site }) => site ?? []))
-    if (this.#sites.followTargets(all, this.#context.settings['edge.address'])) this.#checkSites()
+    if (this.#sites.followTargets(all, this.#sources.failingOnlyHere())) this.#checkSites()
   }
 
   #checkSites(): void {

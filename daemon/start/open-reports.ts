@@ -25,7 +25,7 @@ interface Needs {
     CoreParts,
     'network' | 'content' | 'reputation' | 'health' | 'access' | 'chain' | 'targets'
   >
-  readonly early: Pick<EarlyServices, 'admission'>
+  readonly early: Pick<EarlyServices, 'admission' | 'checks'>
   readonly naming: Pick<NamingParts, 'domains' | 'ownerZones' | 'domainZones' | 'certificates' | 'partners'>
   readonly countryOfClient: Countries
   readonly checkSuffix: CheckSuffix | undefined
@@ -56,6 +56,7 @@ export async function openReports(
     domains: naming.domains,
     checkSuffix,
     targets: () => targets.list(),
+    failingOnlyHere: () => early.checks.failingOnlyAt(context.settings['edge.address']),
   })
   const status = createStatus(context, network, content, {
     rulesHeight: () => Math.min(access.height, chain.teamHeight()),

@@ -66,7 +66,7 @@ describe('the certificate manager', () => {
   test('the first handshake after a change of DNS gets a certificate, and DNS is asked once a second', async () => {
     let [attempts, leadsHere] = [0, false]
     const { certificates, certificateFor, timers } = world({
-      waitsForDns: reason => reason === 'elsewhere',
+      waitsForDns: error => error.message === 'elsewhere',
       async obtain(host) {
         attempts++
         if (!leadsHere) throw new Fault('certificate/refused', 'elsewhere')

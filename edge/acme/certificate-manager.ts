@@ -52,7 +52,7 @@ export interface CertificateManagerOptions {
   /** Whether something has changed since the last failed order of `host`, so that the next one need not wait. */
   readonly isCauseGone: (host: string, old: StoredCertificate | undefined) => Promise<boolean>
   /** Whether an attempt ended without an order because DNS leads elsewhere. */
-  readonly waitsForDns?: (reason: string) => boolean
+  readonly waitsForDns?: (error: Error) => boolean
   /** The renewal window that the authority proposes; undefined if it has none or does not answer. */
   readonly proposalFor: (certificate: StoredCertificate) => Promise<RenewalProposal | undefined>
   readonly challenge: NonNullable<Certificates['challenge']>
@@ -416,7 +416,7 @@ export class CertificateManager implements Certificates {
         now() + backoffMs(hasBegun ? ++managed.failedOrders : managed.failures, hasBegun, random)
       if (hasBegun) managed.firstFailedAt ??= now()
       if (hasBegun) managed.causeCheckAt = nextCauseCheckAt(managed, now())
-      else if (waitsForDns?.(error.message)) managed.dnsCheckAt = now() + dnsCheckMs
+      else if (waitsForDns?.(error)) managed.dnsCheckAt = now() + dnsCheckMs
       meter.count(isFault(error) ? 'certificates.failed' : 'certificates.bug')
       if (!isRepeated) onFailed(host, error)
     }

@@ -1,6 +1,5 @@
 // Combines the verdicts of the observers of a target into the state that all edges show.
 
-import { failsOnlyAt } from '../../base/text/target-text.ts'
 import type { Standing, Verdict } from './target.ts'
 
 export interface Vote {
@@ -12,6 +11,8 @@ export interface Vote {
 
 export interface Agreement extends Verdict {
   readonly standing: Standing
+  /** Address of the one edge at which a healthy target fails. */
+  readonly failingEdge?: string
 }
 
 /** Returns undefined while the votes decide nothing, so that the last state stays. */
@@ -40,8 +41,10 @@ export function agree(
   const mayFail = failed.length + awaited >= needed
   if (awaited > 0 && mayFail && (wasFailing || passed.length === 0)) return undefined
   if (passed.length === 0 && (awaited > 0 || (wasFailing && first !== undefined))) return undefined
-  if (first !== undefined)
-    return { state: 'healthy', standing: 'doubted', reason: failsOnlyAt(first.edge) + first.reason }
+  if (first !== undefined) {
+    const reason = `it fails only at the edge ${first.edge}, where ${first.reason}`
+    return { state: 'healthy', standing: 'doubted', reason, failingEdge: first.edge }
+  }
   // An edge of release 0.5.0 is also silent about a check that it may not run.
   if (passed.length > 0 || (silent > 0 && unchecked === undefined))
     return { state: 'healthy', standing: 'good', reason: passed[0]?.reason ?? '' }

@@ -83,6 +83,8 @@ test('one observer only casts doubt, and a check that may not run is not checked
   const checks = edges.get(1)!
   assert.deepEqual([states(), checks.standingOf('a')], [['healthy'], 'doubted'])
   assert.equal(checks.healthOf('a')!.reason, 'it fails only at the edge 192.0.2.2, where closed')
+  assert.deepEqual(checks.failingOnlyAt('192.0.2.2'), [checks.healthOf('a')])
+  assert.deepEqual(checks.failingOnlyAt('192.0.2.1'), [])
   assert.deepEqual([checks.healthOf('b')!.state, checks.healthOf('b')!.reason], ['not-checked', 'private'])
 })
 

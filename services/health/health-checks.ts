@@ -95,6 +95,11 @@ export class HealthChecks {
     return this.#states.list()
   }
 
+  /** Returns the healthy targets that fail only at the edge with this address. */
+  failingOnlyAt(edge: string): TargetHealth[] {
+    return this.#states.failingOnlyAt(edge)
+  }
+
   healthOf(key: string): TargetHealth | undefined {
     return this.#states.get(key)?.health
   }

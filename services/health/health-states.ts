@@ -11,6 +11,7 @@ export interface Kept {
   readonly key: string
   health: TargetHealth
   standing: Standing
+  failingEdge?: string | undefined
   isServing: boolean
   hasPassed: boolean
 }
@@ -82,6 +83,10 @@ export class HealthStates {
     return this.#list
   }
 
+  failingOnlyAt(edge: string): TargetHealth[] {
+    return [...this.#kept.values()].filter(one => one.failingEdge === edge).map(({ health }) => health)
+  }
+
   /** Adds the new targets as pending, and forgets those that are gone. */
   setTargets(targets: ReadonlyMap<string, { readonly id: string; readonly target: Target }>): void {
     for (const [key, { id, target }] of targets) {
@@ -95,7 +100,7 @@ export class HealthStates {
   }
 
   /** Returns whether anything has changed. */
-  set(key: string, { state, reason, standing, isServing = false }: Agreement): boolean {
+  set(key: string, { state, reason, standing, failingEdge, isServing = false }: Agreement): boolean {
     const kept = this.#kept.get(key)!
     const { isPending, ...before } = kept.health
     const isNew = isPending === true || before.state !== state
@@ -105,6 +110,7 @@ export class HealthStates {
     const changes = [{ at, state, reason }, ...before.changes].slice(0, changesMax)
     kept.health = { ...before, state, reason, ...(isNew && { since: at, changes }) }
     kept.standing = standing
+    kept.failingEdge = failingEdge
     kept.isServing = isServing
     kept.hasPassed ||= state === 'healthy' && reason === ''
     this.#changed()
