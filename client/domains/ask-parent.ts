@@ -26,6 +26,8 @@ export interface Parent {
   readonly isServed: boolean
   /** Addresses of another provider's name servers. Excludes partners, which have the edges' zone and keys. */
   readonly otherServers: readonly string[]
+  /** Name servers of partners to add or remove at the registrar, as sentences. */
+  readonly partnerAdvice?: readonly string[] | undefined
 }
 
 const askedMax = 3
@@ -49,7 +51,7 @@ export async function askParent(
   const textOf = ({ hosts, ds }: DelegationResponse): string =>
     JSON.stringify([hosts.map(({ host }) => host), ds])
   const isClear = new Set(clear.map(textOf)).size === 1
-  const { hosts = [], ds = [] } = isClear ? clear[0]! : {}
+  const { hosts = [], ds = [], partnerAdvice } = isClear ? clear[0]! : {}
   const token = tokenOf(domainHash(domain)!, owner)
   const isServed = answers.some(({ servedFor }) => servedFor === owner)
   const isOurs = ({ host, isEdge = false }: DelegationResponse['hosts'][number]): boolean =>
@@ -69,6 +71,7 @@ export async function askParent(
     ds: ds.map(text => fromHex(text)!),
     isDelegated: hosts.some(isOurs),
     isServed,
+    ...(partnerAdvice && { partnerAdvice }),
     otherServers: [...new Set(others)].sort((a, b) => Number(a.includes(':')) - Number(b.includes(':'))),
   }
 }

@@ -146,11 +146,7 @@ export async function checkSession(
       ...(bound.notes ?? []).map(({ text }) => text),
       ...review.warnings,
       ...(https?.notes ?? []),
-      ...partnerNotes(
-        reports,
-        domain,
-        own.map(one => one.claim.name),
-      ),
+      ...partnerNotes(reports, parent.partnerAdvice),
     ],
     certificates: https?.certificates ?? [],
     servers: hosts,

@@ -1,4 +1,4 @@
-// What `inxt domain check` says about partners: the problem `partner` of the edges.
+// What `inxt domain check` says about partners: changes at the registrar, and the problem `partner`.
 
 import { printableText } from '../../base/text/printable-text.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
@@ -11,16 +11,10 @@ export async function reportsOnPartners({ addresses }: OpenChain, network: Netwo
   return isPrivateNetwork(addresses) ? await edgeReports(network) : []
 }
 
-/** `own` has the team's domains. A subject of the problem is one of them, or the name of a partner. */
-export function partnerNotes(
-  reports: readonly EdgeReport[],
-  domain: string,
-  own: readonly string[],
-): string[] {
-  const concerns = (subject: string): boolean => subject === domain || !own.includes(subject)
-  const notes = reports
+export function partnerNotes(reports: readonly EdgeReport[], advice: readonly string[] = []): string[] {
+  const problems = reports
     .flatMap(({ status }) => status?.problems ?? [])
-    .filter(({ kind, subjects = [domain] }) => kind === 'partner' && subjects.some(concerns))
-    .map(({ what, hint }) => printableText(`${what}. ${hint}`))
-  return [...new Set(notes)]
+    .filter(({ kind }) => kind === 'partner')
+    .map(({ what, hint }) => `${what}. ${hint}`)
+  return [...new Set([...advice, ...problems])].map(text => printableText(text))
 }

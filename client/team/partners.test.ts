@@ -11,6 +11,7 @@ import type { Edit } from '../domains/remote-zone.ts'
 import { withdrawalWarnings } from '../publish/leave-partners.ts'
 import type { EdgeReport } from '../status.ts'
 import { partnerNotes } from './partner-notes.ts'
+import { newerCopyLines } from './partner-terms.ts'
 import { beginLog } from './partner-zones.ts'
 import { type AddPartnerRequest, addPartner } from './partners.ts'
 
@@ -43,17 +44,24 @@ test('a claimed domain gets only an SOA record, and a domain with records is lef
   )
 })
 
-test('a domain check names the problems of partners, but not those of other domains', () => {
-  const notesFor = (kind: string, subject: string): string[] => {
-    const report = {
-      status: { problems: [{ kind, what: 'It fails', hint: 'Fix it.', subjects: [subject] }] },
-    }
-    return partnerNotes([report as unknown as EdgeReport], 'example.com', ['example.com', 'example.org'])
-  }
-  assert.deepEqual(notesFor('partner', 'example.com'), ['It fails. Fix it.'])
-  assert.deepEqual(notesFor('partner', 'cdn.example.net'), ['It fails. Fix it.'])
-  assert.deepEqual(notesFor('partner', 'example.org'), [])
-  assert.deepEqual(notesFor('delegation', 'example.com'), [])
+test('a domain check names the changes at the registrar, and the problems of partners', () => {
+  const problems = ['partner', 'delegation'].map(kind => ({
+    kind,
+    what: `The ${kind} fails`,
+    hint: 'Fix it.',
+  }))
+  const report = { status: { problems } } as unknown as EdgeReport
+  assert.deepEqual(partnerNotes([report, report], ['Add one.']), ['Add one.', 'The partner fails. Fix it.'])
+})
+
+test('a newer zone is shown with its time and its first changes', () => {
+  const copy = { kind: 'zone', name: 'example.com', state: 'newer', copiedAt: 90_000 } as const
+  const lines = newerCopyLines(copy, Array(42).fill('+ a record'))
+  assert.deepEqual(lines.slice(0, 2), [
+    'The zone example.com of 1970-01-01 00:01 UTC is newer there.',
+    '  + a record',
+  ])
+  assert.equal(lines.at(-1), '  and 2 more')
 })
 
 test('doctor considers that a name server which refuses a zone belongs to a partner', () => {

@@ -7,7 +7,7 @@ import {
   partnerInvitationPrefix,
 } from '../../base/api/partners.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
@@ -15,8 +15,9 @@ import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-tr
 import { allSites, grantLifeMsMax, partnersRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isMadeByEdges, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import { askInTurn } from '../ask-in-turn.ts'
-import { changeZone } from '../domains/change-zone.ts'
+import { changeZone, tryChange } from '../domains/change-zone.ts'
 import { openDomain } from '../domains/domain-session.ts'
+import type { Edit } from '../domains/remote-zone.ts'
 import { readFeatures, requireFeature } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { switchVersion } from '../publish/promote-or-rollback.ts'
@@ -25,7 +26,7 @@ import { signedGrant } from '../signed-grant.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { formatOf, receiverUrl } from './notifications.ts'
-import { partnerTrust, usualQuota } from './partner-terms.ts'
+import { lostRulesWarning, newerCopyLines, partnerTrust, usualQuota } from './partner-terms.ts'
 import { beginLogs } from './partner-zones.ts'
 
 export interface PartnerState extends Partner {}
@@ -78,6 +79,11 @@ export interface TakenCopy {
   readonly difference: readonly string[]
   /** Why the copy was not taken. It stays at the partner. */
   readonly error?: string
+}
+
+interface CopyRequest {
+  readonly partner: string
+  readonly item: PartnerItem
 }
 
 interface Signed {
@@ -161,15 +167,19 @@ export function setPartnerQuota(request: PartnerQuotaRequest): Promise<PartnerSt
 }
 
 /** Ends a partnership from either side, or revokes an invitation. `ask` must agree. Faults as `invitePartner`. */
-export async function removePartner(request: PartnerRequest): Promise<PartnerState> {
-  const details = [
-    'An unused invitation stops working. In a partnership, the host deletes the copies and stops answering.',
-  ]
-  await requireConsent(request, details, `Remove ${request.partner}?`)
-  const body = { partner: request.partner }
-  return await withEdges(request, false, ask =>
-    ask((edge, signed) => callEdge(edge, partnerApi.remove, { ...signed, body })),
-  )
+export function removePartner(request: PartnerRequest): Promise<PartnerState> {
+  const { partner } = request
+  return withEdges(request, false, async ask => {
+    const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
+    const found = partners.find(({ id, name }) => id === partner || name === partner)
+    // Anything else is unknown, which the edge reports, or has been removed already.
+    if (found?.state === 'invited') await requireConsent(request, [], `Revoke the invitation ${partner}?`)
+    else if (found !== undefined) {
+      const details = ['The host deletes the copies, and stops answering for the domains.']
+      await requireConsent(request, details, `End the partnership ${partner}?`)
+    }
+    return await ask((edge, signed) => callEdge(edge, partnerApi.remove, { ...signed, body: { partner } }))
+  })
 }
 
 /**
@@ -190,10 +200,17 @@ export function takeFromPartner(request: TakeRequest): Promise<TakenCopy[]> {
     if (found.state === 'unreachable') throw new Fault('net/unreachable', found.problems.join('; '))
     const newer = found.copies.filter(({ state }) => state === 'newer')
     if (newer.length === 0) return []
-    const details = newer.map(
-      ({ kind, name, copiedAt = 0 }) =>
-        `The ${kind} ${name} of ${new Date(copiedAt).toISOString()} is newer there.`,
-    )
+    const details: string[] = []
+    for (const copy of newer) {
+      const item = { kind: copy.kind, name: copy.name }
+      const isPreviewed = copy.kind === 'zone' && !request.discard
+      // A zone that cannot be previewed fails again when it is taken, and the result has the error.
+      const difference = isPreviewed
+        ? await previewZone(request, ask, { partner: found.id, item }).catch(withoutFault)
+        : []
+      details.push(...newerCopyLines(copy, difference ?? []))
+    }
+    if (!request.discard) details.push(lostRulesWarning)
     const question = request.discard
       ? 'Overwrite these copies for good?'
       : 'Replace what this network has by them?'
@@ -215,29 +232,39 @@ export function takeFromPartner(request: TakeRequest): Promise<TakenCopy[]> {
   })
 }
 
-async function takeCopy(
-  request: SignedRequest,
-  ask: Ask,
-  body: { readonly partner: string; readonly item: PartnerItem },
-): Promise<readonly string[]> {
+async function takeCopy(request: SignedRequest, ask: Ask, body: CopyRequest): Promise<readonly string[]> {
   const { kind, name } = body.item
-  let content: string | undefined
-  while (content === undefined) {
-    const fetched = await ask((edge, signed) => callEdge(edge, partnerApi.fetchNewer, { ...signed, body }))
-    content = fetched.content
-  }
+  const content = await fetchNewer(ask, body)
   if (kind === 'site') {
     await switchVersion({ ...request, name, root: content }, { isReturn: true })
     return []
   }
-  const sets: readonly RecordSet[] = JSON.parse(content)
   await using session = await openDomain({ ...request, domain: name })
-  const change = await changeZone(session, 'taken from a partner', draft => {
-    const isOwn = (set: RecordSet): boolean => !isMadeByEdges(set)
+  return (await changeZone(session, 'taken from a partner', replaceRecords(content))).difference
+}
+
+async function previewZone(request: SignedRequest, ask: Ask, body: CopyRequest): Promise<readonly string[]> {
+  const content = await fetchNewer(ask, body)
+  await using session = await openDomain({ ...request, domain: body.item.name })
+  return (await tryChange(session, replaceRecords(content))).difference
+}
+
+async function fetchNewer(ask: Ask, body: CopyRequest): Promise<string> {
+  for (;;) {
+    const { content } = await ask((edge, signed) =>
+      callEdge(edge, partnerApi.fetchNewer, { ...signed, body }),
+    )
+    if (content !== undefined) return content
+  }
+}
+
+function replaceRecords(json: string): Edit {
+  const sets: readonly RecordSet[] = JSON.parse(json)
+  const isOwn = (set: RecordSet): boolean => !isMadeByEdges(set)
+  return draft => {
     for (const set of draft.log.recordSets().filter(isOwn)) draft.replace({ ...set, entries: [] })
     for (const set of sets.filter(isOwn)) draft.replace(set)
-  })
-  return change.difference
+  }
 }
 
 async function requireConsent(

@@ -191,7 +191,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   partner: {
-    effect: 'the domains and sites depend on one team',
+    effect: 'this reduces redundancy',
     hint: '`inxt partner list` shows the details.',
     end: 'all partnerships work again',
     isWarning: true,

@@ -22,7 +22,7 @@ const causes: Partial<Record<ProblemKind, string>> = {
   service: 'a service is failing',
   backup: 'the scheduled backup has failed or is overdue',
   file: 'a file that a setting names has an error',
-  partner: 'a partnership needs attention',
+  partner: 'a partnership has a problem, or its name server is missing at the registrar',
   webhook: 'webhook delivery failed',
 }
 
@@ -42,7 +42,8 @@ function publicProblem(problem: EdgeProblem): EdgeProblem {
   const kind = problem.kind as ProblemKind
   const cause = kind === 'limit' ? limitCause(problem) : causes[kind]
   if (cause === undefined) return cleaned(problem)
-  return { kind, what: `${cause}: ${effectOf(kind)}`, hint: detailsHint, isFailing: problem.isFailing }
+  const hint = kind === 'partner' ? '`inxt partner list` shows the details.' : detailsHint
+  return { kind, what: `${cause}: ${effectOf(kind)}`, hint, isFailing: problem.isFailing }
 }
 
 export function publicStatus({ ends: _, ...status }: EdgeStatus): EdgeStatus {

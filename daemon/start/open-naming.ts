@@ -86,7 +86,10 @@ export async function openNaming(
     },
     checkZoneFile:
       chain.builtIn && ((account, root): Promise<void> => privacy.content.requireVersion(account, root)),
-    isPartnerServer: (domain, server): boolean => partners?.owning.isPartnerServer(domain, server) ?? false,
+    partnerServers: {
+      includes: (domain, server): boolean => partners?.owning.isPartnerServer(domain, server) ?? false,
+      adviceFor: (domain, servers): string[] => partners?.owning.registrarAdvice(domain, servers) ?? [],
+    },
   })
   network.addReferences(() => ownerZones.roots())
   const labelOf = (name: string): string | undefined =>

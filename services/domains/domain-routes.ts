@@ -32,8 +32,12 @@ const unpagedBytes = 16 * 1024 * 1024
 /** Throws a Fault unless the account may point a domain to the zone file with this CID. */
 export type CheckZoneFile = (account: string, root: string) => Promise<void>
 
-/** Whether a name server belongs to a partner that gets a copy of the domain. */
-export type IsPartnerServer = (domain: string, server: string) => boolean
+export interface PartnerServers {
+  /** Whether a name server belongs to a present or former partner of the domain. */
+  includes(domain: string, server: string): boolean
+  /** Returns what to change at the registrar, given the name servers there. */
+  adviceFor(domain: string, servers: readonly string[]): string[]
+}
 
 interface RouteParts {
   readonly domains: Domains
@@ -44,7 +48,7 @@ interface RouteParts {
   /** Absent on an open network, where all content is public. */
   readonly checkZoneFile: CheckZoneFile | undefined
   readonly keys?: CallerKeys | undefined
-  readonly isPartnerServer?: IsPartnerServer | undefined
+  readonly partnerServers?: PartnerServers | undefined
 }
 
 /** Whoever may change a domain may read its zone file, so that must not be the content of another site. */
@@ -85,12 +89,15 @@ export function domainRoutes(parts: RouteParts): Routes {
     const isClear =
       finding.kind === 'undelegated' || (finding.kind === 'delegated' && finding.ds !== undefined)
     const servers = await Promise.all(withAddresses)
+    const names = servers.map(({ host }) => host)
+    const partnerAdvice = names.length > 0 ? (parts.partnerServers?.adviceFor(domain, names) ?? []) : []
     return {
       isClear,
+      ...(partnerAdvice.length > 0 && { partnerAdvice }),
       hosts: servers.map(one => ({
         ...one,
         isEdge: domains.isOwnServer(one),
-        ...(parts.isPartnerServer?.(domain, one.host) && { isPartner: true }),
+        ...(parts.partnerServers?.includes(domain, one.host) && { isPartner: true }),
       })),
       ds: ds.map(toHex),
     }

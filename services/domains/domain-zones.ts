@@ -27,7 +27,7 @@ import type { CallerKeys } from './caller-keys.ts'
 import { type Claimant, logKey } from './change-logs.ts'
 import type { ChildZone } from './child-zones.ts'
 import { withAddresses } from './claimed-domains.ts'
-import { type CheckZoneFile, domainRoutes, type IsPartnerServer } from './domain-routes.ts'
+import { type CheckZoneFile, domainRoutes, type PartnerServers } from './domain-routes.ts'
 import { domainStateRoutes } from './domain-states.ts'
 import type { Domains } from './domains.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
@@ -45,7 +45,7 @@ export interface DomainZonesOptions {
   readonly checks: HealthChecks
   readonly checkZoneFile?: CheckZoneFile | undefined
   readonly keys?: CallerKeys | undefined
-  readonly isPartnerServer?: IsPartnerServer | undefined
+  readonly partnerServers?: PartnerServers | undefined
 }
 
 const roundIntervalMs = 1000
@@ -123,7 +123,7 @@ export class DomainZones implements Service {
         now: () => host.clock.now(),
         checkZoneFile: options.checkZoneFile,
         keys: options.keys,
-        isPartnerServer: options.isPartnerServer,
+        partnerServers: options.partnerServers,
       }),
       ...domainStateRoutes(domains.stateOf, options.keys),
       ...this.protocols.routes(),

@@ -171,11 +171,23 @@ export class OwnerSide {
     return owned === undefined ? [] : this.#advice.confirmedMissing(owned, heldZones(copies))
   }
 
-  /** Whether a name server belongs to a partner that gets the domain. */
-  isPartnerServer(domain: string, server: string): boolean {
-    return this.#active().some(
-      ({ name, domains }) => domains.includes(domain) && pairHosts(name).includes(server),
+  /** Returns what to change at the registrar of a domain, which has these name servers. */
+  registrarAdvice(domain: string, servers: readonly string[]): string[] {
+    const advice = new RegistrarAdvice({ ...this.#options.own, nameServersOf: () => servers }, () =>
+      this.#active(),
     )
+    const owned = this.#options.partnerships.owned().filter(({ domains }) => domains.includes(domain))
+    const texts = owned.flatMap(one =>
+      one.endedBy === undefined ? advice.additions(one, [domain]) : advice.removals(one, [domain]),
+    )
+    return [...new Set(texts)]
+  }
+
+  /** Whether a name server belongs to a present or former partner of the domain. */
+  isPartnerServer(domain: string, server: string): boolean {
+    return this.#options.partnerships
+      .owned()
+      .some(({ name, domains }) => domains.includes(domain) && pairHosts(name).includes(server))
   }
 
   /** See `NewerFetcher.fetch`. */

@@ -204,7 +204,12 @@ describe('while both teams are healthy', () => {
     assert.deepEqual(owner.problems, [
       `the registrar of ${domain} lacks the name server a.ns.${host.suffix} of its partner`,
     ])
+    assert.match(
+      `${owner.partners.owning.registrarAdvice(domain, owner.nameServers)}`,
+      /^Add the name server/,
+    )
     owner.nameServers.push(`a.ns.${host.suffix}`)
+    assert.deepEqual(owner.partners.owning.registrarAdvice(domain, owner.nameServers), [])
     await world.pass(3)
     assert.deepEqual([owner.problems, host.problems], [[], []])
   })
@@ -675,6 +680,8 @@ describe('removal', () => {
         ['ended', [`Remove the name server a.ns.${host.suffix} from those of ${domain}.`]],
       )
       assert.equal(owner.problems.length, 1)
+      assert.deepEqual(owner.partners.owning.registrarAdvice(domain, owner.nameServers), registrar)
+      assert.ok(owner.partners.owning.isPartnerServer(domain, `a.ns.${host.suffix}`))
       owner.nameServers = []
       await other.call(partnerApi.remove, { body: { partner: teams[side].suffix } })
       await world.pass(3)

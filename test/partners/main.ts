@@ -229,7 +229,9 @@ describe('a partner keeps a team online', () => {
       assert.deepEqual(newer.map(({ name }) => name).sort(), ['example.com', 'shop'])
       return true
     })
-    console.log(await onServer(`partner take ${host.suffix} --yes`))
+    const taken = await teams.on(owner, `partner take ${host.suffix} --yes --data ${owner.data} 2>&1`)
+    console.log(taken)
+    assert.match(taken, /is newer there\.\n.*note.*first[\s\S]*Rules that were added/)
     await visitor.requireServed({ page: 'the last version', note: 'last' })
     await untilCurrent()
     assert.match(await visitor.load(owner.address, '/'), /the last version/)
@@ -276,12 +278,9 @@ describe('a partner keeps a team online', () => {
       assert.match(await teams.lab.dig(host.address, `_acme-challenge.mail.${domain}`, 'TXT'), /"token"/)
       return true
     })
-    for (const command of ['doctor', `domain check ${domain}`])
-      assert.match(
-        await teams.on(owner, `${command} --json --data ${owner.data} || true`),
-        /registrar of claimed.com lacks/,
-        command,
-      )
+    const outputOf = (command: string) => teams.on(owner, `${command} --json --data ${owner.data} || true`)
+    assert.match(await outputOf('doctor'), /registrar of claimed.com lacks/)
+    assert.match(await outputOf(`domain check ${domain}`), new RegExp(`Add the name server ${partnerServer}`))
     const ruleOutput = await teams.on(
       owner,
       `rule add shop password --yes --data ${owner.data} 2>&1`,
