@@ -39,6 +39,7 @@ test('a fault of this machine is left out only if a check of the network fails f
     false,
   )
   const split = failed('split', 'the edges have different chains', 'Repair it.')
-  assert.equal(isAmong([changesFail('changes', 'in other words', '')], split, address), true)
+  assert.equal(isAmong([changesFail('changes', split.what, '')], split, address), true)
+  assert.equal(isAmong([changesFail('changes', 'no edge can store a version', '')], split, address), false)
   assert.equal(isAmong([ok('changes', 'can be made')], split, address), false)
 })

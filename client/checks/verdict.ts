@@ -52,19 +52,13 @@ export function causedBy(cause: CheckResult, others: readonly CheckResult[]): Ch
 /** Checks that the network runs afresh, whereas an edge goes on reporting a corrected fault for minutes. */
 const repeatedChecks = ['delegation', 'origin', 'record', 'service']
 
-/** For a check of a machine, the check of the network that fails for the same cause. */
-const networkCheckOf = new Map([
-  ['changes', 'changes'],
-  ['split', 'changes'],
-  ['endpoint', 'chain'],
-])
-
 /** Whether the network's `checks` already report a result of the machine at `address`. */
 export function isAmong(checks: readonly CheckResult[], own: CheckResult, address: string): boolean {
   if (repeatedChecks.includes(own.name)) return checks.some(({ name }) => name === own.name)
   if (own.state === 'ok') return false
   const failures = checks.filter(({ state }) => state === 'failed')
-  if (failures.some(({ name }) => name === networkCheckOf.get(own.name))) return true
+  // Only a repeated line is left out: changes can fail for two causes at once, such as a split and a full disk.
+  if (failures.some(({ what, edge }) => edge === undefined && own.what.startsWith(what))) return true
   return own.state === 'failed' && failures.some(({ name, edge }) => name === own.name && edge === address)
 }
 
