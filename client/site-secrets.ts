@@ -109,7 +109,7 @@ export async function deleteSecret(request: SecretRequest & { readonly key: stri
 async function acceptReaders(name: string, { onWarning, ask }: SignedRequest): Promise<void> {
   onWarning?.(
     `All edges of this network may serve ${name}, so all their operators can read its secrets.\n` +
-      'A zone of your own admits only the edges that you choose (docs/publishing/functions.md).',
+      'A zone of your own admits only the edges that you choose (docs/domains.md).',
   )
   if (await ask?.({ kind: 'consent', text: 'Send the secret?' })) return
   throw new Fault('input/declined', 'The secret was not sent.')

@@ -62,7 +62,7 @@ export async function claimEarnings(request: EarningsRequest): Promise<Collected
   if (!takesVouchers && !(await new PaymentContracts(chain).isOpen()))
     throw new Fault('payment/refused', 'The payment contract in chain.addresses accepts no bills now.', {
       hint:
-        'The network is changing its contract (docs/open-networks/payments.md). ' +
+        'The network is changing its contract (docs/reference/earlier-releases.md). ' +
         'The edge keeps its earnings for 90 days.',
     })
   const before = describe(unpaid)
