@@ -26,7 +26,6 @@ import { watchDamage } from './health/watch-damage.ts'
 import { holdSockets, receiveSockets } from './io/held-sockets.ts'
 import { type LeavingEdge, leaveDns } from './leave-dns.ts'
 import { openNotify } from './notify/notify.ts'
-import { startReaders } from './readers/readers.ts'
 import { type CoreParts, joinNetwork } from './start/join-network.ts'
 import { type ContextControl, openContext } from './start/open-context.ts'
 import { openEarlyServices } from './start/open-early-services.ts'
@@ -35,6 +34,7 @@ import { openNaming } from './start/open-naming.ts'
 import { openReports, reportToAdmin } from './start/open-reports.ts'
 import { openSiteServices } from './start/open-site-services.ts'
 import { openCountries } from './usage/io/country-database.ts'
+import { startWorkers } from './workers/workers.ts'
 
 export interface Edge {
   readonly peer: string
@@ -126,7 +126,7 @@ async function startParts(
   context: ServiceContext,
   { control, lifecycle, checkSuffix, dashboard }: PartsOptions,
 ): Promise<LeavingEdge & Pick<Edge, 'peer' | 'status'>> {
-  const workers = startReaders(context, { kind: 'edge' })
+  const workers = startWorkers(context, { kind: 'edge' })
   context.addThreadMeters(workers.meters)
 
   const core = await joinNetwork(context, control.bindChain)

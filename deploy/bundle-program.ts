@@ -15,7 +15,7 @@ const workerEntries = [
   'content/io/block-writer-thread.ts',
   'daemon/dns/thread/main.ts',
   'resolver/zone/io/zone-reader-worker.ts',
-  'daemon/readers/reader-thread.ts',
+  'daemon/workers/worker-thread.ts',
   'edge/io/saved-cache/saver-thread.ts',
   'edge/sites/io/compression-worker.ts',
   'resolver/dnssec/io/validation-worker.ts',

@@ -162,7 +162,7 @@ export interface Service {
 }
 
 /** What an edge offers the part of a service that runs in a worker. */
-export interface ReaderHost extends Pick<BaseHost, 'settings' | 'log' | 'meter' | 'stack'> {
+export interface WorkerHost extends Pick<BaseHost, 'settings' | 'log' | 'meter' | 'stack'> {
   readonly link: Link
   readonly threadCount: number
   /** Registers a function that sends the part's counters to the main thread. */

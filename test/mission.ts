@@ -20,7 +20,7 @@ import {
 import { addPublisher, type Publisher, type Site } from './chaos/operators/publisher.ts'
 import { visitAt } from './chaos/operators/visit.ts'
 import { until } from './harness/processes.ts'
-import { Browser, fetchSite, lookUp } from './harness/reader.ts'
+import { Browser, fetchSite, lookUp } from './harness/visitor.ts'
 import type { Mechanism } from './mission-switches.ts'
 import { enterPrivateNetwork } from './private-network.ts'
 import { searchPath } from './tools.ts'

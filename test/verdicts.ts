@@ -24,7 +24,7 @@ import {
 import { addPublisher, contentOf, type Publisher, type Site } from './chaos/operators/publisher.ts'
 import { writeSite } from './chaos/sites.ts'
 import { until } from './harness/processes.ts'
-import { fetchSite, lookUp } from './harness/reader.ts'
+import { fetchSite, lookUp } from './harness/visitor.ts'
 import { enterPrivateNetwork } from './private-network.ts'
 import { searchPath } from './tools.ts'
 import { useBuild } from './use-build.ts'

@@ -20,8 +20,8 @@ import { type DelegationCheck, isDelegable } from './delegation.ts'
 import { checkChanges, checkEdges } from './edges.ts'
 import { agreedServing } from './named-edges.ts'
 import { checkPrivacy } from './privacy.ts'
-import { ReaderPath } from './reader-path.ts'
 import { changesFail, unknown } from './verdict.ts'
+import { VisitorPath } from './visitor-path.ts'
 import { type Viewpoint, ZonePath } from './zone-path.ts'
 
 export interface NetworkCheckOptions {
@@ -71,7 +71,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const serving = reports.flatMap(({ status }) => status?.serving ?? [])
   const needsPage = site !== undefined
   const delegable = agreedServing(reports.map(({ status }) => status))
-  const reader = new ReaderPath({ suffix, edges, serving, delegable, helper, viewpoint, path, needsPage })
+  const reader = new VisitorPath({ suffix, edges, serving, delegable, helper, viewpoint, path, needsPage })
   const chosen = isFault(hosts) ? withOnly(site) : hosts
   const domains = chosen.domains.map(one => one.domain)
   const [{ checks, delegation }, targets] = await Promise.all([

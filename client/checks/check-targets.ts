@@ -12,7 +12,7 @@ import { surveyHealth } from '../health/site-health.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { EdgeReport } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { readersFail } from './verdict.ts'
+import { visitorsFail } from './verdict.ts'
 
 interface TargetSource extends HealthFilter {
   readonly chain: OpenChain
@@ -98,5 +98,5 @@ function resultOf(target: TargetHealth): CheckResult {
     })
   const hint = [...(state === 'failing' ? [targetHint(target)] : []), ...history].join('\n')
   if (state === 'healthy') return { ...ok(kind, what), hint }
-  return (failsSite(target) ? readersFail : warning)(kind, what, hint)
+  return (failsSite(target) ? visitorsFail : warning)(kind, what, hint)
 }

@@ -12,8 +12,8 @@ import { sample, suspectsIn } from './choose-hosts.ts'
 import { checkSignatures } from './dnssec.ts'
 import { checkChanges, checkEdges } from './edges.ts'
 import { checkFunctionRuntime } from './function-runtime.ts'
-import { ReaderPath } from './reader-path.ts'
-import { readersFail, summarise, unknown, verdictOf } from './verdict.ts'
+import { summarise, unknown, verdictOf, visitorsFail } from './verdict.ts'
+import { VisitorPath } from './visitor-path.ts'
 import type { ZonePath } from './zone-path.ts'
 
 const edgeAt = (address: string) => ({
@@ -144,7 +144,7 @@ test('a dead follower is a warning, and only a devnet hears of devnets', () => {
 test('a long list is cut without losing its failure, and a large network is sampled', () => {
   const doubts = Array.from({ length: 20 }, (_, i) => unknown('readers', 'page', `${i} is late`, ''))
   assert.equal(verdictOf(doubts).readers.state, 'unknown')
-  const shown = summarise('page', [...doubts, readersFail('page', 'broken', '')], '')
+  const shown = summarise('page', [...doubts, visitorsFail('page', 'broken', '')], '')
   assert.deepEqual([shown.length, verdictOf(shown).readers], [5, { state: 'failed', what: 'broken' }])
   const sites = Array.from({ length: 1000 }, (_, i) => `site${i}`)
   const chosen = sample(sites, 8, site => site === 'site777')
@@ -174,13 +174,13 @@ test('without the root servers, port 53 is blamed only if no zone is answered', 
         const isServed = served.includes(zone)
         const result = isServed
           ? ok('name servers', zone)
-          : readersFail('name servers', `${zone} is silent`, '')
+          : visitorsFail('name servers', `${zone} is silent`, '')
         return { isServed, servers: [result], dnssec: [], hosts: new Map(), caa: [] }
       },
     } as unknown as ZonePath
     const options = { suffix: 'inxt', edges: [edge], serving: [edge.address], helper: edge, needsPage: false }
     const domains = [{ domain: 'shop.example', claims: [{ token: 'abc', owner: '0xme', site: undefined }] }]
-    const reader = new ReaderPath({ ...options, delegable: [], viewpoint: { roots: [] }, path })
+    const reader = new VisitorPath({ ...options, delegable: [], viewpoint: { roots: [] }, path })
     const { checks } = await reader.check({ sites: [], domains, domainCount: 1 }, undefined)
     return verdictOf(checks).readers.what
   }

@@ -10,7 +10,7 @@ import { foldCase, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { type Rrset, rrsetsOf } from '../../resolver/zone/rrset.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
-import { readersFail } from './verdict.ts'
+import { visitorsFail } from './verdict.ts'
 
 const name = 'DNSSEC'
 /** Signers renew a signature long before only this share of its life is left. */
@@ -35,7 +35,7 @@ export function checkSignatures(
       keys.length === 0
         ? 'The zone is not signed. Sign it, or remove the DS record at the registrar.'
         : 'Give the registrar the DS record of the current key.'
-    return readersFail(
+    return visitorsFail(
       name,
       `no key of ${zone} matches the DS record of its parent`,
       `${hint} ${recordsHint}`.trim(),
@@ -48,7 +48,7 @@ export function checkSignatures(
   for (const set of sets) {
     const outcome = checkSet(set, parsed(set === keySet ? entries : keys), nowS, newEffort())
     if ('text' in outcome)
-      return readersFail(name, `validating resolvers reject ${zone}: ${outcome.text}`, hint)
+      return visitorsFail(name, `validating resolvers reject ${zone}: ${outcome.text}`, hint)
   }
   for (const { signatures } of sets) {
     const latest = signatures.map(readSignature).sort((a, b) => lifeLeftS(b, nowS) - lifeLeftS(a, nowS))[0]!

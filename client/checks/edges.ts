@@ -9,10 +9,10 @@ import { copiesNeeded } from '../publish/store-copies.ts'
 import type { EdgeReport } from '../status.ts'
 import { laggingEdges, type Obstacle } from './chain-progress.ts'
 import { isLeftOut } from './named-edges.ts'
-import { changesFail, readersFail, summarise } from './verdict.ts'
+import { changesFail, summarise, visitorsFail } from './verdict.ts'
 
 /** An edge knows all its certificates, zones and files, of which the visitor's path takes only a sample. */
-const kindsForReaders = ['certificate', 'signature', 'damage']
+const kindsForVisitors = ['certificate', 'signature', 'damage']
 /** Other checks cover these kinds of problems. */
 const coveredKinds = ['changes', 'split', 'edge', 'delegation']
 
@@ -51,7 +51,7 @@ export function checkEdges(
   const name = 'edges'
   const silent = reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : []))
   if (silent.length === reports.length)
-    return [readersFail(name, 'no edge answers', startHint(silent.join(', ') || 'the servers', isDevnet))]
+    return [visitorsFail(name, 'no edge answers', startHint(silent.join(', ') || 'the servers', isDevnet))]
   const results = statusesOf(reports).flatMap((status, _, all) => {
     const problems = status.problems?.filter(
       one => !alsoCovered.includes(one.kind) && !isOfOtherSites(one, site),
@@ -74,11 +74,11 @@ function problemsOf({ address, serving, problems = [] }: EdgeStatus, isDropped: 
   const results = problems
     .filter(({ kind }) => !coveredKinds.includes(kind))
     .map(problem => {
-      const isFatal = isServing && isFailing(problem) && kindsForReaders.includes(problem.kind)
+      const isFatal = isServing && isFailing(problem) && kindsForVisitors.includes(problem.kind)
       const what = printableText(`${address}: ${problem.what}`)
       // Edges of every release write their hints for a user on the server.
       const hint = printableText(problem.hint.replace('on this server', `on ${address}`))
-      return { ...(isFatal ? readersFail : warning)(printableText(problem.kind), what, hint), edge: address }
+      return { ...(isFatal ? visitorsFail : warning)(printableText(problem.kind), what, hint), edge: address }
     })
   if (isServing || results.length > 0) return results
   return [warning('edges', `DNS does not list ${address}`, doctorHint(address))]

@@ -76,7 +76,7 @@ export function summarise(name: string, results: readonly CheckResult[], works: 
   return [...distinct.slice(0, shownMax - 1), { ...last, what }]
 }
 
-export function readersFail(name: string, what: string, hint: string): CheckResult {
+export function visitorsFail(name: string, what: string, hint: string): CheckResult {
   return { name, state: 'failed', what, hint, affects: 'readers' }
 }
 

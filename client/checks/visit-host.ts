@@ -10,7 +10,7 @@ import type { NetworkEdge } from '../network-profile.ts'
 import { originHint, type PageAnswer, requestPage } from '../smoke-test/request-page.ts'
 import { doctorHint, startHint } from './edges.ts'
 import { frontFaultText } from './front-fault.ts'
-import { readersFail, unknown } from './verdict.ts'
+import { unknown, visitorsFail } from './verdict.ts'
 
 export interface Visit {
   readonly host: string
@@ -54,7 +54,7 @@ export async function visitHost(host: string, edge: NetworkEdge, totalMs = pageM
   if ('why' in opened) {
     if (!opened.isConnected) return { host, edge, page: { status: null, about: opened.why, isLate: false } }
     const what = `HTTPS fails for ${host} at ${edge.address}, which has no certificate for it (${opened.why})`
-    return { host, edge, certificate: readersFail('certificate', what, orderHint) }
+    return { host, edge, certificate: visitorsFail('certificate', what, orderHint) }
   }
   try {
     const isOfDevnet = edge.pid !== 0
@@ -124,10 +124,11 @@ export function checkCertificate(
   const name = 'certificate'
   const subject = `the certificate of ${host} at ${address}`
   const [from, to] = [leaf.validFromDate, leaf.validToDate]
-  if (leaf.checkHost(host) === undefined) return readersFail(name, `${subject} is for other hosts`, orderHint)
-  if (now > +to) return readersFail(name, `${subject} expired at ${timeText(to)}`, orderHint)
+  if (leaf.checkHost(host) === undefined)
+    return visitorsFail(name, `${subject} is for other hosts`, orderHint)
+  if (now > +to) return visitorsFail(name, `${subject} expired at ${timeText(to)}`, orderHint)
   if (now < +from)
-    return readersFail(
+    return visitorsFail(
       name,
       `${subject} is not valid before ${timeText(from)}`,
       'Check the clocks here and there.',
@@ -167,7 +168,7 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
   const address = alike.map(visit => visit.edge.address).join(', ')
   if (isStale) {
     const hint = 'Its operator must empty that cache, and make it obey Cache-Control.'
-    return [readersFail(name, frontFaultText('stale', address, host), hint)]
+    return [visitorsFail(name, frontFaultText('stale', address, host), hint)]
   }
   if (isLate) {
     const hint = 'Its application may be starting. Run this command again.'
@@ -175,7 +176,7 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
   }
   if (status === null)
     return [
-      readersFail(
+      visitorsFail(
         name,
         `DNS lists ${address}, which does not answer (${about})`,
         startHint(address, edge.pid !== 0),
@@ -185,7 +186,7 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
     return [warning(name, `${host} is in maintenance`, 'To end it: inxt rule remove SITE maintenance')]
   if (status < (needsPage ? 400 : 500) || keepsOut.includes(status)) return [ok(name, host)]
   const what = `${host} has status ${status} at ${address}${about && ` (${about})`}`
-  return [readersFail(name, what, originHint(page) ?? pageHint(status, edge.address, worksElsewhere))]
+  return [visitorsFail(name, what, originHint(page) ?? pageHint(status, edge.address, worksElsewhere))]
 }
 
 /** Statuses sent by a site's access rules. */

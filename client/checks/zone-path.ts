@@ -22,7 +22,7 @@ import type { NetworkEdge } from '../network-profile.ts'
 import { findZoneAbove, type SuffixParent } from './delegation.ts'
 import { checkSignatures } from './dnssec.ts'
 import { doctorHint, startHint } from './edges.ts'
-import { asWarning, readersFail } from './verdict.ts'
+import { asWarning, visitorsFail } from './verdict.ts'
 
 /** The machine from which the checks are made. */
 export interface Viewpoint {
@@ -141,7 +141,7 @@ export class ZonePath implements Disposable {
             : doctorHint(one.address)
       return warning('name servers', `the name server ${one.address} ${one.why}`, hint)
     })
-    const none = readersFail(
+    const none = visitorsFail(
       'name servers',
       `no name server answers for ${zone}`,
       faults[0]?.hint ?? `Add the addresses of its name servers to the parent zone. ${recordsHint}`.trim(),

@@ -65,9 +65,9 @@ export class RestoredCopy {
     const { address, isRegisteredHere, others } = standing
     if (!isRegisteredHere) return (await standing.isOriginalRunning()) ? this.refuse() : undefined
     // The only edge of a network can register itself, so its entry does not prove that the original is gone.
-    const getsReaders =
+    const getsVisitors =
       others === 'none' && (address === this.#original.address || (await standing.isDelegated()))
-    if (others === 'alive' || getsReaders) await this.#confirm()
+    if (others === 'alive' || getsVisitors) await this.#confirm()
   }
 
   async #confirm(): Promise<void> {

@@ -24,7 +24,7 @@ const forgetMs = 15 * 60_000
 const suspectsMax = 10_000
 
 /** A broken preview or earlier version is no fault of the live site. `host` is as the client wrote it. */
-export function isForReaders(host: string, suffix: string): boolean {
+export function isForVisitors(host: string, suffix: string): boolean {
   const name = host.toLowerCase().replace(/\.?(:\d*)?$/, '')
   return !name.endsWith(`.ipfs.${suffix}`)
 }

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { testTarget } from '../../base/api/testing-targets.ts'
 import { silentLog } from '../../base/io/log.ts'
-import { FailingSites, isForReaders } from './failing-sites.ts'
+import { FailingSites, isForVisitors } from './failing-sites.ts'
 import { Problems } from './problems.ts'
 import { endFinding, isFilling } from './warnings.ts'
 
@@ -103,7 +103,7 @@ test('previews and earlier versions do not count for a site', () => {
     'a--shop.IPFS.cdn.example.:80',
   ]
   assert.deepEqual(
-    hosts.map(host => isForReaders(host, 'cdn.example')),
+    hosts.map(host => isForVisitors(host, 'cdn.example')),
     [true, true, false, false],
   )
 })

@@ -15,7 +15,7 @@ import type { Domains } from '../../services/domains/domains.ts'
 import type { CertificatePart } from '../certificates/certificates.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
-import { FailingSites, isForReaders } from './failing-sites.ts'
+import { FailingSites, isForVisitors } from './failing-sites.ts'
 import type { Problems } from './problems.ts'
 import { type End, endFinding, type Finding, isFilling, soonestOf } from './warnings.ts'
 
@@ -72,7 +72,7 @@ export class Watch {
   }
 
   readonly onAnswers = (site: string, requests: number, errors: number, host: string): void => {
-    if (this.#sources.isPrivate && isForReaders(host, this.#context.settings['edge.suffix']))
+    if (this.#sources.isPrivate && isForVisitors(host, this.#context.settings['edge.suffix']))
       this.#sites.add(site, requests, errors, realClock.now())
   }
 

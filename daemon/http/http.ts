@@ -1,6 +1,6 @@
 // The HTTP side of an edge: sites for browsers, blocks for other edges, uploads for publishers.
 //
-// Workers have the connections and serve the sites (daemon/readers/). The pipeline of this thread answers what they
+// Workers have the connections and serve the sites (daemon/workers/). The pipeline of this thread answers what they
 // pass on, the encrypted channel, and the edge's own checks.
 
 import { toHex } from '../../base/bytes.ts'
@@ -14,12 +14,12 @@ import type { Answer } from '../../edge/semantics/message.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import { contentFor } from '../content/content.ts'
 import type { ServiceContext } from '../edge-context.ts'
-import { shareAccessRates } from '../readers/access-rates.ts'
-import { shareOrigins } from '../readers/origins.ts'
-import { edgeSetup } from '../readers/reader-setup.ts'
-import { shareContent } from '../readers/share-content.ts'
-import { receiveTraffic, shareSites } from '../readers/share-edge.ts'
 import { countStorage } from '../usage/storage-usage.ts'
+import { shareAccessRates } from '../workers/access-rates.ts'
+import { shareOrigins } from '../workers/origins.ts'
+import { shareContent } from '../workers/share-content.ts'
+import { receiveTraffic, shareSites } from '../workers/share-edge.ts'
+import { edgeSetup } from '../workers/worker-setup.ts'
 import { apiRoutes } from './api-routes.ts'
 import { serveApiOverChannel } from './channel-api.ts'
 import { dagsOver, limitedBlocks } from './gateway-dags.ts'

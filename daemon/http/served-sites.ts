@@ -18,7 +18,7 @@ export function servedSites({ edge, sites }: Pick<HttpSources, 'edge' | 'sites'>
     async findVersion(hostLabel) {
       const site = await otherVersions.find(hostLabel)
       const name = site && network.name(site.label)
-      return name === undefined || payments.refusesReaders(name) ? undefined : site
+      return name === undefined || payments.refusesVisitors(name) ? undefined : site
     },
     refusesPath: (label, root, segments) => content.denied.refusesRequest(label, root, segments),
     find(label) {
@@ -30,7 +30,7 @@ export function servedSites({ edge, sites }: Pick<HttpSources, 'edge' | 'sites'>
       if (content.denied.sites().has(label)) return 'denied'
       const site = content.versions.find(label)
       if (site === undefined) return 'empty'
-      return payments.refusesReaders(name) ? 'unpaid' : site
+      return payments.refusesVisitors(name) ? 'unpaid' : site
     },
   }
 }

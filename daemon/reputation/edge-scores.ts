@@ -2,7 +2,7 @@
 
 import { realClock } from '../../base/io/clock.ts'
 import { type Draw, drawOrder } from '../../overlay/daily-draw.ts'
-import { type Faults, failsReaders } from '../../overlay/health/verdicts.ts'
+import { type Faults, failsVisitors } from '../../overlay/health/verdicts.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { AuditRounds } from '../../overlay/reputation/audit-rounds.ts'
 import {
@@ -23,7 +23,7 @@ const slowFactor = 0.15
 
 /** Returns the score with the verdict of the probes, which ends as soon as the edge recovers. */
 export function scoreWith(score: number, faults: Faults): number {
-  if (failsReaders(faults)) return 0
+  if (failsVisitors(faults)) return 0
   return faults.isSlow ? slowFactor * score : score
 }
 

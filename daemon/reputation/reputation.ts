@@ -7,7 +7,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
-import { type Faults, failsReaders, noFaults } from '../../overlay/health/verdicts.ts'
+import { type Faults, failsVisitors, noFaults } from '../../overlay/health/verdicts.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { AuditRounds, auditorsOf } from '../../overlay/reputation/audit-rounds.ts'
 import type { CombinedReport, Report } from '../../overlay/reputation/combine-reports.ts'
@@ -180,7 +180,7 @@ function followVerdicts(network: Network, assessment: Assessment) {
     if (isDeepStrictEqual([next, nextWithoutIpv6], [verdicts, withoutIpv6])) return
     withoutIpv6 = nextWithoutIpv6
     verdicts = next
-    network.exclude('probes', new Set([...next.keys()].filter(edge => failsReaders(faultsOf(edge)))))
+    network.exclude('probes', new Set([...next.keys()].filter(edge => failsVisitors(faultsOf(edge)))))
     refresh()
   }
   return { faultsOf, refresh, setVerdicts, standings: () => standings }

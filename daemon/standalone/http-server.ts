@@ -26,10 +26,10 @@ import { openProxy } from '../http/origins.ts'
 import { withLimitLog } from '../http/refused-requests-log.ts'
 import { shutdownSignal } from '../io/shutdown-signal.ts'
 import { printLine } from '../io/stdout.ts'
-import { shareOrigins } from '../readers/origins.ts'
-import type { ReaderRole } from '../readers/reader-setup.ts'
-import { startReaders } from '../readers/readers.ts'
-import { readerThreadCount } from '../readers/thread-count.ts'
+import { shareOrigins } from '../workers/origins.ts'
+import { workerCount } from '../workers/thread-count.ts'
+import type { WorkerRole } from '../workers/worker-setup.ts'
+import { startWorkers } from '../workers/workers.ts'
 import { openCarGateway } from './car-gateway.ts'
 import { automaticCertificates, type DomainOptions, domainsOf, folderOf } from './server-domains.ts'
 import { openSiteFolder } from './site-folder.ts'
@@ -64,8 +64,8 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   const [domain = 'localhost', ...moreDomains] = domains
   const isAutomatic = domains.length > 0 && (options.tlsCert ?? options.tlsKey) === undefined
   const at = addressesFor(options, domain, isAutomatic && settings['certificates.wildcards'] === 'on')
-  const readers = readersFor(options, { settings, meter, log, stack })
-  const context = { settings, meter, log, stack, readers: readers?.group }
+  const workers = workersFor(options, { settings, meter, log, stack })
+  const context = { settings, meter, log, stack, workers: workers?.group }
   const withFolder = { ...context, folder: folderOf(options, domain) }
 
   const names =
@@ -81,14 +81,14 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   }
 
   const ingress = own?.withChallenges(handler) ?? handler
-  readers?.answerWith(ingress)
+  workers?.answerWith(ingress)
   // The threads end after the background work of functions, and before the parts that they use.
-  stack.use(readers)
+  stack.use(workers)
   if (drain !== undefined) stack.defer(drain)
   const common = { ingress, log, meter: withLimitLog(meter, log) }
   const servers = new HttpListeners(
     context,
-    readers?.serve ?? (address => serveHttp({ ...common, ...address })),
+    workers?.serve ?? (address => serveHttp({ ...common, ...address })),
   )
   const addresses: string[] = []
   const open = async (protocol: string, address: ListenAddress, tls?: SecureOptions): Promise<void> => {
@@ -102,7 +102,7 @@ export async function serveHttpStandalone(options: StandaloneHttpOptions): Promi
   own?.start()
   printLine(`ready: ${addresses.join(', ')}`)
   const why = await stopped
-  await readers?.meters.collect()
+  await workers?.meters.collect()
   log.info({ why, counts: meter.read() }, 'the HTTP server is stopping')
 }
 
@@ -140,20 +140,20 @@ interface ServerContext {
   readonly meter: Meter
   readonly log: Log
   readonly stack: AsyncDisposableStack
-  readonly readers?: ThreadGroup | undefined
+  readonly workers?: ThreadGroup | undefined
 }
 
 /** The main thread of a single server has no other work, so it serves HTTP itself if one worker is enough. */
-function readersFor(
+function workersFor(
   { origin, site }: StandaloneHttpOptions,
   context: ServerContext,
 ): HttpWorkers | undefined {
-  const role: ReaderRole =
+  const role: WorkerRole =
     origin !== undefined ? { kind: 'proxy', origin } : { kind: site === undefined ? 'relay' : 'folder' }
-  if (readerThreadCount(context.settings) === 1) return undefined
+  if (workerCount(context.settings) === 1) return undefined
   // Threads of a gateway take only TLS and parsing off the main thread, which pays for few kinds of traffic.
   if (role.kind === 'relay' && context.settings['http.workers'] === 0) return undefined
-  return startReaders({ ...context, folder: tmpdir(), onReload() {} }, role)
+  return startWorkers({ ...context, folder: tmpdir(), onReload() {} }, role)
 }
 
 interface Served {
@@ -172,7 +172,7 @@ async function openServed(
     })
   }
   if (origin !== undefined)
-    return { handler: openProxy(origin, context, context.readers && shareOrigins(context.readers, context)) }
+    return { handler: openProxy(origin, context, context.workers && shareOrigins(context.workers, context)) }
   return site !== undefined
     ? openSiteFolder({ folder: site, ...context })
     : { handler: await openCarGateway({ files: car, ...context }) }

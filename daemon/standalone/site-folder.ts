@@ -29,11 +29,11 @@ import { storedContent } from '../content/stored-content.ts'
 import { variantsFrom } from '../http/open-compressed-variants.ts'
 import { openOrigins } from '../http/origins.ts'
 import { onReloadSignal } from '../io/shutdown-signal.ts'
-import { shareAccessRates } from '../readers/access-rates.ts'
-import { shareOrigins } from '../readers/origins.ts'
-import { folderVersion } from '../readers/reader-setup.ts'
-import { shareContent } from '../readers/share-content.ts'
 import { openCountries } from '../usage/io/country-database.ts'
+import { shareAccessRates } from '../workers/access-rates.ts'
+import { shareOrigins } from '../workers/origins.ts'
+import { shareContent } from '../workers/share-content.ts'
+import { folderVersion } from '../workers/worker-setup.ts'
 import { originRulesOf } from './folder-origin-rules.ts'
 
 export interface SiteOptions {
@@ -52,8 +52,8 @@ export interface SiteOptions {
   readonly onNotes?: (notes: readonly string[]) => void
   /** Receives what functions of the site print; otherwise the log does. */
   readonly onFunctionLog?: (line: LogLine) => void
-  /** Threads that serve the folder too (readers/folder-pipeline.ts). */
-  readonly readers?: ThreadGroup | undefined
+  /** Threads that serve the folder too (workers/folder-pipeline.ts). */
+  readonly workers?: ThreadGroup | undefined
 }
 
 export interface ServedFolder {
@@ -92,7 +92,7 @@ export async function openSiteFolder(options: SiteOptions): Promise<ServedFolder
 
 /** Throws what the import throws, config/unreadable, content/unsupported, store/full, and config/invalid for rules. */
 export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
-  const { settings, meter, log, stack, readers } = options
+  const { settings, meter, log, stack, workers } = options
   let selection: SelectionOptions & { readonly folder: string } = { folder: options.folder }
   const temporary = await mkdtemp(join(tmpdir(), 'inxt-site-'))
   stack.defer(() => rm(temporary, { recursive: true, force: true }))
@@ -128,21 +128,21 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
   let site = { root: formatCid(await read()), sequence: 1 }
   const reload = async (): Promise<void> => {
     site = { root: formatCid(await read()), sequence: site.sequence + 1 }
-    await readers?.broadcast(folderVersion, site)
+    await workers?.broadcast(folderVersion, site)
   }
   const stored = storedContent(store, settings['store.memoryBytesMax'])
   const rules = originRulesOf(settings, options.reachesLocalhost)
   const functions = await openLocalFunctions({ ...options, rules, label, root: () => site.root }, store.get)
   const countries = await openCountries({ settings, log, stack })
   const variants = variantsFrom({ settings, meter, log })
-  if (readers !== undefined) {
-    readers.each(link => link.send(folderVersion, site))
-    shareContent(readers, stored, stored.content, variants)
-    for (const part of [functions, countries]) part.share(readers)
+  if (workers !== undefined) {
+    workers.each(link => link.send(folderVersion, site))
+    shareContent(workers, stored, stored.content, variants)
+    for (const part of [functions, countries]) part.share(workers)
   }
-  const shared = readers && shareOrigins(readers, options)
+  const shared = workers && shareOrigins(workers, options)
   const handler = createIngress({
-    accessRates: shareAccessRates(readers),
+    accessRates: shareAccessRates(workers),
     functions,
     countryOf: countries.awaited,
     suffixes: ['invalid'],

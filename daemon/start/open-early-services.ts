@@ -38,7 +38,7 @@ export async function openEarlyServices(context: ServiceContext, core: Needs): P
   })
   const isUnpaid = (label: string): boolean => {
     const name = core.network.name(label)
-    return name !== undefined && payments.refusesReaders(name)
+    return name !== undefined && payments.refusesVisitors(name)
   }
   const isRefused = (label: string): boolean => {
     const name = core.network.name(label)

@@ -12,8 +12,8 @@ import {
   emptyTrace,
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
-import { testHosts } from '../readers/testing-hosts.ts'
-import { openTraffic, shareTraffic } from '../readers/traffic.ts'
+import { testHosts } from '../workers/testing-hosts.ts'
+import { openTraffic, shareTraffic } from '../workers/traffic.ts'
 import { storeTraffic } from './traffic-usage.ts'
 
 async function* streamed(): AsyncGenerator<Uint8Array> {

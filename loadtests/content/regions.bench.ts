@@ -17,8 +17,8 @@ import type { NetworkEdge } from '../../client/network-profile.ts'
 import { publishSites } from '../../test/bed/distant-sites.ts'
 import { testbedRtts } from '../../test/bed/matrix.ts'
 import { openTestbedNetwork } from '../../test/bed/network.ts'
-import type { PageLoad, ReaderTask } from '../../test/bed/reader-process.ts'
 import { openTestbed } from '../../test/bed/testbed.ts'
+import type { PageLoad, VisitorTask } from '../../test/bed/visitor-process.ts'
 import { edgeView } from '../../test/e2e/edge-view.ts'
 import { until } from '../../test/harness/processes.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
@@ -66,11 +66,11 @@ const rttMs = (city: number, address: string): number => rtts[city - 1]![numberO
 
 function startReader(city: number, everyMs: number): ChildProcess {
   const near = edges.toSorted((a, b) => rttMs(city, a.address) - rttMs(city, b.address))
-  const task: ReaderTask = { servers: near.slice(0, 3).map(({ address }) => address), everyMs, sites: pages }
+  const task: VisitorTask = { servers: near.slice(0, 3).map(({ address }) => address), everyMs, sites: pages }
   const inside = [
     ...machines.inside(city),
     process.execPath,
-    join(import.meta.dirname, '../../test/bed/reader-process.ts'),
+    join(import.meta.dirname, '../../test/bed/visitor-process.ts'),
   ]
   const [program, ...words] = [...inside, JSON.stringify(task)]
   const reader = spawn(program!, words, { stdio: ['ignore', 'pipe', 'inherit'] })

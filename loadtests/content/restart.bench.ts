@@ -13,7 +13,7 @@ import { parseArgs } from 'node:util'
 import { delay } from '../../base/io/clock.ts'
 import { type Devnet, onDevnet, startInxt } from '../../test/harness/launcher.ts'
 import { inxt, outputOf } from '../../test/harness/processes.ts'
-import { loadPage, stubResolver } from '../../test/harness/reader.ts'
+import { loadPage, stubResolver } from '../../test/harness/visitor.ts'
 import { registerNames } from '../register-names.ts'
 
 const { values } = parseArgs({

@@ -7,7 +7,7 @@ import { join } from 'node:path'
 import type { Testbed } from '../../test/bed/testbed.ts'
 import { invitationFor, runInxt, startPrivateEdge } from '../../test/harness/launcher.ts'
 import { outputOf, ran, startProcess } from '../../test/harness/processes.ts'
-import { loadPage } from '../../test/harness/reader.ts'
+import { loadPage } from '../../test/harness/visitor.ts'
 
 export interface Site {
   readonly name: string

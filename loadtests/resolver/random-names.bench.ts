@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
 import { inxtPath, stopProcess } from '../../test/harness/processes.ts'
-import { stubResolver } from '../../test/harness/reader.ts'
+import { stubResolver } from '../../test/harness/visitor.ts'
 import { isInstalled, residentMb, type ServerCommand, startOn, whenAnswering } from '../server-process.ts'
 
 const floodPerS = 10_000

@@ -20,7 +20,7 @@ import { runningFolder } from '../../services/hosting/privileged/container-podma
 import { compose, writeImage } from '../../test/e2e/container-image.ts'
 import { publish } from '../../test/e2e/edge-view.ts'
 import { inxt, until } from '../../test/harness/processes.ts'
-import { loadPage, pageText } from '../../test/harness/reader.ts'
+import { loadPage, pageText } from '../../test/harness/visitor.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
 import { log, openCities, openMachines, openOwnerFolder } from '../../test/volumes/machines.ts'
 

@@ -8,7 +8,7 @@
 
 import assert from 'node:assert/strict'
 import { until } from '../../test/harness/processes.ts'
-import { fetchSite } from '../../test/harness/reader.ts'
+import { fetchSite } from '../../test/harness/visitor.ts'
 import { enterPrivateNetwork } from '../../test/private-network.ts'
 import { log, openOwnerFolder } from '../../test/volumes/machines.ts'
 import { writePostgresImage } from '../../test/volumes/postgres-image.ts'

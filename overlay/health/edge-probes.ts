@@ -3,7 +3,7 @@
 // An observer probes regularly. A juror probes only after an observer's report, and for as long as it sees the fault
 // itself. Resolvers keep an answer for 30 s, so a verdict must take less than another 30 s.
 
-import { type Faults, failingSitesMax, failsReaders, looksStopped } from './verdicts.ts'
+import { type Faults, failingSitesMax, failsVisitors, looksStopped } from './verdicts.ts'
 
 export type PortFaults = Pick<Faults, 'closed' | 'failing'>
 
@@ -145,7 +145,7 @@ export class EdgeProbes {
   /** Takes the `lastingFaults` of earlier probes. They count until probes pass. */
   resume({ closed, failing, isSlow, sites }: Faults): void {
     const now = this.#now()
-    if (failsReaders({ closed, failing })) {
+    if (failsVisitors({ closed, failing })) {
       this.#portFaults = this.#lastingPortFaults = { closed, failing }
       this.#ports.resume(now)
     }
@@ -156,7 +156,7 @@ export class EdgeProbes {
   /** Schedules probes where the new report of an observer differs from what this edge has seen. */
   hint(before: Faults, after: Faults): void {
     const now = this.#now()
-    if (failsReaders(before) || failsReaders(after)) this.#ports.hint(failsReaders(after), now)
+    if (failsVisitors(before) || failsVisitors(after)) this.#ports.hint(failsVisitors(after), now)
     if (before.isSlow || after.isSlow) this.#speed.hint(after.isSlow, now)
     for (const label of after.sites) this.#checkOf(label, now)?.hint(true, now)
     for (const label of before.sites)
@@ -186,7 +186,7 @@ export class EdgeProbes {
   async #probePorts(isHinted: boolean): Promise<Outcome> {
     const { failedSite, ...faults } = await this.#prober.ports(isHinted)
     if (failedSite !== undefined) this.checkSite(failedSite)
-    if (!failsReaders(faults)) {
+    if (!failsVisitors(faults)) {
       if (!this.#ports.isFaulty) this.#lastingPortFaults = undefined
       return 'passed'
     }

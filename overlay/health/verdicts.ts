@@ -27,7 +27,7 @@ export type Faults = Infer<typeof faultsSchema>
 
 export const noFaults: Faults = { closed: [], failing: [], isSlow: false, sites: [] }
 
-export const failsReaders = ({ closed, failing }: Pick<Faults, 'closed' | 'failing'>): boolean =>
+export const failsVisitors = ({ closed, failing }: Pick<Faults, 'closed' | 'failing'>): boolean =>
   closed.length + failing.length > 0
 
 /** Whether the faults may only show that the process has stopped. A proxy in front of it still accepts connections. */
@@ -35,7 +35,7 @@ export const looksStopped = ({ closed, failing }: Pick<Faults, 'closed' | 'faili
   closed.includes('DNS') && [...closed, ...failing].includes('HTTP')
 
 export const hasFaults = (faults: Faults): boolean =>
-  failsReaders(faults) || faults.isSlow || faults.sites.length > 0
+  failsVisitors(faults) || faults.isSlow || faults.sites.length > 0
 
 /** The key of an edge that is newer than the draw has no effect on its jury. */
 export function juryOf(peer: PeerId, edges: readonly PeerId[], draw: Draw): readonly PeerId[] {

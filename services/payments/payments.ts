@@ -31,7 +31,7 @@ export interface PaymentPart extends Service {
   /** Whether this edge refuses a site because its owner does not pay. */
   readonly isRefused: (name: { readonly label: string; readonly owner: string }) => boolean
   /** Like `isRefused`, but only once the DNS answers that named this edge for the site have expired. */
-  readonly refusesReaders: PaymentPart['isRefused']
+  readonly refusesVisitors: PaymentPart['isRefused']
   /** Returns the labels that are refused for their present or a former owner. */
   readonly refusedSites: () => readonly string[]
   readonly prices: PriceLists['current']
@@ -58,7 +58,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
     return {
       routes: {},
       isRefused: () => false,
-      refusesReaders: () => false,
+      refusesVisitors: () => false,
       refusedSites: () => [],
       prices: lists.current,
       onChange() {},
@@ -191,7 +191,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
       ...reportRoutes(reports),
     },
     isRefused,
-    refusesReaders: name => isRefused(name) && notices.hasEnded(name.label),
+    refusesVisitors: name => isRefused(name) && notices.hasEnded(name.label),
     refusedSites: () => opened?.billing.refusedSites() ?? [],
     prices: lists.current,
     onChange: action => void actions.push(action),

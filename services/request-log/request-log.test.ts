@@ -15,7 +15,7 @@ import { originFailed } from '../../edge/pipeline/forward-to-origin.ts'
 import { emptyResponse, type Handler } from '../../edge/semantics/message.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { ann, bob, TestNetwork } from '../testing-host.ts'
-import { batchTopic, openReaderLog } from './io/reader-log.ts'
+import { batchTopic, openWorkerLog } from './io/worker-log.ts'
 import { openRequestLog } from './request-log.ts'
 import { endedRequest } from './testing-requests.ts'
 
@@ -40,7 +40,7 @@ async function bench(t: TestContext) {
     requestLog!.share(group)
     group.add(main)
     const stack = all.use(host.stack)
-    const log = openReaderLog({ link, settings: host.settings, stack }, () => host.tenures.keyOf('shop'))
+    const log = openWorkerLog({ link, settings: host.settings, stack }, () => host.tenures.keyOf('shop'))
     const read = (query: string, name = 'shop') =>
       callRoute(routes!, requestLogApi.requests, { params: { name }, query }) as Promise<RequestLogResponse>
     return {

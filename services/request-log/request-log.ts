@@ -16,8 +16,8 @@ import { requireValid, serve } from '../../edge/serve-route.ts'
 import type { Host, Service } from '../host.ts'
 import { type ExportCursor, parseCursor, readExportPage } from './export-page.ts'
 import { FollowedRequests } from './followed-requests.ts'
-import { batchTopic, flushTopic, followTopic } from './io/reader-log.ts'
 import { RequestStore } from './io/request-store.ts'
+import { batchTopic, flushTopic, followTopic } from './io/worker-log.ts'
 import { RequestSearch } from './request-search.ts'
 
 type Query = QueryOf<typeof requestLogApi.requests>

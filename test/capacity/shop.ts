@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { text } from 'node:stream/consumers'
-import { beginRequest } from '../harness/reader.ts'
+import { beginRequest } from '../harness/visitor.ts'
 import { address, domain } from './server.ts'
 
 export const shopFiles = {

@@ -13,8 +13,8 @@ import {
   publishOn,
   steadySite,
 } from './publisher.ts'
-import { type Figures, noFigures, readOn } from './readers.ts'
 import { makeSites } from './sites.ts'
+import { type Figures, noFigures, readOn } from './visitors.ts'
 
 export interface RunSetup {
   readonly network: TestedNetwork

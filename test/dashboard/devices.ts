@@ -9,7 +9,7 @@ import type { History } from '../../client/team/history.ts'
 import { inspectWithPhone, publishFrom, visit } from '../e2e/owner-pages.ts'
 import { startTeamNetwork, type TeamNetwork } from '../e2e/team-network.ts'
 import { outputOf } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
 
 const tlsPort = 18_443

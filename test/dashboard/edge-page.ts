@@ -23,7 +23,7 @@ import {
 import { startInxt } from '../harness/launcher.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
 
 const edge = { address: '127.0.77.2', httpPort: 18_080 }

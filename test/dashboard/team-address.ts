@@ -17,7 +17,7 @@ import { containerTools, writeImage, writeStorage } from '../e2e/container-image
 import { confirm, expectSmall, inspectWithPhone, publishFrom, visit } from '../e2e/owner-pages.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from '../e2e/team-network.ts'
 import { processesNaming, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
 
 const address = 'https://cdn.test'

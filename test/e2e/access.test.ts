@@ -8,7 +8,7 @@ import type { NetworkEdge } from '../../client/network-profile.ts'
 import { startDevnet } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { sendCommand } from './cache-load.ts'
 import { startCommandProcess } from './command-process.ts'
 

@@ -12,7 +12,7 @@ import { planFaults } from '../chaos/plan.ts'
 import { openRun, type RunSetup, runFaults } from '../chaos/run.ts'
 import type { SiteFile } from '../chaos/sites.ts'
 import { until } from '../harness/processes.ts'
-import { openPage } from '../harness/reader.ts'
+import { openPage } from '../harness/visitor.ts'
 
 const homes = 3
 const killsMax = 3

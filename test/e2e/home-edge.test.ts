@@ -17,7 +17,7 @@ import { openTestbedNetwork, type TestbedNetwork } from '../bed/network.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { ran, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { type EdgeView, edgeView } from './edge-view.ts'
 import { digShort } from './tools.ts'
 

@@ -19,7 +19,7 @@ import { runningFolder } from '../../services/hosting/privileged/container-podma
 import { type Devnet, startDevnet } from '../harness/launcher.ts'
 import { type Place, reservePlace } from '../harness/place.ts'
 import { inxt, inxtPath, processesNaming, ran, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
 import { compose, containerTools, password, writeImage, writeStorage } from './container-image.ts'
 import { publish } from './edge-view.ts'

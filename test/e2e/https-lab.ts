@@ -46,7 +46,7 @@ export async function startHttps(namespace: Namespace): Promise<Launch> {
 }
 
 /** Requests the page twice a second, as the resolver directs it, and verifies each certificate. */
-export class HttpsReader {
+export class HttpsVisitor {
   readonly failures: string[] = []
   /** The servers at these addresses have sent the page. */
   readonly servers = new Set<string>()

@@ -18,7 +18,7 @@ import { startSource, type TestSource } from '../../content/ipfs/io/testing-sour
 import { deployEns } from '../../registry-contract/ens/io/testing-ens.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { outputOf, ran, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
 import { startCommandProcess } from './command-process.ts'
 import { type Kubo, startKubo } from './kubo.ts'

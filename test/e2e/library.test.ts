@@ -9,7 +9,7 @@ import { after, before, describe, test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import * as inxt from '../../client/inxt.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 
 describe('the library', () => {

@@ -20,7 +20,7 @@ import {
   resolverAddress,
   ttlS,
 } from './domain-lab.ts'
-import { authorityAddress, authorityResolver, HttpsReader, startHttps, webHost } from './https-lab.ts'
+import { authorityAddress, authorityResolver, HttpsVisitor, startHttps, webHost } from './https-lab.ts'
 
 const laterResolver = '10.0.0.2'
 const twoMonthsMs = 61 * 86_400_000
@@ -96,7 +96,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
   after(() => stack.disposeAsync())
 
   test('the steps of the guide give no wrong answer', async () => {
-    const reader = new HttpsReader(lab)
+    const reader = new HttpsVisitor(lab)
     stack.defer(() => reader.stop())
     await lab.type('mkdir mysite && echo home >mysite/index.html && inxt publish mysite mysite --yes')
     await lab.type('cp example.com.zone.signed export.txt')

@@ -9,7 +9,7 @@ import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { type Devnet, startDevnet } from '../harness/launcher.ts'
 import { type Place, reservePlace } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { startCommandProcess } from './command-process.ts'
 import { digAt, publish } from './edge-view.ts'
 

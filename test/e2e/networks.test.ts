@@ -10,7 +10,7 @@ import { type Anvil, devnetMnemonic, startAnvil } from '../../registry-contract/
 import { startInxt } from '../harness/launcher.ts'
 import { type Place, reservePlace } from '../harness/place.ts'
 import { inxtPath, type Ran, ran, type Started, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
 
 const chainId = 20_262

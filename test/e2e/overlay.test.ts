@@ -18,7 +18,7 @@ import { openTestbedNetwork, type TestbedNetwork } from '../bed/network.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { inxt, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { delvAt, edgeView } from './edge-view.ts'
 import { digShort } from './tools.ts'
 

@@ -12,7 +12,7 @@ import type { ListedBan } from '../../client/rules/bans.ts'
 import { startInxt } from '../harness/launcher.ts'
 import { freePorts } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
-import { loadPage, type PageRequest } from '../harness/reader.ts'
+import { loadPage, type PageRequest } from '../harness/visitor.ts'
 import { type CommandProcess, startCommandProcess } from './command-process.ts'
 import { shareDevnet } from './suite-devnet.ts'
 

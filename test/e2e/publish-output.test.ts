@@ -9,7 +9,7 @@ import { after, before, describe, test } from 'node:test'
 import { findEdges } from '../../client/io/find-network.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 

@@ -11,7 +11,7 @@ import { type Publication, publishFolder } from '../../client/publish/publish.ts
 import type { SiteVersion } from '../../client/publish/version-history.ts'
 import type { SiteStatistics } from '../../client/site-statistics.ts'
 import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
-import { fetchSite, loadPage } from '../harness/reader.ts'
+import { fetchSite, loadPage } from '../harness/visitor.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { toolsMissing } from '../tools.ts'
 import { shareDevnet } from './suite-devnet.ts'

@@ -9,8 +9,8 @@ import { writeFiles } from '../frameworks/sample-project.ts'
 import { runInxt, startInxt } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
-import { fetchSite, stubResolver } from '../harness/reader.ts'
 import type { RoundTrips } from '../harness/round-trips.ts'
+import { fetchSite, stubResolver } from '../harness/visitor.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
 
 /** Preloaded into each process: queries for port 53 go to the port in `DNS_PORT`, as a router would forward them. */

@@ -10,7 +10,7 @@ import type { DeployedApplication } from '../../client/applications/deploy-appli
 import { copyProgram, packImage } from '../e2e/container-image.ts'
 import { startTeamNetwork } from '../e2e/team-network.ts'
 import { processesNaming, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
 import { mailAddresses, mailHost, openOutsideServers } from './outside-servers.ts'
 

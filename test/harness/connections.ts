@@ -5,7 +5,7 @@ import * as http from 'node:http'
 import * as http2 from 'node:http2'
 import * as https from 'node:https'
 import { connect } from 'node:tls'
-import { beginRequest } from './reader.ts'
+import { beginRequest } from './visitor.ts'
 
 export const manners = ['http', 'http kept', 'https', 'https kept', 'h2'] as const
 

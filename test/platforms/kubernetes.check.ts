@@ -11,7 +11,7 @@ import { password, writeImage } from '../e2e/container-image.ts'
 import { EdgeProcess, startDevnet } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { inxt, inxtPath, outputOf, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
 import { helperImage, login, privateRegistry, registry, TestCluster } from './cluster.ts'
 

@@ -3,7 +3,7 @@
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { inxtPath, outputOf, ran } from '../harness/processes.ts'
-import { loadPage, pageText } from '../harness/reader.ts'
+import { loadPage, pageText } from '../harness/visitor.ts'
 
 export const suffix = 'cdn.example.org'
 export const notesHost = `notes.${suffix}`

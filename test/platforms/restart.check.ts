@@ -13,7 +13,7 @@ import { until } from '../harness/processes.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { bootMachine, type Machine } from './container.ts'
 import { archiveFor, releaseName } from './downloads.ts'
-import { readAll, readDuring, type Target } from './steady-reader.ts'
+import { readAll, readDuring, type Target } from './steady-visitor.ts'
 
 enterPrivateNetwork()
 

@@ -8,7 +8,7 @@ import { readOptionalText } from '../../base/io/file.ts'
 import { edgeSecretFile, secretField } from '../../base/io/local-secret.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 
 export const suffix = 'cdn.test'
 /** The chain stores the address and the ports, so they are fixed. */

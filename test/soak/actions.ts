@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import type { Migrations } from '../../base/databases/database-options.ts'
-import { pageText } from '../harness/reader.ts'
+import { pageText } from '../harness/visitor.ts'
 import type { Outcome } from './commands.ts'
 import type { Host } from './host.ts'
 import { absent } from './model.ts'

@@ -1,6 +1,6 @@
 // People deploy an application with a volume, and visitors write to it. Rule 1 checks that no confirmed note is lost.
 
-import { pageText } from '../harness/reader.ts'
+import { pageText } from '../harness/visitor.ts'
 import type { Outcome } from './commands.ts'
 import { type Fact, type Result, Violation } from './model.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'

@@ -2,7 +2,7 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pageText } from '../harness/reader.ts'
+import { pageText } from '../harness/visitor.ts'
 import type { Outcome } from './commands.ts'
 import { type Fact, Violation } from './model.ts'
 import { closedPort } from './network.ts'

@@ -158,12 +158,12 @@ export class Host {
   }
 
   /** The setting `http.workers`, or 0 for its default. */
-  get readerThreads(): number {
+  get workerCount(): number {
     return settingsFrom([{ source: settingsFile, values: parseJsonText(this.#settings) }])['http.workers']
   }
 
   /** Takes effect at the next start of the edge. */
-  setReaderThreads(workers: number): void {
+  setWorkerCount(workers: number): void {
     const text = withSettings(this.#settings, { 'http.workers': workers })
     writeFileSync(this.#on.root + settingsFile, text, { flush: true })
   }

@@ -5,7 +5,7 @@ import { join } from 'node:path'
 import type { Testbed } from '../bed/testbed.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { type Started, startProcess, until } from '../harness/processes.ts'
-import { loadPage } from '../harness/reader.ts'
+import { loadPage } from '../harness/visitor.ts'
 
 export const outages = ['is killed', 'hangs'] as const
 export type Outage = (typeof outages)[number]

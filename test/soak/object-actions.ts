@@ -1,7 +1,7 @@
 // People write and delete objects. Rule 1 checks that the function of the site reads each of them at every edge.
 
 import type { History } from '../../client/team/history.ts'
-import { pageText } from '../harness/reader.ts'
+import { pageText } from '../harness/visitor.ts'
 import { absent, type Fact, Violation } from './model.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { hostOf, type Site } from './team.ts'

@@ -3,7 +3,7 @@
 
 import type { Partner } from '../../base/api/partners.ts'
 import { until } from '../harness/processes.ts'
-import { lookUp } from '../harness/reader.ts'
+import { lookUp } from '../harness/visitor.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
 import { type NameServer, parentZone, suffix } from './network.ts'

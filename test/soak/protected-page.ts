@@ -5,7 +5,7 @@
 
 import { delay } from '../../base/io/clock.ts'
 import { versionHost } from '../../client/publish/version-notes.ts'
-import { pageText } from '../harness/reader.ts'
+import { pageText } from '../harness/visitor.ts'
 import type { Host } from './host.ts'
 import { Fact, Violation } from './model.ts'
 import { suffix } from './network.ts'

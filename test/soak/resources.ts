@@ -53,7 +53,7 @@ export class Resources {
     const diskBytesMax = emptyDiskBytesMax + changes * changeBytesMax + contentBytes
     for (const edge of edges) {
       const use = await useOf(edge)
-      const addedThreads = Math.max(0, edge.readerThreads - 1)
+      const addedThreads = Math.max(0, edge.workerCount - 1)
       const limits = {
         memoryBytes: memoryBytesMax + addedThreads * threadMax.memoryBytes,
         descriptors:

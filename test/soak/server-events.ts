@@ -120,8 +120,8 @@ export const serverEvents: Steps = {
 export const threadEvents: Steps = {
   'another number of threads': alone(4, soak => {
     const server = soak.pick(soak.network.edges)!
-    const count = soak.pick([1, 2, 3].filter(one => one !== Math.max(1, server.readerThreads)))!
-    server.setReaderThreads(count)
+    const count = soak.pick([1, 2, 3].filter(one => one !== Math.max(1, server.workerCount)))!
+    server.setWorkerCount(count)
     return restart(soak, server, `restarts with http.workers=${count}`)
   }),
 }

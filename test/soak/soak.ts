@@ -4,7 +4,7 @@ import type { FaultCode } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { integerBelow, type Random, sample } from '../../base/random.ts'
 import { until } from '../harness/processes.ts'
-import { Browser } from '../harness/reader.ts'
+import { Browser } from '../harness/visitor.ts'
 import { judgeCommand, type Outcome } from './commands.ts'
 import { EndedKeys } from './ended-keys.ts'
 import type { Host } from './host.ts'
@@ -13,11 +13,11 @@ import { type Fact, Violation } from './model.ts'
 import type { Network } from './network.ts'
 import type { Origin } from './origin.ts'
 import { type Actor, isKey, type Member, mayChange } from './people.ts'
-import { Reader } from './reader.ts'
 import { Resources } from './resources.ts'
 import { requireHealth, requireServed } from './served.ts'
 import { hostOf, type Site, Team } from './team.ts'
 import { Troubles } from './troubles.ts'
+import { Visitor } from './visitor.ts'
 
 /** A row of the tables in actions.ts and faults.ts. It returns `impossible` if it cannot happen now. */
 export interface Step {
@@ -54,7 +54,7 @@ export class Soak {
   readonly messages: Messages
   readonly browser: Browser
   readonly team: Team
-  readonly reader: Reader
+  readonly reader: Visitor
   readonly endedKeys: EndedKeys
   readonly troubles = new Troubles()
   readonly resources = new Resources()
@@ -80,7 +80,7 @@ export class Soak {
     this.report = setup.report
     this.browser = new Browser(setup.network.world.issuer)
     this.team = new Team(this.browser)
-    this.reader = new Reader(this.network, this.troubles, this.browser, setup.report)
+    this.reader = new Visitor(this.network, this.troubles, this.browser, setup.report)
     this.endedKeys = new EndedKeys(this.network, this.troubles, setup.report)
   }
 

@@ -2,7 +2,7 @@
 
 import type { TargetHealth } from '../../base/api/health.ts'
 import { until } from '../harness/processes.ts'
-import { lookUp } from '../harness/reader.ts'
+import { lookUp } from '../harness/visitor.ts'
 import type { Incident } from './messages.ts'
 import { type Fact, Violation } from './model.ts'
 import { suffix, watchedPorts } from './network.ts'

@@ -7,7 +7,7 @@ import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, write
 import { join } from 'node:path'
 import { upgradePaths } from '../../cli/commands/upgrade/upgrade-note.ts'
 import { projectRoot as present, until } from '../harness/processes.ts'
-import { loadPage } from '../harness/reader.ts'
+import { loadPage } from '../harness/visitor.ts'
 import { dropHandshakes } from '../installation/releases.ts'
 import { Servers, serverAt, suffix } from './servers.ts'
 import { beginStage } from './visitors.ts'

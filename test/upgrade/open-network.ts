@@ -9,7 +9,7 @@ import { edgeView } from '../e2e/edge-view.ts'
 import { EdgeProcess, startDevnet } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { projectRoot as present, until } from '../harness/processes.ts'
-import { fetchSite, resolveAt } from '../harness/reader.ts'
+import { fetchSite, resolveAt } from '../harness/visitor.ts'
 import { Publisher } from './publisher.ts'
 import { beginStage, firstAnswer, Visitors } from './visitors.ts'
 

@@ -8,7 +8,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { writeNotesApplication } from '../e2e/notes-image.ts'
 import { until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 
 const bindings = { databases: { DB: { name: 'shop' } }, buckets: { FILES: 'files' } }
 const worker = `export default {

@@ -5,7 +5,7 @@ import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { startInxt } from '../harness/launcher.ts'
 import { projectRoot, ran, until } from '../harness/processes.ts'
-import { fetchSite, pageText } from '../harness/reader.ts'
+import { fetchSite, pageText } from '../harness/visitor.ts'
 import { rootServer, type Servers, suffix } from './servers.ts'
 import { firstAnswer } from './visitors.ts'
 

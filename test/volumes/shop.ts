@@ -8,7 +8,7 @@ import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { NetworkEdge } from '../../client/network-profile.ts'
 import { inxtPath, ran, until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/reader.ts'
+import { fetchSite } from '../harness/visitor.ts'
 import { composeOf } from './postgres-image.ts'
 
 export interface Row {

@@ -2,7 +2,7 @@
 
 import type { Link } from '../../../base/io/threads/link.ts'
 import type { BindingsListener, BindingsServer } from './bindings-server.ts'
-import { type FilesOf, toReader } from './function-topics.ts'
+import { type FilesOf, toWorker } from './function-topics.ts'
 
 let lastId = 0
 
@@ -31,11 +31,11 @@ export class AssetServers {
     const id = ++lastId
     const close = (): void => {
       servers.delete(onLost)
-      link.send(toReader.closeAssets, id)
+      link.send(toWorker.closeAssets, id)
     }
     servers.add(onLost)
     try {
-      return { port: await link.call(toReader.openAssets, { id, listener, filesOf }), close }
+      return { port: await link.call(toWorker.openAssets, { id, listener, filesOf }), close }
     } catch (error) {
       close()
       if (link.isClosed) return undefined

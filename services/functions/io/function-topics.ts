@@ -1,4 +1,4 @@
-// The messages about functions between the main thread (share-functions.ts) and workers (reader-functions.ts).
+// The messages about functions between the main thread (share-functions.ts) and workers (worker-functions.ts).
 
 import type { Epoch, Leased } from '../../../base/io/threads/leased-answers.ts'
 import { topic } from '../../../base/io/threads/link.ts'
@@ -53,7 +53,7 @@ export const toMain = {
   connect: streamTopic<string>('functions.connect'),
 }
 
-export const toReader = {
+export const toWorker = {
   /** Answers with the port. */
   openAssets: topic<{ id: number; listener: BindingsListener; filesOf: FilesOf }, number>(
     'functions.openAssets',

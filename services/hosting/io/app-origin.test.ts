@@ -19,7 +19,7 @@ import { entranceSocket } from '../entrance-socket.ts'
 import type { InstanceState } from '../placement.ts'
 import type { AppOriginOptions } from './app-origin.ts'
 import { holdResponses } from './hold-responses.ts'
-import { openReaderApplications, shareApplications } from './reader-applications.ts'
+import { openWorkerApplications, shareApplications } from './worker-applications.ts'
 
 const folder = await mkdtemp(join(tmpdir(), 'inxt-app-origin-'))
 const socket = join(folder, 'app')
@@ -48,7 +48,7 @@ const ruleFor = (target: string, site = 'stranger') => ({ target, site, http2: f
 type Sources = RouteSources & Pick<AppOriginOptions, 'settings' | 'connect' | 'onRequests'>
 const leases = createEpoch()
 
-async function inReader(t: TestContext, rule: ApplicationRule, sources: Sources) {
+async function inWorker(t: TestContext, rule: ApplicationRule, sources: Sources) {
   const [{ main, thread: link }, group] = [linkPair(t), new ThreadGroup()]
   group.add(main)
   shareApplications(group, leases, {
@@ -57,7 +57,7 @@ async function inReader(t: TestContext, rule: ApplicationRule, sources: Sources)
     onDown: sources.states.failed,
   })
   let report = (): void => {}
-  const open = await openReaderApplications({
+  const open = await openWorkerApplications({
     ...sources,
     link,
     threadCount: 1,
@@ -91,7 +91,7 @@ test('requests go to the nearest machine that runs the application, and to the n
     socketOf: () => socket,
     onRequests: name => requests.push(name),
   }
-  const origin = await inReader(t, ruleFor('myapp'), options)
+  const origin = await inWorker(t, ruleFor('myapp'), options)
   const answer = await origin.request(request)
   assert('status' in answer)
   let text = ''
@@ -111,7 +111,7 @@ test('requests go to the nearest machine that runs the application, and to the n
   assert.partialDeepStrictEqual(await held, { status: 200 }, 'it waits for a machine that is starting')
   await origin.close()
   let present = socket
-  const updated = await inReader(t, ruleFor('myapp'), { ...options, socketOf: () => present })
+  const updated = await inWorker(t, ruleFor('myapp'), { ...options, socketOf: () => present })
   const connected = once(server, 'connection')
   const earlier = await updated.request(request)
   assert('status' in earlier)
@@ -125,11 +125,11 @@ test('requests go to the nearest machine that runs the application, and to the n
   await closed
   await updated.close()
   running.set('gone', 'running').delete('self')
-  const remote = await inReader(t, ruleFor('myapp'), { ...options, connect: async () => connect(socket) })
+  const remote = await inWorker(t, ruleFor('myapp'), { ...options, connect: async () => connect(socket) })
   const relayed = await remote.request(request)
   assert.equal('body' in relayed && (await readText(relayed.body)), 'myapp/a?b')
   await remote.close()
-  const missing = await inReader(t, ruleFor('other'), options)
+  const missing = await inWorker(t, ruleFor('other'), options)
   assert.partialDeepStrictEqual(await missing.request(request), { failure: 'refused' })
 })
 
@@ -150,7 +150,7 @@ test('a further ingress has its own socket, and a refused caller does not reach 
   await once(admin.listen(entranceSocket(socket, 'admin')), 'listening')
   t.after(() => admin.close())
   const ask = async (target: string, site: string): Promise<string> => {
-    const origin = await inReader(t, ruleFor(target, site), onThisMachine)
+    const origin = await inWorker(t, ruleFor(target, site), onThisMachine)
     const outcome = await origin.request(request)
     const text = 'failure' in outcome ? outcome.what : await readText(outcome.body)
     await origin.close()
@@ -170,7 +170,7 @@ test('a worker holds responses itself, and passes on none whose copy has failed'
   const close = await holdResponses(path, target, { when: 'unsafe-methods', barrier })
   // Without its socket, the main thread cannot relay.
   await rm(path)
-  const origin = await inReader(t, ruleFor('myapp', 'own'), { ...onThisMachine, socketOf: () => path })
+  const origin = await inWorker(t, ruleFor('myapp', 'own'), { ...onThisMachine, socketOf: () => path })
   t.after(() => origin.close())
   const ask = async (method: string, text?: string): Promise<string> => {
     const body = text === undefined ? undefined : new Blob([text]).stream()

@@ -4,8 +4,8 @@ import { types } from '../../../resolver/wire/codes.ts'
 import { encodeMessage } from '../../../resolver/wire/message.ts'
 import { parseName } from '../../../resolver/wire/name.ts'
 import { edgeFor, type Misuse, siteHost } from './network.ts'
-import { atRate } from './readers.ts'
 import { openUdpClient } from './udp-client.ts'
+import { atRate } from './visitors.ts'
 
 const queriesPerS = 2000
 const digits = 8

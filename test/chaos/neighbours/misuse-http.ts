@@ -8,7 +8,7 @@ import { delay } from '../../../base/io/clock.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { encodeGrant } from '../../../registry-contract/signed/upload-grant.ts'
 import { edgeFor, greedyName, type Misuse, siteHost } from './network.ts'
-import { atRate } from './readers.ts'
+import { atRate } from './visitors.ts'
 
 const interfacePerS = 100
 const pagesPerS = 200

@@ -14,8 +14,8 @@ import { encodeProof } from '../../../registry-contract/proofs/proof-codec.ts'
 import { removeFolder } from '../../remove-folder.ts'
 import { hold } from './misuse-http.ts'
 import { edgeFor, type Misuse } from './network.ts'
-import { atRate } from './readers.ts'
 import { openUdpClient } from './udp-client.ts'
+import { atRate } from './visitors.ts'
 
 const framesPerS = 5000
 const connectionsPerS = 50

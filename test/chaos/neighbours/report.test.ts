@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { noFigures } from './readers.ts'
 import { delaysOf, failuresOf, growthOf, type NeighboursReport, reportText } from './report.ts'
+import { noFigures } from './visitors.ts'
 
 function reportOf(
   quietMs: number,

@@ -1,6 +1,6 @@
 // What a neighbours run measured, as text, and what is wrong with it.
 
-import type { Figures } from './readers.ts'
+import type { Figures } from './visitors.ts'
 import type { Sample } from './watch.ts'
 
 export interface Load {

@@ -17,7 +17,6 @@ import { costsText, measureCosts } from './costs.ts'
 import { falseName } from './misuse-overlay.ts'
 import { type MisuseProcess, openMisuse } from './misuse-process.ts'
 import { clientRange, type MisuseTarget, type Neighbourhood, openNeighbourhood } from './network.ts'
-import { noFigures, readPages, resolveNames } from './readers.ts'
 import {
   type CpuUsage,
   delaysOf,
@@ -28,6 +27,7 @@ import {
   type Phase,
   reportText,
 } from './report.ts'
+import { noFigures, readPages, resolveNames } from './visitors.ts'
 import { cpuSecondsOf, mainThreadTimesOf, watchEdges } from './watch.ts'
 
 const pagesPerS = 200

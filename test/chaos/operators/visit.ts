@@ -1,7 +1,7 @@
 // One visit of a site. Resolvers shuffle addresses and not all clients try a second one, so every address must serve.
 
 import { suffix } from '../../bed/open-network.ts'
-import { type Browser, lookUp, pageText } from '../../harness/reader.ts'
+import { type Browser, lookUp, pageText } from '../../harness/visitor.ts'
 import { apiBody, apiPath } from './api-origin.ts'
 import { contentOf, type Site } from './publisher.ts'
 

@@ -9,9 +9,9 @@ import { publisherApi } from '../../../base/api/publisher.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { createRpc } from '../../../registry-contract/io/json-rpc.ts'
 import { until } from '../../harness/processes.ts'
-import { resolveAt } from '../../harness/reader.ts'
+import { resolveAt } from '../../harness/visitor.ts'
 import { edgeMachines, spareMachine } from './lab.ts'
-import { request, siteFiles } from './steady-readers.ts'
+import { request, siteFiles } from './steady-visitors.ts'
 import { deadlineMs, host, publishFiles, succeeds, type Trial } from './trial.ts'
 
 const hourMs = 3_600_000

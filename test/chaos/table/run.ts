@@ -4,7 +4,7 @@
 
 import type { Run } from '../../soak/checked-run.ts'
 import { events } from './events.ts'
-import type { Counts } from './steady-readers.ts'
+import type { Counts } from './steady-visitors.ts'
 import { StoreHistory } from './store-history.ts'
 import { Trial } from './trial.ts'
 

@@ -9,7 +9,7 @@ import type { ProblemKind } from '../../../base/api/edge.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { until } from '../../harness/processes.ts'
 import { Lab, type Outcome, type Preset } from './lab.ts'
-import { request, SteadyReaders, siteFiles } from './steady-readers.ts'
+import { request, SteadyVisitors, siteFiles } from './steady-visitors.ts'
 
 export const site = 'steady'
 export const host = `${site}.inxt`
@@ -24,7 +24,7 @@ export interface TrialOptions {
 
 export class Trial {
   readonly lab: Lab
-  readonly readers: SteadyReaders
+  readonly readers: SteadyVisitors
   readonly #timeShare: number
   /** One Redis URL per edge, each with its own password. */
   readonly urls: readonly string[]
@@ -33,7 +33,7 @@ export class Trial {
 
   private constructor(lab: Lab, urls: readonly string[], { readers, timeShare }: TrialOptions) {
     this.lab = lab
-    this.readers = new SteadyReaders(lab, host, readers)
+    this.readers = new SteadyVisitors(lab, host, readers)
     this.urls = urls
     this.#timeShare = timeShare
   }

@@ -27,11 +27,11 @@ import {
 import { doctorHint } from './edges.ts'
 import { findFrontFault } from './front-fault.ts'
 import { glueAdvice, glueChanges } from './glue.ts'
-import { affecting, asWarning, readersFail, summarise, unknown } from './verdict.ts'
+import { affecting, asWarning, summarise, unknown, visitorsFail } from './verdict.ts'
 import { checkPages, hasLocalIssuer, type Visit, visitHost } from './visit-host.ts'
 import type { NameServerAddress, Viewpoint, ZoneAnswers, ZonePath } from './zone-path.ts'
 
-export interface ReaderPathOptions {
+export interface VisitorPathOptions {
   readonly suffix: string
   readonly edges: readonly NetworkEdge[]
   /** Addresses of the edges that are in DNS. */
@@ -58,8 +58,8 @@ const edgesMax = 8
 /** Reasons that still let DNS return an edge to other clients or at other times. */
 const namedElsewhere = ['farther', 'takes turns', 'overloaded']
 
-export class ReaderPath {
-  readonly #options: ReaderPathOptions
+export class VisitorPath {
+  readonly #options: VisitorPathOptions
   readonly #results: CheckResult[] = []
   /** Results that count only if this machine can use port 53. */
   readonly #zones: CheckResult[] = []
@@ -69,7 +69,7 @@ export class ReaderPath {
   #registered: Promise<readonly RegisteredEdge[] | undefined> | undefined
   #delegation: DelegationCheck | undefined
 
-  constructor(options: ReaderPathOptions) {
+  constructor(options: VisitorPathOptions) {
     this.#options = options
   }
 
@@ -209,7 +209,7 @@ export class ReaderPath {
     if (addresses.length === 0 && servers.every(isOfSuffix)) {
       const what = `resolvers find no address of the name servers below ${suffix}`
       return void this.#zones.push(
-        readersFail('name servers', what, `Correct the delegation of ${suffix} first.`),
+        visitorsFail('name servers', what, `Correct the delegation of ${suffix} first.`),
       )
     }
     const targets = claim.site === undefined ? [] : [{ host: domain, site: claim.site }]
@@ -270,10 +270,10 @@ export class ReaderPath {
     const name = 'name servers'
     if (denier !== undefined) {
       const what = `the name server ${denier.server} says that ${host} does not exist`
-      this.#results.push(readersFail(name, what, doctorHint(denier.server)))
+      this.#results.push(visitorsFail(name, what, doctorHint(denier.server)))
     } else if (zone.isServed && !answers.some(({ rcode }) => rcode === rcodes.NOERROR)) {
       const hint = site ? `\`inxt why ${site}\` gives the reason for each edge.` : doctorHint('the servers')
-      this.#results.push(readersFail(name, `DNS lists no edge for ${host}`, hint))
+      this.#results.push(visitorsFail(name, `DNS lists no edge for ${host}`, hint))
     }
     const at = (addresses: readonly string[]) => edges.filter(({ address }) => addresses.includes(address))
     // The owner may have given the host to another server.

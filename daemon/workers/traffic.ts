@@ -8,7 +8,7 @@ import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
 import { type Payer, TrafficCounter, type TrafficReport } from '../usage/traffic-counter.ts'
 import type { HostTable } from './host-table.ts'
 import { labelOfHost } from './host-tenures.ts'
-import type { ReaderContext } from './reader-context.ts'
+import type { WorkerContext } from './worker-context.ts'
 
 const counted = topic<TrafficReport>('traffic.counted')
 const reportAll = topic<undefined>('traffic.report')
@@ -29,7 +29,7 @@ export function shareTraffic(
 }
 
 export function openTraffic(
-  { link, stack }: Pick<ReaderContext, 'link' | 'stack'>,
+  { link, stack }: Pick<WorkerContext, 'link' | 'stack'>,
   suffix: string,
   hosts: Hosts,
 ): OnResponse {

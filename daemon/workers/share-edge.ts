@@ -9,7 +9,7 @@ import type { Route, Routes, Sites } from '../../edge/dependencies.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { MirrorTable } from '../../services/partners/mirror-table.ts'
 import { collectMeters, type ServiceContext } from '../edge-context.ts'
-import { isForReaders } from '../health/failing-sites.ts'
+import { isForVisitors } from '../health/failing-sites.ts'
 import type { HttpSources } from '../http/http-sources.ts'
 import { TrafficDetails } from '../usage/traffic-details.ts'
 import { storeTraffic } from '../usage/traffic-usage.ts'
@@ -129,7 +129,7 @@ export function receiveTraffic(
     details: new TrafficDetails(trafficDetails, Date.now, isOwnHost),
     onAnswers(site, requests, errors, host) {
       watch.onAnswers(site, requests, errors, host)
-      if (isForReaders(host, settings['edge.suffix'])) quiet.add(site, requests)
+      if (isForVisitors(host, settings['edge.suffix'])) quiet.add(site, requests)
     },
   })
   const collect = shareTraffic(workers.group, report => {

@@ -7,7 +7,7 @@
 import { delay } from '../../../base/io/clock.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { shuffle } from '../../../base/random.ts'
-import { loadPage, NoConnection, type Page, resolveAt } from '../../harness/reader.ts'
+import { loadPage, NoConnection, type Page, resolveAt } from '../../harness/visitor.ts'
 import { edgeMachines, type Lab, spareMachine } from './lab.ts'
 
 export interface Counts {
@@ -43,7 +43,7 @@ export async function request(address: string, host: string, path: string): Prom
   }
 }
 
-export class SteadyReaders implements AsyncDisposable {
+export class SteadyVisitors implements AsyncDisposable {
   /** No response may be older than this version without saying so. */
   newest = 0
   counts: Counts = { pages: 0, stale: 0, killed: 0, failures: [] }

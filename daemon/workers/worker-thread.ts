@@ -5,14 +5,14 @@ import { HttpThread, type Pipeline } from '../../edge/io/workers/http-thread.ts'
 import { collectWhenIdle } from '../io/idle-collection.ts'
 import { openEdgePipeline } from './edge-pipeline.ts'
 import { openFolderPipeline } from './folder-pipeline.ts'
-import { openReaderProxy } from './origins.ts'
-import type { ReaderContext } from './reader-context.ts'
-import { type ReaderData, settingsChanged } from './reader-setup.ts'
+import { openWorkerProxy } from './origins.ts'
+import type { WorkerContext } from './worker-context.ts'
+import { settingsChanged, type WorkerData } from './worker-setup.ts'
 
-const { role, settings, folder } = workerData as ReaderData
+const { role, settings, folder } = workerData as WorkerData
 const thread = new HttpThread()
 const reloaded: (() => void)[] = []
-const context: ReaderContext = {
+const context: WorkerContext = {
   ...thread.context,
   settings,
   folder,
@@ -29,7 +29,7 @@ async function openPipeline(): Promise<Pipeline> {
   if (role.kind === 'edge') return openEdgePipeline(context, askMain)
   if (role.kind === 'relay') return { ingress: askMain }
   const own =
-    role.kind === 'proxy' ? await openReaderProxy(role.origin, context) : await openFolderPipeline(context)
+    role.kind === 'proxy' ? await openWorkerProxy(role.origin, context) : await openFolderPipeline(context)
   // The main thread orders the certificates of a single server.
   return {
     ingress: request => (request.target.startsWith('/.well-known/acme-challenge/') ? askMain : own)(request),

@@ -8,7 +8,7 @@ import { classes, types } from '../../resolver/wire/codes.ts'
 import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { frame } from '../../resolver/wire/stream-frame.ts'
-import { loadPage } from '../harness/reader.ts'
+import { loadPage } from '../harness/visitor.ts'
 
 /** The site answers `hello` at / and at /hello, which is a function. */
 export interface Target {

@@ -15,9 +15,9 @@ import { createOriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import { bytesResponse } from '../../../edge/semantics/message.ts'
 import { ProcessMemory } from '../../process-memory.ts'
 import { cacheSecrets } from '../site-secrets.ts'
-import { openReaderFunctions } from './reader-functions.ts'
 import { FunctionRunner } from './run-functions.ts'
 import { functionService } from './share-functions.ts'
+import { openWorkerFunctions } from './worker-functions.ts'
 
 const files: Readonly<Record<string, string>> = {
   '_functions.json': '{}',
@@ -71,11 +71,11 @@ function startEdge(t: TestContext) {
   })
   const group = new ThreadGroup()
   functionService(runner).share(group)
-  const addReader = async (name: string) => {
+  const addWorker = async (name: string) => {
     const { main, thread: link, close } = linkPair(t)
     group.add(main)
     let report = (): void => {}
-    const functions = await openReaderFunctions({
+    const functions = await openWorkerFunctions({
       ...host,
       link,
       threadCount: 2,
@@ -97,20 +97,20 @@ function startEdge(t: TestContext) {
       die: () => Promise.all([new Promise<void>(resolve => main.onClose(resolve)), close()]),
     }
   }
-  return { state, secrets, addReader, acquire: t.mock.method(runner, 'acquire').mock }
+  return { state, secrets, addWorker, acquire: t.mock.method(runner, 'acquire').mock }
 }
 
 test('an error at startup may quote a secret, so only the log gets it', async t => {
-  const { state, addReader } = startEdge(t)
+  const { state, addWorker } = startEdge(t)
   state.key = 'malformed'
-  const reader = await addReader('one')
+  const reader = await addWorker('one')
   await assert.rejects(reader.get('/key'), { message: 'the functions of mysite failed at startup' })
   assert.match(state.log, /"malformed" is not valid JSON/)
 })
 
 test('workers share the process of a site', async t => {
-  const { state, secrets, addReader, acquire } = startEdge(t)
-  const readers = [await addReader('one'), await addReader('two')] as const
+  const { state, secrets, addWorker, acquire } = startEdge(t)
+  const readers = [await addWorker('one'), await addWorker('two')] as const
   const [one, two] = readers
 
   await t.test('only the first request of a thread asks the main thread, and all are billed', async () => {

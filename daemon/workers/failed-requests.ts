@@ -9,7 +9,7 @@ import { hasField } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import { targetLengthMax, type VisitorFailure } from '../../overlay/health/path-checks.ts'
 import type { HostTable } from './host-table.ts'
-import type { ReaderContext } from './reader-context.ts'
+import type { WorkerContext } from './worker-context.ts'
 
 const sampled = topic<VisitorFailure[]>('traffic.failures')
 
@@ -25,7 +25,7 @@ export function receiveFailures(group: ThreadGroup, add: (failure: VisitorFailur
 
 /** Each client has a reservoir sample of its own, so that a flood of errors hides no other visitor's. */
 export function sampleFailures(
-  { link, stack }: Pick<ReaderContext, 'link' | 'stack'>,
+  { link, stack }: Pick<WorkerContext, 'link' | 'stack'>,
   suffix: string,
   hosts: Pick<HostTable, 'labelOfDomain' | 'mayExist'>,
 ): OnFailure {

@@ -4,7 +4,7 @@ import type { Link } from '../../base/io/threads/link.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 /** The log and the meter report to the main thread. The stack unwinds after the last response. */
-export interface ReaderContext extends EdgeContext {
+export interface WorkerContext extends EdgeContext {
   /** Link to the main thread. */
   readonly link: Link
   readonly threadCount: number

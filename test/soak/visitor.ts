@@ -5,7 +5,7 @@
 
 import { delay } from '../../base/io/clock.ts'
 import { type Random, sample } from '../../base/random.ts'
-import { type Browser, lookUp, NoConnection, resolveAt } from '../harness/reader.ts'
+import { type Browser, lookUp, NoConnection, resolveAt } from '../harness/visitor.ts'
 import { absent, Violation } from './model.ts'
 import { type Network, ttlS } from './network.ts'
 import { readVersion, type Site } from './team.ts'
@@ -16,7 +16,7 @@ const hostsTried = 6
 /** After its fault, an edge needs this time to start, to be noticed by the others, and to get into cached answers. */
 const returnMs = 30_000 + 1000 * ttlS
 
-export class Reader {
+export class Visitor {
   readonly counts = { pages: 0, excused: 0 }
   /** The hosts that every edge has served once, so that they have a certificate. */
   readonly hosts = new Map<string, Site>()

@@ -6,8 +6,8 @@ import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { reloadSettings } from '../../config/reloadable-settings.ts'
 import { createOriginRules } from '../../edge/io/origin/origin-rules.ts'
-import { settingsChanged } from './reader-setup.ts'
-import { startReaders } from './readers.ts'
+import { settingsChanged } from './worker-setup.ts'
+import { startWorkers } from './workers.ts'
 
 test('settings that the main thread refuses are undone, and reach no worker', async t => {
   await using stack = new AsyncDisposableStack()
@@ -15,7 +15,7 @@ test('settings that the main thread refuses are undone, and reach no worker', as
   const reloaded: (() => void)[] = []
   const onReload = (apply: () => void): void => void reloaded.push(apply)
   const context = { settings, onReload, stack, folder: '', log: silentLog, meter: createMeter() }
-  const { group } = startReaders(context, { kind: 'relay' })
+  const { group } = startWorkers(context, { kind: 'relay' })
   const { guard } = createOriginRules(context, { suffix: 'inxt', isOurs: () => false })
   const { main, thread } = linkPair(t)
   const received = new Set<string>()

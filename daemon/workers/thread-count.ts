@@ -19,7 +19,7 @@ const thisMachine = () => ({
 })
 
 /** The main thread, DNS and the processes of functions need cores too. */
-export function readerThreadCount(
+export function workerCount(
   { 'http.workers': wanted }: Pick<Settings, 'http.workers'>,
   { cores, platform, memoryBytes } = thisMachine(),
 ): number {

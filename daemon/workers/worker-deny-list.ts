@@ -7,7 +7,7 @@ import { contentTopics as topics } from './content-topics.ts'
 
 const reportedMax = 1000
 
-export class ReaderDenyList extends DenyChecks {
+export class WorkerDenyList extends DenyChecks {
   readonly #link: Link
   readonly #subscribers: (() => void)[] = []
   /** Roots that the main thread knows to be partial. */

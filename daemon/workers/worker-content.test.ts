@@ -28,8 +28,8 @@ import { VariantStore } from '../../edge/sites/variant-store.ts'
 import { contentFor } from '../content/content.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { variantsFrom } from '../http/open-compressed-variants.ts'
-import { openReaderContent } from './reader-content.ts'
 import { shareContent } from './share-content.ts'
+import { openWorkerContent } from './worker-content.ts'
 
 const files = {
   'first.jpg': Buffer.from(noise(1, 2000)),
@@ -99,7 +99,7 @@ async function openThread(t: TestContext, group: ThreadGroup) {
   const { main, thread } = linkPair(t)
   group.add(main)
   let report = (): void => {}
-  const opened = await openReaderContent({
+  const opened = await openWorkerContent({
     link: thread,
     meter: createMeter(),
     onReport: send => (report = send),

@@ -3,7 +3,7 @@
 import { realClock } from '../../../base/io/clock.ts'
 import { topic } from '../../../base/io/threads/link.ts'
 import type { EndedRequest, RequestLog } from '../../../edge/request-log.ts'
-import type { ReaderHost } from '../../host.ts'
+import type { WorkerHost } from '../../host.ts'
 import { describeRequest } from '../describe-request.ts'
 import { type FollowedLines, followedLinesMax } from '../followed-requests.ts'
 import { type Batch, RequestSampler, windowMs } from '../request-sampler.ts'
@@ -13,8 +13,8 @@ export const batchTopic = topic<Batch>('requests.batch')
 export const flushTopic = topic<string>('requests.flush')
 export const followTopic = topic<string[], ReadonlyMap<string, FollowedLines>>('requests.follow')
 
-export function openReaderLog(
-  { link, settings, stack }: Pick<ReaderHost, 'link' | 'settings' | 'stack'>,
+export function openWorkerLog(
+  { link, settings, stack }: Pick<WorkerHost, 'link' | 'settings' | 'stack'>,
   tenureOfHost: RequestLog['keyOf'],
 ): RequestLog {
   const describe = (ended: EndedRequest) => describeRequest(ended, realClock.now(), Date.now())

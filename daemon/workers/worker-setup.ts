@@ -4,12 +4,12 @@ import { topic } from '../../base/io/threads/link.ts'
 import type { Settings } from '../../config/all-settings.ts'
 
 /** The threads of a `relay` have only the connections, and pass every request on. */
-export type ReaderRole =
+export type WorkerRole =
   | { readonly kind: 'edge' | 'folder' | 'relay' }
   | { readonly kind: 'proxy'; readonly origin: string }
 
-export interface ReaderData {
-  readonly role: ReaderRole
+export interface WorkerData {
+  readonly role: WorkerRole
   readonly settings: Settings
   readonly folder: string
 }

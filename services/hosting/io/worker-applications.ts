@@ -12,11 +12,11 @@ import {
 import { topic } from '../../../base/io/threads/link.ts'
 import { openStream, serveStreams, streamTopic } from '../../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
-import type { OpenApplication, ReaderHost } from '../../host.ts'
+import type { OpenApplication, WorkerHost } from '../../host.ts'
 import type { AppRoute } from '../app-routes.ts'
 import { type AppOriginOptions, createAppOrigin } from './app-origin.ts'
 import { holdingAt } from './hold-responses.ts'
-import { connectHeldInThread, shareBarriers } from './reader-holding.ts'
+import { connectHeldInThread, shareBarriers } from './worker-holding.ts'
 
 const epochTopic = topic<undefined, Epoch>('applications.epoch')
 const routeTopic = topic<{ site: string; target: string }, Leased<AppRoute>>('applications.route')
@@ -48,8 +48,8 @@ export function shareApplications(group: ThreadGroup, epoch: Epoch, options: App
   group.each(link => serveStreams(link, connectTopic, to => options.connect(...to)))
 }
 
-export async function openReaderApplications(
-  host: Pick<ReaderHost, 'link' | 'settings' | 'threadCount' | 'onReport'>,
+export async function openWorkerApplications(
+  host: Pick<WorkerHost, 'link' | 'settings' | 'threadCount' | 'onReport'>,
 ): Promise<OpenApplication> {
   const { link, settings, threadCount } = host
   const epoch = await link.call(epochTopic, undefined)

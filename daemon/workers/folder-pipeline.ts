@@ -3,24 +3,24 @@
 import type { Sites } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
-import { openReaderFunctions } from '../../services/functions/io/reader-functions.ts'
+import { openWorkerFunctions } from '../../services/functions/io/worker-functions.ts'
 import { originRulesOf } from '../standalone/folder-origin-rules.ts'
 import { openThreadCountries } from '../usage/io/country-database.ts'
 import { accessRates } from './access-rates.ts'
-import { openReaderOrigins } from './origins.ts'
-import { openReaderContent } from './reader-content.ts'
-import type { ReaderContext } from './reader-context.ts'
-import { folderVersion } from './reader-setup.ts'
+import { openWorkerOrigins } from './origins.ts'
+import { openWorkerContent } from './worker-content.ts'
+import type { WorkerContext } from './worker-context.ts'
+import { folderVersion } from './worker-setup.ts'
 
-export async function openFolderPipeline(context: ReaderContext): Promise<Handler> {
+export async function openFolderPipeline(context: WorkerContext): Promise<Handler> {
   const { link, settings, meter } = context
   let site: ReturnType<Sites['find']> = 'empty'
   link.handle(folderVersion, version => {
     site = version
   })
-  const { content, variants } = await openReaderContent(context)
-  const functions = await openReaderFunctions(context)
-  const { pull } = await openReaderOrigins(context, {
+  const { content, variants } = await openWorkerContent(context)
+  const functions = await openWorkerFunctions(context)
+  const { pull } = await openWorkerOrigins(context, {
     isOurs: () => false,
     rules: originRulesOf(settings),
     secretsOf: functions.secretsOf,

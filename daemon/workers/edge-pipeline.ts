@@ -6,40 +6,40 @@ import type { Pipeline } from '../../edge/io/workers/http-thread.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
-import { openReaderFunctions } from '../../services/functions/io/reader-functions.ts'
-import { openReaderApplications } from '../../services/hosting/io/reader-applications.ts'
-import { openReaderLog } from '../../services/request-log/io/reader-log.ts'
+import { openWorkerFunctions } from '../../services/functions/io/worker-functions.ts'
+import { openWorkerApplications } from '../../services/hosting/io/worker-applications.ts'
+import { openWorkerLog } from '../../services/request-log/io/worker-log.ts'
 import { openThreadCountries } from '../usage/io/country-database.ts'
 import { accessRates } from './access-rates.ts'
 import { sampleFailures } from './failed-requests.ts'
 import { HostTable } from './host-table.ts'
 import { tenuresOfHosts } from './host-tenures.ts'
-import { openReaderOrigins } from './origins.ts'
-import { openReaderContent } from './reader-content.ts'
-import type { ReaderContext } from './reader-context.ts'
-import { edgeSetup } from './reader-setup.ts'
+import { openWorkerOrigins } from './origins.ts'
 import { isForMainThread } from './route-requests.ts'
 import { pathBytesPerWorker } from './thread-count.ts'
 import { openTraffic } from './traffic.ts'
 import { openDecisions } from './version-decisions.ts'
+import { openWorkerContent } from './worker-content.ts'
+import type { WorkerContext } from './worker-context.ts'
+import { edgeSetup } from './worker-setup.ts'
 
-export async function openEdgePipeline(context: ReaderContext, askMain: Handler): Promise<Pipeline> {
+export async function openEdgePipeline(context: WorkerContext, askMain: Handler): Promise<Pipeline> {
   const { link, settings, meter } = context
   const suffix = settings['edge.suffix']
   const { ownHosts, hasFunctions, hasApplications } = await link.call(edgeSetup, undefined)
   const [hosts, countryOf, stored, openApplication] = await Promise.all([
     HostTable.open(link),
     openThreadCountries(link),
-    openReaderContent(context),
-    hasApplications ? openReaderApplications(context) : undefined,
+    openWorkerContent(context),
+    hasApplications ? openWorkerApplications(context) : undefined,
   ])
   const [decisions, functions] = await Promise.all([
     openDecisions(link, hosts),
-    hasFunctions ? openReaderFunctions(context, { countryOf }) : undefined,
+    hasFunctions ? openWorkerFunctions(context, { countryOf }) : undefined,
   ])
   const { findVersion, mayRun, keepsFiles, accessTo, isServed, challenges, hasCertificate } = decisions
   const { find, pending, earlierRoots, labelOfDomain, tenureOf } = hosts
-  const origins = await openReaderOrigins(context, {
+  const origins = await openWorkerOrigins(context, {
     isOurs: address => hosts.edgeAddresses.has(address),
     secretsOf: functions?.secretsOf,
     tenureOf,
@@ -101,7 +101,7 @@ export async function openEdgePipeline(context: ReaderContext, askMain: Handler)
     hstsS: settings['site.hstsS'],
     edgeName: settings['edge.address'],
   })
-  const requestLog = openReaderLog(context, tenuresOfHosts(suffix, hosts))
+  const requestLog = openWorkerLog(context, tenuresOfHosts(suffix, hosts))
   return {
     ingress,
     requestLog,

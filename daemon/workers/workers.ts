@@ -4,26 +4,26 @@ import { Worker } from 'node:worker_threads'
 import { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { withLimitLog } from '../http/refused-requests-log.ts'
-import { type ReaderData, type ReaderRole, settingsChanged } from './reader-setup.ts'
-import { readerThreadCount } from './thread-count.ts'
+import { workerCount } from './thread-count.ts'
+import { settingsChanged, type WorkerData, type WorkerRole } from './worker-setup.ts'
 
-export function startReaders(context: EdgeContext, role: ReaderRole): HttpWorkers {
+export function startWorkers(context: EdgeContext, role: WorkerRole): HttpWorkers {
   const { settings, folder, log, meter, stack } = context
-  const data: ReaderData = { role, settings, folder }
-  const readers = new HttpWorkers({
-    count: readerThreadCount(settings),
+  const data: WorkerData = { role, settings, folder }
+  const workers = new HttpWorkers({
+    count: workerCount(settings),
     log,
     meter: withLimitLog(meter, log),
     spawn(given) {
       const options = { ...given, workerData: { ...given.workerData, ...data } }
-      return new Worker(new URL('./reader-thread.ts', import.meta.url), options)
+      return new Worker(new URL('./worker-thread.ts', import.meta.url), options)
     },
   })
   const sendSettings = (): void =>
-    void readers.group
+    void workers.group
       .broadcast(settingsChanged, settings)
       .catch(err => log.error({ err }, 'a worker could not apply the new settings'))
   // A later subscriber may refuse the settings, which restores the previous ones.
   context.onReload(() => queueMicrotask(sendSettings))
-  return stack.use(readers)
+  return stack.use(workers)
 }

@@ -9,7 +9,7 @@ import type { Link } from '../../../base/io/threads/link.ts'
 import { openStream } from '../../../base/io/threads/remote-streams.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
-import type { ReaderHost } from '../../host.ts'
+import type { WorkerHost } from '../../host.ts'
 import type { Binding } from '../binding-messages.ts'
 import { isComparable, sampledShare, sampleIntervalMs } from '../compare-responses.ts'
 import { withGuardedFiles } from '../guarded-files.ts'
@@ -20,14 +20,14 @@ import type { BindingsServer } from './bindings-server.ts'
 import { BorrowedProcesses } from './borrowed-processes.ts'
 import { createOtherEdges, type OtherEdges } from './forward-to-edge.ts'
 import { FunctionRequests, functionTimeouts, type RequestSources } from './function-requests.ts'
-import { type SharedState, toMain, toReader } from './function-topics.ts'
+import { type SharedState, toMain, toWorker } from './function-topics.ts'
 
 const versionsMax = 20_000
 const routingBytesMax = 4 * 1024 * 1024
 const sitesMax = 1000
 
-export async function openReaderFunctions(
-  host: ReaderHost,
+export async function openWorkerFunctions(
+  host: WorkerHost,
   { countryOf }: Pick<RequestSources, 'countryOf'> = {},
 ): Promise<Required<SiteFunctions>> {
   const { link, settings, meter, stack } = host
@@ -95,7 +95,7 @@ function cacheTables(link: Link): RequestSources['find'] {
   }
 }
 
-function sumUsage({ link, onReport }: ReaderHost): RequestSources['use'] {
+function sumUsage({ link, onReport }: WorkerHost): RequestSources['use'] {
   const sums = { requests: new Map<string, number>(), errors: new Map<string, number>() }
   onReport(() => {
     for (const unit of ['requests', 'errors'] as const) {
@@ -106,7 +106,7 @@ function sumUsage({ link, onReport }: ReaderHost): RequestSources['use'] {
   return ({ site, unit, amount }) => void sums[unit].set(site, (sums[unit].get(site) ?? 0) + amount)
 }
 
-function otherEdgesOf({ link, settings, stack }: ReaderHost): OtherEdges {
+function otherEdgesOf({ link, settings, stack }: WorkerHost): OtherEdges {
   const others = createOtherEdges({
     ...functionTimeouts(settings),
     now: realClock.now,
@@ -122,12 +122,12 @@ function otherEdgesOf({ link, settings, stack }: ReaderHost): OtherEdges {
 }
 
 function serveAssets(
-  { link, settings, log, stack }: ReaderHost,
+  { link, settings, log, stack }: WorkerHost,
   handler: Handler,
   { sent, visitKey }: SharedState,
 ): void {
   const servers = new Map<number, BindingsServer>()
-  link.handle(toReader.openAssets, async ({ id, listener, filesOf }) => {
+  link.handle(toWorker.openAssets, async ({ id, listener, filesOf }) => {
     // Edges without functions never need node:http in this thread.
     const { serveBindings } = await import('./bindings-server.ts')
     const site = filesOf.label
@@ -147,7 +147,7 @@ function serveAssets(
     servers.set(id, server)
     return server.port
   })
-  link.handle(toReader.closeAssets, id => {
+  link.handle(toWorker.closeAssets, id => {
     servers.get(id)?.close()
     servers.delete(id)
   })

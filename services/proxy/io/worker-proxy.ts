@@ -54,7 +54,7 @@ export function shareProxyService(group: ThreadGroup, parts: MainParts): void {
   })
 }
 
-export async function openReaderProxyService({
+export async function openWorkerProxyService({
   link,
   settings,
   meter,

@@ -11,9 +11,9 @@ import type { OriginPull } from '../../edge/proxy/origin-pull.ts'
 import type { OriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import type { Service } from '../../services/host.ts'
-import { openReaderProxyService } from '../../services/proxy/io/reader-proxy.ts'
+import { openWorkerProxyService } from '../../services/proxy/io/worker-proxy.ts'
 import { type OriginSources, openOriginState, openOrigins, openProxy, type Part } from '../http/origins.ts'
-import type { ReaderContext } from './reader-context.ts'
+import type { WorkerContext } from './worker-context.ts'
 
 const joinTopic = topic<
   undefined,
@@ -40,19 +40,19 @@ export function shareOrigins(
   return state
 }
 
-interface ReaderSources extends Pick<OriginSources, 'secretsOf' | 'tenureOf' | 'openApplication'> {
+interface WorkerSources extends Pick<OriginSources, 'secretsOf' | 'tenureOf' | 'openApplication'> {
   /** Whether an address belongs to an edge of this network. */
   readonly isOurs: (address: string) => boolean
   /** Rules in place of those of an edge. */
   readonly rules?: OriginRules
 }
 
-export async function openReaderOrigins(
-  context: ReaderContext,
-  { isOurs, rules: given, ...sources }: ReaderSources,
+export async function openWorkerOrigins(
+  context: WorkerContext,
+  { isOurs, rules: given, ...sources }: WorkerSources,
 ): Promise<{ pull: OriginPull | undefined }> {
   const { memory, bodies, hasOtherEdges } = await context.link.call(joinTopic, undefined)
-  const otherEdges = hasOtherEdges ? await openReaderProxyService(context) : undefined
+  const otherEdges = hasOtherEdges ? await openWorkerProxyService(context) : undefined
   const resolve = createHostResolver({ shared: new SharedCache(memory.addresses) })
   const rules =
     given ?? createOriginRules(context, { suffix: context.settings['edge.suffix'], isOurs, resolve })
@@ -63,7 +63,7 @@ export async function openReaderOrigins(
   }
 }
 
-export async function openReaderProxy(url: string, context: ReaderContext): Promise<Handler> {
+export async function openWorkerProxy(url: string, context: WorkerContext): Promise<Handler> {
   const { memory } = await context.link.call(joinTopic, undefined)
   return openProxy(url, context, openOriginState(context, memory))
 }

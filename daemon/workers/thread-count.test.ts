@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { pathBytesPerWorker, readerThreadCount } from './thread-count.ts'
+import { pathBytesPerWorker, workerCount } from './thread-count.ts'
 
 for (const [setting, cores, gib, platform, threads] of [
   [0, 1, 1, 'linux', 1],
@@ -17,7 +17,7 @@ for (const [setting, cores, gib, platform, threads] of [
 ] as const)
   test(`http.workers ${setting} with ${cores} cores, ${gib} GiB and ${platform}: ${threads}`, () =>
     assert.equal(
-      readerThreadCount({ 'http.workers': setting }, { cores, platform, memoryBytes: gib * 2 ** 30 }),
+      workerCount({ 'http.workers': setting }, { cores, platform, memoryBytes: gib * 2 ** 30 }),
       threads,
     ))
 

@@ -17,10 +17,10 @@ import { type Variants, waitingMax } from '../../edge/sites/compressed-variants.
 import { VariantStore } from '../../edge/sites/variant-store.ts'
 import { filesOver } from '../content/served-content.ts'
 import { contentTopics as topics } from './content-topics.ts'
-import type { ReaderContext } from './reader-context.ts'
-import { ReaderDenyList } from './reader-deny-list.ts'
+import type { WorkerContext } from './worker-context.ts'
+import { WorkerDenyList } from './worker-deny-list.ts'
 
-export interface ReaderContent extends Required<Pick<Sites, 'refusesPath'>> {
+export interface WorkerContent extends Required<Pick<Sites, 'refusesPath'>> {
   readonly content: Content
   readonly variants: Variants
   readonly denied: DenyChecks['has']
@@ -32,12 +32,12 @@ const reportedMax = 4096
 /** The main thread's queue may have been full, so a compression is requested again after this time. */
 const rescheduleMs = 1000
 
-export async function openReaderContent({
+export async function openWorkerContent({
   link,
   meter,
   onReport,
-}: Pick<ReaderContext, 'link' | 'meter' | 'onReport'>): Promise<ReaderContent> {
-  const denied = new ReaderDenyList(link)
+}: Pick<WorkerContext, 'link' | 'meter' | 'onReport'>): Promise<WorkerContent> {
+  const denied = new WorkerDenyList(link)
   const shared = await link.call(topics.open, undefined)
   const blocks = new Set<string>()
   const roots = new Set<string>()
@@ -67,7 +67,7 @@ export async function openReaderContent({
       block: (cid, site, asker) =>
         link.call(topics.block, { cid, site, client: asker?.client }, { signal: asker?.signal }),
     },
-    variants: readerVariants(link, new VariantStore(shared.variants)),
+    variants: workerVariants(link, new VariantStore(shared.variants)),
     refusesPath: (label, root, segments) => denied.refusesRequest(label, root, segments),
     denied: (cid, path) => denied.has(cid, path),
     onDenyListChange: action => denied.onChange(action),
@@ -99,7 +99,7 @@ function createGet(link: Link, local: LocalBlocks, denied: DenyChecks): Blocks['
   }
 }
 
-function readerVariants(link: Link, store: VariantStore): Variants {
+function workerVariants(link: Link, store: VariantStore): Variants {
   const scheduled = new Set<string>()
   let forgetAt = 0
   return {

@@ -8,7 +8,7 @@
 import { delay } from '../../base/io/clock.ts'
 import { integerBelow, type Random } from '../../base/random.ts'
 import { type Connections, isPlain, manners } from '../harness/connections.ts'
-import { resolveAt } from '../harness/reader.ts'
+import { resolveAt } from '../harness/visitor.ts'
 import { describeFailure } from './diagnostics.ts'
 import { type Published, suffix, type TestedNetwork } from './network.ts'
 import { type Outcome, type Seen, send, type Target, type Wanted } from './request.ts'
@@ -28,7 +28,7 @@ export interface Figures {
   slowestHeadMs: number
 }
 
-export interface ReaderOptions {
+export interface VisitorOptions {
   readonly network: TestedNetwork
   readonly sites: readonly Published[]
   readonly random: Random
@@ -55,7 +55,7 @@ export function noFigures(): Figures {
 }
 
 /** Reads until the signal; a request that is running then does not count. */
-export async function readOn(options: ReaderOptions): Promise<void> {
+export async function readOn(options: VisitorOptions): Promise<void> {
   const { signal, random, figures } = options
   const resolve = createResolver(options)
   const received = new Map<string, Seen>()
@@ -79,7 +79,7 @@ export async function readOn(options: ReaderOptions): Promise<void> {
   }
 }
 
-function draw({ sites, random }: ReaderOptions): Wanted {
+function draw({ sites, random }: VisitorOptions): Wanted {
   const site = sites[integerBelow(random, sites.length)]!
   const number = integerBelow(random, site.files.length)
   const { path, bytes } = site.files[number]!
@@ -113,7 +113,7 @@ interface Failure {
 
 /** Returns the problem, or undefined for a right response. */
 async function visit(
-  options: ReaderOptions,
+  options: VisitorOptions,
   resolve: Resolve,
   seenVersions: Map<string, Seen>,
   { wanted, figures, startedAt }: Visit,
@@ -165,7 +165,7 @@ function isExcused({ kind }: Outcome, excuse: string | undefined): boolean {
 /** The addresses of a host in the order of the DNS answer, or the reason why there are none. */
 type Resolve = (host: string) => Promise<readonly string[] | string>
 
-function createResolver({ network, random }: ReaderOptions): Resolve {
+function createResolver({ network, random }: VisitorOptions): Resolve {
   const { edges } = network
   const known = new Map<string, { targets: readonly string[]; untilAt: number }>()
   let turn = integerBelow(random, edges.length)

@@ -1,16 +1,16 @@
 // A visitor in one city: asks the DNS servers near it for a site, as a stub resolver does, and loads a page from one of
 // the addresses in the answer. Like a browser, it takes the next address if one does not respond.
 //
-//     node test/bed/reader-process.ts TASK      a ReaderTask as JSON
+//     node test/bed/visitor-process.ts TASK      a VisitorTask as JSON
 //
 // Prints a line of JSON for each page.
 
 import { createHash } from 'node:crypto'
 import type { Resolver } from 'node:dns/promises'
 import { setInterval } from 'node:timers/promises'
-import { loadPage, stubResolver } from '../harness/reader.ts'
+import { loadPage, stubResolver } from '../harness/visitor.ts'
 
-export interface ReaderTask {
+export interface VisitorTask {
   /** The nearest server comes first. */
   readonly servers: readonly string[]
   readonly everyMs: number
@@ -28,7 +28,7 @@ export interface PageLoad {
   readonly result: 'good' | 'wrong' | 'lost'
 }
 
-async function visit(resolver: Resolver, { name, sha256 }: ReaderTask['sites'][number]): Promise<PageLoad> {
+async function visit(resolver: Resolver, { name, sha256 }: VisitorTask['sites'][number]): Promise<PageLoad> {
   const at = Date.now()
   const named = await resolver.resolve4(name).catch(() => [])
   const failed: string[] = []
@@ -46,7 +46,7 @@ async function visit(resolver: Resolver, { name, sha256 }: ReaderTask['sites'][n
 }
 
 if (import.meta.main) {
-  const { servers, everyMs, sites } = JSON.parse(process.argv[2]!) as ReaderTask
+  const { servers, everyMs, sites } = JSON.parse(process.argv[2]!) as VisitorTask
   const resolver = stubResolver(servers, { timeout: 1000, tries: 3 })
   let turn = 0
   for await (const _ of setInterval(everyMs))

@@ -6,7 +6,7 @@ import { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import { ann, TestNetwork } from '../../testing-host.ts'
 import { Purges } from '../purges.ts'
 import { TestExchange } from '../testing-exchange.ts'
-import { openReaderProxyService, shareProxyService } from './reader-proxy.ts'
+import { openWorkerProxyService, shareProxyService } from './worker-proxy.ts'
 
 async function bench(t: TestContext) {
   const [network, exchange, group] = [new TestNetwork(), new TestExchange(), new ThreadGroup()]
@@ -23,7 +23,7 @@ async function bench(t: TestContext) {
   group.add(main)
   const { settings, meter } = host
   const context = { settings, meter, stack: new AsyncDisposableStack(), link: thread }
-  const reader = await openReaderProxyService(context)
+  const reader = await openWorkerProxyService(context)
   return { network, start, reader }
 }
 
