@@ -84,7 +84,7 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     date: Date.now,
     isClockRight: () => parts.health.isClockRight(),
     setProblem: (kind, findings) => parts.health.problems.setAll(kind, findings),
-    mayBeTrial: () => parts.copy.isUnconfirmed,
+    mayBeTestRestore: () => parts.copy.isUnconfirmed,
     hasOldEdges: () => findOldEdges(),
     random: realRandom,
     every(intervalMs, what, task) {

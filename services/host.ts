@@ -82,7 +82,7 @@ export interface BaseHost {
    * Whether this edge was restored from a backup, and has not replaced its original yet (decision 0068). Background
    * work with effects outside the edge must wait until then.
    */
-  mayBeTrial(): boolean
+  mayBeTestRestore(): boolean
   /** Whether a live edge runs release 0.5.0 or earlier. The first call in a minute asks the edges. */
   readonly hasOldEdges: () => Promise<boolean>
   readonly random: Random

@@ -133,7 +133,7 @@ export class TestNetwork {
       clock,
       date: clock.now,
       isClockRight: () => true,
-      mayBeTrial: () => false,
+      mayBeTestRestore: () => false,
       hasOldEdges: async () => false,
       random: seededRandom(number),
       registry: only<Host['registry']>({

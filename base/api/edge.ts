@@ -111,15 +111,15 @@ export type EdgeProblem = Infer<typeof edgeProblem>
 /** Edges of release 0.3.0 do not say whether a problem makes visits or changes fail. */
 export const isFailing = (one: EdgeProblem): boolean => one.isFailing ?? one.kind !== 'stale'
 
-const trialResult = v.object({ works: v.boolean(), what: v.string(), hint: v.optional(v.string()) })
-const functionsTrial = v.object({
-  ...trialResult.entries,
+const selfTestResult = v.object({ works: v.boolean(), what: v.string(), hint: v.optional(v.string()) })
+const functionsSelfTest = v.object({
+  ...selfTestResult.entries,
   isUnavailable: about(
     v.optional(v.boolean()),
     'Set if the edge runs no functions, not even without a sandbox.',
   ),
 })
-export type TrialResult = Infer<typeof functionsTrial>
+export type SelfTestResult = Infer<typeof functionsSelfTest>
 
 /** Maximum number of withdrawn sites that an edge announces, and likewise of roots. */
 export const withdrawnMax = 5000
@@ -195,7 +195,7 @@ const edgeStatus = v.object({
   }),
   names: wholeNumber,
   sandbox: about(
-    v.optional(v.object({ functions: functionsTrial, stores: trialResult })),
+    v.optional(v.object({ functions: functionsSelfTest, stores: selfTestResult })),
     'At startup, the edge tests the runtime of functions and the engine of stores in their sandboxes.',
   ),
   backup: about(

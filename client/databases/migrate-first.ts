@@ -1,6 +1,6 @@
 // Applies the migrations of a version when edges store it and before it goes live. So a migration that fails leaves the
 // site as it is, and so does an upload that fails. Without the scope `values`, an edge applies them
-// (client/smoke-test/version-trial.ts).
+// (client/smoke-test/version-smoke-test.ts).
 
 import { join } from 'node:path'
 import * as v from 'valibot'

@@ -2,7 +2,7 @@
 
 import { isFault } from '../../base/fault.ts'
 import { formatCid } from '../../content/dag/cid.ts'
-import { statisticsRoot, trialRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { smokeTestRoot, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
@@ -30,7 +30,7 @@ export async function planRemovedPages(
     const wallet = await chain.openWallet()
     await using channel = await PrivateEdges.open(chain)
     // A key for deployments may lack the right to statistics.
-    const root = isPrivate ? trialRoot + formatCid(next.root) : statisticsRoot
+    const root = isPrivate ? smokeTestRoot + formatCid(next.root) : statisticsRoot
     const terms = { name: label, root, untilAt: Date.now() + grantMs, holder: channel.holder }
     const { visited } = await readVisits({
       edges: channel.wayTo(edges).edges,

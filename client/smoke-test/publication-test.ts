@@ -43,7 +43,7 @@ import {
   workingPages,
 } from './smoke-test.ts'
 import { traitsOf, type VersionTraits, versionFiles } from './version-files.ts'
-import { VersionTrial } from './version-trial.ts'
+import { VersionSmokeTest } from './version-smoke-test.ts'
 import { visitPage } from './visit-page.ts'
 
 export interface TestedVersion extends LiveVersion {
@@ -77,7 +77,7 @@ export class PublicationTest implements Disposable {
   readonly #session: Session
   readonly #options: SessionOptions
   readonly #next: NextVersion
-  readonly #trial: VersionTrial
+  readonly #trial: VersionSmokeTest
   readonly #ended = new AbortController()
   readonly #traits: Promise<VersionTraits>
   readonly #visits: Promise<SiteVisits>
@@ -90,7 +90,7 @@ export class PublicationTest implements Disposable {
     this.#session = session
     this.#options = options
     this.#next = next
-    this.#trial = new VersionTrial(session, next.name.label, formatCid(next.root))
+    this.#trial = new VersionSmokeTest(session, next.name.label, formatCid(next.root))
     const files = versionFiles(next.get, next.root)
     this.#traits = traitsOf(files)
     this.#visits = this.#readVisits()

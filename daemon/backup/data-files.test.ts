@@ -43,7 +43,7 @@ test('each file that the code of an edge names is in one of the lists', () => {
     [/\/(replicate-volumes|volume-(?!handlers)\w+|migrate-volumes)\.ts$/, 'hosting/volumes/app'],
     [/\/container-(files|layers|pod)\.ts$/, 'hosting/pods/app'],
     [/\/sealed-files\.ts$/, 'hosting/images-a'],
-    [/\/(run-application|container-trial)\.ts$/, 'hosting/sockets/app'],
+    [/\/(run-application|container-self-test)\.ts$/, 'hosting/sockets/app'],
     [/^services\/hosting\//, 'hosting'],
   ] as const
   const naming =

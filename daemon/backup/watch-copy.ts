@@ -62,7 +62,7 @@ export function watchCopy(context: EdgeContext, { copy, chain, network }: Parts)
  * Calls `join` once this edge may gossip. The first packet of a copy that was cut off would replace the address of its
  * original at the other edges, and take that out of DNS.
  */
-export function joinUnlessTrial(
+export function joinUnlessTestRestore(
   { settings, log, stack }: EdgeContext,
   { copy, chain, network }: Parts,
   join: () => void,

@@ -34,7 +34,7 @@ export type CertificateContext = Omit<EdgeContext, 'onReload'>
 interface AccountOptions extends Pick<OrdersOptions, 'prepare' | 'types' | 'dns'> {
   readonly seal: Seal | undefined
   /** Whether this is a test restore, which shares the account and its rate limits with the original. */
-  readonly mayBeTrial?: (() => boolean) | undefined
+  readonly mayBeTestRestore?: (() => boolean) | undefined
 }
 
 interface ManagedHosts
@@ -156,7 +156,7 @@ export class AcmeAccount {
 
   /** Does not wait for the first order: the key may expire within days, and a visitor would wait for a refusal. */
   async #bindExternalAccounts(): Promise<void> {
-    if (this.#options.mayBeTrial?.()) return
+    if (this.#options.mayBeTestRestore?.()) return
     const bind = async (session: Session): Promise<void> => {
       if (await session.requiresExternalAccount()) await session.register()
     }
@@ -182,7 +182,7 @@ export class AcmeAccount {
   }
 
   #refuseInTestRestore(): void {
-    if (this.#options.mayBeTrial?.()) throw new TestRestoreFault()
+    if (this.#options.mayBeTestRestore?.()) throw new TestRestoreFault()
   }
 
   /** Asks the authorities in turn, because only the issuer knows the certificate. */

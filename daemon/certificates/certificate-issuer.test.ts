@@ -169,7 +169,7 @@ test('a test restore begins no order', async () => {
   const { account } = new CertificateIssuer({
     context: { folder: 'unused', settings: { 'domains.roots': '' } },
     network: { follower: {} },
-    mayBeTrial: () => true,
+    mayBeTestRestore: () => true,
   } as never)
   await assert.rejects(
     account.order('shop.example.org', undefined, () => assert.fail()),

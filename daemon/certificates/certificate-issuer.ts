@@ -44,7 +44,7 @@ export interface IssuerOptions {
   /** Returns the edges that DNS names for `host` now, to which the authority sends its challenges. */
   readonly namedFor: (host: string) => readonly LiveEdge[]
   readonly isPrivate: boolean
-  readonly mayBeTrial: () => boolean
+  readonly mayBeTestRestore: () => boolean
   readonly dnsChallenges: Pick<DnsChallenges, 'publish'>
   readonly partners: PartnerOrders | undefined
 }
@@ -86,7 +86,7 @@ export class CertificateIssuer {
     })
     this.account = new AcmeAccount(options.context, {
       seal: options.seal,
-      mayBeTrial: options.mayBeTrial,
+      mayBeTestRestore: options.mayBeTestRestore,
       prepare: challenge => this.#publishChallenge(challenge),
       // Caddy takes the handshakes of TLS-ALPN-01 for its own.
       types: settings['http.behind'] === 'caddy' ? ['http-01'] : ['tls-alpn-01', 'http-01'],

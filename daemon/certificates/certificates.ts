@@ -38,7 +38,7 @@ import { openDnsChallenges } from './open-dns-challenges.ts'
 
 export interface CertificateSources {
   readonly isPrivate: boolean
-  readonly mayBeTrial: () => boolean
+  readonly mayBeTestRestore: () => boolean
   readonly challenges: ChallengeTable
   readonly partners?: PartnerOrders | undefined
   readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'serverAddressesOf'>
@@ -167,7 +167,7 @@ async function openAuthority(
     isPending,
     isZoneLoading,
     isPrivate,
-    mayBeTrial,
+    mayBeTestRestore,
     namedFor,
     partners,
   }: CertificateSources,
@@ -211,7 +211,7 @@ async function openAuthority(
     edgesOf,
     namedFor,
     isPrivate,
-    mayBeTrial,
+    mayBeTestRestore,
     dnsChallenges,
     partners,
   })

@@ -1,7 +1,7 @@
 // What callers without the local secret see of the status in a private network: which problems an edge has, without the
 // sites, hosts and files that they concern.
 
-import type { EdgeProblem, EdgeStatus, ProblemKind, TrialResult } from '../../base/api/edge.ts'
+import type { EdgeProblem, EdgeStatus, ProblemKind, SelfTestResult } from '../../base/api/edge.ts'
 import { limitOfSubject } from '../../base/limits/limit-monitor.ts'
 import type { View } from '../privacy/caller-view.ts'
 import { effectOf } from './problems.ts'
@@ -30,7 +30,7 @@ const detailsHint = '`sudo inxt doctor` on this server shows the details.'
 
 const withoutPaths = (text: string): string => text.replace(/(?<![\w:/.-])\/[\w.][^\s,:;)`'"]*/g, '[path]')
 
-function cleaned<T extends Pick<TrialResult, 'what' | 'hint'>>(one: T): T {
+function cleaned<T extends Pick<SelfTestResult, 'what' | 'hint'>>(one: T): T {
   return { ...one, what: withoutPaths(one.what), ...(one.hint && { hint: withoutPaths(one.hint) }) }
 }
 

@@ -1,7 +1,7 @@
 // Tries the sandbox of functions and the engine of stores in the running edge. A command cannot do that for it: root
 // may create namespaces where the user of the service may not.
 
-import type { EdgeStatus, TrialResult } from '../../base/api/edge.ts'
+import type { EdgeStatus, SelfTestResult } from '../../base/api/edge.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { findProgram } from '../../base/io/optional-packages.ts'
@@ -14,7 +14,7 @@ import type { Problems } from './problems.ts'
 
 const repeatMs = 60_000
 
-export async function tryFunctions(settings: Settings): Promise<TrialResult> {
+export async function tryFunctions(settings: Settings): Promise<SelfTestResult> {
   if (settings['functions.run'] === 'off')
     return { works: true, what: 'switched off by functions.run', isUnavailable: true }
   const isRequired = settings['functions.sandbox'] === 'required'
@@ -27,7 +27,7 @@ export async function tryFunctions(settings: Settings): Promise<TrialResult> {
   )
 }
 
-export async function tryStores(settings: Settings): Promise<TrialResult> {
+export async function tryStores(settings: Settings): Promise<SelfTestResult> {
   if (settings['redis.engine'] === 'off') return { works: true, what: 'have no engine, by redis.engine' }
   return tryEngine(settings['redis.engine']).then(
     path => ({ works: true, what: `use ${engineName(path)} in a sandbox` }),
@@ -41,7 +41,7 @@ function engineName(path: string): string {
   return path.endsWith('/redis-check-rdb') ? 'Redis' : path
 }
 
-function resultOf(error: Fault, effect: string): TrialResult {
+function resultOf(error: Fault, effect: string): SelfTestResult {
   if (!isFault(error)) throw error
   return { works: false, what: `${effect}: ${error.message}`, hint: error.hint }
 }

@@ -13,8 +13,8 @@ import {
   encodeGrant,
   type GrantHolder,
   grantText,
+  smokeTestRoot,
   statisticsRoot,
-  trialRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import { commandRoute } from '../../services/hosting/command-route.ts'
 import { accessFor } from '../chain/testing-access.ts'
@@ -97,14 +97,14 @@ test('a smoke test and a migration need their own grant, of a key that still has
     const authorization = await grantOf(stranger, root, holder)
     return callRoute(routes, route, { params: { root: cid }, authorization, peer: holder.key })
   }
-  assert.deepEqual(await send(tryVersion, trialRoot + cid), { tried: { status: 200 } })
-  assert.deepEqual(await send(migrateVersion, trialRoot + cid), migrated)
+  assert.deepEqual(await send(tryVersion, smokeTestRoot + cid), { tried: { status: 200 } })
+  assert.deepEqual(await send(migrateVersion, smokeTestRoot + cid), migrated)
   revokes = true
   for (const route of [tryVersion, migrateVersion]) {
     delegate = stranger
-    for (const root of [cid, trialRoot + other])
+    for (const root of [cid, smokeTestRoot + other])
       await assert.rejects(send(route, root), /another name or purpose/)
-    await assert.rejects(send(route, trialRoot + cid), /myapp belongs to/)
+    await assert.rejects(send(route, smokeTestRoot + cid), /myapp belongs to/)
   }
 })
 
@@ -140,7 +140,7 @@ function smokeTestRoutes() {
 
 test('the grant of a smoke test is useless to an edge that has received it', async () => {
   const openedBy = smokeTestRoutes()
-  const grant = await grantOf(owner, trialRoot + version, holder)
+  const grant = await grantOf(owner, smokeTestRoot + version, holder)
   assert.deepEqual(await openedBy(grant, holder.key), ['tryVersion', 'tryPage', 'migrateVersion', 'visits'])
   assert.deepEqual(await openedBy(grant, 'an edge'), [])
   assert.deepEqual(await openedBy(grant), [])
@@ -149,14 +149,14 @@ test('the grant of a smoke test is useless to an edge that has received it', asy
       await openedBy(encodeGrant({ ...decodeGrant(grant, now), holder: forged }), 'an edge'),
       [],
     )
-  const elsewhere = await grantOf(owner, trialRoot + version, { ...holder, network: '1:0xbb' })
+  const elsewhere = await grantOf(owner, smokeTestRoot + version, { ...holder, network: '1:0xbb' })
   assert.deepEqual(await openedBy(elsewhere, holder.key), [])
 })
 
 test('a grant without a holder opens only the smoke test of release 0.5.0', async () => {
   const openedBy = smokeTestRoutes()
   for (const peer of [undefined, holder.key]) {
-    assert.deepEqual(await openedBy(await grantOf(owner, trialRoot + version), peer), ['tryVersion'])
+    assert.deepEqual(await openedBy(await grantOf(owner, smokeTestRoot + version), peer), ['tryVersion'])
     for (const root of [version, statisticsRoot])
       assert.deepEqual(await openedBy(await grantOf(owner, root), peer), [])
   }

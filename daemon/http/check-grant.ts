@@ -22,8 +22,8 @@ import {
   secretsRoot,
   signerOf,
   signInTestRoot,
+  smokeTestRoot,
   statisticsRoot,
-  trialRoot,
   valuesRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import type { Publisher } from '../../services/host.ts'
@@ -80,7 +80,7 @@ export function createGrantCheck(
     const account = (await access.contractSigner(name, signed, client)) ?? signer
     const isValid = await access.require(account, route.action, name)
     // The chain would refuse the transaction of a revoked key. A smoke test reads secrets without one.
-    if (isTrial(route)) {
+    if (isSmokeTest(route)) {
       await access.confirmRights()
       await access.require(account, route.action, name)
       await rights?.requireVersion(account!, formatCid(parseCid(params['root']!)))
@@ -105,7 +105,7 @@ export function requireHolder({ holder }: Grant, network: string, peer: string |
 }
 
 /** Whether a route acts on live data. The grant of an upload, which edges pass on, must not open such a route. */
-const isTrial = ({ path }: UncheckedRequest['route']): boolean =>
+const isSmokeTest = ({ path }: UncheckedRequest['route']): boolean =>
   [publisherApi.tryVersion, publisherApi.tryPage, publisherApi.migrateVersion].some(
     route => route.path === path,
   )
@@ -130,8 +130,8 @@ async function requiredRoot(
   { bytes, route, params }: UncheckedRequest,
   { root }: Grant,
 ): Promise<string | undefined> {
-  if (isTrial(route)) return root === trialRoot + params['root'] ? root : undefined
-  if (route.path === smokeTestApi.visitsOfSite.path && action === 'publish' && root.startsWith(trialRoot))
+  if (isSmokeTest(route)) return root === smokeTestRoot + params['root'] ? root : undefined
+  if (route.path === smokeTestApi.visitsOfSite.path && action === 'publish' && root.startsWith(smokeTestRoot))
     return root
   if (route.path === ruleApi.liftBans.path) return root === liftBansRoot ? root : undefined
   if (action === 'publish' || action === 'publish-previews') return formatCid(parseCid(root))

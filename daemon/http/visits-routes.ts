@@ -18,7 +18,7 @@ import { collect } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { findMissingPages } from '../../edge/sites/missing-pages.ts'
-import { decodeGrant, trialRoot, valuesRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { decodeGrant, smokeTestRoot, valuesRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { SeesDetails } from '../health/status-secret.ts'
 import type { GrantCheck } from './check-grant.ts'
 import type { UsageRouteOptions } from './usage-route.ts'
@@ -71,7 +71,7 @@ function anyChanger({ now }: VisitsOptions, granted: GrantCheck): GrantCheck {
       const as = (action: GrantAction) =>
         granted.check({ ...request, route: { ...smokeTestApi.visitsOfSite, action } })
       if (root === valuesRoot) return as('values')
-      return as(root.startsWith(trialRoot) ? 'publish' : 'statistics')
+      return as(root.startsWith(smokeTestRoot) ? 'publish' : 'statistics')
     },
   }
 }

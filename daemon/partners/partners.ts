@@ -83,7 +83,7 @@ function ownContent(
       siteRules.isKnown &&
       network.standing.isCurrent &&
       host.isClockRight() &&
-      !host.mayBeTrial(),
+      !host.mayBeTestRestore(),
     domains: () => [...new Set(host.registry.claims().map(({ name }) => name))],
     zoneOf,
     rootOf: host.sites.rootOf,

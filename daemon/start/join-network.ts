@@ -6,7 +6,7 @@ import type { Follower } from '../../registry-contract/io/follow-chain.ts'
 import { Activity } from '../activity/activity.ts'
 import { noticeDeletions } from '../backup/deleted-files.ts'
 import { RestoredCopy } from '../backup/restored-copy.ts'
-import { joinUnlessTrial } from '../backup/watch-copy.ts'
+import { joinUnlessTestRestore } from '../backup/watch-copy.ts'
 import { awaitNames, type ChainPart, openChain } from '../chain/chain.ts'
 import { openSiteAccess } from '../chain/site-access.ts'
 import { openHeaders } from '../chain/trusted-headers.ts'
@@ -77,7 +77,7 @@ export async function joinNetwork(
   watchLimits(context, content, isPrivateNetwork(chain.addresses))
   const health = await Health.open(context, { network, chain, content, copy })
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))
-  joinUnlessTrial(context, { copy, chain, network }, () =>
+  joinUnlessTestRestore(context, { copy, chain, network }, () =>
     joinThroughRegistry(events, chain.follower, overlay),
   )
   const clients = await openEdgeSelector(context, {

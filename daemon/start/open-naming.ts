@@ -103,7 +103,7 @@ export async function openNaming(
   const certificates = await openCertificates(context, network, {
     isPrivate,
     partners,
-    mayBeTrial: host.mayBeTrial,
+    mayBeTestRestore: host.mayBeTestRestore,
     challenges,
     namedFor: name => admission.named.of(labelOf(name) ?? ''),
     carriersOf(name) {

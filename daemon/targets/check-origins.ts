@@ -60,7 +60,8 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
   }
   const targets = new SiteTargets(host, {
     // A test restore must not disturb the origins of its original.
-    labels: () => (host.mayBeTrial() ? [] : isPrivateNetwork ? SiteTargets.allSites(host) : storedSites()),
+    labels: () =>
+      host.mayBeTestRestore() ? [] : isPrivateNetwork ? SiteTargets.allSites(host) : storedSites(),
     async load(label, root) {
       const tenure = host.tenures.keyOf(label)
       return originTargets(await rules.load(root, AbortSignal.timeout(loadMs)), {

@@ -63,7 +63,7 @@ export const allSites = '*'
 export const commandRoot = 'command'
 const commandPattern = /^command([0-9a-f]{64})$/
 /** Prefix for the CID of a version that may answer a request with the live site's secrets. */
-export const trialRoot = 'trial'
+export const smokeTestRoot = 'trial'
 /** An hour, so that a stolen grant soon expires. */
 export const grantLifeMsMax = 60 * 60 * 1000
 const headerLengthMax = 4500
@@ -97,7 +97,7 @@ export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signatur
   if (title !== undefined) return text(title)
   const [, command] = commandPattern.exec(root) ?? []
   if (command !== undefined) return text('INXT command', { command })
-  if (root.startsWith(trialRoot)) return text('INXT trial', { root: root.slice(trialRoot.length) })
+  if (root.startsWith(smokeTestRoot)) return text('INXT trial', { root: root.slice(smokeTestRoot.length) })
   return text('INXT upload', { root })
 }
 

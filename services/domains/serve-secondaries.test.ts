@@ -51,7 +51,7 @@ test('a test restore sends NOTIFY only after it has replaced its original', asyn
   let isUnconfirmed = true
   const notified: unknown[] = []
   const secondaries = new Secondaries({
-    host: { stack, mayBeTrial: () => isUnconfirmed, addresses: { listening: ['192.0.2.1'] } },
+    host: { stack, mayBeTestRestore: () => isUnconfirmed, addresses: { listening: ['192.0.2.1'] } },
     secrets: { tsigKeys: () => new Map([['key', {}]]) },
     sockets: { notify: ({ to }: { to: unknown }) => notified.push(to) },
     permits: () => true,

@@ -114,7 +114,7 @@ export class Secondaries {
   notify(built: Built): void {
     const { host, secrets, permits, sockets } = this.#options
     const { log, zone } = built
-    if (host.mayBeTrial()) return void this.#deferred.set(log.id.domain, built)
+    if (host.mayBeTestRestore()) return void this.#deferred.set(log.id.domain, built)
     this.#deferred.delete(log.id.domain)
     const { secondaries = [] } = log.settings
     const last = this.#notified.get(log.id.domain)
@@ -138,7 +138,7 @@ export class Secondaries {
   }
 
   round(): void {
-    if (this.#deferred.size === 0 || this.#options.host.mayBeTrial()) return
+    if (this.#deferred.size === 0 || this.#options.host.mayBeTestRestore()) return
     for (const built of this.#deferred.values()) this.notify(built)
   }
 

@@ -28,7 +28,7 @@ import { sentBy } from './sent-requests.ts'
 import { openShutdownLog } from './shutdown-log.ts'
 import { keysOf } from './site-key-values.ts'
 import { createSecretCheck, createSiteSecrets } from './site-secrets.ts'
-import { trialRoute } from './trial-route.ts'
+import { smokeTestRoute } from './smoke-test-route.ts'
 
 /** An edge without functions considers this many others for a request. */
 const edgesMax = 8
@@ -55,7 +55,7 @@ export async function openFunctions(
   // Secrets depend on the owner of a name, and are read again when an edge returns.
   for (const source of [sites, peers]) source.onChange(() => revokeLeases(secrets.epoch))
   const tenureOf = (label: string): string => host.tenures.keyOf(label)
-  const schedules = scheduleStore(values, store, tenureOf, date, host.mayBeTrial)
+  const schedules = scheduleStore(values, store, tenureOf, date, host.mayBeTestRestore)
   const databasesOf = createSiteDatabases(internalKeysOf, clock.now)
   const targetOf = (label: string): MigrationTarget => {
     const tenure = tenureOf(label)
@@ -106,7 +106,7 @@ export async function openFunctions(
     if ((await readOptions(files, root))?.crons.length) await schedules.register(label)
   })
   onPublication('applying migrations', async version => {
-    if (!host.mayBeTrial()) await migrations.afterPublication(version)
+    if (!host.mayBeTestRestore()) await migrations.afterPublication(version)
   })
   const pipeline = () => functions.pipeline.handler
   acceptVisits({
@@ -128,7 +128,7 @@ export async function openFunctions(
       ...codeKeyRoutes(host, values),
       ...objectRoutes(host, objectsOf),
       ...databaseRoutes(host, databasesOf),
-      ...trialRoute(host, { files, functions, pipeline, targetOf, rereadSecrets: secrets.reread }),
+      ...smokeTestRoute(host, { files, functions, pipeline, targetOf, rereadSecrets: secrets.reread }),
     },
   }
 }

@@ -46,13 +46,13 @@ test('no schedule is due at a test restore, or while the file of values is salva
   const network = new TestStores()
   network.owners.set('shop', ann)
   const { host, values, store } = await network.open(1)
-  const open = (mayBeTrial: boolean) =>
+  const open = (mayBeTestRestore: boolean) =>
     scheduleStore(
       values,
       store,
       label => host.tenures.keyOf(label),
       host.date,
-      () => mayBeTrial,
+      () => mayBeTestRestore,
     )
   await network.pass(2000)
   await open(false).register('shop')

@@ -25,13 +25,13 @@ export function scheduleStore(
   store: ValueStore,
   tenureOf: (label: string) => string,
   now: () => number,
-  mayBeTrial = (): boolean => false,
+  mayBeTestRestore = (): boolean => false,
 ): ScheduleStore {
   const spaceFor = (label: string): string => spaceOf(tenureOf(label), 'schedules')
   const expiring = { metadata: undefined }
   const spaces = (): readonly string[] => {
     try {
-      return mayBeTrial() ? [] : store.sites()
+      return mayBeTestRestore() ? [] : store.sites()
     } catch (error) {
       // A damaged file refuses during its salvage, and the caller is a timer.
       return withoutFault(error) ?? []

@@ -45,7 +45,7 @@ async function start(t: TestContext, prepare: (host: Host) => void) {
 
 test('a test restore opens no engine until it has replaced its original', async t => {
   let isUnconfirmed = true
-  const edge = await start(t, host => Object.assign(host, { mayBeTrial: () => isUnconfirmed }))
+  const edge = await start(t, host => Object.assign(host, { mayBeTestRestore: () => isUnconfirmed }))
   assert.match(await edge.refusal(), /^this machine runs no applications: it is a test restore/)
   isUnconfirmed = false
   await edge.untilEngineIsOpened()

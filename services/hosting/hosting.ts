@@ -128,7 +128,7 @@ export async function openHosting(
 
 /** Returns why the engine must stay closed. Opening it would also prune a cluster that the original still uses. */
 function obstacleOf(host: Host, orders: ServiceOrders): string | undefined {
-  if (host.mayBeTrial()) return 'it is a test restore until it replaces its original'
+  if (host.mayBeTestRestore()) return 'it is a test restore until it replaces its original'
   if (!orders.isIntact()) return 'the list of stopped services is damaged; see `inxt edge repair`'
   return undefined
 }

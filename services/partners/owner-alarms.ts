@@ -12,7 +12,7 @@ export interface OwnerNews {
 }
 
 export interface AlarmOptions {
-  readonly host: Pick<BaseHost, 'clock' | 'date' | 'mayBeTrial'>
+  readonly host: Pick<BaseHost, 'clock' | 'date' | 'mayBeTestRestore'>
   /** Whether this edge acts for its team. */
   readonly isInCharge: () => boolean
   /** Returns whether the webhook has taken the message. */
@@ -38,7 +38,7 @@ export class OwnerAlarms {
     const isDown = downSinceAt !== undefined && (isReported || host.date() - downSinceAt >= reportAfterMs)
     if (isDown === isReported || host.clock.now() < (this.#retryAt.get(mirror) ?? 0)) return
     const webhook = mirror.copies.offer?.webhook
-    const mustTell = webhook !== undefined && isInCharge() && !host.mayBeTrial()
+    const mustTell = webhook !== undefined && isInCharge() && !host.mayBeTestRestore()
     if (mustTell && !(await tell(webhook, { owner, isDown, isOverTraffic })))
       this.#retryAt.set(mirror, host.clock.now() + retryMs)
     else mirror.setReported(isDown)

@@ -172,10 +172,10 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   const repeat = (pauseMs: () => number, task: () => Promise<void>): void =>
     stack.defer(startInterval(pauseMs, task, logError, clock))
   repeat(untilCountMs, count)
-  repeat(untilCountMs, async () => (host.mayBeTrial() ? undefined : opened?.billing.settle(nowS())))
+  repeat(untilCountMs, async () => (host.mayBeTestRestore() ? undefined : opened?.billing.settle(nowS())))
   if (vouchers !== undefined)
     repeat(untilCountMs, async () =>
-      opened === undefined || host.mayBeTrial() ? undefined : vouchers.step(),
+      opened === undefined || host.mayBeTestRestore() ? undefined : vouchers.step(),
     )
   const credit = parseAmount(settings['payments.credit']) ?? 0n
   if (settings['payments.credit'] !== '')

@@ -42,7 +42,7 @@ export class FirstComparison {
       )
     const live = others(peers.members())
     // A test restore must not appear beside its original.
-    const registered = this.#host.mayBeTrial() ? [] : others(peers.registered())
+    const registered = this.#host.mayBeTestRestore() ? [] : others(peers.registered())
     const partners = [...new Map([...live, ...registered].map(edge => [edge.peer, edge])).values()]
     if (partners.length > 0 && !this.isRegistered) return
     this.#beganAt ??= clock.now()

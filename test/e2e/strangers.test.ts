@@ -50,7 +50,7 @@ import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { domainHash } from '../../registry-contract/names/domain-claims.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
-import { allSites, trialRoot, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { allSites, smokeTestRoot, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { noteText } from '../../registry-contract/signed/version-note.ts'
 import { runInxt } from '../harness/launcher.ts'
 import { outputOf, until } from '../harness/processes.ts'
@@ -404,7 +404,7 @@ describe('an unauthenticated client at a private network', () => {
       assert.deepEqual(answer.missing, [plan])
       await callEdge(edge, publisherApi.blocks, { authorization, body: car })
       await assert.rejects(callEdge(edge, publisherApi.complete, { authorization }), /was not uploaded/)
-      const trial = { params: { root }, authorization: await grant('shop', trialRoot + root) }
+      const trial = { params: { root }, authorization: await grant('shop', smokeTestRoot + root) }
       await assert.rejects(callEdge(edge, publisherApi.tryVersion, trial), /not a version of your sites/)
       const note = { at: Date.now(), isPreview: true, versions }
       const signature = await wallet.sign(noteText(channel.holder.network, 'shop', note))

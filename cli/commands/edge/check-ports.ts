@@ -16,7 +16,7 @@ import { listenAddresses } from '../../../config/listen-addresses.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 import { checkForwarding } from '../../web-server/check-forwarding.ts'
 import { explainTakenPort } from '../../web-server/taken-port.ts'
-import { openTrialListeners } from './trial-listeners.ts'
+import { openProbeListeners } from './probe-listeners.ts'
 
 const askedMax = 5
 const answerMs = 10_000
@@ -58,7 +58,7 @@ export async function checkPorts(
   }
   const unforwarded = await checkForwarding(settings).catch(asFault)
   if (unforwarded !== undefined && !isFault(unforwarded)) return [unforwarded]
-  const trial = unforwarded ?? (await openTrialListeners(listenAddresses(settings), tcp, dns).catch(asFault))
+  const trial = unforwarded ?? (await openProbeListeners(listenAddresses(settings), tcp, dns).catch(asFault))
   if (isFault(trial, 'net/port-taken')) return [await explainTakenPort(trial, settings)]
   if (isFault(trial)) return [failed('ports', trial.message, trial.hint)]
   await using _ = trial

@@ -3,9 +3,9 @@ import { describe, test } from 'node:test'
 import type { Fault } from '../../../base/fault.ts'
 import { shippedUnit, unitText } from '../edge/systemd-service.ts'
 import { awaitHealth, type Health } from './compare-health.ts'
+import { dryRunUnit } from './dry-run.ts'
 import { parseService } from './installed-service.ts'
 import { switchRelease } from './switch-release.ts'
-import { trialUnit } from './trial.ts'
 
 describe('the switch to a new release', () => {
   // Each row has the numbers of the steps that fail, and the number of the step that converts the data.
@@ -80,7 +80,7 @@ test('the command of a unit is read as the set-up wrote it, and any other is ref
 test('a dry run has the restrictions of the service, but not its data, network or hooks', async () => {
   const shipped = await shippedUnit('inxt-edge')
   const dropIns = `[Unit]\nOnFailure=hook\n[Service]\nMemoryMax=1G\nPrivateNetwork=no\n ExecStartPost=x \\\n a=hook\n`
-  const text = trialUnit(shipped, '/opt/inxt/new', parseService(shipped, dropIns), 'net:[1]')
+  const text = dryRunUnit(shipped, '/opt/inxt/new', parseService(shipped, dropIns), 'net:[1]')
   const last = Object.fromEntries(text.split('\n').map(line => line.split('=')))
   const keys = ['User', 'ProtectSystem', 'MemoryMax', 'PrivateNetwork', 'ReadOnlyPaths']
   assert.equal(keys.map(key => last[key]).join(' '), 'inxt strict 1G yes /var/lib/inxt')

@@ -28,6 +28,7 @@ import { launcherIn } from './assemble-release.ts'
 import { awaitApplications, runningApplications, unhealthyApplications } from './compare-applications.ts'
 import { awaitHealth } from './compare-health.ts'
 import { EdgePages } from './compare-pages.ts'
+import { tryRelease } from './dry-run.ts'
 import {
   changedFiles,
   edgeUnit,
@@ -45,7 +46,6 @@ import {
 } from './releases.ts'
 import { propertyOf, runProgram, systemctl } from './run-program.ts'
 import { switchRelease } from './switch-release.ts'
-import { tryRelease } from './trial.ts'
 import { readNote } from './upgrade-note.ts'
 import { upgradeResolver } from './upgrade-resolver.ts'
 import { announceSwitch, lockedByUpgrade, newerDataFault, type SkippedSteps } from './upgrade-rules.ts'

@@ -118,7 +118,7 @@ test('a test restore announces nothing until it has replaced its original', asyn
   const publishedRoots = t.mock.fn(async () => [sourceRoot('a')])
   const host = Object.assign(network.start(1, { settings }), {
     content: { publishedRoots },
-    mayBeTrial: () => isTestRestore,
+    mayBeTestRestore: () => isTestRestore,
   })
   await announceToIndexers(host, () => ['/ip4/192.0.2.1/tcp/80/http'])
   await network.pass(600_000, 60_000)

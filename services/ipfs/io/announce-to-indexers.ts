@@ -59,7 +59,7 @@ export async function announceToIndexers(
   }
 
   host.every(settings['ipfs.intervalMs'], 'announcing to indexers', async () => {
-    if (addresses().length === 0 || host.mayBeTrial()) return
+    if (addresses().length === 0 || host.mayBeTestRestore()) return
     const before = chain.head
     const isAnnounced = indexers.some(({ head }) => head === before?.toString())
     await chain.update(await host.content.publishedRoots(), addresses(), isAnnounced)

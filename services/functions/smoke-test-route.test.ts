@@ -6,7 +6,7 @@ import { noBody } from '../../edge/semantics/body.ts'
 import { hasField } from '../../edge/semantics/message.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { ann, TestNetwork } from '../testing-host.ts'
-import { trialRoute } from './trial-route.ts'
+import { smokeTestRoute } from './smoke-test-route.ts'
 
 const files = { read: async () => new Map([['_smoke-test', Buffer.from('/cron\n')]]) }
 
@@ -19,7 +19,7 @@ test('a version whose code key cannot be read fails beside a working one, and is
   let liveStatus = 200
   const cause = 'this edge cannot read the key of the code of shop'
   const wait = () => Promise.reject(new Fault('function/limited', cause))
-  const routes = trialRoute(host, {
+  const routes = smokeTestRoute(host, {
     files,
     functions: { optionsOf: wait, find: async () => undefined, request: wait },
     targetOf: () => assert.fail('no migration may run'),
@@ -40,7 +40,7 @@ test('a smoke test retries after 412, reveals no secret redirect, and runs only 
   const host = Object.assign(network.start(1), { publishers })
   const unused = () => assert.fail('the version has no functions')
   let location = ''
-  const routes = trialRoute(host, {
+  const routes = smokeTestRoute(host, {
     files,
     functions: { optionsOf: unused, find: async () => undefined, request: unused },
     targetOf: unused,
@@ -71,7 +71,7 @@ test('the smoke test of release 0.5.0 reveals neither a redirect nor the error o
   const publishers = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
   const host = Object.assign(network.start(1), { publishers })
   Object.assign(host.sites, { rootOf: () => 'live' })
-  const routes = trialRoute(host, {
+  const routes = smokeTestRoute(host, {
     files,
     functions: { optionsOf: async () => undefined, find: async () => undefined } as never,
     targetOf: () => ({}) as never,

@@ -16,8 +16,8 @@ import { propertyOf, runProgram, systemctl } from './run-program.ts'
 
 const unit = 'inxt-trial'
 const unitFile = `/run/systemd/system/${unit}.service`
-const trialFolder = '/var/lib/inxt-trial'
-const copy = join(trialFolder, 'data')
+const dryRunFolder = '/var/lib/inxt-trial'
+const copy = join(dryRunFolder, 'data')
 const settings = [
   'edge.listen=127.0.0.1',
   'edge.mapPorts=off',
@@ -41,7 +41,7 @@ function serviceLines(text: string): string[] {
 }
 
 /** `network` is the target of /proc/self/ns/net outside the dry run. */
-export function trialUnit(
+export function dryRunUnit(
   shipped: string,
   release: string,
   service: InstalledService,
@@ -60,7 +60,7 @@ ${serviceLines(`${shipped}\n${service.dropIns}`).join('\n')}
 ExecStart=${commandLine(words)}
 Environment=INXT_SKIP_BACKUP=on INXT_SKIP_TRIAL=on
 PrivateNetwork=yes
-ReadWritePaths=${trialFolder}
+ReadWritePaths=${dryRunFolder}
 ReadOnlyPaths=${quoted(service.data)}
 InaccessiblePaths=-${socketsFolderOf(serviceFolder)}
 OOMScoreAdjust=1000
@@ -80,15 +80,15 @@ export async function tryRelease(
   httpPort: number,
   before: Health | undefined,
 ): Promise<void> {
-  await endTrial()
+  await endDryRun()
   const since = `--since=@${Math.floor(Date.now() / 1000)}`
   try {
-    await mkdir(trialFolder, { mode: 0o700 })
+    await mkdir(dryRunFolder, { mode: 0o700 })
     await copyState(service.data, copy)
     const { uid, gid } = await stat(service.data)
-    await runProgram(['chown', '-R', `${uid}:${gid}`, trialFolder])
+    await runProgram(['chown', '-R', `${uid}:${gid}`, dryRunFolder])
     const shipped = await shippedIn(release, 'systemd/inxt-edge.service')
-    const text = trialUnit(shipped, release, service, await readlink('/proc/self/ns/net'))
+    const text = dryRunUnit(shipped, release, service, await readlink('/proc/self/ns/net'))
     await writeFile(unitFile, text, { mode: 0o600 })
     await systemctl('daemon-reload')
     const hasStarted = (await systemctl('start', unit).catch(withoutFault)) !== undefined
@@ -105,7 +105,7 @@ export async function tryRelease(
       hint: `\`journalctl -u ${unit}\` shows its log. If the server is too small for a dry run, add --skip-trial.`,
     })
   } finally {
-    await endTrial()
+    await endDryRun()
   }
 }
 
@@ -124,8 +124,8 @@ async function awaitSandboxes(httpPort: number, before: Health | undefined): Pro
   return failure
 }
 
-async function endTrial(): Promise<void> {
+async function endDryRun(): Promise<void> {
   for (const command of ['stop', 'reset-failed']) await systemctl(command, unit).catch(withoutFault)
-  for (const path of [unitFile, trialFolder]) await rm(path, { recursive: true, force: true })
+  for (const path of [unitFile, dryRunFolder]) await rm(path, { recursive: true, force: true })
   await systemctl('daemon-reload')
 }

@@ -7,7 +7,7 @@ import { refuseMissingMigrations } from '../../base/databases/missing-migrations
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { DeadlineError } from '../../base/io/http-client.ts'
-import { grantLifeMsMax, trialRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { grantLifeMsMax, smokeTestRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { DataChanges } from '../databases/data-changes.ts'
 import { missingFeature } from '../edge-features.ts'
 import type { PrivateEdges } from '../io/private-edges.ts'
@@ -19,9 +19,9 @@ import type { Page } from './choose-pages.ts'
 import type { PageAnswer } from './request-page.ts'
 import { followRedirects } from './visit-page.ts'
 
-type TrialSession = Pick<Session, 'account' | 'monitor' | 'steps' | 'channel'>
+type SmokeTestSession = Pick<Session, 'account' | 'monitor' | 'steps' | 'channel'>
 
-export interface TrialAccess {
+export interface SmokeTestAccess {
   readonly authorization: string
   readonly edges: readonly EdgeEndpoint[]
 }
@@ -33,8 +33,8 @@ const pageMs = 30_000
 /** More than one, because an edge may be busy. */
 const failuresMax = 2
 
-export class VersionTrial {
-  readonly #session: TrialSession
+export class VersionSmokeTest {
+  readonly #session: SmokeTestSession
   readonly #label: string
   readonly #root: string
   /** Edges that do not run smoke tests: those up to release 0.5.0, and those that the site does not admit. */
@@ -44,7 +44,7 @@ export class VersionTrial {
   /** Addresses of the edges that store the version. */
   holders: readonly string[] = []
 
-  constructor(session: TrialSession, label: string, root: string) {
+  constructor(session: SmokeTestSession, label: string, root: string) {
     this.#session = session
     this.#label = label
     this.#root = root
@@ -63,7 +63,7 @@ export class VersionTrial {
    * Returns the grant of this process, and the edges on the channel where it is valid. Undefined if there is no such
    * channel, or if the owner is a contract that cannot sign. Faults: wallet/*.
    */
-  async access(): Promise<TrialAccess | undefined> {
+  async access(): Promise<SmokeTestAccess | undefined> {
     const channel = await this.#provenChannel()
     const authorization = channel && (await this.#signOnce())
     if (channel === undefined || authorization === undefined) return undefined
@@ -185,7 +185,7 @@ export class VersionTrial {
     const holder = (await this.#provenChannel())?.holder
     const terms = {
       name: this.#label,
-      root: trialRoot + this.#root,
+      root: smokeTestRoot + this.#root,
       untilAt: Date.now() + grantLifeMsMax,
       holder,
     }

@@ -29,7 +29,7 @@ import { applyMigrations, type MigrationTarget } from './apply-migrations.ts'
 import type { FunctionRunner } from './io/run-functions.ts'
 import { requireAdmitted } from './secret-routes.ts'
 
-interface TrialSources {
+interface SmokeTestSources {
   readonly files: SiteFiles
   readonly functions: Pick<FunctionRunner, 'find' | 'request' | 'optionsOf'>
   /** Returns the live databases and the log of a site. */
@@ -62,9 +62,9 @@ function outcomeOfFault(error: unknown): TriedPage {
   return { status: error.code === 'function/failed' ? 500 : 503, cause: error.message }
 }
 
-export function trialRoute(
+export function smokeTestRoute(
   host: Host,
-  { files, functions, pipeline, targetOf, rereadSecrets }: TrialSources,
+  { files, functions, pipeline, targetOf, rereadSecrets }: SmokeTestSources,
 ): Routes {
   const { settings, sites, tenures, date } = host
 

@@ -14,7 +14,7 @@ function refuse(query: Buffer): Buffer {
 }
 
 /** Throws the Faults of `listenTcp`. */
-export async function openTrialListeners(
+export async function openProbeListeners(
   addresses: readonly string[],
   tcpPorts: readonly number[],
   dnsPort: number,

@@ -6,7 +6,7 @@ import { isFault } from '../../../base/fault.ts'
 import { listenTcp } from '../../../base/io/listen.ts'
 import { createPortCheck } from '../../../daemon/reachability/io/port-check-route.ts'
 import { callRoute } from '../../../edge/testing-routes.ts'
-import { openTrialListeners } from './trial-listeners.ts'
+import { openProbeListeners } from './probe-listeners.ts'
 
 /** A port that was free a moment ago. */
 async function freePort(): Promise<number> {
@@ -21,14 +21,14 @@ const check = (query: string) => callRoute(routes, edgeApi.ports, { client: '127
 
 test('an edge reaches the ports of a machine that prepares to run another one, and no others', async () => {
   const [http, dns, closed] = [await freePort(), await freePort(), await freePort()]
-  await using _ = await openTrialListeners(['127.0.0.1'], [http], dns)
+  await using _ = await openProbeListeners(['127.0.0.1'], [http], dns)
   const found = await check(`tcp=${http},${closed}&dns=${dns}`)
   assert.deepEqual(found, {
     address: '127.0.0.1',
     tcp: { [http]: true, [closed]: false },
     dns: { [dns]: true },
   })
-  await assert.rejects(openTrialListeners(['127.0.0.1'], [http], dns), error =>
+  await assert.rejects(openProbeListeners(['127.0.0.1'], [http], dns), error =>
     isFault(error, 'net/port-taken'),
   )
 })
