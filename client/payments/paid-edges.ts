@@ -19,7 +19,7 @@ export interface PaidEdge extends RegisteredEdge, EntryOnChain {
 export const batchSize = 20
 const timeoutMs = 5000
 /** One of three edges may lie about another one. */
-const witnessCount = 3
+const peerCount = 3
 /** Score of an unknown edge. */
 const neutralScore = 0.6
 
@@ -59,9 +59,9 @@ async function pricesOf(edge: PaidEdge, periodS: number): Promise<Prices> {
 export async function scoreOf(edge: PaidEdge, all: readonly PaidEdge[], suffix: string): Promise<number> {
   // The suffix is a name that always exists. Its explanation lists the edges near the client, and those left out.
   const call = { query: { name: `${suffix}.`, client: edge.address }, timeoutMs }
-  const witnesses = all.filter(({ owner }) => owner !== edge.owner).slice(0, witnessCount)
+  const peers = all.filter(({ owner }) => owner !== edge.owner).slice(0, peerCount)
   const answers = await Promise.all(
-    witnesses.map(other => callEdge(other, edgeApi.why, call).catch(withoutFault)),
+    peers.map(other => callEdge(other, edgeApi.why, call).catch(withoutFault)),
   )
   const scores = answers
     .flatMap(answer => answer?.candidates.find(({ address }) => address === edge.address) ?? [])

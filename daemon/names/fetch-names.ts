@@ -1,6 +1,6 @@
 // Reads the names that an edge lacks from the P-Grid. A peer only tells which ones to look up.
 
-import { witnessApi } from '../../base/api/witness.ts'
+import { attesterApi } from '../../base/api/attester.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
@@ -9,15 +9,15 @@ import type { Records } from '../../overlay/records/records.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { isLabel } from '../../registry-contract/names/label.ts'
 import type { ProvenName } from '../../registry-contract/proofs/name-proof.ts'
+import { type AskAttester, type Attest, type Attester, attesterTimeoutMs as timeoutMs } from './attesters.ts'
 import { type NameDigests, recordDigest } from './name-digests.ts'
 import { nameKeys, proofsAt, proofTarget, readProof } from './name-records.ts'
-import { type AskWitness, type Attest, witnessTimeoutMs as timeoutMs, type Witness } from './witnesses.ts'
 
 interface Sources {
   readonly addresses: Addresses
   readonly digests: NameDigests
   readonly records: Pick<Records, 'get'>
-  readonly ask: AskWitness
+  readonly ask: AskAttester
   readonly attest: Attest
 }
 
@@ -26,11 +26,11 @@ type Wanted = { readonly label: string; readonly digest: string }
 /** Limit of one call. Chosen at random, so that names without a record do not block the others. */
 const namesMax = 16
 
-export async function fetchNames(sources: Sources, witness: Witness): Promise<Map<string, ProvenName>> {
-  const wanted = (await differences(sources.digests, witness).catch(withoutFault)) ?? []
+export async function fetchNames(sources: Sources, attester: Attester): Promise<Map<string, ProvenName>> {
+  const wanted = (await differences(sources.digests, attester).catch(withoutFault)) ?? []
   const found = new Map<string, ProvenName>()
   const fetches = sample(realRandom, wanted, namesMax).map(async name => {
-    const record = await fetchName(sources, witness, name)
+    const record = await fetchName(sources, attester, name)
     if (record !== undefined) found.set(name.label, record)
   })
   await Promise.all(fetches)
@@ -38,13 +38,13 @@ export async function fetchNames(sources: Sources, witness: Witness): Promise<Ma
 }
 
 /** Returns names that the peer has in another state, from some of the buckets that differ. Faults: net/*. */
-export async function differences(digests: NameDigests, witness: Witness): Promise<Wanted[]> {
-  const theirs = (await callEdge(witness, witnessApi.digests, { timeoutMs })).digests
+export async function differences(digests: NameDigests, attester: Attester): Promise<Wanted[]> {
+  const theirs = (await callEdge(attester, attesterApi.digests, { timeoutMs })).digests
   const buckets = (await digests.buckets()).flatMap((digest, bucket) =>
     digest === theirs[bucket] ? [] : bucket,
   )
   const lists = sample(realRandom, buckets, namesMax).map(async bucket => {
-    const { names } = await callEdge(witness, witnessApi.bucket, { query: { bucket }, timeoutMs })
+    const { names } = await callEdge(attester, attesterApi.bucket, { query: { bucket }, timeoutMs })
     const known = new Set(digests.list(bucket).map(({ digest }) => digest))
     return names.filter(({ label, digest }) => isLabel(label) && !known.has(digest))
   })
@@ -53,14 +53,14 @@ export async function differences(digests: NameDigests, witness: Witness): Promi
 
 async function fetchName(
   { addresses, records, ask, attest }: Sources,
-  witness: Witness,
+  attester: Attester,
   { label, digest }: Wanted,
 ): Promise<ProvenName | undefined> {
   const [final, latest] = nameKeys(addresses.suffix, label)
   // This edge's own replica lacks a record that arrived before the lag was known.
   const lookUps = [
     async (key: string) => (await records.get(key)).map(({ value }) => value),
-    async (key: string) => (await proofsAt(witness, key).catch(withoutFault)) ?? [],
+    async (key: string) => (await proofsAt(attester, key).catch(withoutFault)) ?? [],
   ]
   for (const lookUp of lookUps)
     for (const key of [latest, final])
@@ -69,6 +69,6 @@ async function fetchName(
         if (record && recordDigest(record) === digest && (await attest(key, record.block))) return record
       }
   // The question makes the peer publish the record if nobody else does.
-  await ask(witness, { key: final })
+  await ask(attester, { key: final })
   return undefined
 }

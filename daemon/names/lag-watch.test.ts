@@ -61,8 +61,8 @@ function setUp() {
       read()
     },
     digests: async () => ({ names: own.proved || namesAt(own.height), claims: '' }),
-    witnesses: () => Array.from({ length: 6 }, (_, i) => ({ peer: `${i}`, address: '', httpPort: 0 })),
-    liveWitnesses: () => 6 - world.dead,
+    attesters: () => Array.from({ length: 6 }, (_, i) => ({ peer: `${i}`, address: '', httpPort: 0 })),
+    liveAttesters: () => 6 - world.dead,
     async ask({ peer }) {
       seen.asks++
       if (Number(peer) < world.silent) return undefined

@@ -6,9 +6,9 @@
 // single dishonest one may be all that do. Without a quorum of the live ones, the edge therefore only doubts, and
 // leaves a few sites.
 
-import type { ChainView } from '../../base/api/witness.ts'
+import type { ChainView } from '../../base/api/attester.ts'
 import type { FollowStatus } from '../../registry-contract/io/follow-chain.ts'
-import type { AskWitness, Witness } from './witnesses.ts'
+import type { AskAttester, Attester } from './attesters.ts'
 
 export interface Standing {
   /** Whether the edge's own endpoints work and nobody is known to be ahead. Only then may it deny a name. */
@@ -28,23 +28,23 @@ export interface LagWatchOptions {
   /** Makes the follower read the chain now. */
   readonly wake: () => void
   readonly digests: () => Promise<Digests>
-  readonly witnesses: () => readonly Witness[]
+  readonly attesters: () => readonly Attester[]
   /** Returns how many of the peers gossip knows to be alive. */
-  readonly liveWitnesses: () => number
-  readonly ask: AskWitness
+  readonly liveAttesters: () => number
+  readonly ask: AskAttester
   /** Whether this many answering peers can attest a block. */
   readonly canAttest: (answers: number) => boolean
   /** Fetches from the P-Grid the names on which this edge and a peer differ. */
-  readonly complete: (witness: Witness) => Promise<void>
+  readonly complete: (attester: Attester) => Promise<void>
   /** Returns `sites` and some of those on which this edge and a peer differ. */
-  readonly dispute: (witness: Witness, sites: readonly string[]) => Promise<readonly string[]>
+  readonly dispute: (attester: Attester, sites: readonly string[]) => Promise<readonly string[]>
   readonly onChange: (standing: Standing) => void
   readonly now: () => number
   readonly date: () => number
 }
 
 type Digests = Pick<ChainView, 'names' | 'claims'>
-type Report = ChainView & { readonly witness: Witness }
+type Report = ChainView & { readonly attester: Attester }
 
 /** Age up to which a block shows that its endpoint is live: a slot of Ethereum, and time to spread. */
 export const freshBlockMs = 15_000
@@ -150,9 +150,9 @@ export class LagWatch {
     if (isFresh && now() >= this.#askedAt + freshAskMs) await this.#askOne()
     if (!(this.#isBehind || isOverdue) || this.#differsSince === undefined || this.#reports.length === 0)
       return
-    const { witness } = this.#reports[this.#turn++ % this.#reports.length]!
-    if (this.#isBehind) await complete(witness)
-    else this.#disputedSites = await dispute(witness, this.#disputedSites)
+    const { attester } = this.#reports[this.#turn++ % this.#reports.length]!
+    if (this.#isBehind) await complete(attester)
+    else this.#disputedSites = await dispute(attester, this.#disputedSites)
     await this.#compare()
     this.#report()
   }
@@ -203,9 +203,9 @@ export class LagWatch {
   }
 
   async #askOne(): Promise<ChainView | undefined> {
-    const { witnesses, ask, now } = this.#options
+    const { attesters, ask, now } = this.#options
     this.#askedAt = now()
-    const all = witnesses()
+    const all = attesters()
     for (let tries = Math.min(triesMax, all.length); tries > 0; tries--) {
       const view = await ask(all[this.#turn++ % all.length]!)
       if (view !== undefined) return view
@@ -214,10 +214,10 @@ export class LagWatch {
   }
 
   async #survey(): Promise<void> {
-    const { witnesses, liveWitnesses, ask, digests, status, now } = this.#options
-    const asked = witnesses().map(async witness => {
-      const view = await ask(witness)
-      return view === undefined ? [] : [{ ...view, witness }]
+    const { attesters, liveAttesters, ask, digests, status, now } = this.#options
+    const asked = attesters().map(async attester => {
+      const view = await ask(attester)
+      return view === undefined ? [] : [{ ...view, attester }]
     })
     const reports = (await Promise.all(asked)).flat().sort((a, b) => b.height - a.height)
     const own = await digests()
@@ -227,7 +227,7 @@ export class LagWatch {
     )
     const decisive = ahead[Math.min(aheadMin[status().pace], Math.ceil(reports.length / 2)) - 1]
     this.#reports = ahead
-    const hasQuorum = ahead.length >= quorumOf(Math.max(1, reports.length, liveWitnesses()))
+    const hasQuorum = ahead.length >= quorumOf(Math.max(1, reports.length, liveAttesters()))
     this.#lastSurvey = { at: now(), answers: reports.length, hasQuorum }
     if (decisive === undefined) {
       if (hasReached || reports.length > 0) this.#endLag()

@@ -4,7 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import type { RegistryParts } from '../../registry-contract/io/compare-with-contracts.ts'
 import { MissedEvents } from './missed-events.ts'
 
-const witness = { peer: 'a', address: '', httpPort: 0 }
+const attester = { peer: 'a', address: '', httpPort: 0 }
 const same = { height: 95, names: 'n', claims: 'c', edges: 'e' }
 
 /** The registry lacks `world.missing`, of which `entries` stands for edges and claims. */
@@ -61,7 +61,7 @@ for (const [part, differs] of [
 ] as const)
   test(`${JSON.stringify(differs)} at the same height causes doubt and one new reading`, async () => {
     const { seen, missed, pass } = setUp([part])
-    await missed.note(witness, { ...same, ...differs })
+    await missed.note(attester, { ...same, ...differs })
     assert.ok(missed.isInDoubt())
     await pass(1)
     assert.ok(missed.wrong() !== undefined && !missed.isLasting())
@@ -71,15 +71,15 @@ for (const [part, differs] of [
 
 test('digests of other blocks, and a missing digest of edges, say nothing', async () => {
   const { missed } = setUp(['shop'])
-  for (const height of [89, 101]) await missed.note(witness, { ...same, names: 'x', height })
-  await missed.note(witness, { ...same, edges: undefined })
+  for (const height of [89, 101]) await missed.note(attester, { ...same, names: 'x', height })
+  await missed.note(attester, { ...same, edges: undefined })
   assert.ok(!missed.isInDoubt())
 })
 
 test('the doubt lasts until every name is right, also if the events are older than the journal', async () => {
   const { world, seen, missed, pass } = setUp(['shop', 'blog'])
   world.isOld = true
-  await missed.note(witness, { ...same, names: 'x' })
+  await missed.note(attester, { ...same, names: 'x' })
   await pass(100, async () => assert.ok(missed.isInDoubt() || world.missing.length === 0))
   assert.deepEqual([missed.isInDoubt(), seen.history], [false, 2])
 })
@@ -87,7 +87,7 @@ test('the doubt lasts until every name is right, also if the events are older th
 test('an endpoint that lists no events for a day costs few readings, and the edge returns with it', async () => {
   const { world, seen, missed, pass } = setUp(['shop'])
   Object.assign(world, { listsEvents: false, deployedAtBlock: -15_000_000 })
-  await missed.note(witness, { ...same, names: 'x' })
+  await missed.note(attester, { ...same, names: 'x' })
   await pass(86_400)
   assert.ok(missed.isLasting() && seen.recent < 100 && seen.history === 1, JSON.stringify(seen))
   world.listsEvents = true
@@ -99,7 +99,7 @@ test('a dishonest peer causes no reading and no withdrawal, and few requests', a
   const { seen, missed, pass } = setUp([])
   await pass(86_400, async () => {
     assert.equal(missed.wrong(), undefined)
-    await missed.note(witness, { ...same, names: `${Math.random()}`, claims: 'x' })
+    await missed.note(attester, { ...same, names: `${Math.random()}`, claims: 'x' })
   })
   assert.ok(seen.comparisons <= 2 * 31 && seen.recent + seen.history + seen.wakes === 0, JSON.stringify(seen))
 })
@@ -107,7 +107,7 @@ test('a dishonest peer causes no reading and no withdrawal, and few requests', a
 test('an endpoint that does not show its state leaves the edge in doubt, but in DNS', async () => {
   const { world, missed, pass } = setUp([])
   world.answersCalls = false
-  await missed.note(witness, { ...same, names: 'x' })
+  await missed.note(attester, { ...same, names: 'x' })
   await pass(20_000)
   assert.deepEqual([missed.isInDoubt(), missed.wrong()], [true, undefined])
   world.answersCalls = true

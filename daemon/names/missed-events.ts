@@ -3,18 +3,18 @@
 // A peer with other digests at the same height only says where to look. The state of the contracts at the edge's own
 // endpoints decides, so one honest peer is enough, and a dishonest one costs a few requests an hour.
 
-import type { ChainView } from '../../base/api/witness.ts'
+import type { ChainView } from '../../base/api/attester.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { RegistryParts } from '../../registry-contract/io/compare-with-contracts.ts'
 import type { RereadDepth } from '../../registry-contract/sync/sync-registry.ts'
-import type { Witness } from './witnesses.ts'
+import type { Attester } from './attesters.ts'
 
 export interface MissedEventsOptions {
   /** Returns the blocks after which the registry was as it is now. */
   readonly unchanged: () => { readonly from: number; readonly to: number }
   readonly digests: () => Promise<Pick<ChainView, 'names' | 'claims' | 'edges'>>
   /** Returns a few names that the peer has in another state. */
-  readonly differingNames: (witness: Witness) => Promise<readonly string[]>
+  readonly differingNames: (attester: Attester) => Promise<readonly string[]>
   /** Returns the parts that the contracts contradict. Faults: chain/*. */
   readonly wrongParts: (parts: RegistryParts) => Promise<RegistryParts>
   readonly follower: {
@@ -46,7 +46,7 @@ const isAny = ({ labels, hasEntries }: RegistryParts): boolean => labels.length 
 
 interface Inquiry {
   /** Undefined after a restart. */
-  readonly witness: Witness | undefined
+  readonly attester: Attester | undefined
   readonly hasOtherNames: boolean
   readonly since: number
   parts: RegistryParts
@@ -66,7 +66,7 @@ export class MissedEvents {
     this.#options = options
     const { restored: parts, now } = options
     if (parts === undefined) return
-    const known = { witness: undefined, hasOtherNames: false, parts, isProven: true }
+    const known = { attester: undefined, hasOtherNames: false, parts, isProven: true }
     this.#inquiry = { ...known, since: now() - graceMs, next: 'compare', dueAt: 0 }
   }
 
@@ -85,17 +85,17 @@ export class MissedEvents {
   }
 
   /** Call it with every view of a peer. */
-  async note(witness: Witness, view: ChainView): Promise<void> {
+  async note(attester: Attester, view: ChainView): Promise<void> {
     const { digests, unchanged, now, onChange } = this.#options
     const own = await digests()
     const { from, to } = unchanged()
     if (this.#inquiry !== undefined || view.height < from || view.height > to) return
-    if (now() < (this.#ignored.get(witness.peer)?.until ?? 0)) return
+    if (now() < (this.#ignored.get(attester.peer)?.until ?? 0)) return
     const hasOtherNames = view.names !== own.names
     // Edges of earlier releases send no digest of the edges.
     const hasEntries = view.claims !== own.claims || (view.edges ?? own.edges) !== own.edges
     if (!hasOtherNames && !hasEntries) return
-    const reported = { witness, hasOtherNames, parts: { labels: [], hasEntries }, isProven: false }
+    const reported = { attester, hasOtherNames, parts: { labels: [], hasEntries }, isProven: false }
     this.#inquiry = { ...reported, since: now(), next: 'compare', dueAt: 0 }
     onChange()
   }
@@ -126,18 +126,18 @@ export class MissedEvents {
       inquiry.isProven = true
       inquiry.next = 'read'
     } else {
-      if (!inquiry.isProven) this.#ignore(inquiry.witness!)
+      if (!inquiry.isProven) this.#ignore(inquiry.attester!)
       follower.endRereading()
       this.#inquiry = undefined
     }
   }
 
   /** The peer is asked again after a repair, because the first names were only a sample. */
-  async #findWrong({ witness, hasOtherNames, parts, isProven }: Inquiry): Promise<RegistryParts> {
+  async #findWrong({ attester, hasOtherNames, parts, isProven }: Inquiry): Promise<RegistryParts> {
     const { wrongParts, differingNames } = this.#options
     const wrong = isAny(parts) ? await wrongParts(parts) : parts
-    if (isAny(wrong) || witness === undefined || !(hasOtherNames || isProven)) return wrong
-    const labels = await differingNames(witness)
+    if (isAny(wrong) || attester === undefined || !(hasOtherNames || isProven)) return wrong
+    const labels = await differingNames(attester)
     return labels.length > 0 ? wrongParts({ labels, hasEntries: false }) : wrong
   }
 
@@ -155,7 +155,7 @@ export class MissedEvents {
     inquiry.next = 'compare'
   }
 
-  #ignore({ peer }: Witness): void {
+  #ignore({ peer }: Attester): void {
     const now = this.#options.now()
     for (const [other, { until }] of this.#ignored)
       if (now > until + ignoreMs.forgotten) this.#ignored.delete(other)

@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import { bucketCount } from '../../base/api/witness.ts'
+import { bucketCount } from '../../base/api/attester.ts'
 import { hashFlaw } from '../../registry-contract/names/contenthash.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { claimSpelling } from '../../registry-contract/names/domain-spelling.ts'

@@ -23,8 +23,8 @@ import { agreedBlocks } from '../chain/agreed-calls.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { withPeer } from '../live-edges.ts'
+import type { Attest } from './attesters.ts'
 import { parseNameKey, proofTarget } from './name-records.ts'
-import type { Attest } from './witnesses.ts'
 
 export interface Proofs {
   /** Whether a `name/` record matches the registry. Never rejects. */

@@ -16,6 +16,16 @@ import type { EdgeEvents } from '../edge-events.ts'
 import { withPeer } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { Draws } from '../reputation/read-draw.ts'
+import { attesterRoutes } from './attester-routes.ts'
+import {
+  type AskAttester,
+  type Attest,
+  type Attester,
+  attestersNeeded,
+  createAttestation,
+  createAttesterClient,
+  drawAttesters,
+} from './attesters.ts'
 import { withDisputed } from './disputed-sites.ts'
 import { differences, fetchNames } from './fetch-names.ts'
 import { LagWatch, type Standing } from './lag-watch.ts'
@@ -24,16 +34,6 @@ import { createProofs, type Proofs } from './name-proofs.ts'
 import { openMissedEvents } from './open-missed-events.ts'
 import { openPublisher } from './open-publisher.ts'
 import { ProvedNames } from './proved-names.ts'
-import { witnessRoutes } from './witness-routes.ts'
-import {
-  type AskWitness,
-  type Attest,
-  attestersNeeded,
-  createAttestation,
-  createWitnessClient,
-  drawWitnesses,
-  type Witness,
-} from './witnesses.ts'
 
 const edgeFields = [
   'peerKey',
@@ -56,15 +56,15 @@ export class NameCache {
   readonly #context: StorageContext
   readonly #chain: ChainPart
   readonly #headers: HeaderSource
-  readonly #ask: AskWitness
+  readonly #ask: AskAttester
   readonly #attest: Attest
-  #attesters = (): readonly Witness[] => []
+  #attesters = (): readonly Attester[] => []
 
   constructor(context: StorageContext, chain: ChainPart, headers: HeaderSource) {
     this.#context = context
     this.#chain = chain
     this.#headers = headers
-    this.#ask = createWitnessClient(networkIdOf(chain.addresses))
+    this.#ask = createAttesterClient(networkIdOf(chain.addresses))
     this.#attest = createAttestation(() => this.#attesters(), this.#ask)
     this.proofs = createProofs(context, chain, headers, this.#attest)
   }
@@ -95,7 +95,7 @@ export class NameCache {
     const others = memoize(registry.edges, all =>
       all.map(withPeer).filter(({ peer }) => peer !== overlay.peer),
     )
-    const drawn = memoizePair(draw, others, drawWitnesses)
+    const drawn = memoizePair(draw, others, drawAttesters)
     if (context.settings['chain.attestedHeaders'] === 'on')
       this.#attesters = () => (draw() === noDraw ? [] : drawn())
     const sources = { addresses, digests, records: overlay.records, ask: this.#ask, attest: this.#attest }
@@ -121,24 +121,24 @@ export class NameCache {
       status: () => follower.status(),
       wake: () => follower.wake(),
       digests: ownDigests,
-      witnesses: drawn,
-      liveWitnesses() {
+      attesters: drawn,
+      liveAttesters() {
         const live = new Set(network.members().map(({ peer }) => peer))
         return drawn().filter(({ peer }) => live.has(peer)).length
       },
-      ask: async witness => {
-        const view = await this.#ask(witness)
+      ask: async attester => {
+        const view = await this.#ask(attester)
         // The names of an edge that is behind include those of later blocks.
-        if (view !== undefined && !lag.isBehind) await missed.note(witness, view)
+        if (view !== undefined && !lag.isBehind) await missed.note(attester, view)
         return view
       },
       canAttest: answers =>
         this.#attesters().length > 0 && answers >= attestersNeeded(this.#attesters().length),
-      complete: async witness => {
-        if (this.#attesters().length > 0) proved.add(await fetchNames(sources, witness), Date.now())
+      complete: async attester => {
+        if (this.#attesters().length > 0) proved.add(await fetchNames(sources, attester), Date.now())
       },
-      async dispute(witness, sites) {
-        const claimed = (await differences(digests, witness).catch(withoutFault)) ?? []
+      async dispute(attester, sites) {
+        const claimed = (await differences(digests, attester).catch(withoutFault)) ?? []
         return withDisputed(
           sites,
           claimed.map(({ label }) => label),
@@ -171,6 +171,6 @@ export class NameCache {
     )
     context.stack.defer(startInterval(1000, settle, onBug))
     context.stack.defer(startInterval(1000, () => missed.check(), onBug))
-    return witnessRoutes({ chain, overlay, digests, ownDigests, proofs, publisher })
+    return attesterRoutes({ chain, overlay, digests, ownDigests, proofs, publisher })
   }
 }

@@ -53,8 +53,8 @@ export async function openMissedEvents(
   const missed: MissedEvents = new MissedEvents({
     unchanged: () => ({ from: registry.changedAtBlock(), to: follower.status().height }),
     digests,
-    async differingNames(witness) {
-      const found = (await differences(names, witness).catch(withoutFault)) ?? []
+    async differingNames(attester) {
+      const found = (await differences(names, attester).catch(withoutFault)) ?? []
       return sample(realRandom, found, labelsMax).map(({ label }) => label)
     },
     async wrongParts(parts) {

@@ -9,10 +9,10 @@ import { noDraw } from '../../overlay/daily-draw.ts'
 import { nodeOf } from '../../registry-contract/names/label.ts'
 import { createRegistry } from '../../registry-contract/names/registry.ts'
 import { proofFixture } from '../../registry-contract/proofs/testing-proofs.ts'
+import { drawLifeMs } from './attesters.ts'
 import { NameDigests, recordDigest } from './name-digests.ts'
 import { readProof } from './name-records.ts'
 import { ProvedNames } from './proved-names.ts'
-import { drawLifeMs } from './witnesses.ts'
 
 test('a proved name never goes back, and ends when the endpoints overtake it', async () => {
   await using stack = new AsyncDisposableStack()

@@ -11,7 +11,7 @@ import { isLabel } from '../../registry-contract/names/label.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { ProvenName } from '../../registry-contract/proofs/name-proof.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { drawLifeMs } from './witnesses.ts'
+import { drawLifeMs } from './attesters.ts'
 
 const bytes = v.pipe(v.string(), v.regex(/^0x([0-9a-f]{2})*$/))
 const entry = v.object({

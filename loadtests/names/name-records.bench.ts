@@ -6,8 +6,8 @@
 
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
+import { attesterApi } from '../../base/api/attester.ts'
 import { edgeApi } from '../../base/api/edge.ts'
-import { witnessApi } from '../../base/api/witness.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { askMs } from '../../daemon/names/lag-watch.ts'
@@ -38,7 +38,7 @@ await onDevnet(['--chain-port', `${chainPort}`, '--no-examples'], async ({ folde
   await delay(warmUpMs)
   const asking = await bytesOf(async () => {
     for (let i = 0; i < questions; i++)
-      await callEdge(edges[0]!, witnessApi.view, { query: { nonce: 'x'.repeat(16) } })
+      await callEdge(edges[0]!, attesterApi.view, { query: { nonce: 'x'.repeat(16) } })
   })
   console.log(`questions to peers: ${perMonth(((asking / questions) * 86_400_000) / askMs)} for each edge`)
   const before = await statuses()

@@ -15,8 +15,8 @@ import type { ResolverStatus } from '../../base/resolver-api/status.ts'
 import { serverName } from '../../base/text/server-host.ts'
 import { askForShares } from '../../client/checks/named-edges.ts'
 import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
+import { createAttestation, createAttesterClient } from '../../daemon/names/attesters.ts'
 import { proofsAt } from '../../daemon/names/name-records.ts'
-import { createAttestation, createWitnessClient } from '../../daemon/names/witnesses.ts'
 import { type Addresses, networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { proveByAny, proveNewest } from '../../registry-contract/io/request-proof.ts'
@@ -33,7 +33,7 @@ import {
 import { RegistryNames } from '../registry-names.ts'
 import { SiteEdges } from '../site-edges.ts'
 import type { SiteServices } from '../site-services.ts'
-import { openWitnesses, type WitnessReader } from './known-witnesses.ts'
+import { type AttesterReader, openAttesters } from './known-attesters.ts'
 import type { GatewayAddresses, GatewaySites } from './local-gateway.ts'
 import { createEdgeTimes, type EdgeTime, type MeasuredEdge } from './measure-edges.ts'
 import { reachesGateway } from './other-devices.ts'
@@ -52,7 +52,7 @@ export interface ResolverNetwork {
   /** Whether `headers` follow the latest block rather than the last finalised one. */
   readonly hasLatest: boolean
   /** Absent for a private network, whose edges are the endpoints. */
-  readonly witnesses?: WitnessReader | undefined
+  readonly attesters?: AttesterReader | undefined
   /** Whether attested headers are accepted while the endpoints fail. */
   readonly acceptsAttested?: boolean
   readonly edges: () => readonly MeasuredEdge[]
@@ -114,11 +114,11 @@ export async function openNetworkNames(
   const { suffix, suffixNode } = addresses
   const registry = addresses.contracts.NameRegistry
   const place = `${addresses.chainId} ${registry.address} ${suffixNode}`
-  const witnesses =
-    network.witnesses &&
-    (await openWitnesses(join(folder, 'witnesses.json'), place, network.witnesses, { log, stack }))
-  const ask = createWitnessClient(networkIdOf(addresses))
-  const edges = () => (network.edges().length > 0 ? network.edges() : (witnesses?.edges() ?? []))
+  const attesters =
+    network.attesters &&
+    (await openAttesters(join(folder, 'witnesses.json'), place, network.attesters, { log, stack }))
+  const ask = createAttesterClient(networkIdOf(addresses))
+  const edges = () => (network.edges().length > 0 ? network.edges() : (attesters?.edges() ?? []))
   const times = createEdgeTimes(edges, realRandom)
   void times.refresh()
   const withheld = addresses.builtIn && new WithheldNames(endpoints[0]!, times.near)
@@ -149,14 +149,14 @@ export async function openNetworkNames(
         label: edge.address,
         records: key => proofsAt(edge, key),
         async sequence(key) {
-          const witness = witnesses?.edges().find(({ address }) => address === edge.address)
-          return witness && (await ask(witness, { key }))?.sequence
+          const attester = attesters?.edges().find(({ address }) => address === edge.address)
+          return attester && (await ask(attester, { key }))?.sequence
         },
       })),
-    attest: witnesses && network.acceptsAttested ? createAttestation(witnesses.drawn, ask) : undefined,
+    attest: attesters && network.acceptsAttested ? createAttestation(attesters.drawn, ask) : undefined,
     async awaitEdges() {
-      if (witnesses === undefined) return
-      await within(realClock, recordsMs, witnesses.listed)
+      if (attesters === undefined) return
+      await within(realClock, recordsMs, attesters.listed)
       if (times.near().length === 0) await times.refresh()
     },
     async followedRoot(label, source) {

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import { seededRandom } from '../../base/random.ts'
-import { type CheckOutcome, FailingPaths, findWitnesses, questionLimits } from './failing-paths.ts'
+import { type CheckOutcome, FailingPaths, findProbers, questionLimits } from './failing-paths.ts'
 import { checksFor, type PathCheck, shownPath, type VisitorFailure } from './path-checks.ts'
 
 const visit: VisitorFailure = {
@@ -209,10 +209,10 @@ test('on an open network, a majority must say that a path works', async () => {
   ]
   for (const [answers, ...expected] of rows) {
     const found = [true, false].map(isPrivate =>
-      findWitnesses([...answers], isPrivate, async one => one === '+'),
+      findProbers([...answers], isPrivate, async one => one === '+'),
     )
     assert.deepEqual(
-      (await Promise.all(found)).map(witnesses => witnesses?.length),
+      (await Promise.all(found)).map(probers => probers?.length),
       expected,
       answers,
     )

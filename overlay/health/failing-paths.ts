@@ -56,21 +56,21 @@ const passesMin = 2
  * Asks edges in turn, and returns enough of them at which the check works. The report of one edge is enough only in a
  * team: another operator could otherwise make all others give up a site that fails everywhere.
  */
-export async function findWitnesses<Edge>(
+export async function findProbers<Edge>(
   edges: readonly Edge[],
   isPrivate: boolean,
   works: (edge: Edge) => Promise<boolean>,
 ): Promise<Edge[] | undefined> {
   const unasked = edges.slice(0, isPrivate ? askedMax.private : askedMax.open)
   const needed = isPrivate ? 1 : Math.floor(unasked.length / 2) + 1
-  const witnesses: Edge[] = []
-  while (witnesses.length < needed) {
-    if (witnesses.length + unasked.length < needed) return undefined
-    const asked = unasked.splice(0, needed - witnesses.length)
+  const probers: Edge[] = []
+  while (probers.length < needed) {
+    if (probers.length + unasked.length < needed) return undefined
+    const asked = unasked.splice(0, needed - probers.length)
     const answers = await Promise.all(asked.map(works))
-    witnesses.push(...asked.filter((_, i) => answers[i]))
+    probers.push(...asked.filter((_, i) => answers[i]))
   }
-  return witnesses
+  return probers
 }
 
 export class FailingPaths<Edge> {
@@ -112,10 +112,10 @@ export class FailingPaths<Edge> {
   async #compare(check: PathCheck): Promise<void> {
     const { label } = check
     if (this.#options.othersFor(label).length === 0 || !(await this.#failsHere(check))) return
-    const { witnesses } = await this.#askOthers(check)
-    if (witnesses === undefined || this.#sampled.has(label) || this.#failures.has(label)) return
+    const { probers } = await this.#askOthers(check)
+    if (probers === undefined || this.#sampled.has(label) || this.#failures.has(label)) return
     this.#sampled.add(label)
-    const differs = await this.#alwaysDiffers(check, witnesses).finally(() => this.#sampled.delete(label))
+    const differs = await this.#alwaysDiffers(check, probers).finally(() => this.#sampled.delete(label))
     if (!differs || this.#failures.size >= failingSitesMax) return
     this.#add(check, pauseMs.newFailure)
     this.#options.onChange(check, true)
@@ -127,27 +127,23 @@ export class FailingPaths<Edge> {
     return outcome === 'fails' || (outcome === 'unavailable' && !this.suspects.hasSucceeded(check.label))
   }
 
-  async #askOthers(check: PathCheck): Promise<{ witnesses: Edge[] | undefined; failsThere: boolean }> {
+  async #askOthers(check: PathCheck): Promise<{ probers: Edge[] | undefined; failsThere: boolean }> {
     const { othersFor, checkAt, isPrivate, random } = this.#options
     let failsThere = false
-    const witnesses = await findWitnesses(
-      shuffle(random, [...othersFor(check.label)]),
-      isPrivate,
-      async edge => {
-        const outcome = await checkAt(edge, check)
-        failsThere ||= outcome === 'fails' || outcome === 'unavailable'
-        return outcome === 'works'
-      },
-    )
-    return { witnesses, failsThere }
+    const probers = await findProbers(shuffle(random, [...othersFor(check.label)]), isPrivate, async edge => {
+      const outcome = await checkAt(edge, check)
+      failsThere ||= outcome === 'fails' || outcome === 'unavailable'
+      return outcome === 'works'
+    })
+    return { probers, failsThere }
   }
 
   /** The order is random, so that no pattern over time resembles a difference between edges. */
-  async #alwaysDiffers(check: PathCheck, witnesses: readonly Edge[]): Promise<boolean> {
+  async #alwaysDiffers(check: PathCheck, probers: readonly Edge[]): Promise<boolean> {
     const { checkAt, delay, random } = this.#options
     const series = Array.from({ length: samples }, (_, i) => [
       () => this.#failsHere(check),
-      async () => (await checkAt(witnesses[i % witnesses.length]!, check)) === 'works',
+      async () => (await checkAt(probers[i % probers.length]!, check)) === 'works',
     ])
     let differs = true
     const send = async (request: () => Promise<boolean>, i: number): Promise<void> => {
@@ -181,8 +177,8 @@ export class FailingPaths<Edge> {
     failure.comparedAt = now
     // The second round keeps a single error at another edge from ending the verdict.
     for (let round = 0; round < 2; round++) {
-      const { witnesses, failsThere } = await this.#askOthers(failure.check)
-      if (witnesses !== undefined || !failsThere) return false
+      const { probers, failsThere } = await this.#askOthers(failure.check)
+      if (probers !== undefined || !failsThere) return false
     }
     return true
   }

@@ -51,9 +51,9 @@ export async function resolverNetwork(
   stack.defer(startInterval(edgesEveryMs, update, withoutFault))
   const addresses = await addressesOf(network)
   const reader = async () =>
-    (await import('./read-witnesses.ts')).witnessReader(patient, addresses, network.edges)
+    (await import('./read-attesters.ts')).attesterReader(patient, addresses, network.edges)
   return {
-    witnesses: addresses.builtIn
+    attesters: addresses.builtIn
       ? undefined
       : { edges: async () => (await reader()).edges(), draw: async keys => (await reader()).draw(keys) },
     acceptsAttested: beacon === undefined,

@@ -22,7 +22,7 @@ const chainView = v.object({
 })
 export type ChainView = Infer<typeof chainView>
 
-export const witnessApi = defineRoutes({
+export const attesterApi = defineRoutes({
   view: {
     method: 'GET',
     path: '/inxt/witness',

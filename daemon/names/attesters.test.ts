@@ -4,7 +4,7 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { testKey } from '../../overlay/testing-peers.ts'
-import { createAttestation, createWitnessClient, drawWitnesses, signedView } from './witnesses.ts'
+import { createAttestation, createAttesterClient, drawAttesters, signedView } from './attesters.ts'
 
 const block = { number: 7, hash: `0x${'ab'.repeat(32)}` }
 const view = { height: 9, names: '', claims: '', hash: block.hash }
@@ -32,7 +32,7 @@ test('a block needs two thirds of all attesters, and never only one', async () =
 })
 
 test('edges that registered after the draw are not attesters', () => {
-  const drawn = drawWitnesses({ seed: 'seed', entrants: new Set(['3', '4', '5']) }, edgesOf(100))
+  const drawn = drawAttesters({ seed: 'seed', entrants: new Set(['3', '4', '5']) }, edgesOf(100))
   assert.deepEqual(drawn.map(({ peer }) => peer).sort(), ['3', '4', '5'])
 })
 
@@ -47,7 +47,7 @@ test('an answer counts only with the signature of the edge, for this network and
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const edge = { peer: testKey(1).id, address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
-  const ask = () => createWitnessClient('here')(edge, { block: 7 })
+  const ask = () => createAttesterClient('here')(edge, { block: 7 })
   assert.equal((await ask())?.hash, block.hash)
   for (const flaw of [
     { key: 2 },

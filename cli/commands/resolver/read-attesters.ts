@@ -5,7 +5,7 @@ import { realClock } from '../../../base/io/clock.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { provenEdges } from '../../../client/registry-from-edges.ts'
 import { readDraw } from '../../../daemon/reputation/read-draw.ts'
-import type { WitnessReader } from '../../../local-resolver/io/known-witnesses.ts'
+import type { AttesterReader } from '../../../local-resolver/io/known-attesters.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { createChain } from '../../../registry-contract/io/chain-endpoint.ts'
 import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
@@ -15,11 +15,11 @@ import { Voting } from '../../../registry-contract/sync/vote-on-answer.ts'
 
 const listsMax = 4
 
-export function witnessReader(
+export function attesterReader(
   endpoints: readonly Rpc[],
   addresses: Addresses,
   ofProfile: readonly NetworkEdge[],
-): WitnessReader {
+): AttesterReader {
   /** Without old events, the lists of several edges are joined, because one edge could leave out all honest ones. */
   const listAt = (rpc: Rpc) =>
     edgesOn(rpc, addresses).catch(async error => {

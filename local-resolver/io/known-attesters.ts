@@ -8,7 +8,7 @@ import type { Log } from '../../base/io/log.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { memoize } from '../../base/memoize.ts'
 import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
-import { drawLifeMs, drawWitnesses, type Witness } from '../../daemon/names/witnesses.ts'
+import { type Attester, drawAttesters, drawLifeMs } from '../../daemon/names/attesters.ts'
 import type { Draw } from '../../overlay/daily-draw.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
 
@@ -27,7 +27,7 @@ const content = v.object({
 })
 
 /** Both methods read the chain, and reject with its Faults. */
-export interface WitnessReader {
+export interface AttesterReader {
   edges(): Promise<readonly Infer<typeof edge>[]>
   draw(peerKeys: readonly string[]): Promise<Draw>
 }
@@ -35,10 +35,10 @@ export interface WitnessReader {
 const pausesMs = { afterSuccess: 6 * 3_600_000, afterFailure: 10 * 60_000 }
 
 /** `place` identifies the registry. Edges saved for another registry are not restored. */
-export async function openWitnesses(
+export async function openAttesters(
   file: string,
   place: string,
-  reader: WitnessReader,
+  reader: AttesterReader,
   { log, stack }: { readonly log: Log; readonly stack: AsyncDisposableStack },
 ) {
   let known: Infer<typeof content> = { version: 1, place, edges: [] }
@@ -71,10 +71,10 @@ export async function openWitnesses(
     edges,
     /** Resolves when edges are known, or the first attempt to list them has failed. */
     listed: listed.promise,
-    drawn(): readonly Witness[] {
+    drawn(): readonly Attester[] {
       const { draw } = known
       if (draw === undefined || Date.now() > draw.readAt + drawLifeMs) return []
-      return drawWitnesses({ seed: draw.seed, entrants: new Set(draw.entrants) }, edges())
+      return drawAttesters({ seed: draw.seed, entrants: new Set(draw.entrants) }, edges())
     },
   }
 }

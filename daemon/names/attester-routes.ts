@@ -1,8 +1,8 @@
-// Answers as an attester (base/api/witness.ts), and only from this edge's own endpoints: a relayed answer would count
+// Answers as an attester (base/api/attester.ts), and only from this edge's own endpoints: a relayed answer would count
 // twice.
 
 import { LRUCache } from 'lru-cache'
-import { bucketNamesMax, type ChainView, witnessApi } from '../../base/api/witness.ts'
+import { attesterApi, bucketNamesMax, type ChainView } from '../../base/api/attester.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -14,11 +14,11 @@ import { readHeader } from '../../registry-contract/proofs/block-header.ts'
 import { decodeProof } from '../../registry-contract/proofs/proof-codec.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import type { Overlay } from '../overlay/overlay.ts'
+import { type Question, signedView } from './attesters.ts'
 import type { NameDigests } from './name-digests.ts'
 import type { Proofs } from './name-proofs.ts'
 import { parseNameKey } from './name-records.ts'
 import type { NamePublisher } from './publish-names.ts'
-import { type Question, signedView } from './witnesses.ts'
 
 interface Parts {
   readonly chain: ChainPart
@@ -32,7 +32,7 @@ interface Parts {
 /** Minimum interval between two checks of one version that questions cause. */
 const recheckMs = 60_000
 
-export function witnessRoutes({ chain, overlay, digests, ownDigests, proofs, publisher }: Parts): Routes {
+export function attesterRoutes({ chain, overlay, digests, ownDigests, proofs, publisher }: Parts): Routes {
   const { registry } = chain.follower
   const limits = createClientLimits(realClock.now)
   const checked = new LRUCache<string, number>({ ...entriesUpTo(10_000), ttl: recheckMs })
@@ -51,7 +51,7 @@ export function witnessRoutes({ chain, overlay, digests, ownDigests, proofs, pub
     return { sequence, hash: isCited ? await proofs.ownHash(block, name.isFinal) : undefined }
   }
   return {
-    ...serve(witnessApi.view, async ({ query, client }) => {
+    ...serve(attesterApi.view, async ({ query, client }) => {
       if (!chain.standing.isCurrent)
         throw new Fault('net/unreachable', 'the Ethereum endpoints of this edge fail or lag')
       const view = {
@@ -62,8 +62,8 @@ export function witnessRoutes({ chain, overlay, digests, ownDigests, proofs, pub
       const signature = overlay.sign(signedView(networkIdOf(chain.addresses), query, view))
       return { ...view, signature: Buffer.from(signature).toString('base64url') }
     }),
-    ...serve(witnessApi.digests, async () => ({ digests: await digests.buckets() })),
-    ...serve(witnessApi.bucket, ({ query }) => ({
+    ...serve(attesterApi.digests, async () => ({ digests: await digests.buckets() })),
+    ...serve(attesterApi.bucket, ({ query }) => ({
       names: digests.list(query.bucket).slice(0, bucketNamesMax),
     })),
   }

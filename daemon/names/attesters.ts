@@ -4,7 +4,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { type ChainView, witnessApi } from '../../base/api/witness.ts'
+import { attesterApi, type ChainView } from '../../base/api/attester.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { withoutFault } from '../../base/fault.ts'
@@ -14,7 +14,7 @@ import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { BlockRef } from '../../registry-contract/names/undo-log.ts'
 
-export interface Witness extends EdgeEndpoint {
+export interface Attester extends EdgeEndpoint {
   readonly peer: PeerId
 }
 
@@ -24,19 +24,19 @@ export interface Question {
 }
 
 /** Resolves to undefined unless the edge answers with a valid signature. */
-export type AskWitness = (edge: Witness, question?: Question) => Promise<ChainView | undefined>
+export type AskAttester = (edge: Attester, question?: Question) => Promise<ChainView | undefined>
 
 const witnessesMax = 15
-const witnessesMin = 2
-export const witnessTimeoutMs = 2000
+const attestersMin = 2
+export const attesterTimeoutMs = 2000
 /** Shorter than the 21 days after which an attester can have withdrawn its stake. */
 export const drawLifeMs = 14 * 86_400_000
 /** Short, because a reorganisation can remove an attested block. */
 const attestedMs = 30_000
 
-export function drawWitnesses<Edge extends Witness>(draw: Draw, edges: readonly Edge[]): Edge[] {
+export function drawAttesters<Edge extends Attester>(draw: Draw, edges: readonly Edge[]): Edge[] {
   const byPeer = new Map(edges.map(edge => [edge.peer, edge]))
-  return drawOrder(draw, 'witnesses', [...byPeer.keys()], witnessesMin)
+  return drawOrder(draw, 'witnesses', [...byPeer.keys()], attestersMin)
     .slice(0, witnessesMax)
     .map(peer => byPeer.get(peer)!)
 }
@@ -50,11 +50,11 @@ export function signedView(
   return utf8(`inxt chain view\n${JSON.stringify(fields)}`)
 }
 
-export function createWitnessClient(network: string): AskWitness {
+export function createAttesterClient(network: string): AskAttester {
   const verify = createVerify()
   return async (edge, question) => {
     const query = { ...question, nonce: randomBytes(12).toString('base64url') }
-    const view = await callEdge(edge, witnessApi.view, { query, timeoutMs: witnessTimeoutMs }).catch(
+    const view = await callEdge(edge, attesterApi.view, { query, timeoutMs: attesterTimeoutMs }).catch(
       withoutFault,
     )
     if (view === undefined) return undefined
@@ -66,15 +66,15 @@ export function createWitnessClient(network: string): AskWitness {
 /** Resolves to whether enough attesters confirm the block that the record under `key` cites. */
 export type Attest = (key: string, block: BlockRef) => Promise<boolean>
 
-export const attestersNeeded = (witnesses: number): number =>
-  Math.max(witnessesMin, Math.ceil((2 * witnesses) / 3))
+export const attestersNeeded = (attesters: number): number =>
+  Math.max(attestersMin, Math.ceil((2 * attesters) / 3))
 
-export function createAttestation(witnesses: () => readonly Witness[], ask: AskWitness): Attest {
+export function createAttestation(attesters: () => readonly Attester[], ask: AskAttester): Attest {
   const attested = new LRUCache<string, true>({ max: 1024, ttl: attestedMs })
   const running = createSingleFlight<boolean>()
   const vote: Attest = (key, { number, hash }) =>
     new Promise((resolve, reject) => {
-      const edges = witnesses()
+      const edges = attesters()
       let missing = attestersNeeded(edges.length)
       const votes = edges.map(async edge => {
         if ((await ask(edge, { key, block: number }))?.hash === hash && --missing === 0) resolve(true)
