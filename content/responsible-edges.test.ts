@@ -20,7 +20,7 @@ const replicas = 3
 
 type Edge = { readonly id: string; readonly blocks: Blocks; isDown: boolean }
 
-/** `count` edges around a source of one site; `homesOf` is the order of responsible edges as one edge sees it. */
+/** `count` edges around a source of one site; `replicasOf` is the order of responsible edges as one edge sees it. */
 function createNetwork(
   { root, get }: Fixture,
   count: number,

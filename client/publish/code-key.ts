@@ -17,7 +17,7 @@ import { cidOf } from './point-name.ts'
 import type { Session } from './publication-session.ts'
 
 /** Time for the replicas of a site to learn of its new name, or to be replaced if they are down. */
-const awaitHomes = { withinMs: 20_000, pauseMs: 200, pauseMsMax: 2000 }
+const awaitReplicas = { withinMs: 20_000, pauseMs: 200, pauseMsMax: 2000 }
 
 /** Returns whether every edge of the network may read the key. Faults: net/unreachable, secret/refused, chain/*. */
 export function sendCodeKey(
@@ -40,7 +40,7 @@ export function sendCodeKey(
       )
     }
     await retry(
-      awaitHomes,
+      awaitReplicas,
       () => askInTurn(edges, send, isFault),
       error => isFault(error, 'net/unreachable'),
     )

@@ -19,7 +19,7 @@ import { createRegistry, type Registry } from '../../registry-contract/names/reg
 import { volumesOf } from '../../services/hosting/application.ts'
 import { createApplications } from '../../services/hosting/applications.ts'
 import { storesElsewhere } from '../../services/key-value/io/sqlite-logs.ts'
-import { homesMax } from '../../services/key-value/replicated-values.ts'
+import { replicasMax } from '../../services/key-value/replicated-values.ts'
 import { isSpaceOf, labelOfSpace } from '../../services/key-value/value-spaces.ts'
 import { siteFiles } from '../../services/site-files.ts'
 import { labelOfTenure } from '../../services/tenures.ts'
@@ -100,7 +100,7 @@ export async function missingParts(contents: Contents): Promise<MissingParts> {
       await volumesOfOthers(contents, roots),
       'which are on other machines or in a cluster',
     ),
-    edges > homesMax ? 'the secrets that only other servers hold' : [],
+    edges > replicasMax ? 'the secrets that only other servers hold' : [],
     hasObjects && edges > Math.max(2, contents.settings['content.replicas'])
       ? 'the objects that only other servers hold'
       : [],

@@ -14,7 +14,7 @@ import { labelOfTenure } from '../tenures.ts'
 import { requireAdmitted } from './secret-routes.ts'
 
 /** A new key may be at a single replica, so a busy one is asked again. */
-const busyHome = { withinMs: 3000, pauseMs: 200 }
+const busyReplica = { withinMs: 3000, pauseMs: 200 }
 
 /**
  * Faults: function/unavailable if this edge may not read the key, function/limited while a replica is silent,
@@ -36,7 +36,7 @@ export async function readCodeKey(
   const readAgain = async () => (await read()) ?? values.getOrConfirmAbsent(space, keyId)
   const isSilence = (error: unknown): boolean => isFault(error, 'net/unreachable')
   let found = await read()
-  found ??= await retry(busyHome, readAgain, isSilence).catch(cause => {
+  found ??= await retry(busyReplica, readAgain, isSilence).catch(cause => {
     if (!isSilence(cause)) throw cause
     // With function/unavailable, the request would move on to edges that wait for the same replica.
     const meaning = 'An edge that may have the key does not answer.'

@@ -9,7 +9,7 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
 import { parseSecret, secretsPurpose, signerOfSecret } from '../../registry-contract/signed/site-secret.ts'
 import type { Host } from '../host.ts'
-import { homesMax } from '../key-value/replicated-values.ts'
+import { replicasMax } from '../key-value/replicated-values.ts'
 import { jsonOf, type SiteSecrets } from './site-secrets.ts'
 
 const withCopies = v.object({ copies: v.pipe(v.number(), v.integer(), v.minValue(1)) })
@@ -22,7 +22,7 @@ export function secretRoutes(host: Host, secrets: SiteSecrets): Routes {
     ...serve(publisherApi.setSecret, secretSigners(host), async ({ params, caller: { json } }) => {
       // Commands of release 0.3.0 ask for no copies.
       const wanted = v.is(withCopies, json) ? json.copies : 1
-      await secrets.set(params.name, json, Math.min(wanted, homesMax, possibleHomes(host, params.name)))
+      await secrets.set(params.name, json, Math.min(wanted, replicasMax, possibleReplicas(host, params.name)))
       return {}
     }),
   }
@@ -48,7 +48,7 @@ function secretSigners(host: Host): CallerCheck<'signer', Permit & { readonly js
 }
 
 /** Edges that do not answer count too, because a partition must not lower the number of copies. */
-function possibleHomes({ sites }: Host, label: string): number {
+function possibleReplicas({ sites }: Host, label: string): number {
   const untrusted = sites.edgesOf(label).length - sites.trustedEdgesOf(label).length
   return sites.registeredEdgesOf(label).length - untrusted
 }

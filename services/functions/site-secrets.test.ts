@@ -92,7 +92,7 @@ test('every edge reads a secret, also one that is admitted later, and no disk sh
   // The owner admits others, and none of those that store it.
   state.live = ['c', 'd']
   state.now += 60_000
-  assert(await edges[1]!.values.copyToNewHomes())
+  assert(await edges[1]!.values.copyToNewReplicas())
   for (const { secrets } of edges.slice(2))
     assert.deepEqual((await secrets.of('mysite')).values, { KEY: 'hidden' })
   state.live = []
@@ -228,7 +228,7 @@ test('a later secret wins against a copy with a higher version', async () => {
     ({ value: utf8(JSON.stringify([secret])), version, metadata: undefined, expiresAt: undefined }) as const
   await edges[0]!.store.put(site, 'all', stored(signed('old', state.now), 9e15))
   await edges[1]!.store.put(site, 'all', stored(signed(null, state.now + 1), 1))
-  await edges[1]!.values.copyToNewHomes()
+  await edges[1]!.values.copyToNewReplicas()
   state.silent = ['b']
   assert.deepEqual((await edges[0]!.secrets.of('mysite')).values, {})
 })

@@ -20,7 +20,7 @@ const stateFile = v.object({ version: v.literal(1), sites: v.array(incompleteSit
 /** A site whose former replicas may have values that this edge lacks. */
 export type IncompleteSite = Infer<typeof incompleteSite>
 
-export interface FormerHomesOptions {
+export interface FormerReplicasOptions {
   /** Sites that an earlier run left incomplete. */
   readonly restored?: readonly IncompleteSite[]
   /** Called when `incomplete` changes. */
@@ -46,11 +46,11 @@ const delayMsMax = 60_000
 const waitMsMax = 7 * 86_400_000
 const pageKeys = 500
 
-export class FormerHomes {
-  readonly #options: FormerHomesOptions
+export class FormerReplicas {
+  readonly #options: FormerReplicasOptions
   readonly #sites = new Map<string, Handover>()
 
-  constructor(options: FormerHomesOptions) {
+  constructor(options: FormerReplicasOptions) {
     this.#options = options
     for (const { site, since, homes } of options.restored ?? [])
       this.#sites.set(site, { since, missing: new Set(homes), attempt: undefined })
@@ -78,8 +78,8 @@ export class FormerHomes {
     if (kind === 'list') return (handover.attempt ??= this.#copySite(site, handover))
     const key = kind === 'get' ? question.key : question.value[0]
     if ((await this.#options.store.get(site, key)) !== undefined) return
-    for (const home of handover.missing)
-      if (!this.#options.isSilent(home)) await this.#take(home, site, key, handover).catch(withoutFault)
+    for (const replica of handover.missing)
+      if (!this.#options.isSilent(replica)) await this.#take(replica, site, key, handover).catch(withoutFault)
   }
 
   /** Copies all values. Returns whether none is missing. */
@@ -95,24 +95,24 @@ export class FormerHomes {
   }
 
   async #copySite(site: string, handover: Handover): Promise<void> {
-    for (const home of handover.missing) await this.#copyFrom(home, site, handover).catch(withoutFault)
+    for (const replica of handover.missing) await this.#copyFrom(replica, site, handover).catch(withoutFault)
   }
 
-  async #copyFrom(home: string, site: string, handover: Handover): Promise<void> {
+  async #copyFrom(replica: string, site: string, handover: Handover): Promise<void> {
     for (let after: string | undefined = ''; after !== undefined; ) {
       const range = { prefix: '', after, countMax: pageKeys }
-      const { keys = [] }: Answer = await this.#options.ask(home, { kind: 'list', site, range })
+      const { keys = [] }: Answer = await this.#options.ask(replica, { kind: 'list', site, range })
       for (const { key, version } of keys) {
         const own = await this.#options.store.get(site, key)
-        if ((own?.version ?? 0) < version) await this.#take(home, site, key, handover)
+        if ((own?.version ?? 0) < version) await this.#take(replica, site, key, handover)
       }
       after = keys.length < pageKeys ? undefined : keys.at(-1)!.key
     }
-    handover.missing.delete(home)
+    handover.missing.delete(replica)
   }
 
-  async #take(home: string, site: string, key: string, { since }: Handover): Promise<void> {
-    const { value } = await this.#options.ask(home, { kind: 'get', site, key })
+  async #take(replica: string, site: string, key: string, { since }: Handover): Promise<void> {
+    const { value } = await this.#options.ask(replica, { kind: 'get', site, key })
     // Versions are points in time, in microseconds.
     if (value !== undefined && value.version <= 1000 * (since + delayMsMax))
       await this.#options.store.put(site, key, value)

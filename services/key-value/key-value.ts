@@ -90,7 +90,7 @@ export async function replicateValues(
     const label = labelOfSpace(space)
     return idsOf(isSecretSpace(space) ? sites.trustedEdgesOf(label) : sites.edgesOf(label))
   }
-  const formerHomes = await host.openStateFile('former-homes.json', {
+  const formerReplicas = await host.openStateFile('former-homes.json', {
     parse: parseIncomplete,
     text: () => formatIncomplete(values.incompleteSites()),
   })
@@ -109,9 +109,11 @@ export async function replicateValues(
       )
     },
   )
-  tenures.adopt(() => [...store.sites(), ...formerHomes.restored.map(({ site }) => site)].map(tenureOfSpace))
+  tenures.adopt(() =>
+    [...store.sites(), ...formerReplicas.restored.map(({ site }) => site)].map(tenureOfSpace),
+  )
   const values: ReplicatedValues = new ReplicatedValues({
-    formerHomes: { restored: formerHomes.restored, onChange: formerHomes.write },
+    formerReplicas: { restored: formerReplicas.restored, onChange: formerReplicas.write },
     store,
     self: peers.self,
     now: host.date,
@@ -130,10 +132,10 @@ export async function replicateValues(
     onReplaced: () => copies.changed(),
     ask: async (peer, question) => exchange.ask(peer, toShared(host, question)),
   })
-  stack.defer(() => formerHomes.close())
+  stack.defer(() => formerReplicas.close())
   const onBug = (err: unknown): void => log.error({ err }, 'copying the values of sites failed')
-  const copies = stack.use(new CopySchedule(host.clock, () => values.copyToNewHomes(), onBug))
-  followHomes(host, values, copies)
+  const copies = stack.use(new CopySchedule(host.clock, () => values.copyToNewReplicas(), onBug))
+  followReplicas(host, values, copies)
   host.every(repairMs, 'repairing damaged values', () => regainValues(host, values))
   return { store, values, routes: exchange.routes }
 }
@@ -165,7 +167,7 @@ export function mayHandOver(space: string, kind: Question['kind']): boolean {
 }
 
 /** The replicas of a site change when edges come and go, and when its owner admits other edges. */
-function followHomes(host: Host, values: ReplicatedValues, copies: CopySchedule): void {
+function followReplicas(host: Host, values: ReplicatedValues, copies: CopySchedule): void {
   const { sites, tenures, peers } = host
   let live = peers.live()
   peers.onChange(() => {
@@ -177,7 +179,7 @@ function followHomes(host: Host, values: ReplicatedValues, copies: CopySchedule)
     copies.changed()
   })
   // An edge that has just joined may be the only one that remains.
-  host.beforeLeaving(async () => void (await within(host.clock, leavingMs, values.copyToNewHomes())))
+  host.beforeLeaving(async () => void (await within(host.clock, leavingMs, values.copyToNewReplicas())))
   sites.onZoneReplaced((label, formerEdges) => {
     const tenure = tenures.keyOf(label)
     for (const space of [spaceOf(tenure), spaceOf(tenure, 'schedules')])

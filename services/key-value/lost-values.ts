@@ -40,7 +40,8 @@ export async function regainValues(host: Host, values: ReplicatedValues): Promis
       await inSlice()
       if (!host.sites.registeredEdgesOf(label).some(({ peer }) => peer === host.peers.self)) continue
       for (const space of lastingKinds.map(kind => spaceOf(host.tenures.keyOf(label), kind)))
-        if (isInPart(part, space) && !(await values.copyFromHomes(space).catch(withoutFault))) isWhole = false
+        if (isInPart(part, space) && !(await values.copyFromReplicas(space).catch(withoutFault)))
+          isWhole = false
     }
     if (isWhole) host.damage.resolve(valuesFile, part)
   }

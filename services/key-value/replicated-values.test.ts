@@ -36,7 +36,7 @@ async function network(count: number, siteBytesMax = 1e6) {
       self,
       now: () => clock.now,
       edgesOf: () => names.filter(name => known.has(name)),
-      formerHomes: { restored: parseIncomplete(JSON.parse(saved))! },
+      formerReplicas: { restored: parseIncomplete(JSON.parse(saved))! },
       async ask(edge, question) {
         asked.push(edge)
         if (frozen.has(edge)) await deadline.over
@@ -77,7 +77,7 @@ test('a replica that missed a write gets it later', async () => {
   const { live, edges, textAt } = await network(3)
   const writer = edges.get('edge-0')!
   await writer.put('site', 'other', utf8('x'), plain)
-  await writer.copyToNewHomes()
+  await writer.copyToNewReplicas()
   live.delete('edge-1')
   await writer.put('site', 'key', utf8('missed'), plain)
   assert.equal(writer.isShared('site'), true)
@@ -85,7 +85,7 @@ test('a replica that missed a write gets it later', async () => {
   await writer.put('site', 'other', utf8('y'), plain)
   assert.equal(writer.isShared('site'), false)
   live.add('edge-1')
-  await writer.copyToNewHomes()
+  await writer.copyToNewReplicas()
   live.clear()
   assert.equal(await textAt('edge-1', 'key'), 'missed')
 })
@@ -103,7 +103,7 @@ test('replicas that die cost no value; those that replace them receive all', asy
   assert(!asked.includes(homes[0]!), 'a silent edge is not asked again')
   known.delete(homes[0]!)
   clock.now += 1000
-  for (const name of live) await edges.get(name)!.copyToNewHomes()
+  for (const name of live) await edges.get(name)!.copyToNewReplicas()
   live.delete(homes[1]!)
   live.delete(homes[2]!)
   assert.equal(await textAt([...live][0]!, 'key'), 'kept')
@@ -119,7 +119,7 @@ test('values follow the edges that the owner admits', async () => {
     for (const name of known) edges.get(name)!.admissionChanged('site', before)
   }
   const copy = async (): Promise<void> => {
-    for (const name of names) await edges.get(name)!.copyToNewHomes()
+    for (const name of names) await edges.get(name)!.copyToNewReplicas()
   }
   await admit(0, 1, 2)
   await edges.get('edge-0')!.put('site', 'key', utf8('kept'), plain)
@@ -156,11 +156,11 @@ test('a new replica that restarts before it has all values gets them from the fo
   clock.now += 60_000
   edges.get(home)!.admissionChanged('site', [former])
   live.delete(former)
-  assert.equal(await edges.get(home)!.copyToNewHomes(), false)
+  assert.equal(await edges.get(home)!.copyToNewReplicas(), false)
   restart(home)
   live.add(former)
   assert.equal(await textAt(home, 'key'), 'kept')
-  assert.equal(await edges.get(home)!.copyToNewHomes(), true)
+  assert.equal(await edges.get(home)!.copyToNewReplicas(), true)
   assert.deepEqual(edges.get(home)!.incompleteSites(), [])
 })
 
@@ -186,10 +186,10 @@ test('a list right after a change of all edges is complete, and one of them that
   for (const name of known) edges.get(name)!.admissionChanged('site', before)
   const { keys } = await edges.get('edge-4')!.list('site', { prefix: '', after: '', countMax: 9 })
   assert.equal(keys.length, 3)
-  assert.equal(await edges.get('edge-4')!.copyToNewHomes(), false)
+  assert.equal(await edges.get('edge-4')!.copyToNewReplicas(), false)
   live.add('edge-1')
   clock.now += 20_000
-  assert.equal(await edges.get('edge-4')!.copyToNewHomes(), true)
+  assert.equal(await edges.get('edge-4')!.copyToNewReplicas(), true)
   assert.equal(await textAt('edge-4', '2'), 'x')
 })
 
@@ -282,7 +282,7 @@ test('a third of nine edges dies under load: no error, and every value is right'
   await Promise.all(survivors.map(use))
   for (const one of lost) known.delete(one)
   clock.now += 2000
-  for (const edge of survivors) await edges.get(edge)!.copyToNewHomes()
+  for (const edge of survivors) await edges.get(edge)!.copyToNewReplicas()
   for (const reader of survivors) {
     for (const edge of survivors)
       for (const key of [`text ${edge}`, `count ${edge}`])
@@ -354,7 +354,7 @@ test('if all replicas of a site die, its values are missing, new ones are kept, 
   assert.equal(await textAt(other!, 'key'), undefined)
   for (const home of homes) known.delete(home)
   clock.now += 2000
-  await edges.get(one!)!.copyToNewHomes()
+  await edges.get(one!)!.copyToNewReplicas()
   assert.equal(await textAt(other!, 'key'), 'new')
 })
 

@@ -12,7 +12,7 @@ import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { type Answer, answerFrom, type KeyedValue, type Question } from './edge-messages.ts'
-import { FormerHomes, type FormerHomesOptions, type IncompleteSite } from './former-edges.ts'
+import { FormerReplicas, type FormerReplicasOptions, type IncompleteSite } from './former-edges.ts'
 import { HotCopies } from './hot-copies.ts'
 import { isSpaceOf, sharedNameOf } from './value-spaces.ts'
 import {
@@ -43,10 +43,10 @@ export interface ReplicatedValuesOptions {
   readonly requireIntact?: (site: string) => void
   /** Returns undefined if the round trip is unknown. */
   readonly rttMs?: (edge: string) => number | undefined
-  /** Called when a replica may have missed a value of this edge: `copyToNewHomes` gives it to that replica. */
+  /** Called when a replica may have missed a value of this edge: `copyToNewReplicas` gives it to that replica. */
   readonly onReplaced?: () => void
   /** Stores `incompleteSites` across a restart. */
-  readonly formerHomes?: Pick<FormerHomesOptions, 'restored' | 'onChange'>
+  readonly formerReplicas?: Pick<FormerReplicasOptions, 'restored' | 'onChange'>
   /** Faults: net/unreachable, store/full. */
   readonly ask: (edge: string, question: Question) => Promise<Answer>
   /** Returns the system time, which is the same on all edges within seconds. */
@@ -61,8 +61,8 @@ interface KeyPage {
   readonly next: string | undefined
 }
 
-export const homesMax = 3
-const homesMs = 1000
+export const replicasMax = 3
+const replicasMs = 1000
 const sitesMax = 10_000
 /** Retry limit. An attempt fails only if a concurrent change succeeded. */
 const attemptsMax = 100
@@ -78,7 +78,7 @@ export class ReplicatedValues {
   returns = 0
   readonly #options: ReplicatedValuesOptions
   readonly #store: ValueStore
-  readonly #former: FormerHomes
+  readonly #former: FormerReplicas
   readonly #copies: HotCopies
   /** Concurrent reads of a key share one question to another edge. */
   readonly #reads = new Map<string, Promise<StoredValue | undefined>>()
@@ -86,7 +86,10 @@ export class ReplicatedValues {
   readonly #silentUntil = new Map<string, number>()
   /** Replicas that have received all of a site's values from this edge. */
   readonly #copiedTo = new Map<string, Set<string>>()
-  readonly #homes = new LRUCache<string, { readonly homes: readonly string[]; readonly untilAt: number }>({
+  readonly #replicas = new LRUCache<
+    string,
+    { readonly replicas: readonly string[]; readonly untilAt: number }
+  >({
     ...entriesUpTo(sitesMax),
   })
   /** Holds the site and the replica of each running copy. */
@@ -96,8 +99,8 @@ export class ReplicatedValues {
   constructor(options: ReplicatedValuesOptions) {
     this.#options = options
     this.#store = options.store
-    this.#former = new FormerHomes({
-      ...options.formerHomes,
+    this.#former = new FormerReplicas({
+      ...options.formerReplicas,
       store: this.#store,
       now: options.now,
       isSilent: edge => this.#isSilent(edge),
@@ -153,15 +156,15 @@ export class ReplicatedValues {
     countMin = 1,
   ): Promise<{ copies: (StoredValue | undefined)[]; isBehind: boolean }> {
     const { self, unseenOf } = this.#options
-    const homes = this.#rankedHomesOf(site)
-    const others = [...new Set([...homes, ...(unseenOf?.(site) ?? [])])].filter(edge => edge !== self)
+    const replicas = this.#rankedReplicasOf(site)
+    const others = [...new Set([...replicas, ...(unseenOf?.(site) ?? [])])].filter(edge => edge !== self)
     const awake = others.filter(edge => !this.#isSilent(edge))
     const copies: (StoredValue | undefined)[] = []
     let withheld = 0
     const read = async (edge: string): Promise<void> => {
       try {
         const { value } = await this.#ask(edge, { kind: 'get', site, key })
-        if (value !== undefined || homes.includes(edge)) copies.push(value)
+        if (value !== undefined || replicas.includes(edge)) copies.push(value)
       } catch (error) {
         if (!isFault(error)) throw error
         if (!isFault(error.cause, 'access/denied')) return
@@ -174,14 +177,14 @@ export class ReplicatedValues {
     if (copies.length < countMin) await Promise.all(others.filter(edge => !awake.includes(edge)).map(read))
     const isBehind = withheld > Math.max(0, ...copies.map(copy => copy?.version ?? 0))
     if (copies.length === 0) this.#options.requireIntact?.(site)
-    if (copies.length === 0 && !isBehind && !this.#isOwn(site)) throw noHome(site)
+    if (copies.length === 0 && !isBehind && !this.#isOwn(site)) throw noReplica(site)
     return { copies, isBehind }
   }
 
   /** An edge that returns may have been restored, so it is compared with this one again. */
   edgeReturned(edge: string): void {
     this.returns++
-    this.#homes.clear()
+    this.#replicas.clear()
     this.#silentUntil.delete(edge)
     for (const copied of this.#copiedTo.values()) copied.delete(edge)
   }
@@ -191,13 +194,13 @@ export class ReplicatedValues {
     this.#requireClock()
     let isAnswered = false
     let fault: unknown
-    for (const home of this.#homesOf(site)) {
+    for (const replica of this.#replicasOf(site)) {
       try {
-        const { value } = await this.#ask(home, { kind: 'get', site, key })
+        const { value } = await this.#ask(replica, { kind: 'get', site, key })
         isAnswered = true
         // A replica that is new may lack the value.
         if (value === undefined) continue
-        if (home !== this.#options.self) this.#copies.note(valueId(site, key), value)
+        if (replica !== this.#options.self) this.#copies.note(valueId(site, key), value)
         return value
       } catch (error) {
         if (!isFault(error)) throw error
@@ -207,7 +210,7 @@ export class ReplicatedValues {
     if (needsAll && fault !== undefined) throw fault
     if (isAnswered) return undefined
     this.#options.requireIntact?.(site)
-    if (!this.#isOwn(site)) throw fault ?? noHome(site)
+    if (!this.#isOwn(site)) throw fault ?? noReplica(site)
     return this.rankOf(site) < 0 ? this.#store.get(site, key) : undefined
   }
 
@@ -245,8 +248,8 @@ export class ReplicatedValues {
       const deleted = wanted.value === undefined && { expiresAt: this.#options.now() + deletionMs }
       const value: KeyedValue = [key, { ...wanted, ...deleted, version }]
       const expected = current?.version ?? 0
-      const { home, answer } = await this.#askFirst(site, { kind: 'swap', site, expected, value })
-      if (answer.isSwapped) return void (await this.#write(site, [value], home))
+      const { replica, answer } = await this.#askFirst(site, { kind: 'swap', site, expected, value })
+      if (answer.isSwapped) return void (await this.#write(site, [value], replica))
       const isAhead = current !== undefined && (answer.value?.version ?? 0) < current.version
       // A replica that is new, or was down, lacks the latest changes.
       if (isAhead && !this.#isOver(current!)) await this.#write(site, [[key, current!]])
@@ -257,7 +260,7 @@ export class ReplicatedValues {
 
   /** Returns this edge's rank among a site's replicas, or -1 if it is not one. */
   rankOf(site: string): number {
-    return this.#rankedHomesOf(site).indexOf(this.#options.self)
+    return this.#rankedReplicasOf(site).indexOf(this.#options.self)
   }
 
   /** Leaves deleted keys out. Fault net/unreachable. */
@@ -300,13 +303,13 @@ export class ReplicatedValues {
 
   /**
    * The owner of a site admitted `edges` until now. If none of them that stored the values is admitted any more, and
-   * this edge is a new replica, `copyToNewHomes` gets them from there.
+   * this edge is a new replica, `copyToNewReplicas` gets them from there.
    */
   admissionChanged(site: string, edges: readonly string[]): void {
-    this.#homes.delete(site)
-    const former = rendezvous(sharedNameOf(site), edges, homesMax)
+    this.#replicas.delete(site)
+    const former = rendezvous(sharedNameOf(site), edges, replicasMax)
     const admitted = this.#options.edgesOf(site)
-    if (this.rankOf(site) >= 0 && !former.some(home => admitted.includes(home)))
+    if (this.rankOf(site) >= 0 && !former.some(replica => admitted.includes(replica)))
       this.#former.add(site, former)
   }
 
@@ -317,26 +320,27 @@ export class ReplicatedValues {
 
   /** Whether another replica has received all that this edge stores of a site. */
   isShared(site: string): boolean {
-    return [...(this.#copiedTo.get(site) ?? [])].some(home => !this.#copying.has(valueId(site, home)))
+    return [...(this.#copiedTo.get(site) ?? [])].some(replica => !this.#copying.has(valueId(site, replica)))
   }
 
   /** Gives new replicas what this edge stores. Returns whether all of them have it. */
-  async copyToNewHomes(): Promise<boolean> {
+  async copyToNewReplicas(): Promise<boolean> {
     const { self } = this.#options
     let isComplete = await this.#former.copy()
     for (const site of this.#store.sites()) {
       if (this.#options.isFormer?.(site)) continue
-      const homes = this.#homesOf(site)
+      const replicas = this.#replicasOf(site)
       // Its edges are not known yet.
-      if (homes.length === 0) isComplete = false
+      if (replicas.length === 0) isComplete = false
       const copied = this.#copiedTo.get(site) ?? new Set()
       this.#copiedTo.set(site, copied)
-      for (const home of homes.filter(home => home !== self && !copied.has(home))) {
+      for (const replica of replicas.filter(replica => replica !== self && !copied.has(replica))) {
         // The mark comes first, so that a write that fails during the copy can remove it.
-        copied.add(home)
-        this.#copying.add(valueId(site, home))
-        if (await this.#copyTo(home, site).finally(() => this.#copying.delete(valueId(site, home)))) continue
-        copied.delete(home)
+        copied.add(replica)
+        this.#copying.add(valueId(site, replica))
+        if (await this.#copyTo(replica, site).finally(() => this.#copying.delete(valueId(site, replica))))
+          continue
+        copied.delete(replica)
         isComplete = false
       }
     }
@@ -344,37 +348,37 @@ export class ReplicatedValues {
   }
 
   /** Takes what the other replicas have, after damage. Returns false if none of them could give all its values. */
-  async copyFromHomes(site: string): Promise<boolean> {
-    const others = this.#rankedHomesOf(site).filter(home => home !== this.#options.self)
-    if (others.length === homesMax) return true
-    const copyFrom = async (home: string): Promise<true> => {
+  async copyFromReplicas(site: string): Promise<boolean> {
+    const others = this.#rankedReplicasOf(site).filter(replica => replica !== this.#options.self)
+    if (others.length === replicasMax) return true
+    const copyFrom = async (replica: string): Promise<true> => {
       for (let after: string | undefined = ''; after !== undefined; ) {
         const range = { prefix: '', after, countMax: copiedMax }
-        const { keys = [] }: Answer = await this.#ask(home, { kind: 'list', site, range })
+        const { keys = [] }: Answer = await this.#ask(replica, { kind: 'list', site, range })
         for (const { key } of keys) {
-          const { value } = await this.#ask(home, { kind: 'get', site, key })
+          const { value } = await this.#ask(replica, { kind: 'get', site, key })
           if (value !== undefined) await this.#store.put(site, key, value)
         }
         after = keys.length < copiedMax ? undefined : keys.at(-1)!.key
       }
       return true
     }
-    return (await Promise.all(others.map(home => copyFrom(home).catch(withoutFault)))).includes(true)
+    return (await Promise.all(others.map(replica => copyFrom(replica).catch(withoutFault)))).includes(true)
   }
 
-  async #copyTo(home: string, site: string): Promise<boolean> {
+  async #copyTo(replica: string, site: string): Promise<boolean> {
     const store = this.#store
     try {
       for (let after: string | undefined = ''; after !== undefined; ) {
         const keys = await store.list(site, { prefix: '', after, countMax: copiedMax })
         const range = { prefix: '', after, countMax: 2 * copiedMax }
-        const { keys: theirs = [] } = await this.#ask(home, { kind: 'list', site, range })
+        const { keys: theirs = [] } = await this.#ask(replica, { kind: 'list', site, range })
         const versions = new Map(theirs.map(({ key, version }) => [key, version]))
         for (const { key, version } of keys) {
           // Replicas merge secrets, so a copy with a lower version may have something new.
           const isLacking = isSpaceOf('secrets', site) || (versions.get(key) ?? -1) < version
           const value = isLacking ? await store.get(site, key) : undefined
-          if (value !== undefined) await this.#ask(home, { kind: 'put', site, values: [[key, value]] })
+          if (value !== undefined) await this.#ask(replica, { kind: 'put', site, values: [[key, value]] })
         }
         after = keys.length < copiedMax ? undefined : keys.at(-1)?.key
       }
@@ -400,29 +404,33 @@ export class ReplicatedValues {
   }
 
   /** Asks the first replica that answers. The order is the same on all edges that reach the same replicas. */
-  async #askFirst(site: string, question: Question): Promise<{ home: string; answer: Answer }> {
+  async #askFirst(site: string, question: Question): Promise<{ replica: string; answer: Answer }> {
     let fault: unknown
-    const ranked = this.#rankedHomesOf(site)
-    const isSilent = (home: string): number => Number(this.#isSilent(home))
+    const ranked = this.#rankedReplicasOf(site)
+    const isSilent = (replica: string): number => Number(this.#isSilent(replica))
     const order = this.#silentUntil.size === 0 ? ranked : ranked.toSorted((a, b) => isSilent(a) - isSilent(b))
-    for (const home of order) {
+    for (const replica of order) {
       try {
-        return { home, answer: await this.#ask(home, question) }
+        return { replica, answer: await this.#ask(replica, question) }
       } catch (error) {
         if (!isFault(error, 'net/unreachable')) throw error
         fault = error
       }
     }
-    return { home: this.#options.self, answer: await this.#replaceHomes(site, question, fault) }
+    return { replica: this.#options.self, answer: await this.#replaceReplicas(site, question, fault) }
   }
 
   /** Returns the answers of all replicas that answer. If none does, it throws the fault of one. */
   async #askAll(site: string, question: Question, except?: string): Promise<Answer[]> {
-    const homes = this.#homesOf(site).filter(home => home !== except)
-    if (homes.length === 0 && except !== undefined) return []
+    const replicas = this.#replicasOf(site).filter(replica => replica !== except)
+    if (replicas.length === 0 && except !== undefined) return []
     // Silent replicas are asked too, as they may have come back, but nobody waits for them again.
-    const silent = homes.filter(home => this.#isSilent(home)).map(home => this.#ask(home, question))
-    const awake = homes.filter(home => !this.#isSilent(home)).map(home => this.#ask(home, question))
+    const silent = replicas
+      .filter(replica => this.#isSilent(replica))
+      .map(replica => this.#ask(replica, question))
+    const awake = replicas
+      .filter(replica => !this.#isSilent(replica))
+      .map(replica => this.#ask(replica, question))
     const late = Promise.allSettled(silent)
     let outcomes = await Promise.allSettled(awake)
     if (except === undefined && !outcomes.some(({ status }) => status === 'fulfilled'))
@@ -432,13 +440,14 @@ export class ReplicatedValues {
     const bug = errors.find(error => !isFault(error) || error.code === 'store/full')
     if (bug !== undefined) throw bug
     if (answers.length > 0 || except !== undefined) return answers
-    return [await this.#replaceHomes(site, question, errors[0])]
+    return [await this.#replaceReplicas(site, question, errors[0])]
   }
 
   /** Answers from the store of this edge because no replica answers. Throws `fault` if it cannot take their place. */
-  async #replaceHomes(site: string, question: Question, fault: unknown): Promise<Answer> {
+  async #replaceReplicas(site: string, question: Question, fault: unknown): Promise<Answer> {
     // A version goes live as soon as its key is confirmed, and edges look for that key only at the replicas.
-    if (storesCodeKey(question) || !this.#isOwn(site) || this.rankOf(site) >= 0) throw fault ?? noHome(site)
+    if (storesCodeKey(question) || !this.#isOwn(site) || this.rankOf(site) >= 0)
+      throw fault ?? noReplica(site)
     const answer = await answerFrom(this.#store, question)
     if (question.kind === 'put' || question.kind === 'swap') this.#copyAgain(site)
     return answer
@@ -454,37 +463,37 @@ export class ReplicatedValues {
     return this.#options.edgesOf(site).includes(this.#options.self)
   }
 
-  async #ask(home: string, question: Question): Promise<Answer> {
+  async #ask(replica: string, question: Question): Promise<Answer> {
     const { self, ask, now } = this.#options
-    if (home === self) return this.answer(question)
+    if (replica === self) return this.answer(question)
     try {
-      const answer = await ask(home, question)
-      this.#silentUntil.delete(home)
+      const answer = await ask(replica, question)
+      this.#silentUntil.delete(replica)
       return answer
     } catch (error) {
       if (!isFault(error, 'net/unreachable')) throw error
-      this.#silentUntil.set(home, now() + silentMs)
+      this.#silentUntil.set(replica, now() + silentMs)
       const { kind, site } = question
-      if (kind === 'put' && (this.#copiedTo.get(site)?.delete(home) ?? this.rankOf(site) >= 0))
+      if (kind === 'put' && (this.#copiedTo.get(site)?.delete(replica) ?? this.rankOf(site) >= 0))
         this.#options.onReplaced?.()
       throw error
     }
   }
 
   /** Orders the replicas: this one (no round trip), then by distance, with unresponsive ones last. */
-  #homesOf(site: string): string[] {
+  #replicasOf(site: string): string[] {
     const { self, rttMs } = this.#options
     const silentRank = 1e9
-    const rank = (home: string): number => {
-      if (home === self) return -1
-      const distance = rttMs?.(home) ?? 0
-      return this.#isSilent(home) ? silentRank + distance : distance
+    const rank = (replica: string): number => {
+      if (replica === self) return -1
+      const distance = rttMs?.(replica) ?? 0
+      return this.#isSilent(replica) ? silentRank + distance : distance
     }
-    return this.#rankedHomesOf(site).toSorted((a, b) => rank(a) - rank(b))
+    return this.#rankedReplicasOf(site).toSorted((a, b) => rank(a) - rank(b))
   }
 
-  #isSilent(home: string): boolean {
-    return this.#isAhead(this.#silentUntil.get(home) ?? 0, silentMs)
+  #isSilent(replica: string): boolean {
+    return this.#isAhead(this.#silentUntil.get(replica) ?? 0, silentMs)
   }
 
   /** Whether a deadline that was set `spanMs` ahead is still to come. It is over if the clock was set back since. */
@@ -503,18 +512,18 @@ export class ReplicatedValues {
   }
 
   /** All edges agree on this order. It is computed once a second, because it takes a hash for each edge. */
-  #rankedHomesOf(site: string): readonly string[] {
+  #rankedReplicasOf(site: string): readonly string[] {
     const { edgesOf, stores, now } = this.#options
-    const known = this.#homes.get(site)
-    if (known !== undefined && this.#isAhead(known.untilAt, homesMs)) return known.homes
+    const known = this.#replicas.get(site)
+    if (known !== undefined && this.#isAhead(known.untilAt, replicasMs)) return known.replicas
     const edges = edgesOf(site)
     const storing = edges.filter(edge => stores?.(edge, site) ?? true)
-    const homes = rendezvous(sharedNameOf(site), storing.length > 0 ? storing : edges, homesMax)
+    const replicas = rendezvous(sharedNameOf(site), storing.length > 0 ? storing : edges, replicasMax)
     // An edge that is no longer a replica misses all further writes.
     const copied = this.#copiedTo.get(site)
-    for (const edge of copied ?? []) if (!homes.includes(edge)) copied!.delete(edge)
-    this.#homes.set(site, { homes, untilAt: now() + homesMs })
-    return homes
+    for (const edge of copied ?? []) if (!replicas.includes(edge)) copied!.delete(edge)
+    this.#replicas.set(site, { replicas, untilAt: now() + replicasMs })
+    return replicas
   }
 
   /** A version counts microseconds, so that two writes of one edge never have the same one. */
@@ -527,4 +536,5 @@ export class ReplicatedValues {
 
 const storesCodeKey = ({ kind, site }: Question): boolean => kind === 'put' && isSpaceOf('code-keys', site)
 
-const noHome = (site: string): Fault => new Fault('net/unreachable', `no edge stores the values of ${site}`)
+const noReplica = (site: string): Fault =>
+  new Fault('net/unreachable', `no edge stores the values of ${site}`)

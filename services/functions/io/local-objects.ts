@@ -40,7 +40,7 @@ export function openLocalObjects(
       keys: keysOf(space),
       edges: {
         self,
-        homesMax: 1,
+        replicasMax: 1,
         ranked: () => [self],
         live: () => [self],
         sources: () => [],

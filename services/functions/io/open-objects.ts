@@ -56,7 +56,7 @@ export async function openObjects(
     const label = labelOfSpace(space)
     return {
       self: peers.self,
-      homesMax: Math.max(2, settings['content.replicas']),
+      replicasMax: Math.max(2, settings['content.replicas']),
       ranked: () => edgesOf(space).live.filter(peer => peers.storesValuesOf(peer, label)),
       live: () => edgesOf(space).live,
       sources() {

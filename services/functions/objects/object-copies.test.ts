@@ -54,7 +54,7 @@ async function openNetwork(names: string) {
       },
       secretBytes: randomBytes,
       edges: {
-        ...{ self, homesMax: 3, ranked, live: ranked, sources: ranked, copies: () => 2 },
+        ...{ self, replicasMax: 3, ranked, live: ranked, sources: ranked, copies: () => 2 },
         ask: (peer, request) => reach(peer).copies.answer(request, self),
         download: async (peer, cid): Promise<Uint8Array> =>
           (await reach(peer).disk.store.get(cid)) ?? Promise.reject(new Fault('content/missing', 'no block')),

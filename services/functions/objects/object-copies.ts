@@ -36,7 +36,7 @@ export type CopyReply = Infer<typeof copyReply>
 
 export interface SiteEdges {
   readonly self: string
-  readonly homesMax: number
+  readonly replicasMax: number
   /** Returns the live edges that may store the objects, in the order of their rank. */
   ranked(): readonly string[]
   /** Returns the live edges of the site, also those that take no more data. */
@@ -80,7 +80,7 @@ export class ObjectCopies implements ObjectSpace {
   readonly date: () => number
   readonly #options: CopiesOptions
   readonly #keeper: PartKeeper
-  #homes = ''
+  #replicas = ''
   /** The first review also pins the parts again that a damaged or restored list lacks. */
   #reviewAt = -never
   #reviewedAt = -never
@@ -126,7 +126,7 @@ export class ObjectCopies implements ObjectSpace {
 
   /** Whether objects could be lost with this edge. */
   get isUnshared(): boolean {
-    return !this.#keeper.isEmpty && !(this.#isShared && this.#homes === `${this.#homesNow()}`)
+    return !this.#keeper.isEmpty && !(this.#isShared && this.#replicas === `${this.#replicasNow()}`)
   }
 
   async write({ size, chunks }: Content): Promise<Part> {
@@ -173,23 +173,23 @@ export class ObjectCopies implements ObjectSpace {
     if (this.#isBusy) return
     this.#isBusy = true
     try {
-      const homes = this.#homesNow()
-      if ((`${homes}` !== this.#homes || this.#wantedAt === never) && !this.#keeper.isEmpty) {
+      const replicas = this.#replicasNow()
+      if ((`${replicas}` !== this.#replicas || this.#wantedAt === never) && !this.#keeper.isEmpty) {
         this.#wantedAt = this.now()
         this.#isShared = false
       }
-      this.#homes = `${homes}`
-      const isHome = homes.includes(this.#options.edges.self)
-      if (this.now() >= this.#wantedAt) await this.#askHomes(homes, isHome)
-      if (isHome && this.now() >= this.#reviewAt) await this.#review()
+      this.#replicas = `${replicas}`
+      const isReplica = replicas.includes(this.#options.edges.self)
+      if (this.now() >= this.#wantedAt) await this.#askReplicas(replicas, isReplica)
+      if (isReplica && this.now() >= this.#reviewAt) await this.#review()
     } finally {
       this.#isBusy = false
     }
   }
 
-  #homesNow(): readonly string[] {
-    const { ranked, homesMax } = this.#options.edges
-    return ranked().slice(0, homesMax)
+  #replicasNow(): readonly string[] {
+    const { ranked, replicasMax } = this.#options.edges
+    return ranked().slice(0, replicasMax)
   }
 
   #reviewSoon(): void {
@@ -208,25 +208,25 @@ export class ObjectCopies implements ObjectSpace {
   }
 
   /** Replicas always outrank the others, so two edges never rely on each other. */
-  async #askHomes(homes: readonly string[], isHome: boolean): Promise<void> {
+  async #askReplicas(replicas: readonly string[], isReplica: boolean): Promise<void> {
     const { self, ask } = this.#options.edges
     const wantedAt = this.#wantedAt
     this.#wantedAt = never
     const request = { kind: 'review', ageMsMax: Math.floor(this.now() - wantedAt) } as const
-    const asking = homes.map(async peer => {
+    const asking = replicas.map(async peer => {
       const reply = await (peer === self ? this.answer(request, self) : ask(peer, request)).catch(
         withoutFault,
       )
       this.#isShared ||= peer !== self && reply?.state === 'done'
       return reply?.state === 'done'
     })
-    const isDone = (await Promise.all(asking)).every(Boolean) && homes.length > 0
+    const isDone = (await Promise.all(asking)).every(Boolean) && replicas.length > 0
     if (!isDone) return void (this.#wantedAt = wantedAt)
-    if (!isHome && homes.length >= this.#options.edges.copies()) {
+    if (!isReplica && replicas.length >= this.#options.edges.copies()) {
       this.#completeAt = -never
       await this.#keeper.releaseCopied(wantedAt)
     }
-    const restMs = this.#keeper.isEmpty ? never : isHome ? reviewMsMax : graceMs
+    const restMs = this.#keeper.isEmpty ? never : isReplica ? reviewMsMax : graceMs
     this.#wantedAt = Math.min(this.#wantedAt, this.now() + restMs)
   }
 
@@ -244,10 +244,10 @@ export class ObjectCopies implements ObjectSpace {
       }
       throw new Fault('net/unreachable', 'the copy took too long')
     }
-    const spares = edges.ranked().slice(edges.homesMax, edges.homesMax + sparesMax)
+    const spares = edges.ranked().slice(edges.replicasMax, edges.replicasMax + sparesMax)
     const isAlone = edges.live().every(peer => peer === edges.self)
     let why = isAlone ? 'the other edges do not answer' : 'the other edges have full disks or are offline'
-    for (const group of [this.#homesNow(), ...spares.map(peer => [peer])]) {
+    for (const group of [this.#replicasNow(), ...spares.map(peer => [peer])]) {
       try {
         return await Promise.any(group.filter(peer => peer !== edges.self).map(copyTo))
       } catch (all) {
