@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { applicationOrigin } from '../../edge/sites/redirects.ts'
-import { type FurtherEntrance, isApplicationName } from '../../services/hosting/application.ts'
+import { type FurtherIngress, isApplicationName } from '../../services/hosting/application.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { Network } from '../network-profile.ts'
 import { RuleFiles } from '../proxy/origin-settings.ts'
@@ -11,7 +11,7 @@ import { liveVersion } from '../publish/follow-source.ts'
 import { deniedByTeam, publishingRefusal, readRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
-export interface EntranceSite extends FurtherEntrance {
+export interface AppIngressSite extends FurtherIngress {
   readonly site: string
   /** Undefined if the site already points to the ingress. The site is then kept, as its owner may have added rules. */
   readonly files: ReadonlyMap<string, string> | undefined
@@ -35,14 +35,14 @@ export function hasAccessRules(name: string, proxyText = '{}'): boolean {
 }
 
 /** `owner` will own the application. Faults: config/invalid, name/taken, access/denied, and those of the chain. */
-export async function findEntranceSites(
+export async function findIngressSites(
   { edges }: Network,
   chain: OpenChain,
   { name, owner, account }: Readonly<Record<'name' | 'owner' | 'account', string>>,
-  entrances: readonly FurtherEntrance[],
-): Promise<EntranceSite[]> {
+  entrances: readonly FurtherIngress[],
+): Promise<AppIngressSite[]> {
   using blocks = readBlocksFrom(edges, chain)
-  const sites: EntranceSite[] = []
+  const sites: AppIngressSite[] = []
   for (const entrance of entrances) {
     const site = `${name}-${entrance.name}`
     const target = `${entrance.name}.${name}`

@@ -44,7 +44,7 @@ import { openChainOf, type SessionOptions } from '../publish/publication-session
 import { publishFolder } from '../publish/publish.ts'
 import { refuseEarly } from '../refuse-early.ts'
 import { labelOf } from '../signed-request.ts'
-import { type EntranceSite, findEntranceSites, hasAccessRules, siteFilesOf } from './application-sites.ts'
+import { type AppIngressSite, findIngressSites, hasAccessRules, siteFilesOf } from './application-sites.ts'
 import { awaitApplication, type RunningApplication } from './await-application.ts'
 import {
   chooseMachines,
@@ -202,7 +202,7 @@ class Deployment {
   }
 
   /** `owner` owns the name once it is published. A deploy key publishes for somebody else. */
-  async #readNames(): Promise<{ owner: string; sites: readonly EntranceSite[] }> {
+  async #readNames(): Promise<{ owner: string; sites: readonly AppIngressSite[] }> {
     const { name, network, project } = this.#request
     await using chain = await openChainOf(this.#request, network.edges)
     const record = await readName(chain.reader, chain.addresses, name)
@@ -212,7 +212,7 @@ class Deployment {
     const address = (await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address
     const account = address.toLowerCase()
     const owner = isOwned ? record.owner : account
-    return { owner, sites: await findEntranceSites(network, chain, { name, owner, account }, entrances) }
+    return { owner, sites: await findIngressSites(network, chain, { name, owner, account }, entrances) }
   }
 
   #refuseLostVolumes(described: Application): void {
@@ -261,7 +261,7 @@ class Deployment {
     { isGuarded }: Application,
     services: readonly FullService[],
     machines: readonly Machine[],
-    sites: readonly EntranceSite[],
+    sites: readonly AppIngressSite[],
   ): void {
     const { project, name } = this.#request
     for (const note of limitNotes(project.compose, services, machines)) this.#remark('note', note)
@@ -315,7 +315,7 @@ class Deployment {
     }
   }
 
-  async #publish(folder: string, application: Application, sites: readonly EntranceSite[]): Promise<void> {
+  async #publish(folder: string, application: Application, sites: readonly AppIngressSite[]): Promise<void> {
     const request = this.#request
     const text = JSON.stringify(application)
     parseApplication(text)

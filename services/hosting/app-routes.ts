@@ -5,7 +5,7 @@ import type { ApplicationRule, Peers } from '../host.ts'
 import { type Application, volumesOf } from './application.ts'
 import type { FindApplication } from './applications.ts'
 import type { CallerCheck } from './callers.ts'
-import { entranceSocket, splitTarget } from './entrance-socket.ts'
+import { ingressSocket, splitTarget } from './ingress-socket.ts'
 import type { InstanceStates } from './instance-states.ts'
 import type { InstanceState } from './placement.ts'
 
@@ -76,7 +76,7 @@ function machinesOf(
   }
   return application.machines.map(peer => ({
     peer,
-    socket: peer === peers.self ? entranceSocket(socketOf(name) ?? '/nonexistent', entrance) : undefined,
+    socket: peer === peers.self ? ingressSocket(socketOf(name) ?? '/nonexistent', entrance) : undefined,
     state: stateAt(peer),
     rttMs: peer === peers.self ? 0 : peers.rttMs(peer),
     weight: Math.max(0.1, 1 - (states.answerOf(name, peer)?.load ?? 0)),

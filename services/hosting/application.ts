@@ -21,7 +21,7 @@ export interface Application {
   /** Port that serves requests. `health` is a path; without one, an open port counts as healthy. */
   readonly entrance: { readonly port: number; readonly health: string }
   /** Ingresses for rules such as `app:admin.shop`. */
-  readonly furtherEntrances?: readonly FurtherEntrance[]
+  readonly furtherEntrances?: readonly FurtherIngress[]
   /** Whether it was deployed with access rules. Edges of release 0.4.0 then refuse the sites of other owners. */
   readonly isGuarded?: boolean
   /** Sites and applications of the same owner or team that may bypass its access rules (callers.ts). */
@@ -40,7 +40,7 @@ export interface Application {
   readonly serviceKeys?: Readonly<Record<string, string>>
 }
 
-export interface FurtherEntrance {
+export interface FurtherIngress {
   readonly name: string
   readonly service: string
   readonly port: number
@@ -88,7 +88,7 @@ export const sparesMax = 8
 const machinesMax = countMax + sparesMax
 export const servicesMax = 32
 export const volumesMax = 32
-export const furtherEntrancesMax = 8
+export const furtherIngressesMax = 8
 export const callersMax = 100
 /** Limit of release 0.3.0 on services, and on volumes. */
 const earlierPartsMax = 8
@@ -103,7 +103,7 @@ export const serviceNamePattern = /^[a-z0-9][a-z0-9_.-]{0,39}$/
 const imagePattern = /^(oci|oci-archive|docker-archive):images\/[a-z0-9_-][a-z0-9_.-]{0,60}$/
 export const folderPattern = /^(?!.*\/\.\.(\/|$))\/[\w./-]{1,200}$/
 export const volumePattern = /^[a-z0-9][a-z0-9_-]{0,39}$/
-export const entranceNamePattern = /^[a-z0-9](?:[a-z0-9-]{0,28}[a-z0-9])?$/
+export const ingressNamePattern = /^[a-z0-9](?:[a-z0-9-]{0,28}[a-z0-9])?$/
 export const healthPattern = /^(\/[!-~]{0,200})?$/
 
 /** Fault bytes/malformed names the first field that is not valid. */
@@ -152,13 +152,13 @@ function problemOf(value: Application): string | undefined {
   if (new Set(services.map(({ name }) => name)).size < services.length)
     return 'two services have the same name'
   const { furtherEntrances: further = [] } = value
-  const isEntrance = ({ name, service, port }: FurtherEntrance): boolean =>
+  const isEntrance = ({ name, service, port }: FurtherIngress): boolean =>
     isText(name) &&
-    entranceNamePattern.test(name) &&
+    ingressNamePattern.test(name) &&
     services.some(one => one.name === service) &&
     isWhole(port, 1, 65_535)
   const names = new Set(further.map(({ name }) => name))
-  if (further.length > furtherEntrancesMax || names.size < further.length || !further.every(isEntrance))
+  if (further.length > furtherIngressesMax || names.size < further.length || !further.every(isEntrance))
     return '"furtherEntrances" is not valid'
   if (volumes.length > volumesMax) return `there can be at most ${volumesMax} volumes`
   if (volumes.length > 0 && count > 1) return 'an application with volumes runs on one machine at a time'

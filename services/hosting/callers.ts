@@ -10,7 +10,7 @@ import { parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import type { HostedSites } from '../host.ts'
 import type { SiteFiles } from '../site-files.ts'
 import type { Application } from './application.ts'
-import { splitTarget } from './entrance-socket.ts'
+import { splitTarget } from './ingress-socket.ts'
 
 /** Returns why `site` may not reach `target`, which is `NAME` or `INGRESS.NAME`. */
 export type CallerCheck = (

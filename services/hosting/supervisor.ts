@@ -5,7 +5,7 @@ import type { ServiceExit, ServiceOrder, ServiceState } from '../../base/api/hos
 import { isFault } from '../../base/fault.ts'
 import { type Service, volumesOf } from './application.ts'
 import { ContainerHealth } from './container-health.ts'
-import { EntranceHealth, type Probe } from './entrance-health.ts'
+import { AppIngressHealth, type Probe } from './ingress-health.ts'
 import type { HealthCheck } from './sealed-services.ts'
 import {
   type Dependency,
@@ -67,7 +67,7 @@ export class Supervisor {
   readonly #containers: Containers
   readonly #now: () => number
   #owner: Owner | undefined
-  #entrance = new EntranceHealth()
+  #entrance = new AppIngressHealth()
   #isProbing = false
   /** Time since which the port has been closed, also across crashes of its program. */
   #closedAt: number | undefined
@@ -107,7 +107,7 @@ export class Supervisor {
     if (this.#owner === undefined || this.#isPaused) return
     this.#obey(false)
     for (const program of this.#all) if (program.isRunning) this.#watch(program)
-    this.#watchEntrance()
+    this.#watchIngress()
     this.#step()
     const isUp = (one: Program): boolean => one.isHealthy && this.#now() >= one.startedAt + settleMs
     this.isReady ||=
@@ -139,7 +139,7 @@ export class Supervisor {
       this.#healthPath = next.healthPath
       this.#minutesToOpen = minutesToOpen(next.services)
       // The version may name another port of a program that goes on.
-      this.#entrance = Object.assign(new EntranceHealth(), { isAnswering: this.#entrance.isAnswering })
+      this.#entrance = Object.assign(new AppIngressHealth(), { isAnswering: this.#entrance.isAnswering })
       this.#closedAt = undefined
     } finally {
       this.#isPaused = false
@@ -341,7 +341,7 @@ export class Supervisor {
     program.isAdopted = false
     program.startedAt = this.#now()
     program.health = health && new ContainerHealth(health, this.#now())
-    if (isEntrance) this.#resetEntrance(program)
+    if (isEntrance) this.#resetIngress(program)
   }
 
   async #end(program: Program): Promise<void> {
@@ -354,7 +354,7 @@ export class Supervisor {
     program.isCompleted = false
     program.phase = 'waiting'
     if (!service.isEntrance) return
-    this.#resetEntrance(program)
+    this.#resetIngress(program)
     this.#closedAt = undefined
   }
 
@@ -362,14 +362,14 @@ export class Supervisor {
     program.ended(isSuccess, this.#now())
     program.lastEnding = ending
     this.#owner?.onExit({ service: program.service.name, ...ending })
-    if (program.service.isEntrance) this.#resetEntrance(program)
+    if (program.service.isEntrance) this.#resetIngress(program)
   }
 
   /** While another ingress runs, visitors go on until the next check fails. */
-  #resetEntrance(changed: Program): void {
+  #resetIngress(changed: Program): void {
     const isAnswering =
       this.#entrance.isAnswering && this.#entrances.some(one => one !== changed && one.isRunning)
-    this.#entrance = Object.assign(new EntranceHealth(), { isAnswering })
+    this.#entrance = Object.assign(new AppIngressHealth(), { isAnswering })
   }
 
   #watch(program: Program): void {
@@ -395,7 +395,7 @@ export class Supervisor {
     })
   }
 
-  #watchEntrance(): void {
+  #watchIngress(): void {
     const entrance = this.#entrance
     const askedAt = this.#now()
     if (entrance.hasAnswered && askedAt >= (entrance.silentAt ?? askedAt) + silentMs) {

@@ -1,7 +1,7 @@
 // Containers in memory for the tests of supervision. Each program follows a script on a virtual clock.
 
 import type { Clock } from '../../base/io/clock.ts'
-import type { Probe } from './entrance-health.ts'
+import type { Probe } from './ingress-health.ts'
 import type { HealthCheck } from './sealed-services.ts'
 import type { Containers, Exit } from './supervisor.ts'
 

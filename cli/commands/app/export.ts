@@ -36,7 +36,7 @@ export async function exportedText(file: string, name: string, options: ExportOp
     throw new Fault('input/invalid', `${JSON.stringify(name)} is not a valid name: use a-z, 0-9 and "-"`)
   const project = await readProject(file)
   for (const note of project.compose.notes) printWarning(note)
-  const compose = withOneEntrance(project.compose)
+  const compose = withOneIngress(project.compose)
   if (compose.furtherEntrances.length > 0)
     printWarning('x-inxt.entrances: the objects have the main ingress only')
   const { entrance, count, architecture, insertedValues } = compose
@@ -73,7 +73,7 @@ export async function exportedText(file: string, name: string, options: ExportOp
 }
 
 /** An edge tries each service if the file does not say which one has the port. A Service of a cluster cannot. */
-function withOneEntrance(compose: ComposeApplication): ComposeApplication {
+function withOneIngress(compose: ComposeApplication): ComposeApplication {
   const { services } = compose
   if (services.filter(one => one.isEntrance).length === 1) return compose
   const needed = services.flatMap(({ waitsFor }) => waitsFor.map(({ service }) => service))

@@ -4,9 +4,9 @@
 // are listed at once.
 
 import { Fault } from '../../../base/fault.ts'
-import { type Application, type FurtherEntrance, servicesMax, volumesMax, volumesOf } from '../application.ts'
-import { findEntrance, findFurtherEntrances } from './compose-entrance.ts'
+import { type Application, type FurtherIngress, servicesMax, volumesMax, volumesOf } from '../application.ts'
 import { ignoredKeys } from './compose-ignored.ts'
+import { findFurtherIngresses, findIngress } from './compose-ingress.ts'
 import { type FolderUse, readOptions } from './compose-options.ts'
 import { ComposeProject, type ProjectFiles } from './compose-project.ts'
 import { type ComposeService, replicasOf, ServiceReader } from './compose-service.ts'
@@ -15,7 +15,7 @@ import { entriesOf, isObject, tableOf, textOf } from './compose-values.ts'
 export interface ComposeApplication
   extends Pick<Application, 'count' | 'waitForCopy' | 'countMax' | 'entrance' | 'callers'> {
   readonly services: readonly ComposeService[]
-  readonly furtherEntrances: readonly FurtherEntrance[]
+  readonly furtherEntrances: readonly FurtherIngress[]
   /** Says what becomes of writable folders, by their paths as the file has them. */
   readonly folders: ReadonlyMap<string, FolderUse>
   /** Limit per machine and month. */
@@ -54,8 +54,8 @@ export function readCompose(
   const services = active.map(([name, service]) => new ServiceReader(project, name, tableOf(service)).read())
   const { count, mostCount, ...options } = readOptions(root['x-inxt'], problems)
   const { priceMaxInxt, countries, bytesPerS, hasPrivateImages, waitForCopy } = options
-  const furtherEntrances = findFurtherEntrances(services, options.entrances, project)
-  const { service: front, ...entrance } = findEntrance(services, options, furtherEntrances, project)
+  const furtherEntrances = findFurtherIngresses(services, options.entrances, project)
+  const { service: front, ...entrance } = findIngress(services, options, furtherEntrances, project)
   const architecture = findArchitecture(
     active.map(([, service]) => service),
     problems,

@@ -3,9 +3,9 @@
 import {
   callersMax,
   countMax,
-  entranceNamePattern,
-  furtherEntrancesMax,
+  furtherIngressesMax,
   healthPattern,
+  ingressNamePattern,
   isApplicationName,
   waitsForCopy,
 } from '../application.ts'
@@ -73,10 +73,10 @@ export function readOptions(value: unknown, problems: string[]) {
   check(
     'entrances',
     isObject(options['entrances']) &&
-      entrances.every(({ name, service }) => entranceNamePattern.test(name) && service !== ''),
+      entrances.every(({ name, service }) => ingressNamePattern.test(name) && service !== ''),
     'short names of a-z, 0-9 and "-", each with a service or service:port, such as { admin: "web:9000" }',
   )
-  check('entrances', entrances.length <= furtherEntrancesMax, `at most ${furtherEntrancesMax}`)
+  check('entrances', entrances.length <= furtherIngressesMax, `at most ${furtherIngressesMax}`)
   const callers = listOf(options['callers'])
   check(
     'callers',

@@ -15,7 +15,7 @@ import type { OriginRequest } from '../../../edge/proxy/origin-messages.ts'
 import type { ApplicationRule } from '../../host.ts'
 import { createAppRoutes, type RouteSources } from '../app-routes.ts'
 import type { Application } from '../application.ts'
-import { entranceSocket } from '../entrance-socket.ts'
+import { ingressSocket } from '../ingress-socket.ts'
 import type { InstanceState } from '../placement.ts'
 import type { AppOriginOptions } from './app-origin.ts'
 import { holdResponses } from './hold-responses.ts'
@@ -147,7 +147,7 @@ const onThisMachine: Sources = {
 
 test('a further ingress has its own socket, and a refused caller does not reach it', async t => {
   const admin = createServer((_, response) => response.end('admin'))
-  await once(admin.listen(entranceSocket(socket, 'admin')), 'listening')
+  await once(admin.listen(ingressSocket(socket, 'admin')), 'listening')
   t.after(() => admin.close())
   const ask = async (target: string, site: string): Promise<string> => {
     const origin = await inWorker(t, ruleFor(target, site), onThisMachine)

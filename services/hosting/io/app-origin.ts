@@ -10,7 +10,7 @@ import { cancellationOf } from '../../../edge/semantics/cancellation.ts'
 import { bandsOf, inProportion } from '../../../resolver/selection/distance-bands.ts'
 import type { ApplicationRule } from '../../host.ts'
 import type { AppMachine, FindRoute } from '../app-routes.ts'
-import { splitTarget } from '../entrance-socket.ts'
+import { splitTarget } from '../ingress-socket.ts'
 import type { InstanceState } from '../placement.ts'
 
 export interface AppOriginOptions {

@@ -11,7 +11,7 @@ import { serve } from '../../../edge/serve-route.ts'
 import type { Host, Peers } from '../../host.ts'
 import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
 import { acceptConnection } from '../../io/secure-socket.ts'
-import { entranceSocket, splitTarget } from '../entrance-socket.ts'
+import { ingressSocket, splitTarget } from '../ingress-socket.ts'
 
 export interface ChannelHost extends Pick<Host, 'date'> {
   readonly peers: Pick<Peers, 'self' | 'members' | 'channel' | 'sign' | 'verify' | 'seal' | 'open'>
@@ -51,7 +51,7 @@ export function acceptApplicationStreams(
     const path = local()?.socketOf(name)
     if (path === undefined) throw new Fault('app/failed', `${name} is not running here`)
     return stream => {
-      const application = connectLocally(entranceSocket(path, entrance))
+      const application = connectLocally(ingressSocket(path, entrance))
       stream.pipe(application).pipe(stream)
       stream.on('data', () => local()?.visited(name, from)).on('close', () => application.destroy())
       application.on('error', () => stream.destroy())

@@ -10,7 +10,7 @@ import { delay } from '../../../base/io/clock.ts'
 import { poll } from '../../../base/io/poll.ts'
 import type { Instance } from '../deployment.ts'
 import type { Launch } from '../engine.ts'
-import { EntranceHealth } from '../entrance-health.ts'
+import { AppIngressHealth } from '../ingress-health.ts'
 import { type ApplicationObjects, volumePodName } from '../kubernetes/application-objects.ts'
 import { idOf } from '../kubernetes/object-names.ts'
 import { containerOf, podOf, Rollout } from '../kubernetes/rollout.ts'
@@ -19,7 +19,7 @@ import { type ClusterApi, ClusterFault, pathOf } from './cluster-api.ts'
 import type { Execution } from './cluster-command.ts'
 import { ClusterLogs } from './cluster-logs.ts'
 import type { ClusterNamespace } from './cluster-namespace.ts'
-import { probeEntrance, slowMs } from './entrance-check.ts'
+import { probeIngress, slowMs } from './ingress-check.ts'
 import { connectToFirst, passOn } from './pass-on.ts'
 
 export interface ClusterInstanceOptions extends Launch {
@@ -61,7 +61,7 @@ export class ClusterInstance implements Instance {
   #clusterProblem = ''
   #warning = ''
   #failure = ''
-  #health = new EntranceHealth()
+  #health = new AppIngressHealth()
   #load = 0
 
   constructor(options: ClusterInstanceOptions) {
@@ -81,7 +81,7 @@ export class ClusterInstance implements Instance {
     void this.#repeat(turnMs, () => this.#exclusively('', () => this.#turn()))
     void this.#repeat(
       () => intervalMs,
-      () => this.#checkEntrance(),
+      () => this.#checkIngress(),
     )
   }
 
@@ -137,7 +137,7 @@ export class ClusterInstance implements Instance {
       if (this.#stopped.signal.aborted) throw new Fault('app/failed', 'the application has been stopped')
       this.#rollout = new Rollout(services)
       this.#due.clear()
-      this.#health = new EntranceHealth()
+      this.#health = new AppIngressHealth()
       this.#options.onStopping?.()
       try {
         await namespace.endPods()
@@ -204,7 +204,7 @@ export class ClusterInstance implements Instance {
     this.#failure = this.#rollout.failure
   }
 
-  async #checkEntrance(): Promise<void> {
+  async #checkIngress(): Promise<void> {
     const { deployment, now } = this.#options
     const rollout = this.#rollout
     const askedAt = now()
@@ -213,7 +213,7 @@ export class ClusterInstance implements Instance {
     // The kubelet connects to the port for the pod's readiness, so the edge need not go on with it.
     const isKnown = path === '' && this.#health.isAnswering
     const isReady = this.#entrances().some(pod => containerOf(pod)?.ready)
-    const probe = isKnown && isReady ? 'well' : await probeEntrance(this.socket, path)
+    const probe = isKnown && isReady ? 'well' : await probeIngress(this.socket, path)
     if (rollout !== this.#rollout) return
     if (path !== '') this.#load = 0.8 * this.#load + (0.2 * (now() - askedAt)) / slowMs
     this.#health.add(probe, now())

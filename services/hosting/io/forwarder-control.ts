@@ -77,7 +77,7 @@ export class Forwarder implements Disposable {
     if (answer !== signals.ready) throw failure(answer)
   }
 
-  isEntranceOpen(): Promise<boolean> {
+  isIngressOpen(): Promise<boolean> {
     const socket = connect(join(this.folder, probeSocket)).setTimeout(probeMs, () => socket.destroy())
     socket.on('data', () => socket.destroy()).on('error', () => {})
     return new Promise(resolve => socket.on('close', () => resolve(socket.bytesRead > 0)))

@@ -1,7 +1,7 @@
 // Plans the network of an application: the names of its services, its ingresses, and its ways out.
 
 import type { Reports } from '../engine.ts'
-import { entranceSocket } from '../entrance-socket.ts'
+import { ingressSocket } from '../ingress-socket.ts'
 import { podAddresses } from '../pod-addresses.ts'
 import type { PodNetwork } from '../privileged/container-operations.ts'
 import type { Forwarding } from './forwarder-control.ts'
@@ -56,7 +56,7 @@ export function planNetwork(version: PodVersion, options: NetworkOptions): Netwo
       port: entrance.port,
     },
     ...furtherEntrances.map(({ name, service, port }) => ({
-      socket: entranceSocket(mainSocket, name),
+      socket: ingressSocket(mainSocket, name),
       addresses: services.filter(one => one.name === service).map(addressOf),
       port,
     })),

@@ -10,13 +10,13 @@ import { delay } from '../../../base/io/clock.ts'
 import { needsOf, volumesOf } from '../application.ts'
 import type { Deployment, Instance } from '../deployment.ts'
 import type { Reports, ServiceUsage } from '../engine.ts'
-import { entranceSocket } from '../entrance-socket.ts'
+import { ingressSocket } from '../ingress-socket.ts'
 import { type Container, containerOperations as operations } from '../privileged/container-operations.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
 import { type Definition, Supervisor } from '../supervisor.ts'
-import { probeEntrance, slowMs } from './entrance-check.ts'
 import { Forwarder } from './forwarder-control.ts'
 import { type Holding, holdResponses } from './hold-responses.ts'
+import { probeIngress, slowMs } from './ingress-check.ts'
 import { type Ask, PodContainers } from './pod-containers.ts'
 import { mainSocket, type NetworkOptions, planNetwork } from './pod-network.ts'
 import { containersOf, formatNote, type PodVersion } from './pod-version.ts'
@@ -76,8 +76,8 @@ export class PodInstance implements Instance {
         exitOf: service => containers.exitOf(service),
         passes: (service, check) => containers.passes(service, check),
         probe: async path => {
-          if (path !== '') return probeEntrance(this.#direct, path)
-          return (await this.#forwarder?.isEntranceOpen()) ? 'well' : 'closed'
+          if (path !== '') return probeIngress(this.#direct, path)
+          return (await this.#forwarder?.isIngressOpen()) ? 'well' : 'closed'
         },
       },
       options.now,
@@ -222,11 +222,7 @@ export class PodInstance implements Instance {
         const holding = { when, barrier: barrierOf(deployment.tenure) }
         for (const name of ['', ...(deployment.application.furtherEntrances ?? []).map(one => one.name)])
           held.defer(
-            await holdResponses(
-              entranceSocket(this.socket, name),
-              entranceSocket(this.#direct, name),
-              holding,
-            ),
+            await holdResponses(ingressSocket(this.socket, name), ingressSocket(this.#direct, name), holding),
           )
       } catch (error) {
         this.#forwarder?.[Symbol.dispose]()

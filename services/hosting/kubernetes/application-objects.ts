@@ -58,7 +58,7 @@ export class ApplicationObjects {
     this.#labels = { [labelNames.application]: name }
     const labels = { ...this.#labels, 'pod-security.kubernetes.io/enforce': 'baseline' }
     this.namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace, labels } }
-    this.limits = [this.#quota(), this.#policy(), this.#entrancePolicy()]
+    this.limits = [this.#quota(), this.#policy(), this.#ingressPolicy()]
     this.claims = new Map(volumesOf(plan).map(volume => [volume, this.#claim(volume)]))
     const pods = services.map(service => ({ service, pod: new ServicePod(plan, service) }))
     const secrets = pods.flatMap(({ pod }) => [...pod.secrets])
@@ -150,7 +150,7 @@ export class ApplicationObjects {
   }
 
   /** An edge may be outside the cluster, so the rule names no source. Other applications may not connect out. */
-  #entrancePolicy(): ClusterObject {
+  #ingressPolicy(): ClusterObject {
     const podSelector = { matchLabels: { [labelNames.entrance]: 'true' } }
     const ingress = [{ ports: [{ port: this.#plan.entrance.port }] }]
     return this.#object('NetworkPolicy', 'entrance', {

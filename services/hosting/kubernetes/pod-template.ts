@@ -145,8 +145,8 @@ export class ServicePod {
     const readinessProbe: V1Probe = { periodSeconds: checkPeriodSMin, timeoutSeconds: 3 }
     if (path === '') readinessProbe.tcpSocket = { port }
     else readinessProbe.httpGet = httpGet
-    const isOnlyEntrance = isEntrance && services.filter(one => one.isEntrance).length === 1
-    const probes = isOnlyEntrance ? { readinessProbe } : {}
+    const isOnlyIngress = isEntrance && services.filter(one => one.isEntrance).length === 1
+    const probes = isOnlyIngress ? { readinessProbe } : {}
     if (health === undefined) return probes
     const exec = { command: this.#checkCommand(health.command) }
     const timeoutSeconds = Math.ceil(health.timeoutMs / 1000) || 30

@@ -9,7 +9,7 @@ export function splitTarget(target: string): { readonly name: string; readonly e
 }
 
 /** `socket` is that of the main ingress, whose name is empty. The path of a socket may have only 107 bytes. */
-export function entranceSocket(socket: string, entrance: string): string {
+export function ingressSocket(socket: string, entrance: string): string {
   if (entrance === '') return socket
   return `${socket}.${createHash('sha256').update(entrance).digest('base64url').slice(0, 6)}`
 }

@@ -3,7 +3,7 @@
 import { connect } from 'node:net'
 import { http } from '../../../base/io/node-http.ts'
 import { headBytesMax } from '../../../base/limits/head-sizes.ts'
-import type { Probe } from '../entrance-health.ts'
+import type { Probe } from '../ingress-health.ts'
 
 const checkMs = 3000
 /** The process behind the socket closes a connection within this time if the port refuses it. */
@@ -12,7 +12,7 @@ const refusalMs = 500
 export const slowMs = 1000
 
 /** With an empty path it sends nothing, so the application renders no page. */
-export function probeEntrance(socketPath: string, path: string): Promise<Probe> {
+export function probeIngress(socketPath: string, path: string): Promise<Probe> {
   return new Promise(resolve => {
     if (path === '') {
       const socket = connect(socketPath).setTimeout(refusalMs).resume()

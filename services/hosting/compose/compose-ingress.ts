@@ -3,7 +3,7 @@
 // A Compose file also publishes ports for its developers, such as that of the database. Those are never chosen. A
 // choice among several candidates is always noted, because it may be wrong.
 
-import type { Application, FurtherEntrance } from '../application.ts'
+import type { Application, FurtherIngress } from '../application.ts'
 import type { Options } from './compose-options.ts'
 import type { ComposeProject } from './compose-project.ts'
 import type { ComposeService } from './compose-service.ts'
@@ -26,10 +26,10 @@ const isPort = (port: number): boolean => Number.isInteger(port) && port >= 1 &&
 const mayAnswerHttp = (port: number): boolean => !privatePorts.has(port) && !tlsPorts.has(port)
 
 /** `service` is undefined if the file names a port that no service declares. */
-export function findEntrance(
+export function findIngress(
   services: readonly ComposeService[],
   { service: name, port, health }: Pick<Options, 'service' | 'port' | 'health'>,
-  further: readonly FurtherEntrance[],
+  further: readonly FurtherIngress[],
   { problems, notes }: ComposeProject,
 ): Application['entrance'] & { readonly service: string | undefined } {
   const all = rankedPorts(services)
@@ -66,11 +66,11 @@ export function findEntrance(
 }
 
 /** An ingress without a port gets the only one of its service that can answer HTTP. */
-export function findFurtherEntrances(
+export function findFurtherIngresses(
   services: readonly ComposeService[],
   entrances: Options['entrances'],
   { problems }: ComposeProject,
-): FurtherEntrance[] {
+): FurtherIngress[] {
   return entrances.map(({ name, service, port }) => {
     const declared = services.find(one => one.name === service)?.ports.map(one => one.port)
     const ports = port === undefined ? [...new Set(declared)].filter(mayAnswerHttp) : [port]

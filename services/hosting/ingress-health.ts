@@ -9,7 +9,7 @@ const failuresMax = 3
 const firstAnswerMs = 120_000
 
 /** Health of the ingress during one run of its program. */
-export class EntranceHealth {
+export class AppIngressHealth {
   isAnswering = false
   /** Time since which the owner's health check has been failing. */
   silentAt: number | undefined
