@@ -36,7 +36,7 @@ export interface Membership {
   readonly rights?: Pick<TeamMember, 'role' | 'sites' | 'domains'> | undefined
   /** Name of this machine, if it is a device of the member. */
   readonly device?: string | undefined
-  readonly ghost?: Ghost | undefined
+  readonly ghost?: StaleRegistration | undefined
 }
 
 interface WantedName {
@@ -46,7 +46,7 @@ interface WantedName {
 }
 
 /** The edge that a server had before it was reinstalled. */
-export interface Ghost {
+export interface StaleRegistration {
   readonly name: string
   readonly account: string
   /** False if the sequencer runs release 0.3.0, or an earlier run was interrupted. */
@@ -139,13 +139,13 @@ export class InvitingNetwork implements AsyncDisposable {
     const members = new Members(wallet, this.addresses)
     const before = await members.list()
     const known = before.find(member => member.account === account)
-    const ghostKey = own === undefined || known?.peerKey !== undefined ? undefined : await this.#keyAt(own)
-    const earlier = before.find(({ peerKey }) => peerKey !== undefined && peerKey === ghostKey)
+    const staleKey = own === undefined || known?.peerKey !== undefined ? undefined : await this.#keyAt(own)
+    const earlier = before.find(({ peerKey }) => peerKey !== undefined && peerKey === staleKey)
     const keys = earlier === undefined ? [] : await this.#keysOf(earlier.account)
     const others = before.filter(member => member !== earlier)
     const name = wanted.chosen ?? freeName(wanted.usual, others)
     if (known === undefined && isTaken(name, others)) throw nameTaken(name)
-    if (known === undefined) await members.join(wallet, this.#invitation, role, name, ghostKey)
+    if (known === undefined) await members.join(wallet, this.#invitation, role, name, staleKey)
     // With --foreground, this process goes on as the edge.
     withdrawKeys([invitationKey(this.#invitation)])
     const rights = (await this.#roster())?.member(account)

@@ -19,12 +19,12 @@ import { type SignedRequest, withWallet } from '../signed-request.ts'
 import { type Exposure, readExposure } from '../theft/exposure.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type EndingServices, endingServices } from './ending-services.ts'
-import { findLeaver } from './ghosts.ts'
 import { findLateKeys } from './late-keys.ts'
 import { findMember, type ListedMember, listMembers, requireAdministrator, requireRoles } from './members.ts'
 import { requireOtherCopies } from './only-copies.ts'
 import type { EndingKeys } from './removal-sentences.ts'
 import * as team from './remove-member.ts'
+import { findLeaver } from './stale-registrations.ts'
 
 export interface RemovalRequest extends SignedRequest {
   /** The name or the account of a member, or the address of an edge. */

@@ -10,11 +10,11 @@ import { type OwnSite, ownSites } from '../own-sites.ts'
 import { createSteps } from '../progress.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { labelOf, type SignedRequest, withWallet } from '../signed-request.ts'
-import { answeringEdges } from './ghosts.ts'
 import { type History, readHistory } from './history.ts'
 import * as invitations from './invitations.ts'
 import * as members from './members.ts'
 import * as roles from './roles.ts'
+import { answeringEdges } from './stale-registrations.ts'
 
 export interface InviteRequest extends SignedRequest, invitations.InvitationRequest {}
 

@@ -48,7 +48,7 @@ import {
   rpcText,
   signText,
 } from '../../registry-contract/built-in/signatures.ts'
-import { expiryOfInvitation, ghostMark } from '../../registry-contract/built-in/team-calls.ts'
+import { expiryOfInvitation, staleKeyMark } from '../../registry-contract/built-in/team-calls.ts'
 import type { Addresses, BuiltInChain } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc, RpcAnswer } from '../../registry-contract/io/json-rpc.ts'
 import type { StorageContext } from '../edge-context.ts'
@@ -344,10 +344,16 @@ export class BuiltIn implements Rpc {
     const [transaction, mode] = output
     const trial = await this.#inTurn(client, () => ledger.attempt(transaction))
     if ('edges' in trial && trial.content !== undefined) await this.#checkContent?.(trial.content)
-    if (transaction.includes(ghostMark) && 'hash' in trial) {
-      const { replaceGhost } = await import('../../registry-contract/built-in/io/replace-ghost.ts')
+    if (transaction.includes(staleKeyMark) && 'hash' in trial) {
+      const { replaceStaleRegistration } = await import(
+        '../../registry-contract/built-in/io/replace-stale-registration.ts'
+      )
       const openWallet = () => this.#openWallet()
-      const answer = await replaceGhost({ copy, replica, addresses, openWallet }, transaction, trial)
+      const answer = await replaceStaleRegistration(
+        { copy, replica, addresses, openWallet },
+        transaction,
+        trial,
+      )
       if (answer !== undefined) return answer
     }
     const sent = await replica.send(transaction, trial, mode !== 'forwarded')

@@ -34,7 +34,7 @@ export const teamEdgeMark = hashOf('INXT edge of a team')
 /** In a `join`, it precedes the other marks if the new edge knows added domains, shared name servers and devices. */
 export const addedDomainsMark = hashOf('INXT edge for added domains')
 /** In a `join`, it comes before `teamEdgeMark`, with the peer key of the edge that the new one replaces. */
-export const ghostMark = hashOf('INXT replaces an edge')
+export const staleKeyMark = hashOf('INXT replaces an edge')
 const inheritance = new RegExp(`^${selector('assign(bytes32,address)')}.{128}${inheritanceMark}$`)
 /** The view `edges` changes nothing. The claimant, the domain and the site follow. */
 const claimChange = selector('edges()') + hashOf('INXT change of an inherited claim')
@@ -50,8 +50,8 @@ export const isClaimChange = (data: string): boolean => data.startsWith(claimCha
 export const isJoinOfEdge = (data: string): boolean =>
   data.startsWith(join) && numberAt(argumentsOf(data), 0) === roles.indexOf('edge')
 
-export function ghostIn(data: string): string | undefined {
-  const [, key] = new RegExp(`${ghostMark}(.{64})${teamEdgeMark}$`).exec(data) ?? []
+export function staleKeyIn(data: string): string | undefined {
+  const [, key] = new RegExp(`${staleKeyMark}(.{64})${teamEdgeMark}$`).exec(data) ?? []
   return key && `0x${key}`
 }
 

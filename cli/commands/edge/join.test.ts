@@ -7,8 +7,8 @@ import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
 import { openIdentity } from '../../../overlay/io/identity.ts'
 import { TestNetwork } from '../../../registry-contract/built-in/io/testing-network.ts'
 import { deriveSettings } from './derive-settings.ts'
-import { confirmReplacing } from './ghost.ts'
 import { edgeJoin } from './join.ts'
+import { confirmReplacing } from './stale-registration.ts'
 
 test('the edge at the address of a new server is replaced only with consent', async () => {
   const place = { address: '192.0.2.1', httpPort: 80 }

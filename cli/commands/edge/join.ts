@@ -8,8 +8,8 @@ import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { printWarning } from '../../terminal.ts'
 import { readInvitation } from '../network/read-invitation.ts'
 import { withoutRemovedEdges } from './derive-settings.ts'
-import { confirmReplacing, ghostText, takenPlace } from './ghost.ts'
 import { ServerSetup, type SetupOptions } from './server-setup.ts'
+import { confirmReplacing, staleRegistrationText, takenPlace } from './stale-registration.ts'
 
 const secondServerNote = `
   This is the second server. Sites and DNS will work while one of the two is down.
@@ -65,7 +65,7 @@ export async function edgeJoin(
     (await network!.countServers().catch(withoutFault)) === 2
   )
     server.terminal.line(secondServerNote)
-  if (member?.ghost !== undefined) printWarning(ghostText(member.ghost))
+  if (member?.ghost !== undefined) printWarning(staleRegistrationText(member.ghost))
   await server.finish(addresses, prepared, member?.isNew ?? false, { fields: { ghost: member?.ghost } })
 }
 

@@ -184,7 +184,7 @@ export class Exchange {
   }
 
   /** Returns whether the edge is silent, and another registered edge runs at its address. */
-  isGhost(peer: ChainPeer): boolean {
+  isStaleRegistration(peer: ChainPeer): boolean {
     const answerer = this.#whereabouts.answererFor(peer.peerKey)
     const successor = isSamePlace(peer, this.#options.place) ? this.#self : answerer
     const isSuccessor = (edge: ChainPeer): boolean => edge.peerKey === successor && isSamePlace(edge, peer)

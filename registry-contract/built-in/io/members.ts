@@ -16,7 +16,7 @@ import { childNode } from '../../names/label.ts'
 import { addressOfKey } from '../../signed/account-address.ts'
 import { signHash } from '../../signed/signed-text.ts'
 import { type Invitation, invitationKey, type Role, roles, secretBytes } from '../invitation.ts'
-import { addedDomainsMark, ghostMark, inheritanceMark, teamEdgeMark } from '../team-calls.ts'
+import { addedDomainsMark, inheritanceMark, staleKeyMark, teamEdgeMark } from '../team-calls.ts'
 
 export interface Member {
   readonly account: string
@@ -101,20 +101,20 @@ export class Members {
     return send(wallet, this.#call('revoke', key))
   }
 
-  /** A new edge replaces the one with the peer key `ghost` (replace-ghost.ts). */
+  /** A new edge replaces the one with the peer key `staleKey` (replace-stale-registration.ts). */
   join(
     wallet: Wallet,
     invitation: Pick<Invitation, 'secret'>,
     role: Role,
     name: string,
-    ghost?: string,
+    staleKey?: string,
   ): Promise<Receipt> {
     const values = [this.#addresses.chainId, wallet.address, roles.indexOf(role), name]
     const encoded = AbiCoder.defaultAbiCoder().encode(['uint256', 'address', 'uint8', 'string'], values)
     const signature = signHash(invitationKey(invitation), keccak_256(fromHex(encoded)!))
     const hint = 'Ask for a new one: `inxt network invite` creates it.'
     const { to, data } = this.#call('join', roles.indexOf(role), name, signature)
-    const replaced = ghost === undefined ? '' : ghostMark + ghost.slice(2)
+    const replaced = staleKey === undefined ? '' : staleKeyMark + staleKey.slice(2)
     const marks = addedDomainsMark + replaced + teamEdgeMark
     return send(wallet, { to: to!, data: role === 'edge' ? data + marks : data }, hint)
   }

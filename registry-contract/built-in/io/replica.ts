@@ -311,7 +311,7 @@ export class Replica {
     const own = this.#options.place.address
     const silent = tip.edges
       .filter(({ peerKey }) => peerKey !== this.#self && peerKey !== term.sequencer)
-      .filter(peer => this.#exchange.isSilent(peer.peerKey) && !this.#exchange.isGhost(peer))
+      .filter(peer => this.#exchange.isSilent(peer.peerKey) && !this.#exchange.isStaleRegistration(peer))
     return silent.length > 0
       ? absentEdgesHint(own, sequencer, silent)
       : absentSequencerHint(own, sequencer, tip.edges.length, hasHeard)

@@ -75,7 +75,7 @@ async function reachAll(parts: Parts, skipped: readonly ChainPeer[], term?: Term
   // confirmed.
   const needed = away
     .filter(({ peerKey }) => peerKey !== sequencer || restarted.length > 0 || isRival(peerKey))
-    .filter(peer => isRival(peer.peerKey) || !exchange.isGhost(peer))
+    .filter(peer => isRival(peer.peerKey) || !exchange.isStaleRegistration(peer))
   const missing = needed.filter(({ address }) => !without.includes(address))
   if (missing.length === 0 || isSettled(parts)) return failed.filter(({ peerKey }) => copy.isEdge(peerKey))
   const accept = `--without ${addressList(needed, ',')}`

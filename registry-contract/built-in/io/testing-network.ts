@@ -21,7 +21,7 @@ import type { Transport } from './exchange.ts'
 import { foundChain } from './found-chain.ts'
 import { Ledger } from './ledger.ts'
 import { Members, type NewInvitation, newInvitation } from './members.ts'
-import { replaceGhost } from './replace-ghost.ts'
+import { replaceStaleRegistration } from './replace-stale-registration.ts'
 import { Replica } from './replica.ts'
 
 /** Messages are instant here, so only the wait for an unreachable edge is shortened. */
@@ -141,7 +141,10 @@ export class TestEdge implements ChainPeer {
     const trial = await this.ledger.attempt(transaction)
     const { copy, replica } = this
     const parts = { copy, replica, addresses: this.#network.addresses, openWallet: () => this.wallet() }
-    return (await replaceGhost(parts, transaction, trial)) ?? replica.send(transaction, trial, mayForward)
+    return (
+      (await replaceStaleRegistration(parts, transaction, trial)) ??
+      replica.send(transaction, trial, mayForward)
+    )
   }
 
   #transport(): Transport {
@@ -200,12 +203,12 @@ export class TestNetwork implements AsyncDisposable {
     return network
   }
 
-  /** `ghost` is the peer key of an edge that the new one replaces. */
-  async addEdge(through: TestEdge, address?: string, ghost?: string): Promise<TestEdge> {
+  /** `staleKey` is the peer key of an edge that the new one replaces. */
+  async addEdge(through: TestEdge, address?: string, staleKey?: string): Promise<TestEdge> {
     const edge = new TestEdge(this, this.edges.length + 1)
     edge.address = address ?? edge.address
     const wallet = await through.wallet(edge.privateKey)
-    await this.members(wallet).join(wallet, this.invitations.edge, 'edge', edge.address, ghost)
+    await this.members(wallet).join(wallet, this.invitations.edge, 'edge', edge.address, staleKey)
     this.edges.push(edge)
     await edge.start()
     await this.register(edge, through)

@@ -9,7 +9,7 @@ import { Fault } from '../../../base/fault.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
 import type { Wallet } from '../../io/wallet/wallet.ts'
-import { ghostIn, isJoinOfEdge } from '../team-calls.ts'
+import { isJoinOfEdge, staleKeyIn } from '../team-calls.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import type { Trial } from './ledger.ts'
 import { Members } from './members.ts'
@@ -24,7 +24,7 @@ interface Parts {
 }
 
 /** Returns undefined if the transaction is to be sent like any other. Throws Faults. */
-export async function replaceGhost(
+export async function replaceStaleRegistration(
   parts: Parts,
   transaction: string,
   trial: Trial,
@@ -33,21 +33,21 @@ export async function replaceGhost(
   // Anybody can send a confirmed transaction again.
   if ('refusal' in trial || ('block' in trial && trial.block <= copy.confirmed.number)) return undefined
   const { to, data } = Transaction.from(transaction)
-  const ghost = copy.confirmed.edges.find(({ peerKey }) => peerKey === ghostIn(data))
-  if (ghost === undefined || to?.toLowerCase() !== addresses.builtIn!.members || !isJoinOfEdge(data))
+  const stale = copy.confirmed.edges.find(({ peerKey }) => peerKey === staleKeyIn(data))
+  if (stale === undefined || to?.toLowerCase() !== addresses.builtIn!.members || !isJoinOfEdge(data))
     return undefined
-  if (!copy.isSequencer && ghost.peerKey !== copy.term.sequencer) return undefined
-  if (await replica.isRunning(ghost))
-    throw new Fault('access/denied', `the edge that is registered at ${ghost.address} still runs`, {
+  if (!copy.isSequencer && stale.peerKey !== copy.term.sequencer) return undefined
+  if (await replica.isRunning(stale))
+    throw new Fault('access/denied', `the edge that is registered at ${stale.address} still runs`, {
       meaning: 'Nothing was changed.',
       hint: 'Check the address of this server. If that edge has moved, wait until it has registered its new one.',
     })
   const wallet = await parts.openWallet()
-  if (!copy.isSequencer || replica.obstacle() !== undefined) await replica.takeOver([ghost.address])
-  const hasWitness = copy.witnesses().some(({ peerKey }) => peerKey !== ghost.peerKey)
+  if (!copy.isSequencer || replica.obstacle() !== undefined) await replica.takeOver([stale.address])
+  const hasWitness = copy.witnesses().some(({ peerKey }) => peerKey !== stale.peerKey)
   const answer = await (hasWitness
     ? replica.send(transaction, trial, false)
     : replica.add(transaction, trial))
-  if ('result' in answer) await new Members(wallet, addresses).remove(wallet, ghost.account)
+  if ('result' in answer) await new Members(wallet, addresses).remove(wallet, stale.account)
   return answer
 }

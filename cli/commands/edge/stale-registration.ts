@@ -1,7 +1,7 @@
 // The part of `inxt edge join` for a reinstalled server, which has a stale registration.
 
 import { Fault } from '../../../base/fault.ts'
-import type { Ghost } from '../../../client/io/join-network.ts'
+import type { StaleRegistration } from '../../../client/io/join-network.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { publicPlace } from '../../../config/public-ports.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
@@ -44,7 +44,7 @@ export async function confirmReplacing({ address }: Place, yes: boolean): Promis
   throw new Fault('input/declined', what, { meaning, hint })
 }
 
-export function ghostText({ name, account, isRemoved, endedKeys }: Ghost): string {
+export function staleRegistrationText({ name, account, isRemoved, endedKeys }: StaleRegistration): string {
   const ghost = `${name}, the earlier edge of this server,`
   if (!isRemoved)
     return `${ghost} is still a member. Run \`sudo inxt network remove ${account}\` on the sequencer`
