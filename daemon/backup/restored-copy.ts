@@ -4,7 +4,7 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
-import { findAnswering } from '../health/find-twin.ts'
+import { findAnswering } from '../health/duplicate-identity.ts'
 import {
   confirmationHint,
   type Original,

@@ -17,7 +17,7 @@ import type { WalletKey } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { entryElsewhere, findRunning } from '../health/find-twin.ts'
+import { entryElsewhere, findRunning } from '../health/duplicate-identity.ts'
 import type { Problems } from '../health/problems.ts'
 import type { ChainPart } from './chain.ts'
 import { edgePlaceOf } from './edge-endpoint.ts'
@@ -59,9 +59,14 @@ export async function registerEdge(
   }
   // The names on disk may have been too old to show a duplicate identity at the start.
   const entry = foreignEntry()
-  const hasTwin = entry !== undefined && (await findRunning(entry, registry)) === 'answers'
-  if (!hasTwin) await update()
-  watchEntry(context, registry, { problems, update, foreignEntry, wasHere: hasTwin || entry === undefined })
+  const hasDuplicate = entry !== undefined && (await findRunning(entry, registry)) === 'answers'
+  if (!hasDuplicate) await update()
+  watchEntry(context, registry, {
+    problems,
+    update,
+    foreignEntry,
+    wasHere: hasDuplicate || entry === undefined,
+  })
 }
 
 const watchMs = 2000

@@ -15,7 +15,7 @@ import { openFollowedRoots } from '../content/followed-roots.ts'
 import type { BaseParts } from '../create-host.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import { createEvents, type EdgeEvents } from '../edge-events.ts'
-import { refuseTwin } from '../health/find-twin.ts'
+import { refuseDuplicateIdentity } from '../health/duplicate-identity.ts'
 import { Health } from '../health/health.ts'
 import { watchLimits } from '../health/watch-limits.ts'
 import { createLoadMeter } from '../io/measure-load.ts'
@@ -56,7 +56,7 @@ export async function joinNetwork(
   await awaitNames(context, chain)
   onNamesKnown(chain)
   await markDeletedFiles()
-  await refuseTwin(context, chain.follower.registry, copy)
+  await refuseDuplicateIdentity(context, chain.follower.registry, copy)
   const overlay = await openOverlay(
     context,
     () => events.emit('network'),

@@ -21,7 +21,7 @@ import { withPeer } from '../live-edges.ts'
 const timeoutMs = 3000
 const witnessesMax = 3
 /** Other edges notice within this time that the original was killed. */
-const witnessMs = 45_000
+const askPeersMs = 45_000
 
 /** Returns the entry of this edge's key if it names another address. */
 export function entryElsewhere(
@@ -83,7 +83,7 @@ export async function findAnswering(
 }
 
 /** Must run before this edge gossips. Throws Fault state/copied. */
-export async function refuseTwin(
+export async function refuseDuplicateIdentity(
   { settings, folder, log }: EdgeContext,
   registry: Registry,
   copy: { refuse(): Promise<void> },
@@ -92,7 +92,7 @@ export async function refuseTwin(
   const entry = identity && entryElsewhere(settings, registry, identity.publicKey)
   if (entry === undefined) return
   const [from, to] = [entry.address, settings['edge.address']]
-  const outcome = await poll({ withinMs: witnessMs, pauseMs: 1000 }, async () => {
+  const outcome = await poll({ withinMs: askPeersMs, pauseMs: 1000 }, async () => {
     const found = await findRunning(entry, registry)
     return found === undefined ? 'gone' : found === 'answers' && found
   })
