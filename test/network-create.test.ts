@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type CreateOptions, foundingChanges } from '../cli/commands/network/create.ts'
+import { type CreateOptions, initialChanges } from '../cli/commands/network/create.ts'
 import { Team } from '../registry-contract/names/team.ts'
 import { commandFor } from './releases/parse-command.ts'
 
@@ -11,7 +11,7 @@ async function requiresKeys(...flags: string[]): Promise<boolean> {
   const command = await commandFor(['network', 'create', '--domain', 'cdn.test', ...flags])
   const team = new Team()
   team.apply({ kind: 'joined', account: founder, block: 0 })
-  for (const change of foundingChanges(command.opts<CreateOptions>(), invitation))
+  for (const change of initialChanges(command.opts<CreateOptions>(), invitation))
     team.apply({ kind: 'changed', change, by: founder, block: 0 })
   return team.rosterOf()!.requiresKeys
 }

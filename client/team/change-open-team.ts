@@ -44,12 +44,12 @@ function requireMemberName(name: string): string {
 }
 
 /** `name` is the creator's name in the team. Faults: input/invalid, chain/mismatch. */
-export function foundingCall(addresses: Addresses, name: string): Call {
+export function newTeamCall(addresses: Addresses, name: string): Call {
   return createTeamCall(addresses, requireMemberName(name))
 }
 
 /** Returns the address of the team that a transaction has created. Fault chain/unreachable. */
-export async function foundedTeam({ rpc, addresses }: OpenChain, transaction: string): Promise<string> {
+export async function createdTeam({ rpc, addresses }: OpenChain, transaction: string): Promise<string> {
   const receipt = (await rpc.call('eth_getTransactionReceipt', [transaction])) as { logs?: unknown } | null
   const log = parseLogs(receipt?.logs ?? [], 100).find(
     ({ address, topics }) => address === teamRegistryOf(addresses) && topics[0] === teamTopic,

@@ -14,12 +14,12 @@ import { type SignedRequest, signerAddress } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { sendWithConsent } from '../wallet/cost-consent.ts'
 import {
+  createdTeam,
   findMember,
-  foundedTeam,
-  foundingCall,
   type Grant,
   joinCode,
   leftByMember,
+  newTeamCall,
   planAddition,
   planRemoval,
   presentMembers,
@@ -57,9 +57,9 @@ export async function createTeam(
   request: SignedRequest & { readonly name: string },
 ): Promise<{ team: string; transaction: string }> {
   await using chain = await openChainOf(request, request.network.edges)
-  const call = foundingCall(chain.addresses, request.name)
+  const call = newTeamCall(chain.addresses, request.name)
   const { transaction } = await sendWithConsent(request, await chain.openWallet(), 'create a team', call)
-  const team = await foundedTeam(chain, transaction)
+  const team = await createdTeam(chain, transaction)
   return { team, transaction }
 }
 

@@ -54,7 +54,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   const { hours, uses } = usualInvitation
   const first = newInvitation('publisher', hours, usualUsesOf('administrator'))
   const invitations = [newInvitation('edge', hours, uses), newInvitation('publisher', hours, uses), first]
-  const changes = foundingChanges(options, first.key)
+  const changes = initialChanges(options, first.key)
   const place = edgePlaceOf(settings, peerKeyOf(key))
   const addresses = await server.terminal.step(`the network ${suffix} is created`, async () => {
     const { privateKey } = await openKeyFile(server.keyFile)
@@ -62,8 +62,8 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
     const draft = `${folder}.new`
     await rm(draft, { recursive: true, force: true })
     // Containers repeat this command at each start, and their edge must not load the EVM into its main thread.
-    const { foundChain } = await import('../../../registry-contract/built-in/io/found-chain.ts')
-    const founded = await foundChain({
+    const { createChain } = await import('../../../registry-contract/built-in/io/create-chain.ts')
+    const created = await createChain({
       folder: draft,
       suffix,
       key,
@@ -76,7 +76,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
     await flushTree(draft)
     await rename(draft, folder)
     await syncFolder(dirname(folder))
-    return founded
+    return created
   })
   const [edge, publisher, administrator] = invitations.map(one => {
     const defaults = one.role === 'edge' ? edgeDefaultsOf(settings) : noEdgeDefaults
@@ -107,7 +107,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
 }
 
 /** `invitation` is the key of the invitation for the first administrator. */
-export function foundingChanges({ requireKeys }: CreateOptions, invitation: string): TeamChange[] {
+export function initialChanges({ requireKeys }: CreateOptions, invitation: string): TeamChange[] {
   return [
     { kind: 'founded', administrators: [] },
     ...(requireKeys === false ? [] : [{ kind: 'keysRequired' } as const]),

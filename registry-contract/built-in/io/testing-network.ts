@@ -16,9 +16,9 @@ import type { Role } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
 import type { Place } from '../whereabouts.ts'
 import { ChainCopy } from './chain-copy.ts'
+import { createChain } from './create-chain.ts'
 import { resultOf } from './edge-rpc.ts'
 import type { Transport } from './exchange.ts'
-import { foundChain } from './found-chain.ts'
 import { Ledger } from './ledger.ts'
 import { Members, type NewInvitation, newInvitation } from './members.ts'
 import { replaceStaleRegistration } from './replace-stale-registration.ts'
@@ -186,7 +186,7 @@ export class TestNetwork implements AsyncDisposable {
     const first = new TestEdge(network, 1)
     const { folder, key, privateKey, place } = first
     const invitations = Object.values(network.invitations)
-    const founding = {
+    const newChain = {
       folder,
       suffix: 'cdn.test',
       key,
@@ -197,7 +197,7 @@ export class TestNetwork implements AsyncDisposable {
       changes,
     }
     // A thread would load the EVM again for each network.
-    network.addresses = await foundChain(founding)
+    network.addresses = await createChain(newChain)
     network.edges.push(first)
     await first.start()
     return network

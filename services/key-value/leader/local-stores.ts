@@ -5,7 +5,7 @@ import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { DamageFault } from '../../../base/io/damaged-files.ts'
 import { leaseMs } from '../../lease.ts'
-import { foundStore, nextId } from './found-store.ts'
+import { createStore, nextId } from './create-store.ts'
 import { FullDiskReads } from './full-disk-reads.ts'
 import { type Leader, layoutOf } from './leader.ts'
 import { isWritten } from './replica.ts'
@@ -28,7 +28,7 @@ export class LocalStores {
   readonly #context: StoreContext
   #startedAt: number
   readonly #copies = new Map<string, StoreCopy>()
-  readonly #foundings = createSingleFlight<StoreReply>()
+  readonly #creations = createSingleFlight<StoreReply>()
   /** Stores that this edge has claimed and may still create. */
   readonly #claiming = new Set<string>()
   readonly #layouts = new Map<string, string>()
@@ -108,11 +108,11 @@ export class LocalStores {
   /** Creates the store here, unless the site has one. Faults: store/full, net/unreachable. */
   found(space: string, isForced: boolean): Promise<StoreReply> {
     const { self, edgesOf } = this.#context
-    return this.#foundings.join(space, async () => {
+    return this.#creations.join(space, async () => {
       if (!edgesOf(space).admitted.includes(self)) return {}
       try {
         const onClaim = (): void => void this.#claiming.add(space)
-        const outcome = await foundStore(this.#context, space, { isForced, onClaim })
+        const outcome = await createStore(this.#context, space, { isForced, onClaim })
         if (outcome === 'founded') this.#startAlone(space)
         return { isGranted: outcome === 'founded' }
       } finally {

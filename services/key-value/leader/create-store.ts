@@ -14,7 +14,7 @@ import { Survey } from './survey.ts'
 /** Witnesses change when edges register, so this many edges are asked whether they know a store. */
 const askedMax = 100
 
-export type Founding = 'founded' | 'refused'
+export type Creation = 'founded' | 'refused'
 
 export function nextId({ date, random }: StoreContext, former: StoreId | undefined): StoreId {
   const generation = (former?.generation ?? 0) + 1
@@ -25,11 +25,11 @@ export function nextId({ date, random }: StoreContext, former: StoreId | undefin
  * `isForced` goes on although edges that may have a copy do not answer. `onClaim` is called before the claims are
  * sent. Faults: store/full, net/unreachable.
  */
-export async function foundStore(
+export async function createStore(
   context: StoreContext,
   space: string,
   { isForced, onClaim }: { readonly isForced: boolean; readonly onClaim: () => void },
-): Promise<Founding> {
+): Promise<Creation> {
   const { self, edgesOf, ask, readEarlierKeys } = context
   const { admitted, live } = edgesOf(space)
   const witnesses = admitted.slice(0, witnessesMax)

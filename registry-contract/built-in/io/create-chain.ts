@@ -27,7 +27,7 @@ import { resultOf } from './edge-rpc.ts'
 import { Ledger } from './ledger.ts'
 import { inviteCall, type NewInvitation } from './members.ts'
 
-export interface Founding {
+export interface NewChain {
   /** Empty folder for the new chain. */
   readonly folder: string
   readonly suffix: string
@@ -71,11 +71,11 @@ const parameters: Parameters = {
 const gasLimit = 8_000_000
 
 /** Throws the Faults of the disk. */
-export async function foundChain(founding: Founding): Promise<Addresses> {
-  const { folder, suffix, key, place } = founding
-  const wallet = privateKeySigner(founding.privateKey)
+export async function createChain(newChain: NewChain): Promise<Addresses> {
+  const { folder, suffix, key, place } = newChain
+  const wallet = privateKeySigner(newChain.privateKey)
   const chainId = privateChainIds.first + randomInt(privateChainIds.count)
-  const steps = await planContracts(founding, wallet.address)
+  const steps = await planContracts(newChain, wallet.address)
   const addressOf = (name: (typeof deployed)[number]): string => steps[deployed.indexOf(name)]!.address
   const members = addressOf('Members')
   const edgeRegistry = addressOf('EdgeRegistry')
@@ -86,8 +86,8 @@ export async function foundChain(founding: Founding): Promise<Addresses> {
   const calls: Call[] = [
     ...steps.map(({ creation }) => ({ data: creation })),
     memberEdgeCall(members, place, proof),
-    ...(founding.changes ?? []).map(teamCall),
-    ...founding.invitations.map(invitation => inviteCall(members, invitation)),
+    ...(newChain.changes ?? []).map(teamCall),
+    ...newChain.invitations.map(invitation => inviteCall(members, invitation)),
   ]
   const transactions = await Promise.all(
     calls.map((call, nonce) =>
@@ -111,7 +111,7 @@ export async function foundChain(founding: Founding): Promise<Addresses> {
   }
 }
 
-async function planContracts({ suffix, name: founder }: Founding, from: string) {
+async function planContracts({ suffix, name: founder }: NewChain, from: string) {
   const artifacts = await compileContracts()
   const encode = (types: readonly string[], values: readonly unknown[]): string =>
     AbiCoder.defaultAbiCoder().encode(types, values).slice(2)
