@@ -12,7 +12,7 @@ const envelope = v.object({
 export type Envelope = Infer<typeof envelope>
 
 /** Envelope payload that asks an edge to take over. `at` is in ms since the epoch. */
-export const takeOverRequest = v.object({ at: v.number(), without: v.array(v.string()) })
+export const failoverRequest = v.object({ at: v.number(), without: v.array(v.string()) })
 
 /** Request for a preview of what a repair would discard. Pass the returned hash as `discard` to run the repair. */
 export const repairRequest = v.object({ at: v.number(), discard: v.optional(hex(32)) })

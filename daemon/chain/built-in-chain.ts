@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import * as v from 'valibot'
-import { chainApi, type Envelope, repairRequest, takeOverRequest } from '../../base/api/chain.ts'
+import { chainApi, type Envelope, failoverRequest, repairRequest } from '../../base/api/chain.ts'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { toHex } from '../../base/bytes.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
@@ -241,7 +241,7 @@ export class BuiltIn implements Rpc {
         ),
       ),
       ...serve(chainApi.takeOver, ({ body }) =>
-        replica.takeOver(this.#openOwn(body, 'take-over', takeOverRequest).without),
+        replica.takeOver(this.#openOwn(body, 'take-over', failoverRequest).without),
       ),
       ...serve(chainApi.repair, ({ body }) => this.#repair(this.#openOwn(body, 'repair', repairRequest))),
     }
@@ -412,7 +412,7 @@ export class BuiltIn implements Rpc {
     }
   }
 
-  #openOwn<S extends typeof takeOverRequest | typeof repairRequest>(
+  #openOwn<S extends typeof failoverRequest | typeof repairRequest>(
     envelope: Envelope,
     purpose: 'take-over' | 'repair',
     schema: S,

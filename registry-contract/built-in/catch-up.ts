@@ -61,7 +61,7 @@ export class CatchUp {
   }
 
   /** The edge that takes over has asked all edges, or its operator has confirmed that the rest is gone. */
-  noteTakeOver(by: 'self' | 'other'): void {
+  noteFailover(by: 'self' | 'other'): void {
     this.#mayConfirm = true
     if (by === 'self') this.#maySeal = true
   }

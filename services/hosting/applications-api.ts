@@ -6,8 +6,8 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Peers } from '../host.ts'
 import { type FindApplication, requireApplication } from './applications.ts'
+import { failoverOf } from './failover.ts'
 import type { InstanceStates } from './instance-states.ts'
-import { takeoverOf } from './takeover.ts'
 
 export function applicationRoute(peers: Peers, find: FindApplication, states: InstanceStates): Routes {
   return serve(hostingApi.application, async ({ params: { name }, signal }) => {
@@ -19,7 +19,7 @@ export function applicationRoute(peers: Peers, find: FindApplication, states: In
       const answer = states.answerOf(name, peer) ?? { state: 'silent' as const, root: '', why: '' }
       return { peer, edge, rttMs: peers.rttMs(peer) ?? null, ...answer }
     })
-    return { name, root, count: application.count, machines, takeover: takeoverOf(application, machines) }
+    return { name, root, count: application.count, machines, takeover: failoverOf(application, machines) }
   })
 }
 

@@ -15,13 +15,13 @@ import type { Application } from './application.ts'
 import type { PublishedApplication } from './applications.ts'
 import type { Deployment, Instance } from './deployment.ts'
 import { ExitHistory } from './exit-history.ts'
+import { failoverOf } from './failover.ts'
 import { createInstanceStates, type InstanceStates } from './instance-states.ts'
 import { openServiceOrders } from './owner-orders.ts'
 import { Reconciler } from './reconciler.ts'
 import { withDefaults } from './sealed-services.ts'
 import { openStandbyMachines, type StandbyMachines } from './standby-machines.ts'
 import { type Definition, Supervisor } from './supervisor.ts'
-import { takeoverOf } from './takeover.ts'
 import { type Script, TestContainers } from './testing-containers.ts'
 import { watchApplications } from './watch-applications.ts'
 
@@ -371,7 +371,7 @@ for (const [volumes, states, keepers, expected] of [
     const machines = states
       .split(' ')
       .map((state, i) => ({ peer: `${i}`, state: state as 'none', why: '', keepers: [...keepers] }))
-    assert.match(takeoverOf({ services }, machines).why, expected)
+    assert.match(failoverOf({ services }, machines).why, expected)
   })
 
 for (const [how, build, port] of [

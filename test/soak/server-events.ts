@@ -10,7 +10,7 @@ import { alone, away } from './suffer.ts'
 import { absence } from './troubles.ts'
 
 /** The others wait for a minute, and then need some time to agree. */
-const takeOverMs = 150_000
+const failoverMs = 150_000
 
 export const serverEvents: Steps = {
   'take-over': alone(1, async soak => {
@@ -27,7 +27,7 @@ export const serverEvents: Steps = {
     const { edges, sequencer } = soak.network
     if (edges.length < 3) return impossible
     const end = await loseServer(soak, sequencer, 'loses power for long')
-    await awaitTakeOver(soak)
+    await awaitFailover(soak)
     await soak.work()
     await requireTrueVerdict(soak)
     await soak.amid(
@@ -70,7 +70,7 @@ export const serverEvents: Steps = {
       network.sequencer = soak.spared[0]!
       await followHints(soak, network.sequencer)
     } else {
-      if (server === network.sequencer) await awaitTakeOver(soak)
+      if (server === network.sequencer) await awaitFailover(soak)
       await soak.insist(() => soak.on(network.sequencer, `network remove ${server.address}`))
     }
     await forget(soak, server)
@@ -151,9 +151,9 @@ async function loseServer(soak: Soak, server: Host, what: string): Promise<() =>
   return end
 }
 
-async function awaitTakeOver(soak: Soak): Promise<void> {
+async function awaitFailover(soak: Soak): Promise<void> {
   const { network, spared } = soak
-  await until('another edge takes over by itself', takeOverMs, async () => {
+  await until('another edge takes over by itself', failoverMs, async () => {
     await network.findSequencer(spared[0]!)
     return spared.includes(network.sequencer) || undefined
   }).catch(({ message }: Error) => Promise.reject(new Violation(1, message)))

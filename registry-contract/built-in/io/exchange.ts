@@ -341,7 +341,7 @@ export class Exchange {
     this.#noteMessage(key, request)
     await this.#notePromise(promise)
     if (request.isTakingOver && promise.sequencer === key && compareTerms(promise, copy.promise) === 0)
-      this.catchUp.noteTakeOver('other')
+      this.catchUp.noteFailover('other')
     const number = heightOf(terms)
     const isComparable = hash !== noHash && commonHeight(copy.tip.terms, terms) === number
     const isSame = isComparable ? (await this.#options.ledger.hashAt(number)) === hash : undefined

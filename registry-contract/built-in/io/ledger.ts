@@ -1,7 +1,7 @@
 // One verified copy of the built-in chain: it executes every block before it stores it.
 //
 // A block is valid if its sequencer has signed it and its execution gives its hash. Within a term the sequencer stays
-// the same, and any edge may begin a later term. When that is safe is decided in take-over.ts. chain-copy.ts makes sure
+// the same, and any edge may begin a later term. When that is safe is decided in failover.ts. chain-copy.ts makes sure
 // that only one call at a time changes the ledger.
 
 import type { KeyObject } from 'node:crypto'

@@ -18,9 +18,9 @@ import type { Place } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import { type Comparison, compareCopies } from './compare-copies.ts'
 import { diskHint, Exchange, type ExchangeOptions } from './exchange.ts'
+import { beginTerm, contested, isSuccessor } from './failover.ts'
 import type { LedgerCalls, Trial } from './ledger.ts'
 import { planRepair, type RepairPlan, repair } from './repair.ts'
-import { beginTerm, contested, isSuccessor } from './take-over.ts'
 import { compareWithUnknown } from './unknown-edges.ts'
 
 export const usualTimes = {
@@ -44,7 +44,7 @@ export interface ReplicaOptions extends Omit<ExchangeOptions, 'times' | 'stopped
   readonly times?: typeof usualTimes
 }
 
-export interface TakeOver {
+export interface FailoverResult {
   readonly height: number
   readonly isChanged: boolean
   readonly isConfirmed: boolean
@@ -61,7 +61,7 @@ export class Replica {
   readonly #self: string
   readonly #stopped = new AbortController()
   readonly #exchange: Exchange
-  readonly #takeOvers = createKeyedMutex()
+  readonly #failovers = createKeyedMutex()
   #running: Promise<unknown> = Promise.resolve()
   #hasSurveyed = false
   #hasSearched = false
@@ -238,8 +238,8 @@ export class Replica {
   }
 
   /** Makes this edge the sequencer, leaving out the edges at the addresses in `without`. Throws Faults. */
-  takeOver(without: readonly string[], isStillWanted?: () => boolean): Promise<TakeOver> {
-    return this.#takeOvers('', async () => {
+  takeOver(without: readonly string[], isStillWanted?: () => boolean): Promise<FailoverResult> {
+    return this.#failovers('', async () => {
       const copy = this.#copy
       const parts = { copy, exchange: this.#exchange, self: this.#self, without, isStillWanted }
       const { isChanged, unreachable } = await beginTerm(parts)
@@ -287,7 +287,7 @@ export class Replica {
       if (exchange.isInContact(copy.term.sequencer)) return undefined
       if (peer !== undefined && exchange.isOneWay(peer.peerKey))
         return blockedPath(own, exchange.locate(peer))
-      return { what: `the sequencer ${sequencer} does not answer`, hint: this.#takeOverHint() }
+      return { what: `the sequencer ${sequencer} does not answer`, hint: this.#failoverHint() }
     }
     const [doubt, witnesses] = [this.#doubt(), copy.witnesses()]
     if (doubt !== undefined) return doubt
@@ -304,7 +304,7 @@ export class Replica {
     return blockedPath(first.address, { ...this.#options.place, peerKey: this.#self })
   }
 
-  #takeOverHint(): string {
+  #failoverHint(): string {
     const { term, tip } = this.#copy
     const hasHeard = this.#exchange.catchUp.hasHeard(term.sequencer)
     const sequencer = this.#copy.addressOf(term.sequencer)
@@ -394,7 +394,7 @@ export class Replica {
     const answer = await this.#options.transport.forward(sequencer, transaction, limits).catch(error => {
       if (!isFault(error, 'net/unreachable')) throw error
       const what = `${unconfirmed}: the sequencer ${sequencer.address} does not answer.`
-      throw new Fault('chain/unreachable', what, { meaning: waitMeaning, hint: this.#takeOverHint() })
+      throw new Fault('chain/unreachable', what, { meaning: waitMeaning, hint: this.#failoverHint() })
     })
     // The client's next request must find the change here. It is confirmed, so a failure only delays that.
     if ('result' in answer) await this.#exchange.fetch(sequencer).catch(withoutFault)

@@ -20,7 +20,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
   const hasText = ({ replica }: TestEdge, text: RegExp) =>
     eventually(`${text}`, () => text.test(`${replica.obstacle()?.what}: ${replica.obstacle()?.hint}`))
   /** Lets the edges miss a sequencer at once, and returns when the first has asked the others several times. */
-  async function assertNoTakeOver(...edges: TestEdge[]): Promise<void> {
+  async function assertNoFailover(...edges: TestEdge[]): Promise<void> {
     const [{ isCut }, { number }] = [network, edges[0]!.copy.promise]
     let asked = 0
     network.isCut = (from, to) => {
@@ -44,7 +44,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
 
   test('one edge takes over, but only when all others miss the sequencer', async () => {
     network.isCut = () => true
-    await assertNoTakeOver(b)
+    await assertNoFailover(b)
     network.isCut = () => false
     await level(a, b)
     const c = await network.addEdge(a)
@@ -57,14 +57,14 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
 
     network.isCut = apart(a, first)
     const onlyOnSecond = await change(a)
-    await assertNoTakeOver(first, second)
+    await assertNoFailover(first, second)
     network.isCut = () => true
-    await assertNoTakeOver(first, second)
+    await assertNoFailover(first, second)
 
     network.isCut = (from, to) => from === a || to === a
     await second.stop()
     await second.start()
-    await assertNoTakeOver(first, second)
+    await assertNoFailover(first, second)
     await hasText(second, /take-over --without 192.0.2.1/)
 
     network.isCut = apart(a, first)

@@ -35,7 +35,7 @@ export async function beginTerm(parts: Parts): Promise<{ isChanged: boolean; unr
   unreachable.push(...(await reachAll(parts, unreachable, term)))
   if (typeof (await copy.seal([])) !== 'number') throw contested()
   for (const { peerKey } of copy.peers()) exchange.setContact(peerKey, false)
-  exchange.catchUp.noteTakeOver('self')
+  exchange.catchUp.noteFailover('self')
   return { isChanged: true, unreachable }
 }
 

@@ -9,7 +9,7 @@ type Machine = Pick<ApplicationResponse['machines'][number], 'peer' | 'state' | 
 /** Two of three machines are a majority for the lease (volume-replica.ts). */
 const keepersMin = 3
 
-export function takeoverOf(
+export function failoverOf(
   application: Pick<Application, 'services' | 'volumeEngine'>,
   machines: readonly Machine[],
 ): NonNullable<ApplicationResponse['takeover']> {
