@@ -91,8 +91,8 @@ export async function setSecrets(request: SetSecretsRequest): Promise<void> {
     if (typeof value !== 'function') requireValue(key, value)
   }
   const name = await labelOf(request.site)
-  await change(name, request, async hasStrangers => {
-    if (hasStrangers) await acceptReaders(name, request)
+  await change(name, request, async hasOtherOperators => {
+    if (hasOtherOperators) await acceptReaders(name, request)
     const values: Change[] = []
     for (const [key, value] of given)
       values.push([key, typeof value === 'function' ? requireValue(key, await value()) : value])
@@ -139,7 +139,7 @@ type Change = readonly [key: string, value: string | null]
 async function change(
   name: string,
   request: SecretRequest & Pick<SetSecretsRequest, 'create'>,
-  changesFor: (hasStrangers: boolean) => Promise<readonly Change[]>,
+  changesFor: (hasOtherOperators: boolean) => Promise<readonly Change[]>,
 ): Promise<void> {
   const { edges: live } = request.network
   await using chain = await openChainOf(request, live)

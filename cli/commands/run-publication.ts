@@ -161,9 +161,10 @@ export class PublishCommand {
     const { readers, guardedFiles } = serverCode
     const guarded = guardedFiles === 0 ? '' : `, with ${counted(guardedFiles, 'guarded file')},`
     const text = `the server code${guarded} ${readerTexts[readers]}`
-    const areStrangers = readers === 'all edges' && this.#request.network.addresses?.builtIn === undefined
+    const areOtherOperators =
+      readers === 'all edges' && this.#request.network.addresses?.builtIn === undefined
     if (readers === 'everybody') warnOn(this.#terminal, text)
-    else if (areStrangers || this.#options.verbose) printNote(this.#terminal, text)
+    else if (areOtherOperators || this.#options.verbose) printNote(this.#terminal, text)
   }
 
   #printPages({ startPage: page, guardedPage, noRuntime }: RequestedPages, name: string): void {

@@ -36,7 +36,7 @@ export async function answerRead(parts: ReadParts, request: RpcRequest, caller: 
   const read = (): Promise<RpcAnswer> => inTurn(() => chain.request(method, params))
   if (method === accessMethod) return { result: await accessOf(keys, caller) }
   if (method === nameMethod) return keys.isOn() ? inTurn(() => readName(parts, params)) : { result: null }
-  if (method === 'eth_getBlockByNumber' && params[1] !== true && (await keys.isStranger(caller)))
+  if (method === 'eth_getBlockByNumber' && params[1] !== true && (await keys.isUnauthenticated(caller)))
     return withoutTransactions(await read())
   if (isPublicRead(request, addresses)) return read()
   await keys.require(caller)
@@ -55,7 +55,7 @@ function withoutTransactions(answer: RpcAnswer): RpcAnswer {
 
 async function accessOf(keys: KeyCheck, caller: Caller): Promise<ReadAccess> {
   if (!keys.isOn()) return 'public'
-  return (await keys.isStranger(caller)) ? 'denied' : 'granted'
+  return (await keys.isUnauthenticated(caller)) ? 'denied' : 'granted'
 }
 
 async function readName({ chain, addresses }: ReadParts, params: unknown): Promise<RpcAnswer> {

@@ -4,7 +4,7 @@ import type { EdgeStatus } from '../../base/api/edge.ts'
 import { silentLog } from '../../base/io/log.ts'
 import type { View } from '../privacy/caller-view.ts'
 import { Problems } from './problems.ts'
-import { publicStatus, statusInView, strangersStatus } from './public-status.ts'
+import { publicStatus, statusInView, unauthenticatedStatus } from './public-status.ts'
 
 test('other machines learn the kind and the weight of each problem, but no name and no path', () => {
   const problems = new Problems(silentLog)
@@ -50,7 +50,7 @@ test('the status for a caller without a key names no site, zone or version', () 
     certificates: { letters: [{ host: 'secret.test' }], problems: [{ host: 'secret.test' }] },
     counts: { 'dns.zone.secret.test.': 1 },
   }
-  assert.doesNotMatch(JSON.stringify(strangersStatus(whole as unknown as EdgeStatus)), /secret/)
+  assert.doesNotMatch(JSON.stringify(unauthenticatedStatus(whole as unknown as EdgeStatus)), /secret/)
 })
 
 test('a claim to a top-level domain shows no certificate problem of the domains and sites below it', () => {

@@ -66,7 +66,7 @@ function withoutNames(problem: EdgeProblem): EdgeProblem {
 }
 
 /** Also leaves out every list of sites, hosts and versions, for callers without the key that the network requires. */
-export function strangersStatus(whole: EdgeStatus): EdgeStatus {
+export function unauthenticatedStatus(whole: EdgeStatus): EdgeStatus {
   const { expiringNames: _, ...status } = publicStatus(whole)
   return {
     ...status,
@@ -99,7 +99,7 @@ export function statusInView(
     return view.domains.has(names.find(name => name === suffix || claimed.has(name)) ?? '')
   }
   return {
-    ...strangersStatus(whole),
+    ...unauthenticatedStatus(whole),
     content: { ...content, holds: content.holds.filter(isOwnRoot) },
     domains: { ...domains, problems: domains.problems.filter(({ domain }) => view.domains.has(domain)) },
     zones: { ...zones, problems: zones.problems.filter(({ site }) => view.sites.has(site)) },

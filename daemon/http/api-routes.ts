@@ -83,7 +83,7 @@ function routesOptions(
     pull,
     status: api.status,
     seesDetails: request => !api.isPrivateNetwork || api.hasLocalSecret(request),
-    isStranger: caller => privacy.keys.isStranger(caller),
+    isUnauthenticated: caller => privacy.keys.isUnauthenticated(caller),
     viewOf: caller => privacy.keys.viewOf(caller),
     isInView: (view, root) => privacy.isInView(view, root),
     onStoreFull() {

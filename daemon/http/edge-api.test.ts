@@ -99,7 +99,7 @@ function openEdge(bytesMax = 1_000_000, access = accessFor(() => [owner, delegat
     access,
     rights: new ContentRights({ isUnlimited: () => true, blocksMax: 1 } as unknown as ContentRightsOptions),
     preview: async (name, root) => ({ name, root, expiresAt: now + 1000 }),
-    isStranger: async () => false,
+    isUnauthenticated: async () => false,
     viewOf: async () => undefined,
     isInView: () => false,
     seesDetails: () => true,

@@ -7,7 +7,7 @@ import { createClientLimits } from '../../base/limits/client-limits.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import { publicStatus, statusInView, strangersStatus } from '../health/public-status.ts'
+import { publicStatus, statusInView, unauthenticatedStatus } from '../health/public-status.ts'
 import type { SeesDetails } from '../health/status-secret.ts'
 import type { KeyCheck } from '../privacy/key-check.ts'
 import type { TeamPrivacy } from '../privacy/team-privacy.ts'
@@ -27,7 +27,7 @@ export interface RoutesOptions extends UploadsOptions, UsageRouteOptions, LogRou
   /** Other clients get the `publicStatus`. */
   readonly seesDetails: SeesDetails
   readonly visits: Omit<VisitsOptions, keyof UsageRouteOptions | 'now'>
-  readonly isStranger: KeyCheck['isStranger']
+  readonly isUnauthenticated: KeyCheck['isUnauthenticated']
   readonly viewOf: KeyCheck['viewOf']
   readonly isInView: TeamPrivacy['isInView']
   readonly holders: (cid: string) => Promise<HoldersResponse['holders']>
@@ -42,12 +42,12 @@ export function createRoutes(options: RoutesOptions): Routes {
   const granted = createGrantCheck(options, limits)
   const status = cacheStatus(options.status, options.steadyNow)
   const reduced = cacheStatus(() => publicStatus(options.status()), options.steadyNow)
-  const minimal = cacheStatus(() => strangersStatus(options.status()), options.steadyNow)
+  const minimal = cacheStatus(() => unauthenticatedStatus(options.status()), options.steadyNow)
   const whole = reuseResult(options.status, options.steadyNow)
   return {
     ...serve(edgeApi.status, async request => {
       if (options.seesDetails(request)) return status()
-      if (await options.isStranger(request)) return minimal()
+      if (await options.isUnauthenticated(request)) return minimal()
       const view = await options.viewOf(request)
       if (view === undefined) return reduced()
       return statusInView(whole(), view, options.visits.suffix, root => options.isInView(view, root))

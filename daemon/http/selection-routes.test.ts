@@ -6,7 +6,7 @@ import { selectionRoutes } from './selection-routes.ts'
 
 test('a caller without a required key does not learn the failing path', async () => {
   const none = () => []
-  const pathFor = async (isStranger: boolean): Promise<string | undefined> => {
+  const pathFor = async (isUnauthenticated: boolean): Promise<string | undefined> => {
     const parts = [
       { settings: { 'edge.suffix': 'inxt' } },
       {
@@ -14,7 +14,7 @@ test('a caller without a required key does not learn the failing path', async ()
         clients: { describe: () => ({ choice: {} }) },
         reputation: {},
         reachability: { failingPath: () => '/staff/payroll' },
-        keys: { isStranger: async () => isStranger, viewOf: async () => undefined },
+        keys: { isUnauthenticated: async () => isUnauthenticated, viewOf: async () => undefined },
       },
       { named: { of: none }, awaitPolicy() {} },
       (query: Uint8Array) => query,

@@ -24,7 +24,7 @@ interface Parts {
   readonly clients: EdgeSelector
   readonly reputation: Reputation
   readonly reachability: Pick<Reachability, 'failingPath'>
-  readonly keys: Pick<KeyCheck, 'isStranger' | 'viewOf'>
+  readonly keys: Pick<KeyCheck, 'isUnauthenticated' | 'viewOf'>
 }
 
 export function selectionRoutes(
@@ -57,7 +57,7 @@ export function selectionRoutes(
       // The path may be behind a password.
       const path = reachability.failingPath(label)
       const maySee = async (): Promise<boolean> =>
-        !(await keys.isStranger(request)) && ((await keys.viewOf(request))?.sites.has(label) ?? true)
+        !(await keys.isUnauthenticated(request)) && ((await keys.viewOf(request))?.sites.has(label) ?? true)
       return {
         ...answer,
         namesFrom: namesFrom(settings, network.standing),

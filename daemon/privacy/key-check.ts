@@ -70,7 +70,7 @@ export class KeyCheck {
   }
 
   /** Decides without waiting for other edges. For responses that are only filtered, not refused. */
-  async isStranger(caller: Caller): Promise<boolean> {
+  async isUnauthenticated(caller: Caller): Promise<boolean> {
     try {
       return (await this.#judge(caller)) !== undefined
     } catch (error) {

@@ -32,7 +32,7 @@ import { blockOf } from '../../content/dag/block.ts'
 import { writeCar } from '../../content/dag/car.ts'
 import { formatCid, parseCid, rawCodec } from '../../content/dag/cid.ts'
 import { buildFixture } from '../../content/dag/testing-dags.ts'
-import { strangersStatus } from '../../daemon/health/public-status.ts'
+import { unauthenticatedStatus } from '../../daemon/health/public-status.ts'
 import { dashboardOfEdge } from '../../dashboard/server/edge-dashboard.ts'
 import { startDashboard } from '../../dashboard/server/start.ts'
 import { chunksOf, collect, noBody } from '../../edge/semantics/body.ts'
@@ -244,7 +244,7 @@ describe('an unauthenticated client at a private network', () => {
     const { text } = await post('sync', sealEnvelope(key, 'sync-request', request))
     assert.deepEqual(JSON.parse(JSON.parse(text).text).blocks, [])
     const status = await callEdge(network.edges[0]!, edgeApi.status)
-    assert.doesNotMatch(JSON.stringify(strangersStatus(status)), /baf|hosted/)
+    assert.doesNotMatch(JSON.stringify(unauthenticatedStatus(status)), /baf|hosted/)
     using blocks = readBlocksFrom(parseEdgeUrls(chain.rpc.url))
     assert.match(`${await blocks.get(parseCid(cidOf(folders.hosted['images/layer'])))}`, /^layer/)
   })

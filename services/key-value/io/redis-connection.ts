@@ -22,7 +22,7 @@ export interface ConnectionOptions {
 }
 
 /** As in Redis, a client can send little before its password. */
-const strangerLimits: CommandLimits = {
+const unauthenticatedLimits: CommandLimits = {
   argumentsMax: 10,
   argumentBytesMax: 16 * 1024,
   commandBytesMax: 64 * 1024,
@@ -100,7 +100,7 @@ export class RedisConnection {
   async #greet(): Promise<Buffer | undefined> {
     const reader = new CommandReader()
     for (;;) {
-      const words = await this.#nextCommand(reader, strangerLimits)
+      const words = await this.#nextCommand(reader, unauthenticatedLimits)
       if (words === undefined) return undefined
       const [name, ...texts] = words.map((word, i) => (i === 0 ? `${word}`.toLowerCase() : `${word}`))
       const at = name === 'hello' ? texts.findIndex((text, i) => i > 0 && /^auth$/i.test(text)) : -1
