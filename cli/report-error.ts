@@ -20,14 +20,14 @@ export const exitCodes: Readonly<Partial<Record<FaultCode, number>>> = {
   'dns/conflict': 3,
 }
 
-/** Prints the error, and returns the exit code. `words` are the arguments of the program. */
-export function reportError(thrown: unknown, words: readonly string[]): number {
+/** Prints the error, and returns the exit code. `args` are the arguments of the program. */
+export function reportError(thrown: unknown, args: readonly string[]): number {
   const error = withProxyFailure(thrown)
   if (error instanceof UnsentTransactions) {
     printTransactions(error)
     return 0
   }
-  if (wantsJson(words)) {
+  if (wantsJson(args)) {
     const [message, meaning, hint] = faultLines(error)
     printJson({ error: { code: isFault(error) ? error.code : 'bug', message, meaning, hint } })
   }
@@ -44,6 +44,6 @@ function withProxyFailure(error: unknown): unknown {
 }
 
 /** Scans the raw arguments, because a usage error leaves no parsed options. */
-function wantsJson(words: readonly string[]): boolean {
-  return words.find(word => word === '--json' || word === '--') === '--json'
+function wantsJson(args: readonly string[]): boolean {
+  return args.find(arg => arg === '--json' || arg === '--') === '--json'
 }

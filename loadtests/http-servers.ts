@@ -23,7 +23,7 @@ export function httpServers(folder: string, site: string, address: string): Http
   const keyFile = join(folder, 'key.pem')
   writeFileSync(chainFile, chain)
   writeFileSync(keyFile, key)
-  const nginx = nginxWords(
+  const nginx = nginxArgs(
     folder,
     'files',
     `ssl_certificate ${chainFile}; ssl_certificate_key ${keyFile};
@@ -78,13 +78,13 @@ https://${address}:5804 {
 
 /** The web server behind `cachingServers`. */
 export function originServer(folder: string, site: string, address: string): HttpServer {
-  const words = nginxWords(folder, 'origin', `server { listen ${address}:5809; root ${site}; expires 1h; }`)
+  const words = nginxArgs(folder, 'origin', `server { listen ${address}:5809; root ${site}; expires 1h; }`)
   return { name: 'origin', port: 5809, command: 'nginx', words }
 }
 
 export function cachingServers(folder: string, address: string): HttpServer[] {
   const origin = `http://${address}:5809`
-  const nginx = nginxWords(
+  const nginx = nginxArgs(
     folder,
     'cache',
     `proxy_cache_path ${folder}/nginx-cache keys_zone=all:10m max_size=4g; proxy_max_temp_file_size 2048m;
@@ -108,7 +108,7 @@ function varnish(folder: string, address: string, originPort: number): HttpServe
   return { name: 'varnish', port: 5805, command: 'varnishd', words }
 }
 
-export function nginxWords(folder: string, name: string, servers: string): string[] {
+export function nginxArgs(folder: string, name: string, servers: string): string[] {
   const file = join(folder, `nginx-${name}.conf`)
   writeFileSync(
     file,
@@ -126,7 +126,7 @@ http { access_log off; keepalive_requests 1000000000; keepalive_timeout 600; def
 export function hasNginxBrotli(): boolean {
   const folder = mkdtempSync(join(tmpdir(), 'inxt-nginx-'))
   try {
-    const words = ['-t', ...nginxWords(folder, 'check', 'brotli_static on;')]
+    const words = ['-t', ...nginxArgs(folder, 'check', 'brotli_static on;')]
     const { error, stderr } = spawnSync('nginx', words, { encoding: 'utf8' })
     return error === undefined && !stderr.includes('brotli')
   } finally {

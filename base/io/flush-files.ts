@@ -39,8 +39,8 @@ export async function flushTree(folder: string): Promise<void> {
 export async function flushFileSystem(folder: string, shell?: Shell): Promise<boolean> {
   if (!thisPlatform.flushesFileSystems) return false
   try {
-    const words = ['-f', resolve(folder)]
-    await (shell?.run('sync', ...words) ?? promisify(execFile)('sync', words))
+    const args = ['-f', resolve(folder)]
+    await (shell?.run('sync', ...args) ?? promisify(execFile)('sync', args))
     return true
   } catch {
     return false

@@ -124,8 +124,8 @@ async function runNpm(names: readonly string[], prefix: string, pins: Pins): Pro
     ])
     await writeFile(join(draft, 'package.json'), JSON.stringify(project))
     await writeFile(join(draft, 'package-lock.json'), JSON.stringify({ lockfileVersion: 3, packages }))
-    const words = ['npm', 'ci', ...npmFlags]
-    const [program, ...rest] = thisPlatform.needsShellForNpm ? [words.join(' ')] : words
+    const args = ['npm', 'ci', ...npmFlags]
+    const [program, ...rest] = thisPlatform.needsShellForNpm ? [args.join(' ')] : args
     await promisify(execFile)(program!, rest, {
       cwd: draft,
       shell: thisPlatform.needsShellForNpm,

@@ -8,13 +8,13 @@ import { createKeyedMutex } from '../concurrency/keyed-mutex.ts'
 const loop = `while read -r line; do eval "$line" < /dev/null 2>&1; printf '\\0%s\\0' $?; done`
 
 /** Quotes arguments for a shell. */
-export function shellLine(words: readonly string[]): string {
-  return words.map(word => `'${word.replaceAll("'", "'\\''")}'`).join(' ')
+export function shellLine(args: readonly string[]): string {
+  return args.map(arg => `'${arg.replaceAll("'", "'\\''")}'`).join(' ')
 }
 
 /** Quotes only the arguments that need it, as a person would. */
-export function typedLine(words: readonly string[]): string {
-  return words.map(word => (/^[\w@+./-]+$/.test(word) ? word : shellLine([word]))).join(' ')
+export function typedLine(args: readonly string[]): string {
+  return args.map(arg => (/^[\w@+./-]+$/.test(arg) ? arg : shellLine([arg]))).join(' ')
 }
 
 type Failure = (output: string, program: string) => Error
@@ -39,20 +39,19 @@ export class Shell {
   }
 
   /** Runs one program at a time, and returns its output. */
-  run(...words: readonly string[]): Promise<string> {
+  run(...args: readonly string[]): Promise<string> {
     return this.#inTurn('', async () => {
-      if (words.some(word => word.includes('\n')))
-        throw this.#failure('an argument has a line break', words[0]!)
+      if (args.some(arg => arg.includes('\n'))) throw this.#failure('an argument has a line break', args[0]!)
       if (this.#child?.stdin.destroyed) this.#child = undefined
       this.start()
-      this.#child!.stdin.write(`${shellLine(words)}\n`)
+      this.#child!.stdin.write(`${shellLine(args)}\n`)
       for (let text = ''; ; ) {
         const { done, value = '' } = await this.#output!.next()
         text += value
         const [output, code, rest] = text.split('\0')
         if (done) this.#child = undefined
         if (rest !== undefined && code === '0') return output!
-        if (rest !== undefined || done) throw this.#failure(output!, words[0]!)
+        if (rest !== undefined || done) throw this.#failure(output!, args[0]!)
       }
     })
   }

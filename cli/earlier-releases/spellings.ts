@@ -13,12 +13,12 @@ export const earlierSpellings: readonly (readonly [earlier: string, present: str
   ['deploy', 'network deploy'],
 ]
 
-/** `words` follow `inxt` on a command line. */
-export function respelled(words: readonly string[]): string[] {
+/** `args` follow `inxt` on a command line. */
+export function respelled(args: readonly string[]): string[] {
   for (const [earlier, present] of earlierSpellings) {
     const start = earlier.split(' ')
-    if (start.every((word, index) => word === words[index]))
-      return [...present.split(' '), ...words.slice(start.length)]
+    if (start.every((arg, index) => arg === args[index]))
+      return [...present.split(' '), ...args.slice(start.length)]
   }
-  return [...words]
+  return [...args]
 }

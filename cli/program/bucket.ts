@@ -2,11 +2,11 @@
 
 import type { Command } from 'commander'
 import { example, granting, wholeNumber } from './options.ts'
-import { siteWords } from './publishing.ts'
+import { siteArg } from './publishing.ts'
 
 export function addBucket(program: Command): void {
   const bucket = program.command('bucket').description('read and change the objects in the buckets of a site')
-  const pathWords = ['<path>', 'name of the bucket, a slash, and the key'] as const
+  const pathArg = ['<path>', 'name of the bucket, a slash, and the key'] as const
   const load = () => import('../commands/bucket.ts')
   const command = (name: string, line: string): Command =>
     example(granting(bucket.command(name)), line).option('--preview', 'use the bucket of the previews', false)
@@ -14,16 +14,16 @@ export function addBucket(program: Command): void {
   command('list', 'inxt bucket list uploads/photos/ mysite')
     .description('list the objects')
     .argument('<path>', 'name of the bucket, and after a slash the start of the keys')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--after <key>', 'begin after this key')
     .option('--limit <count>', 'number of objects', wholeNumber, 100)
     .action(async (path, name, options) => (await load()).bucketList(path, name, options))
 
   command('get', 'inxt bucket get uploads/logo.png logo.png mysite')
     .description('write an object to a file')
-    .argument(...pathWords)
+    .argument(...pathArg)
     .argument('<file>', 'the file, which is replaced')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (path, file, name, options) => (await load()).bucketGet(path, file, name, options))
 
   command('put', 'inxt bucket put uploads/logo.png logo.png mysite --content-type image/png')
@@ -33,13 +33,13 @@ export function addBucket(program: Command): void {
       'name of the bucket, a slash, and the key; for a folder, the key is an optional prefix',
     )
     .argument('<file>', 'the file, a folder, or - for standard input')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--content-type <type>', 'media type of the object')
     .action(async (path, file, name, options) => (await load()).bucketPut(path, file, name, options))
 
   command('delete', 'inxt bucket delete uploads/logo.png mysite')
     .description('delete an object')
-    .argument(...pathWords)
-    .argument(...siteWords)
+    .argument(...pathArg)
+    .argument(...siteArg)
     .action(async (path, name, options) => (await load()).bucketDelete(path, name, options))
 }

@@ -2,7 +2,7 @@
 
 import { type Command, Option } from 'commander'
 import { example, granting } from './options.ts'
-import { siteWords } from './publishing.ts'
+import { siteArg } from './publishing.ts'
 
 export function addDatabases(program: Command): void {
   const db = program
@@ -22,18 +22,18 @@ export function addDatabases(program: Command): void {
 
   forAll('list', 'inxt db list mysite')
     .description('list the databases')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (name, options) => (await load()).dbList(name, options))
 
   forOne('query', 'inxt db query "SELECT count(*) FROM users" mysite')
     .description('run SQL as one transaction, and print the rows of its last statement')
     .argument('<sql>', 'statements, or - for standard input')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (sql, name, options) => (await load()).dbQuery(sql, name, options))
 
   forOne('migrate', 'inxt db migrate mysite')
     .description('apply the pending migrations of the project')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--folder <path>', "folder of the migrations, instead of that in Wrangler's configuration")
     .option('--dry-run', 'only list the pending migrations', false)
     .option('--skip-trial', 'do not run the smoke test of the live site', false)
@@ -42,25 +42,25 @@ export function addDatabases(program: Command): void {
   forOne('import', 'inxt db import export.sql mysite --replace')
     .description('run an SQL file as one transaction, such as the output of `wrangler d1 export`')
     .argument('<file>', 'file with SQL')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--replace', 'discard all existing tables and rows, if the import succeeds', false)
     .action(async (file, name, options) => (await load()).dbImport(file, name, options))
 
   forOne('export', 'inxt db export backup.sql mysite')
     .description('write a database to a file, as SQL')
     .argument('<file>', 'file to write')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (file, name, options) => (await load()).dbExport(file, name, options))
 
   forOne('delete', 'inxt db delete mysite --preview --yes')
     .description('delete a database with all its rows')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--yes', 'confirm the deletion')
     .action(async (name, options) => (await load()).dbDelete(name, options))
 
   forOne('restore', 'inxt db restore mysite --to last', atEdges)
     .description('list the restore points of the last seven days, or return a database to one')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option(
       '--to <point>',
       'a listed point, or "last" to undo the last migration, import, deletion or restore',

@@ -18,7 +18,7 @@ import {
 } from './options.ts'
 import { addZones } from './zones.ts'
 
-const domainWords = ['<domain>', 'the domain, such as example.com'] as const
+const domainArg = ['<domain>', 'the domain, such as example.com'] as const
 const rootsOption = [
   '--roots <addresses>',
   'root servers to query, separated by commas (default: the public ones)',
@@ -32,7 +32,7 @@ const fromOption = [
   'name server of the current provider (default: those at the parent)',
 ] as const
 
-const asOwner = (command: Command): Command => withWallet(onChain(command)).argument(...domainWords)
+const asOwner = (command: Command): Command => withWallet(onChain(command)).argument(...domainArg)
 const withKey = (command: Command): Command =>
   asOwner(command).option('--key <file>', 'key of `inxt key dns add`, in place of the wallet')
 
@@ -50,7 +50,7 @@ function signing(command: Command): Command {
     .option(...newKeyOption)
 }
 
-const exportWords = 'export from Cloudflare, Route 53, Google Cloud or BIND'
+const exportHelp = 'export from Cloudflare, Route 53, Google Cloud or BIND'
 
 function importing(command: Command, proxiedWays: readonly string[]): Command {
   const site = proxiedWays.includes('site') ? 'your site, or ' : ''
@@ -86,7 +86,7 @@ export function addDomains(program: Command): void {
   )
     .description('create zones without a site, import their records, and print the name servers to enter')
     .argument('<domain>', 'the domain, an export, or a folder with one export for each domain')
-    .argument('[file]', `${exportWords} (default: the zone is empty)`)
+    .argument('[file]', `${exportHelp} (default: the zone is empty)`)
     .option('--from <address>', 'name server of the current provider to copy the records from')
     .option('--for <site>', 'on an open network, the name to claim for (default: yours that expires last)')
     .option('--dry-run', 'check the files, and change nothing', false)
@@ -100,7 +100,7 @@ export function addDomains(program: Command): void {
 
   example(spending(domain.command('claim')), 'inxt domain claim example.com mysite')
     .description('claim a domain for a site, and print the name servers to enter at the registrar')
-    .argument(...domainWords)
+    .argument(...domainArg)
     .argument('<site>', 'name of the site, without suffix')
     .option('--cname', 'the DNS stays with its provider: print the two records to add there', false)
     .addOption(
@@ -118,7 +118,7 @@ export function addDomains(program: Command): void {
     'inxt domain import example.com export.txt',
   )
     .description('replace the records of a domain with those of its current provider')
-    .argument('[file]', `${exportWords} (default: query the current name servers)`)
+    .argument('[file]', `${exportHelp} (default: query the current name servers)`)
     .option(...fromOption)
     .option(...repeatable('--site <name>', 'host that shows the site instead; @ is the domain itself'))
     .option(...weakenOption)
@@ -137,14 +137,14 @@ export function addDomains(program: Command): void {
 
   example(spending(domain.command('release')), 'inxt domain release example.com')
     .description('remove a domain from the edges')
-    .argument(...domainWords)
+    .argument(...domainArg)
     .option(...dropMxOption)
     .option('--force', 'continue even if it contains the name servers of all domains', false)
     .action(async (domain, options) => (await claims()).domainRelease(domain, options))
 
   example(onChain(domain.command('show')), 'inxt domain show example.com')
     .description('show the claims, the delegation at the parent zone, and whether edges serve the domain')
-    .argument(...domainWords)
+    .argument(...domainArg)
     .option(...rootsOption)
     .action(async (domain, options) => (await claims()).domainShow(domain, options))
 
@@ -259,7 +259,7 @@ function addDns(domain: Command): void {
     .description(
       'accept dynamic updates (RFC 2136) on this machine, and send them to the edges as signed changes',
     )
-    .argument(...domainWords)
+    .argument(...domainArg)
     .requiredOption('--key <file>', 'key of `inxt key dns add`')
     .option('--listen <address>', 'address and port for the updates', '127.0.0.1:5335')
     .action(async (domain, options) => (await import('../commands/dns/bridge.ts')).dnsBridge(domain, options))

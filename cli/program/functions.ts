@@ -13,7 +13,7 @@ import {
   wholeNumber,
   withWallet,
 } from './options.ts'
-import { siteWords } from './publishing.ts'
+import { siteArg } from './publishing.ts'
 
 export function addFunctions(program: Command): void {
   example(
@@ -22,7 +22,7 @@ export function addFunctions(program: Command): void {
     'inxt logs mysite --requests --since 1h',
   )
     .description('show the function logs of your site, or its requests')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--follow', 'print new lines until Ctrl-C', false)
     .option(
       '--requests',
@@ -42,7 +42,7 @@ export function addFunctions(program: Command): void {
 
   example(spending(program.command('redis')), 'inxt redis mysite --days 30')
     .description('print the addresses at which Redis clients reach the store of a site; see also `inxt key`')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--days <count>', 'validity of the password in the addresses, in days', wholeNumber, 90)
     .option('--tls', 'print the encrypted address, which names the site instead of an edge', false)
     .option('--revoke', 'revoke all existing passwords of the site with a transaction', false)
@@ -61,12 +61,12 @@ function addValues(program: Command): void {
   addBucket(program)
 
   const kv = program.command('kv').description('read and change the stored values of a site')
-  const keyWords = ['<key>', 'key of the value'] as const
+  const keyArg = ['<key>', 'key of the value'] as const
   const load = () => import('../commands/kv.ts')
 
   example(granting(kv.command('list')), 'inxt kv list mysite --prefix user:')
     .description('list the keys')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--prefix <text>', 'only the keys that begin with this text')
     .option('--after <key>', 'begin after this key')
     .option('--limit <count>', 'number of keys', wholeNumber, 100)
@@ -74,26 +74,26 @@ function addValues(program: Command): void {
 
   example(granting(kv.command('get')), 'inxt kv get visits mysite')
     .description('print a value')
-    .argument(...keyWords)
-    .argument(...siteWords)
+    .argument(...keyArg)
+    .argument(...siteArg)
     .action(async (key, name, options) => (await load()).kvGet(key, name, options))
 
   example(granting(kv.command('put')), 'inxt kv put greeting mysite < greeting.txt')
     .description('store standard input as a value; an existing key keeps its metadata and its expiry')
-    .argument(...keyWords)
-    .argument(...siteWords)
+    .argument(...keyArg)
+    .argument(...siteArg)
     .action(async (key, name, options) => (await load()).kvPut(key, name, options))
 
   example(granting(kv.command('delete')), 'inxt kv delete greeting mysite')
     .description('delete a key')
-    .argument(...keyWords)
-    .argument(...siteWords)
+    .argument(...keyArg)
+    .argument(...siteArg)
     .action(async (key, name, options) => (await load()).kvDelete(key, name, options))
 }
 
 function addSecrets(program: Command): void {
   const secret = program.command('secret').description('set secrets for the functions of a site')
-  const keyWords = ['<key>', 'name of the value in `env`, such as API_KEY'] as const
+  const keyArg = ['<key>', 'name of the value in `env`, such as API_KEY'] as const
   const yes = [
     '--yes',
     'accept the cost of a new name, and that the operators of all edges can read the secret',
@@ -104,8 +104,8 @@ function addSecrets(program: Command): void {
 
   example(withWallet(onChain(secret.command('set'))), 'inxt secret set API_KEY mysite < key.txt')
     .description('set a secret, which is read from standard input or a prompt and never shown again')
-    .argument(...keyWords)
-    .argument(...siteWords)
+    .argument(...keyArg)
+    .argument(...siteArg)
     .option(...yes)
     .option(...preview)
     .option(...changeCopiesOption)
@@ -115,7 +115,7 @@ function addSecrets(program: Command): void {
   example(withWallet(onChain(secret.command('import'))), 'inxt secret import .env mysite')
     .description('set all values of a file with lines such as API_KEY=value')
     .argument('<file>', 'file such as .dev.vars or .env')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option(...yes)
     .option(...preview)
     .option(...changeCopiesOption)
@@ -124,13 +124,13 @@ function addSecrets(program: Command): void {
 
   example(granting(secret.command('list')), 'inxt secret list mysite')
     .description('list the names of the secrets of a site')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (name, options) => (await load()).secretList(name, options))
 
   example(withWallet(onChain(secret.command('remove'))), 'inxt secret remove API_KEY mysite')
     .description('remove a secret')
-    .argument(...keyWords)
-    .argument(...siteWords)
+    .argument(...keyArg)
+    .argument(...siteArg)
     .option(...preview)
     .option(...changeCopiesOption)
     .action(async (key, name, options) => (await load()).secretRemove(key, name, options))

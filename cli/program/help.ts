@@ -100,12 +100,12 @@ function allCommands(program: Command): string {
   return `Usage: inxt <command> [options]\n\n${sections.join('\n\n')}\n`
 }
 
-function printHelp(program: Command, words: readonly string[]): void {
-  if (words[0] === 'all') return void process.stdout.write(allCommands(program))
+function printHelp(program: Command, args: readonly string[]): void {
+  if (args[0] === 'all') return void process.stdout.write(allCommands(program))
   let command = program
-  for (const word of respelled(words)) {
+  for (const arg of respelled(args)) {
     if (command.commands.length === 0) break
-    command = command.commands.find(one => one.name() === word) ?? command.help({ error: true })
+    command = command.commands.find(one => one.name() === arg) ?? command.help({ error: true })
   }
   command.outputHelp()
 }
@@ -114,5 +114,5 @@ export function addHelp(program: Command): void {
   example(program.command('help'), 'inxt help domain claim')
     .description('show the options of a command, or list the commands by subject')
     .argument('[command...]', 'name of a command, or all (default: list the usual commands)')
-    .action(words => printHelp(program, words))
+    .action(args => printHelp(program, args))
 }

@@ -15,7 +15,7 @@ import {
   withJson,
 } from './options.ts'
 
-const nameWords = ['<name>', 'name of the application, without suffix'] as const
+const nameArg = ['<name>', 'name of the application, without suffix'] as const
 const nearOption = ['--near <name>', 'prefer machines near the edges that store this site'] as const
 
 function amount(text: string): number {
@@ -51,7 +51,7 @@ export function addHosting(program: Command): void {
   example(changing(app.command('deploy')), 'inxt app deploy compose.yaml myapp')
     .description('run the services of a Compose file on the nearest machines that fit')
     .argument('<file>', 'Compose file; docs/publishing/compose.md says what it may contain')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .option(...nearOption)
     .addOption(
       new Option('--engine <name>', 'use only machines with this engine').choices(['podman', 'kubernetes']),
@@ -68,12 +68,12 @@ export function addHosting(program: Command): void {
     .description(
       'show the machines and services of an application, its last exits, and whether it has a standby',
     )
-    .argument(...nameWords)
+    .argument(...nameArg)
     .action(async (name, options) => (await import('../commands/app/status.ts')).appStatus(name, options))
 
   example(granting(app.command('logs')), 'inxt app logs myapp --follow')
     .description('show the logs of your application; its deploy key is enough')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .option('--follow', 'print new lines until Ctrl-C', false)
     .action(async (name, options) =>
       (await import('../commands/logs.ts')).logs(name, { ...options, isApplication: true }),
@@ -87,7 +87,7 @@ export function addHosting(program: Command): void {
   for (const [action, description, more] of orders)
     example(granting(app.command(action)), `inxt app ${action} myapp${more}`)
       .description(description)
-      .argument(...nameWords)
+      .argument(...nameArg)
       .option('--service <name>', 'only this service of the Compose file')
       .option('--timeout <seconds>', 'how long to wait for the machines', wholeNumber, 180)
       .action(async (name, options) =>
@@ -96,7 +96,7 @@ export function addHosting(program: Command): void {
 
   example(granting(app.command('exec')), 'inxt app exec myapp --service db -- redis-cli info')
     .description('run a command in a container of your application; its deploy key is enough')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .argument('<command...>', 'the command, after --')
     .option('--service <name>', 'service of the Compose file (default: the first one)', '')
     .option('-i, --interactive', 'forward standard input, with no time or output limit', false)
@@ -113,14 +113,14 @@ export function addHosting(program: Command): void {
 
   example(granting(volume.command('export')), 'inxt app volume export myapp data data.tar')
     .description('write a volume to a tar archive; the application pauses while its machine packs it')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .argument('<volume>', 'name of the volume')
     .argument('<file>', 'tar archive to write')
     .action(async (name, one, file, options) => (await loadVolume()).volumeExport(name, one, file, options))
 
   example(granting(volume.command('import')), 'inxt app volume import myapp data data.tar --yes')
     .description('replace a volume with a tar archive, and restart the application')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .argument('<volume>', 'name of the volume')
     .argument('<file>', 'tar archive without compression')
     .option('--yes', 'confirm that the current data is replaced', false)
@@ -128,7 +128,7 @@ export function addHosting(program: Command): void {
 
   example(changing(app.command('scale')), 'inxt app scale myapp 3')
     .description('change the number of machines that run an application')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .argument('<count>', 'number of machines', wholeNumber)
     .action(async (name, count, options) =>
       (await import('../commands/app/scale.ts')).appScale(name, count, options),
@@ -137,7 +137,7 @@ export function addHosting(program: Command): void {
   example(app.command('export'), 'inxt app export compose.yaml myapp > myapp.yaml')
     .description('print the objects that run the same services in a Kubernetes or OpenShift cluster')
     .argument('<file>', 'Compose file')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .option('--registry <address>', 'registry with the images that the file builds', 'localhost')
     .option('--secrets', 'keep the variables in Secrets, as an edge does', false)
     .action(async (file, name, options) =>
@@ -148,6 +148,6 @@ export function addHosting(program: Command): void {
     .description(
       'remove an application; its name and history remain, and its volumes are deleted after a week',
     )
-    .argument(...nameWords)
+    .argument(...nameArg)
     .action(async (name, options) => (await import('../commands/name/name.ts')).unpublishSite(name, options))
 }

@@ -13,7 +13,7 @@ import {
   withWallet,
   yesOption,
 } from './options.ts'
-import { publishing, siteWords } from './publishing.ts'
+import { publishing, siteArg } from './publishing.ts'
 
 const keys = () => import('../commands/key.ts')
 const deployKeys = () => import('../commands/deploy-key.ts')
@@ -79,14 +79,14 @@ export function addKeys(program: Command): void {
 
   example(spending(key.command('purge')), 'inxt key purge mysite')
     .description('print a key with which an application can purge one site by an HTTP call')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--days <count>', 'validity of the key, in days', wholeNumber, 365)
     .option('--revoke', 'revoke all existing purge keys of the site with a transaction', false)
     .action(async (site, options) => (await import('../commands/purge.ts')).purgeKey(site, options))
 
   example(publishing(key.command('pin')), 'inxt key pin mysite')
     .description('print a key with which IPFS tools publish one site through the Pinning Service API')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (name, options) => (await import('../commands/follow.ts')).pinKey(name, options))
 
   addDnsKeys(key.command('dns').description('manage keys that change some DNS records, also by RFC 2136'))
@@ -100,7 +100,7 @@ function addDeployKeys(parent: Command): void {
 
   example(spending(key.command('new')), 'inxt key deploy new mysite')
     .description('create a key that can publish one name, or change the scopes of the current key')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--out <file>', 'key file (default: NAME.deploy-key.json)')
     .option(
       '--scope <scope>',
@@ -116,11 +116,11 @@ function addDeployKeys(parent: Command): void {
 
   example(onChain(key.command('list')), 'inxt key deploy list mysite')
     .description('show the key that can publish a name; a name has one at a time')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (name, options) => (await deployKeys()).deployKeyList(name, options))
 
   example(spending(key.command('revoke')), 'inxt key deploy revoke mysite')
     .description('stop the key from publishing')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (name, options) => (await deployKeys()).deployKeyRevoke(name, options))
 }

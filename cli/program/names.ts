@@ -13,14 +13,14 @@ import {
 
 const names = () => import('../commands/name/name.ts')
 
-const nameWords = ['<name>', 'the name, without suffix'] as const
+const nameArg = ['<name>', 'the name, without suffix'] as const
 
 export function addNames(program: Command): void {
   const name = program.command('name').description('register, renew, update, transfer and show names')
 
   example(spending(name.command('register')), 'inxt name register mysite --years 2')
     .description('register an available name')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .option('--years <count>', 'registration period in years', wholeNumber, 1)
     .option('--content <cid>', 'CID of the content that the name points to')
     .option('--force', 'accept content that no edge stores', false)
@@ -28,7 +28,7 @@ export function addNames(program: Command): void {
 
   example(spending(name.command('renew')), 'inxt name renew mysite --years 1')
     .description('extend the registration of a name; anyone can pay for it')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .option('--years <count>', 'additional period in years', wholeNumber, 1)
     .option(
       '--within <days>',
@@ -42,7 +42,7 @@ export function addNames(program: Command): void {
     'inxt name transfer mysite 0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed',
   )
     .description('transfer a name to another account, with its content and zone but without its data')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .argument('<address>', 'Ethereum address of the new owner')
     .action(async (name, to, options) => (await names()).nameTransfer(name, to, options))
 
@@ -51,7 +51,7 @@ export function addNames(program: Command): void {
     'inxt name hand-over mysite 0x5aAeb6053F3E94C9b9A09f33669435E7Ef1BeAed',
   )
     .description('before a transfer: let the next owner have the values, logs, statistics and volumes')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .argument('<address>', 'Ethereum address of the next owner; `none` withdraws the offer')
     .option('--yes', 'has no effect, because the offer costs nothing', false)
     .action(async (name, to, options) =>
@@ -60,7 +60,7 @@ export function addNames(program: Command): void {
 
   example(spending(name.command('set')), 'inxt name set mysite --content none')
     .description('set the content, the zone or the delegates of a name')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .option('--content <cid>', 'CID of the content; `none` removes it')
     .option('--force', 'accept content that no edge stores', false)
     .option(...makePublicOption)
@@ -75,6 +75,6 @@ export function addNames(program: Command): void {
 
   example(onChain(name.command('show')), 'inxt name show mysite')
     .description('show owner, expiry, content and history, verified by a storage proof')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .action(async (name, options) => (await import('../commands/name/show.ts')).nameShow(name, options))
 }

@@ -18,7 +18,7 @@ import {
 const accounts = () => import('../commands/account.ts')
 const earned = () => import('../commands/earnings.ts')
 
-const amountWords = 'amount in INXT, such as 12.5'
+const amountHelp = 'amount in INXT, such as 12.5'
 
 export function addPayments(program: Command): void {
   const account = program.command('account').description('pay edges for what your sites use')
@@ -38,7 +38,7 @@ export function addPayments(program: Command): void {
 
   example(rules(account.command('deposit')), 'inxt account deposit 100')
     .description('add INXT to your account; the first deposit also chooses edges and accepts your names')
-    .argument('<amount>', amountWords)
+    .argument('<amount>', amountHelp)
     .action(async (amount, options) => (await accounts()).accountDeposit(amount, options))
 
   example(rules(account.command('set')), 'inxt account set --daily-max 5')
@@ -95,7 +95,7 @@ export function addPayments(program: Command): void {
 
   example(spendingFunds(account.command('withdraw')), 'inxt account withdraw 20')
     .description('announce a withdrawal; run again without an amount to get it when it is due')
-    .argument('[amount]', `${amountWords} (default: all)`)
+    .argument('[amount]', `${amountHelp} (default: all)`)
     .option('--cancel', 'cancel the announced withdrawal', false)
     .action(async (amount, options) => (await accounts()).accountWithdraw(amount, options))
 

@@ -3,7 +3,7 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import { Fault } from '../../base/fault.ts'
 import { collect, example, onChain, withWallet } from './options.ts'
-import { publishing, siteWords, skipTrialOption } from './publishing.ts'
+import { publishing, siteArg, skipTrialOption } from './publishing.ts'
 
 const proxies = () => import('../commands/proxy.ts')
 const purges = () => import('../commands/purge.ts')
@@ -61,7 +61,7 @@ export function addProxy(program: Command): void {
 
   example(publishing(proxy), 'inxt proxy mysite https://origin.example.com')
     .description('put an existing web server behind the edges; without one, print or change the settings')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .argument('[origin]', 'URL of the server without a path, or tunnel:NAME (default: print _proxy.json)')
     .action(async (site, origin, options) => {
       refuseOptions(proxy, origin === undefined ? withOrigin : withoutOrigin)

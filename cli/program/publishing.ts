@@ -19,10 +19,7 @@ import {
 
 const versions = () => import('../commands/versions.ts')
 
-export const siteWords = [
-  '[name]',
-  'name of the site, without suffix (default: the one in inxt.json)',
-] as const
+export const siteArg = ['[name]', 'name of the site, without suffix (default: the one in inxt.json)'] as const
 
 /** Adds the options of commands that wait until the edges have a version. */
 export function publishing(command: Command): Command {
@@ -153,20 +150,20 @@ function addVersions(program: Command): void {
 
   example(spending(program.command('preview-link')), 'inxt preview-link mysite')
     .description('print links to the previews of a site in a private network, or revoke them')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--revoke', 'revoke all existing links of the site', false)
     .action(async (name, options) => (await import('../commands/preview-link.ts')).previewLink(name, options))
 
   example(selecting(publishing(program.command('rollback'))).option(...folder), 'inxt rollback mysite 3')
     .description('return to an earlier version of a site')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .argument('[version]', 'number in `inxt history`, CID or address (default: one version further back)')
     .action(async (name, version, options) => (await versions()).rollback(name, version, options))
 
   example(spending(program.command('unpublish')), 'inxt unpublish mysite')
     .option(...verboseOption)
     .description('take a site off the network; the name and its history remain')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (name, options) => (await import('../commands/name/name.ts')).unpublishSite(name, options))
 
   example(withWallet(onChain(program.command('sites'))), 'inxt sites')
@@ -175,7 +172,7 @@ function addVersions(program: Command): void {
 
   example(onChain(program.command('history')), 'inxt history mysite')
     .description('list the versions and previews of a site with their addresses')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--limit <count>', 'number of versions', wholeNumber, 20)
     .option('--previews', 'list the previews only', false)
     .action(async (name, options) => (await versions()).history(name, options))

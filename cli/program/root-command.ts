@@ -34,9 +34,9 @@ class Program extends Command {
   /** The args of the latest command line, before earlier spellings are replaced. */
   typed: readonly string[] = []
 
-  override parseOptions(words: string[]): ParseOptionsResult {
-    this.typed = words
-    return super.parseOptions(respelled(words))
+  override parseOptions(args: string[]): ParseOptionsResult {
+    this.typed = args
+    return super.parseOptions(respelled(args))
   }
 
   override helpInformation(): string {

@@ -3,12 +3,12 @@
 import type { Command } from 'commander'
 import { durationMs } from '../commands/service/parse-duration.ts'
 import { collect, example, onChain, wholeNumber, withWallet } from './options.ts'
-import { siteWords } from './publishing.ts'
+import { siteArg } from './publishing.ts'
 
 const rules = () => import('../commands/rule/rule.ts')
 const bans = () => import('../commands/rule/bans.ts')
 
-const nameWords = ['<name>', 'name of the site, without suffix'] as const
+const nameArg = ['<name>', 'name of the site, without suffix'] as const
 const yesOption = ['--yes', 'accept less protection without a prompt', false] as const
 const skipTrialOption = [
   '--skip-trial',
@@ -78,20 +78,20 @@ export function addRules(program: Command): void {
   const actions = 'allow, block, maintenance, redirect, limit, password or auth'
   example(withWallet(onChain(add)), 'inxt rule add mysite block --address 192.0.2.7 --expires 1d')
     .description('apply a rule on every edge; publications and rollbacks do not affect it')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .argument('<action>', actions)
     .argument('[value]', 'the rate of limit, such as 10/min, or the URL of redirect or auth')
     .action(async (name, action, value, options) => (await rules()).ruleAdd(name, action, value, options))
 
   example(withWallet(onChain(rule.command('list'))), 'inxt rule list mysite')
     .description('list the rules of a site, including those of its _proxy.json')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .option('--history', 'list who added and removed rules instead', false)
     .action(async (name, options) => (await rules()).ruleList(name, options))
 
   example(withWallet(onChain(rule.command('remove'))), 'inxt rule remove mysite maintenance')
     .description('remove a rule from every edge')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .argument('<rule>', 'id from `inxt rule list`, or the action of the only such rule')
     .option(...skipTrialOption)
     .option(...yesOption)
@@ -99,12 +99,12 @@ export function addRules(program: Command): void {
 
   example(withWallet(onChain(rule.command('bans'))), 'inxt rule bans mysite')
     .description('list the clients that a limit has banned, at all edges')
-    .argument(...siteWords)
+    .argument(...siteArg)
     .action(async (name, options) => (await bans()).ruleBans(name, options))
 
   example(withWallet(onChain(rule.command('unban'))), 'inxt rule unban mysite 192.0.2.7')
     .description('lift bans at every edge')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .argument('<client>', 'address, network, or all')
     .action(async (name, client, options) => (await bans()).ruleUnban(name, client, options))
 }

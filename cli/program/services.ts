@@ -7,8 +7,8 @@ import { example, onNetwork, repeatable, storing, wholeNumber, withJson } from '
 const discoveries = () => import('../commands/discovery.ts')
 
 const load = () => import('../commands/service/register.ts')
-const nameWords = ['<name>', 'display name of the service'] as const
-const domainWords = ['<domain>', 'site, or a domain below it, such as lab.mysite'] as const
+const nameArg = ['<name>', 'display name of the service'] as const
+const domainArg = ['<domain>', 'site, or a domain below it, such as lab.mysite'] as const
 const allowOption = repeatable(
   '--allow <network>',
   'show it only to clients in this network, such as 198.51.100.0/24',
@@ -25,7 +25,7 @@ export function addServices(program: Command): void {
     'inxt service register demo --type _http._tcp --port 8000 --under lab.mysite',
   )
     .description('let others find a service of this machine by DNS')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .requiredOption(
       '--type <type>',
       'type of the service, such as _http._tcp; inxt-origin for a site’s tunnel:NAME',
@@ -62,18 +62,18 @@ export function addServices(program: Command): void {
 
   example(withJson(onNetwork(service.command('list'))), 'inxt service list lab.mysite')
     .description('list the services below a site with their states, nearest first')
-    .argument(...domainWords)
+    .argument(...domainArg)
     .option('--type <type>', 'only services of this type')
     .action(async (domain, options) => (await load()).serviceList(domain, options))
 
   example(withJson(onNetwork(service.command('watch'))), 'inxt service watch lab.mysite')
     .description('print the services below a site now and after each change')
-    .argument(...domainWords)
+    .argument(...domainArg)
     .action(async (domain, options) => (await load()).serviceWatch(domain, options))
 
   example(storing(service.command('remove')), 'inxt service remove demo --under lab.mysite')
     .description('remove a service, even that of another machine')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .requiredOption(...underOption)
     .option('--type <type>', 'only the service of this type')
     .option('--host <address>', 'the service at this address, whichever machine registered it')
@@ -81,7 +81,7 @@ export function addServices(program: Command): void {
 
   example(storing(service.command('maintenance')), 'inxt service maintenance demo --under lab.mysite')
     .description('take a service out of DNS answers for a while, or bring it back with --end')
-    .argument(...nameWords)
+    .argument(...nameArg)
     .requiredOption(...underOption)
     .option('--type <type>', 'only the service of this type')
     .option('--end', 'bring the service back', false)
@@ -99,14 +99,14 @@ export function addDiscovery(program: Command): void {
 
   example(storing(discovery.command('enable')), 'inxt discovery enable lab.mysite')
     .description('publish what devices announce on the networks of this machine')
-    .argument(...domainWords)
+    .argument(...domainArg)
     .option(...edge)
     .option(...allowOption)
     .action(async (domain, options) => (await discoveries()).discoveryEnable(domain, options))
 
   example(storing(discovery.command('disable')), 'inxt discovery disable lab.mysite')
     .description('stop publishing the networks of this machine')
-    .argument(...domainWords)
+    .argument(...domainArg)
     .option(...edge)
     .action(async (domain, options) => (await discoveries()).discoveryDisable(domain, options))
 }

@@ -6,8 +6,8 @@ import { example, onChain, repeatable, spending, withWallet, yesOption } from '.
 const teams = () => import('../commands/team/team.ts')
 
 const roles = ['administrator', 'publisher', 'viewer']
-const teamWords = 'address of the team, or a site that it owns'
-const memberWords = ['<member>', 'name or address of the member'] as const
+const teamHelp = 'address of the team, or a site that it owns'
+const memberArg = ['<member>', 'name or address of the member'] as const
 const siteOption = repeatable('--site <name>', 'limit the role to this site (default: all sites)')
 const someTeam = '0xfB6916095ca1df60bB79Ce92cE3Ea74c37c5d359'
 
@@ -21,7 +21,7 @@ export function addTeams(program: Command): void {
 
   example(withWallet(onChain(team.command('move'))), `inxt team move ${someTeam} mysite`)
     .description('give a site of your wallet to a team, with its data and its secrets')
-    .argument('<team>', teamWords)
+    .argument('<team>', teamHelp)
     .argument('<name>', 'the name, without suffix')
     .option(...yesOption)
     .action(async (to, name, options) =>
@@ -30,12 +30,12 @@ export function addTeams(program: Command): void {
 
   example(withWallet(onChain(team.command('join'))), 'inxt team join mysite')
     .description('print the code with which an administrator adds your wallet to a team')
-    .argument('<team>', teamWords)
+    .argument('<team>', teamHelp)
     .action(async (to, options) => (await teams()).teamJoin(to, options))
 
   example(spending(team.command('add')), 'inxt team add mysite CODE bob')
     .description('add a member')
-    .argument('<team>', teamWords)
+    .argument('<team>', teamHelp)
     .argument('<code>', 'what `inxt team join` has printed for the new member')
     .argument('<name>', 'name of the member in the team')
     .addOption(new Option('--role <role>', roles.join(', ')).choices(roles).default('publisher'))
@@ -44,8 +44,8 @@ export function addTeams(program: Command): void {
 
   example(spending(team.command('role')), 'inxt team role mysite bob publisher --site mysite')
     .description('change the role or the sites of a member')
-    .argument('<team>', teamWords)
-    .argument(...memberWords)
+    .argument('<team>', teamHelp)
+    .argument(...memberArg)
     .addArgument(new Argument('<role>', roles.join(', ')).choices(roles))
     .option(...repeatable('--site <name>', 'limit the member to this site (default: the current sites)'))
     .addOption(new Option('--all-sites', 'give the member all current and future sites').conflicts('site'))
@@ -53,12 +53,12 @@ export function addTeams(program: Command): void {
 
   example(spending(team.command('remove')), 'inxt team remove mysite bob')
     .description('remove a member, and revoke the keys that the member created')
-    .argument('<team>', teamWords)
-    .argument(...memberWords)
+    .argument('<team>', teamHelp)
+    .argument(...memberArg)
     .action(async (from, member, options) => (await teams()).teamRemove(from, member, options))
 
   example(withWallet(onChain(team.command('members'))), 'inxt team members mysite')
     .description('list the members of a team')
-    .argument('[team]', `${teamWords} (default: the teams of your wallet)`)
+    .argument('[team]', `${teamHelp} (default: the teams of your wallet)`)
     .action(async (of, options) => (await teams()).teamMembers(of, options))
 }

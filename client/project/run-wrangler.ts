@@ -72,7 +72,7 @@ export async function runWrangler(program: string, root: string, config: Wrangle
   const outfile = join(home, 'upload')
   const outdir = join(home, 'out')
   await writeFile(preload, withoutNetwork)
-  const words = [
+  const args = [
     ...['--no-warnings', '--require', preload, program, 'deploy', '--dry-run'],
     ...['--config', copy, '--outfile', outfile, '--outdir', outdir],
     ...(config.section === undefined ? [] : [`--env=${config.section}`]),
@@ -80,7 +80,7 @@ export async function runWrangler(program: string, root: string, config: Wrangle
     ...(config.no_bundle ? [] : ['--upload-source-maps']),
   ]
   const options = { cwd: root, env: variablesFor(home), timeout: timeoutMs, maxBuffer: 64 * 1024 * 1024 }
-  await promisify(execFile)(process.execPath, words, options).catch(cause => {
+  await promisify(execFile)(process.execPath, args, options).catch(cause => {
     const printed = stripVTControlCharacters(`${cause.stderr || cause.message}`)
     const text = printed.replaceAll(basename(copy), basename(config.file))
     const errors = text.slice(Math.max(0, text.indexOf('[ERROR]'))).replace(/\n.*Logs were written.*/, '')

@@ -73,12 +73,12 @@ async function mountPointOf(folder: string): Promise<string> {
 /** Returns nothing for a network file system, and without util-linux. */
 function disksOf(folder: string): Set<string> {
   const source = mountColumn(folder, 'SOURCE')
-  const words = ['--inverse', '--list', '--output', 'KNAME', source]
-  return new Set(source.startsWith('/dev/') ? rowsOf('lsblk', words) : [])
+  const args = ['--inverse', '--list', '--output', 'KNAME', source]
+  return new Set(source.startsWith('/dev/') ? rowsOf('lsblk', args) : [])
 }
 
 const mountColumn = (folder: string, column: string): string =>
   rowsOf('findmnt', ['--nofsroot', '--output', column, '--target', folder]).at(-1) ?? ''
 
-const rowsOf = (program: string, words: readonly string[]): string[] =>
-  spawnSync(program, ['--noheadings', ...words], { encoding: 'utf8' }).stdout?.match(/\S+/g) ?? []
+const rowsOf = (program: string, args: readonly string[]): string[] =>
+  spawnSync(program, ['--noheadings', ...args], { encoding: 'utf8' }).stdout?.match(/\S+/g) ?? []

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { createTestCertificate } from '../../base/io/testing-certificate.ts'
 import { stopProcess } from '../../test/harness/processes.ts'
-import { nginxWords } from '../http-servers.ts'
+import { nginxArgs } from '../http-servers.ts'
 import { type ServerCommand, startOn } from '../server-process.ts'
 import { type MeasuredNetwork, ports } from './measured-network.ts'
 
@@ -54,7 +54,7 @@ export async function startPeers(network: MeasuredNetwork): Promise<Record<'ngin
 function originServer(folder: string, origin: string): ServerCommand {
   const server = `server { listen ${origin}; root ${folder}/sites/images; location /media/ { expires 1h; }
     location /api/ { add_header Cache-Control no-store; return 200 '${'x'.repeat(900)}'; } }`
-  return { name: 'origin', command: 'nginx', words: nginxWords(folder, 'origin', server) }
+  return { name: 'origin', command: 'nginx', words: nginxArgs(folder, 'origin', server) }
 }
 
 function nginx({ folder, address, origin, certificate }: PeerSetup): ServerCommand {
@@ -69,7 +69,7 @@ function nginx({ folder, address, origin, certificate }: PeerSetup): ServerComma
     server { ${listen}; server_name application.inxt function.inxt;
       location /api/ { proxy_pass http://origin; }
       location /media/ { proxy_pass http://origin; proxy_cache all; } }`
-  return { name: 'nginx', command: 'nginx', words: nginxWords(folder, 'peer', servers) }
+  return { name: 'nginx', command: 'nginx', words: nginxArgs(folder, 'peer', servers) }
 }
 
 function caddy({ folder, address, origin, certificate }: PeerSetup): ServerCommand {

@@ -7,7 +7,7 @@ import { lookUp } from '../harness/visitor.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
 import { type NameServer, parentZone, suffix } from './network.ts'
-import { createWords } from './servers.ts'
+import { createArgs } from './servers.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away, suffer } from './suffer.ts'
 import { type Domain, staffPage } from './team.ts'
@@ -75,7 +75,7 @@ export class PartnerTeam {
     const { network } = soak
     const server = network.spares.pop()!
     await server.install()
-    await soak.insist(() => soak.on(server, createWords(network, partnerSuffix)))
+    await soak.insist(() => soak.on(server, createArgs(network, partnerSuffix)))
     const { servers } = await soak.insist(() =>
       soak.on<{ servers: NameServer[] }>(server, 'network delegation'),
     )

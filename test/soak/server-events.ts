@@ -4,7 +4,7 @@ import { until } from '../harness/processes.ts'
 import { followHints, requireTrueVerdict } from './doctor.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
-import { addServer, createWords, forget, inviteServer, takeOver, updateDelegation } from './servers.ts'
+import { addServer, createArgs, forget, inviteServer, takeOver, updateDelegation } from './servers.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away } from './suffer.ts'
 import { absence } from './troubles.ts'
@@ -102,7 +102,7 @@ export const serverEvents: Steps = {
     const invitation = await inviteServer(soak, other)
     const end = await loseServer(soak, server, 'is reinstalled')
     await server.install()
-    const { result } = await soak.on(server, createWords(network), ['input/invalid'])
+    const { result } = await soak.on(server, createArgs(network), ['input/invalid'])
     if (result === 'confirmed') throw new Violation(3, `${server} has founded a rival network`)
     await soak.insist(() => soak.on(server, `edge join ${invitation} --yes ${network.setUpOptions}`))
     soak.backups.clear()

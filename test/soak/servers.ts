@@ -9,12 +9,12 @@ export async function found(soak: Soak): Promise<void> {
   const { network } = soak
   const server = network.spares.shift()!
   await server.install()
-  await soak.insist(() => soak.on(server, createWords(network)))
+  await soak.insist(() => soak.on(server, createArgs(network)))
   network.edges = [server]
   await updateDelegation(soak)
 }
 
-export function createWords({ world, setUpOptions }: Network, domain = suffix): string {
+export function createArgs({ world, setUpOptions }: Network, domain = suffix): string {
   return `network create --domain ${domain} --authority ${world.directoryUrl} ${setUpOptions}`
 }
 

@@ -24,10 +24,10 @@ export interface RecordOptions extends DnsOptions {
   readonly insteadOf?: string
 }
 
-export type RecordWords = readonly [domain: string, name: string, type: string, data: readonly string[]]
+export type RecordArgs = readonly [domain: string, name: string, type: string, data: readonly string[]]
 
 async function recordRequest(
-  [domain, name, type, data]: RecordWords,
+  [domain, name, type, data]: RecordArgs,
   options: RecordOptions,
 ): Promise<RecordRequest> {
   const { ttl: ttlS, weight, check, backup: isBackup, near, family, dryRun } = options
@@ -46,18 +46,18 @@ async function recordRequest(
   }
 }
 
-export async function dnsAdd(words: RecordWords, options: RecordOptions): Promise<void> {
+export async function dnsAdd(args: RecordArgs, options: RecordOptions): Promise<void> {
   printResult(
-    await addRecord({ ...(await recordRequest(words, options)), insteadOf: options.insteadOf }),
+    await addRecord({ ...(await recordRequest(args, options)), insteadOf: options.insteadOf }),
     options,
   )
 }
 
-export async function dnsSet(words: RecordWords, options: RecordOptions): Promise<void> {
-  printResult(await setRecord(await recordRequest(words, options)), options)
+export async function dnsSet(args: RecordArgs, options: RecordOptions): Promise<void> {
+  printResult(await setRecord(await recordRequest(args, options)), options)
 }
 
-export async function dnsRemove([domain, name, type, data]: RecordWords, options: DnsOptions): Promise<void> {
+export async function dnsRemove([domain, name, type, data]: RecordArgs, options: DnsOptions): Promise<void> {
   const request = { ...(await domainRequest(domain, options)), name, type, dryRun: options.dryRun }
   printResult(await removeRecord(data.length === 0 ? request : { ...request, data }), options)
 }

@@ -11,7 +11,7 @@ import { typedLine } from '../../../base/io/shell.ts'
 import { service } from '../../../client/server/usual-paths.ts'
 import { type BackupResult, type Schedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
 import { containerBackupHint } from './check-backups.ts'
-import { commandLine, programWords, quoted, run, type ServicePaths } from './systemd-service.ts'
+import { commandLine, programArgs, quoted, run, type ServicePaths } from './systemd-service.ts'
 
 const unitFolder = '/etc/systemd/system'
 const timer = 'inxt-backup.timer'
@@ -20,7 +20,7 @@ const online = 'Wants=network-online.target\nAfter=network-online.target'
 
 export type Plan = Pick<Schedule, 'folder' | 'pipe' | 'period' | 'keep' | 'hasContent'> & ServicePaths
 
-function backupWords({ folder, pipe, keep, hasContent, data, config }: Plan): string[] {
+function backupArgs({ folder, pipe, keep, hasContent, data, config }: Plan): string[] {
   const paths = data === service.data && config === service.config ? [] : ['--data', data, '--config', config]
   const destination = pipe === undefined ? [folder, '--keep', `${keep}`] : ['--pipe', pipe]
   return ['edge', 'backup', ...destination, ...(hasContent ? [] : ['--no-content']), ...paths]
@@ -28,7 +28,7 @@ function backupWords({ folder, pipe, keep, hasContent, data, config }: Plan): st
 
 /** Returns the command that makes a backup now and installs the timer. */
 export function scheduleCommand(plan: Plan): string {
-  return typedLine(['sudo', 'inxt', ...backupWords(plan), '--schedule', plan.period])
+  return typedLine(['sudo', 'inxt', ...backupArgs(plan), '--schedule', plan.period])
 }
 
 /** Notifications quote this command, so it hides that of --pipe, which may contain a password. */
@@ -46,7 +46,7 @@ ${plan.pipe === undefined ? `RequiresMountsFor=${quoted(plan.folder)}` : online}
 Type=oneshot
 # Sets HOME, where the command of --pipe may have its settings and cache.
 User=root
-ExecStart=${commandLine([...program, ...backupWords(plan)])}
+ExecStart=${commandLine([...program, ...backupArgs(plan)])}
 Nice=15
 IOSchedulingPriority=7
 PrivateMounts=yes
@@ -83,7 +83,7 @@ export function requireTimers(): void {
 
 /** `last` is the result of the last backup with this plan. */
 export async function installBackupTimer(plan: Plan, last: BackupResult): Promise<void> {
-  for (const [name, text] of Object.entries(timerUnits(programWords(), plan))) {
+  for (const [name, text] of Object.entries(timerUnits(programArgs(), plan))) {
     await writeWhole(join(unitFolder, name), text)
     await chmod(join(unitFolder, name), 0o644)
   }

@@ -10,10 +10,10 @@ import type { Settings } from '../../../config/all-settings.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 
 /** Resolves to the output, or to '' if the program is missing or fails, as without root. */
-type Read = (program: string, ...words: string[]) => Promise<string>
+type Read = (program: string, ...args: string[]) => Promise<string>
 
-const readOutput: Read = (program, ...words) =>
-  promisify(execFile)(program, words, { timeout: 15_000, env: { ...process.env, LC_ALL: 'C' } }).then(
+const readOutput: Read = (program, ...args) =>
+  promisify(execFile)(program, args, { timeout: 15_000, env: { ...process.env, LC_ALL: 'C' } }).then(
     ({ stdout }) => stdout.trim(),
     () => '',
   )
@@ -122,7 +122,7 @@ async function readUfw(
 }
 
 async function readFirewalld(read: Read, device: string | undefined): Promise<Firewall | undefined> {
-  const ask = (...words: string[]) => read('firewall-cmd', ...words)
+  const ask = (...args: string[]) => read('firewall-cmd', ...args)
   if ((await ask('--state')) !== 'running') return undefined
   const zone =
     (device && (await ask(`--get-zone-of-interface=${device}`))) || (await ask('--get-default-zone'))

@@ -23,7 +23,7 @@ import {
   commandLine,
   giveToService,
   installUnit,
-  programWords,
+  programArgs,
   run,
   type ServicePaths,
   shippedUnit,
@@ -95,7 +95,7 @@ export async function installHostingService(paths: ServicePaths, dropsRoot: bool
   const wasOfRoot = await isFolderOfRoot(own)
   await claimServiceFolder(own)
   if (wasOfRoot || setAside.length > 0) await leaveRoot(paths, setAside)
-  const isNewUnit = await installUnit(unit, hostingUnitText(await shippedUnit(unit), programWords()))
+  const isNewUnit = await installUnit(unit, hostingUnitText(await shippedUnit(unit), programArgs()))
   return isNewUnit || wasOfRoot || setAside.length > 0 || !succeeds('systemctl', 'is-active', unit)
 }
 

@@ -24,8 +24,8 @@ const engines = ['redis-tools', 'valkey-tools']
 /** Candidate paths: from a checkout, then from the built program. */
 const shippedProfiles = ['../../../deploy/apparmor/inxt-edge', '../../../../deploy/apparmor/inxt-edge']
 
-const run = (program: string, ...words: string[]) =>
-  promisify(execFile)(program, words, {
+const run = (program: string, ...args: string[]) =>
+  promisify(execFile)(program, args, {
     // A slow server needs minutes for Podman, and an interrupted apt must be repaired by hand.
     timeout: 1_800_000,
     env: { ...process.env, DEBIAN_FRONTEND: 'noninteractive', LC_ALL: 'C' },
@@ -40,7 +40,7 @@ const succeeds = (attempt: Promise<unknown>): Promise<boolean> =>
 const lockWaitMinutes = 10
 
 /** Waits for the updates of a new server. DPkg::Lock::Timeout would not cover the locks of lists and archives. */
-function apt(...words: string[]): Promise<unknown> {
+function apt(...args: string[]): Promise<unknown> {
   let hasWarned = false
   const mayPass = (error: unknown): boolean => {
     const lock = /Could not get lock .*/.exec((error as { stderr?: string }).stderr ?? '')
@@ -51,7 +51,7 @@ function apt(...words: string[]): Promise<unknown> {
     return true
   }
   const rules = { withinMs: lockWaitMinutes * 60_000, pauseMs: 200, pauseMsMax: 5000 }
-  return retry(rules, () => run('apt-get', ...words), mayPass)
+  return retry(rules, () => run('apt-get', ...args), mayPass)
 }
 
 let updating: Promise<boolean> | undefined

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { service } from '../../../client/server/usual-paths.ts'
-import { newUserWords, unitText } from './systemd-service.ts'
+import { newUserArgs, unitText } from './systemd-service.ts'
 
 const shipped = readFileSync(new URL('../../../deploy/systemd/inxt-edge.service', import.meta.url), 'utf8')
 
@@ -22,6 +22,6 @@ test('other paths are quoted, and another data folder is writable', () => {
 })
 
 test('the user of the service takes a group that an earlier installation has left', () => {
-  assert.match(newUserWords('/data', true).join(' '), /^--system --gid inxt --home-dir \/data /)
-  assert.match(newUserWords('/data', false).join(' '), /^--system --user-group --home-dir \/data /)
+  assert.match(newUserArgs('/data', true).join(' '), /^--system --gid inxt --home-dir \/data /)
+  assert.match(newUserArgs('/data', false).join(' '), /^--system --user-group --home-dir \/data /)
 })

@@ -30,7 +30,7 @@ export interface ServicePaths {
 export const unitFileOf = (name: string): string => `/etc/systemd/system/${name}.service`
 
 /** Returns the command line that starts this program. */
-export function programWords(): string[] {
+export function programArgs(): string[] {
   const script = realpathSync(process.argv[1]!)
   const isRelease = existsSync(releaseLink) && script.startsWith(`${realpathSync(releaseLink)}/`)
   return isRelease ? [`${releaseLink}/bin/inxt`] : [process.execPath, script]
@@ -52,7 +52,7 @@ export function requireSystemd({ data, config }: ServicePaths): void {
     refuse('systemd is not running on this machine', isInContainer() ? containerHint : without)
   if (process.getuid?.() !== 0)
     refuse('only root can install the service', `Run the command with sudo. ${without}`)
-  const hidden = [...programWords(), data, config].find(path => hiddenPath.test(path))
+  const hidden = [...programArgs(), data, config].find(path => hiddenPath.test(path))
   if (hidden !== undefined) {
     const hint = 'Keep Node.js and inxt in /usr or /opt (`sudo npm install -g`), and the data in /var/lib.'
     refuse(`the service cannot read ${hidden}, which is in a home or temporary folder`, hint)
@@ -65,21 +65,21 @@ export function requireSystemd({ data, config }: ServicePaths): void {
     )
 }
 
-export function run(program: string, ...words: string[]): void {
-  const { status, stderr, error } = spawnSync(program, words, { encoding: 'utf8' })
+export function run(program: string, ...args: string[]): void {
+  const { status, stderr, error } = spawnSync(program, args, { encoding: 'utf8' })
   if (error !== undefined) throw new Fault('tool/missing', `${program} did not run: ${error.message}`)
   if (status === 0) return
-  throw new Fault('config/invalid', `\`${program} ${words.join(' ')}\` failed: ${stderr.trim()}`, {
+  throw new Fault('config/invalid', `\`${program} ${args.join(' ')}\` failed: ${stderr.trim()}`, {
     meaning: 'The edge service is not running.',
     hint: `${logHint} Run the same command again after fixing the cause.`,
   })
 }
 
-export const succeeds = (program: string, ...words: string[]): boolean =>
-  spawnSync(program, words, { stdio: 'ignore' }).status === 0
+export const succeeds = (program: string, ...args: string[]): boolean =>
+  spawnSync(program, args, { stdio: 'ignore' }).status === 0
 
 /** The group outlives a deleted user unless login.defs has USERGROUPS_ENAB. */
-export function newUserWords(home: string, hasGroup: boolean): string[] {
+export function newUserArgs(home: string, hasGroup: boolean): string[] {
   const group = hasGroup ? ['--gid', service.user] : ['--user-group']
   return ['--system', ...group, '--home-dir', home, '--shell', '/usr/sbin/nologin', service.user]
 }
@@ -87,13 +87,13 @@ export function newUserWords(home: string, hasGroup: boolean): string[] {
 /** Creates the user of the service and its folders, unless they exist. */
 export async function prepareService({ data, config }: ServicePaths): Promise<void> {
   const { user } = service
-  if (!succeeds('id', user)) run('useradd', ...newUserWords(data, succeeds('getent', 'group', user)))
+  if (!succeeds('id', user)) run('useradd', ...newUserArgs(data, succeeds('getent', 'group', user)))
   // The umask of the caller must not lock the service out.
   if (await makeFolder(dirname(config))) await chmod(dirname(config), 0o755)
   await makeFolder(data, 0o700)
   run('chown', `${user}:`, data)
   const { uid, gid } = await stat(data)
-  const closed = programWords().find(path => spawnSync('test', ['-r', path], { uid, gid }).status === 1)
+  const closed = programArgs().find(path => spawnSync('test', ['-r', path], { uid, gid }).status === 1)
   if (closed !== undefined)
     throw new Fault('config/invalid', `the user ${user} cannot read ${closed}`, {
       meaning: 'The service would fail at its next start.',
@@ -110,12 +110,12 @@ export function giveToService({ data, config }: ServicePaths): void {
 }
 
 /** systemd.syntax(7) and systemd.service(5) define the quoting. */
-export function quoted(word: string): string {
-  return /^[\w@+./-]+$/.test(word) ? word : JSON.stringify(word).replaceAll('%', '%%')
+export function quoted(arg: string): string {
+  return /^[\w@+./-]+$/.test(arg) ? arg : JSON.stringify(arg).replaceAll('%', '%%')
 }
 
-export function commandLine(words: readonly string[]): string {
-  return words
+export function commandLine(args: readonly string[]): string {
+  return args
     .map(quoted)
     .join(' ')
     .replaceAll('$', () => '$$')
@@ -126,8 +126,8 @@ export function unitText(
   program: readonly string[],
   { data, config }: ServicePaths,
 ): string {
-  const words = [...program, 'edge', '--data', data, '--config', config]
-  const lines = [`ExecStart=${commandLine(words)}`]
+  const args = [...program, 'edge', '--data', data, '--config', config]
+  const lines = [`ExecStart=${commandLine(args)}`]
   if (data !== service.data) lines.push(`ReadWritePaths=${quoted(data)}`)
   return shipped.replace(/^ExecStart=.*$/m, () => lines.join('\n'))
 }
@@ -152,7 +152,7 @@ export async function installUnit(name: string, text: string): Promise<boolean> 
 
 /** Resolves when the edge listens. Returns false if it ran already, and with the same unit and settings. */
 export async function startService(paths: ServicePaths, hasNewSettings: boolean): Promise<boolean> {
-  const isNewUnit = await installUnit(unit, unitText(await shippedUnit(unit), programWords(), paths))
+  const isNewUnit = await installUnit(unit, unitText(await shippedUnit(unit), programArgs(), paths))
   // useradd, chown and systemctl do not flush their changes to disk.
   for (const folder of [dirname(unitFileOf(unit)), paths.data]) await flushFileSystem(folder)
   if (!isNewUnit && !hasNewSettings && succeeds('systemctl', 'is-active', unit)) return false

@@ -25,7 +25,7 @@ export interface Desktop {
   /** Command line that starts `inxt`. */
   readonly program: readonly string[]
   /** Returns the output. Throws Fault `tool/missing`. */
-  run(program: string, ...words: string[]): Promise<string>
+  run(program: string, ...args: string[]): Promise<string>
 }
 
 /** Returns undefined on other systems. */
@@ -42,8 +42,8 @@ export function desktopSystem(root: string): Desktop | undefined {
     root,
     folder: join(data, 'inxt-resolver'),
     program: [execPath, realpathSync(argv[1]!)],
-    run: (program, ...words) =>
-      promisify(execFile)(program, words, { windowsHide: true }).then(
+    run: (program, ...args) =>
+      promisify(execFile)(program, args, { windowsHide: true }).then(
         ({ stdout }) => stdout,
         cause => {
           throw new Fault(
@@ -173,7 +173,7 @@ async function macServices({ run }: Desktop): Promise<{ name: string; servers: s
   return services
 }
 
-function serviceWords({ program, folder }: Desktop, server: ListenAddress): string[] {
+function serviceArgs({ program, folder }: Desktop, server: ListenAddress): string[] {
   return [
     ...program,
     'resolver',
@@ -193,7 +193,7 @@ async function startDaemon(desktop: Desktop, server: ListenAddress): Promise<voi
   <key>Label</key>${text(label)}
   <key>ProgramArguments</key>
   <array>
-    ${serviceWords(desktop, server).map(text).join('\n    ')}
+    ${serviceArgs(desktop, server).map(text).join('\n    ')}
   </array>
   <key>EnvironmentVariables</key>
   <dict>
@@ -215,8 +215,8 @@ async function startDaemon(desktop: Desktop, server: ListenAddress): Promise<voi
 
 async function startTask(desktop: Desktop, server: ListenAddress): Promise<void> {
   const quoted = (text: string): string => `'${text.replace(/['\u2018-\u201b]/g, '$&$&')}'`
-  const [program, ...words] = serviceWords(desktop, server)
-  const line = words.map(word => `"${word}"`).join(' ')
+  const [program, ...args] = serviceArgs(desktop, server)
+  const line = args.map(arg => `"${arg}"`).join(' ')
   // Every user may create files below ProgramData, and would then configure a task of the system.
   const owners = ['*S-1-5-18:(OI)(CI)F', '*S-1-5-32-544:(OI)(CI)F']
   await desktop.run('icacls', desktop.folder, '/inheritance:r', '/grant:r', ...owners)

@@ -11,7 +11,7 @@ import { poll } from '../../../base/io/poll.ts'
 import { versionText } from '../../../base/io/version.ts'
 import { queryDns } from '../../../resolver/io/dns-client.ts'
 import { types } from '../../../resolver/wire/codes.ts'
-import { hiddenPath, installUnit, programWords, shippedUnit, succeeds } from '../edge/systemd-service.ts'
+import { hiddenPath, installUnit, programArgs, shippedUnit, succeeds } from '../edge/systemd-service.ts'
 import { propertyOf, runProgram, systemctl } from '../upgrade/run-program.ts'
 import { giveToResolver, servicePaths } from './installed-paths.ts'
 import {
@@ -35,13 +35,13 @@ export async function requireServiceSupport(): Promise<void> {
   if (!existsSync('/run/systemd/system'))
     refuse('systemd is not running on this machine', 'Let its service manager start `inxt resolver`.')
   requireRoot()
-  const temporary = programWords().find(path => temporaryPath.test(path))
+  const temporary = programArgs().find(path => temporaryPath.test(path))
   if (temporary !== undefined)
     refuse(
       `${temporary} is in a temporary folder, so this machine could be without DNS after a reboot`,
       'Install Node.js and inxt in /usr or /opt, for example with `sudo npm install -g`.',
     )
-  const closed = programWords().find(path =>
+  const closed = programArgs().find(path =>
     // The unit mounts such a path, so the rights of the home folder do not count.
     hiddenPath.test(path)
       ? (statSync(path).mode & 0o004) === 0
@@ -69,7 +69,7 @@ export function requireRoot(): void {
 
 /** Resolves when the service answers at the addresses. A healthy one with the same unit and settings runs on. */
 export async function startResolver(addresses: readonly string[], hasNewSettings: boolean): Promise<void> {
-  const text = resolverUnitText(await shippedUnit(resolverUnit), programWords(), versionText())
+  const text = resolverUnitText(await shippedUnit(resolverUnit), programArgs(), versionText())
   const changes = [
     hasNewSettings,
     await giveToResolver(servicePaths.state),

@@ -48,8 +48,8 @@ export async function findHolders(
   protocols: readonly ('tcp' | 'udp')[],
   addresses: readonly string[],
 ) {
-  const words = ['ss', '-Hlnp', ...protocols.map(name => `--${name}`), `sport = :${port}`]
-  const sockets = await runProgram(words).catch(({ message }: Fault) => {
+  const args = ['ss', '-Hlnp', ...protocols.map(name => `--${name}`), `sport = :${port}`]
+  const sockets = await runProgram(args).catch(({ message }: Fault) => {
     throw new Fault('tool/missing', message, { hint: 'Install the package iproute2.' })
   })
   const described = holdersIn(sockets, addresses).map(async holder => {

@@ -51,13 +51,13 @@ export function dryRunUnit(
   const guard =
     'test "$(readlink /proc/self/ns/net || echo "$0")" != "$0" && exec "$@"; echo no network namespace; exit 1'
   const edge = [launcherIn(release), 'edge', '--data', copy, '--config', service.config]
-  const words = ['/bin/sh', '-c', guard, network, ...edge, ...settings.flatMap(one => ['--set', one])]
+  const args = ['/bin/sh', '-c', guard, network, ...edge, ...settings.flatMap(one => ['--set', one])]
   return `[Unit]
 Description=Dry run of a new INXT release
 
 [Service]
 ${serviceLines(`${shipped}\n${service.dropIns}`).join('\n')}
-ExecStart=${commandLine(words)}
+ExecStart=${commandLine(args)}
 Environment=INXT_SKIP_BACKUP=on INXT_SKIP_TRIAL=on
 PrivateNetwork=yes
 ReadWritePaths=${dryRunFolder}
@@ -116,8 +116,8 @@ async function awaitSandboxes(httpPort: number, before: Health | undefined): Pro
   let failure: string | undefined
   await poll({ withinMs: 120_000, pauseMs: 1000 }, async () => {
     const pid = await propertyOf(unit, 'MainPID')
-    const words = ['nsenter', `--net=/proc/${pid}/ns/net`, 'env', '-i', ...request]
-    const text = await runProgram(words, { timeoutMs: 30_000 }).catch(withoutFault)
+    const args = ['nsenter', `--net=/proc/${pid}/ns/net`, 'env', '-i', ...request]
+    const text = await runProgram(args, { timeoutMs: 30_000 }).catch(withoutFault)
     failure = sandboxRegression(before, text === undefined ? undefined : JSON.parse(text))
     return pid === '0' || failure === undefined
   })

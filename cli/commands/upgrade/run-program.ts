@@ -7,11 +7,11 @@ const keptMax = 1024 * 1024
 
 /** Resolves to the standard output. Fault edge/not-upgraded quotes the end of all output. */
 export function runProgram(
-  [program, ...words]: readonly string[],
+  [program, ...args]: readonly string[],
   { timeoutMs = 0, ignoresTerminal = false } = {},
 ): Promise<string> {
   return new Promise((resolve, reject) => {
-    const child = spawn(program!, words, {
+    const child = spawn(program!, args, {
       stdio: ['ignore', 'pipe', 'pipe'],
       timeout: timeoutMs,
       detached: ignoresTerminal,
@@ -22,7 +22,7 @@ export function runProgram(
         output[name] = (output[name] + text).slice(-keptMax)
       })
     const fail = (why: string): void =>
-      reject(new Fault('edge/not-upgraded', `\`${[program, ...words].join(' ')}\` ${why}`))
+      reject(new Fault('edge/not-upgraded', `\`${[program, ...args].join(' ')}\` ${why}`))
     child.on('error', ({ message }) => fail(`did not run: ${message}`))
     child.on('close', code => {
       if (code === 0) resolve(output.stdout.trim())
@@ -33,8 +33,8 @@ export function runProgram(
 }
 
 /** The timeout covers the stop of an edge, and a start that reads a long chain. */
-export const systemctl = (...words: string[]): Promise<string> =>
-  runProgram(['systemctl', ...words], { timeoutMs: 900_000, ignoresTerminal: true })
+export const systemctl = (...args: string[]): Promise<string> =>
+  runProgram(['systemctl', ...args], { timeoutMs: 900_000, ignoresTerminal: true })
 
 export const propertyOf = (unit: string, name: string): Promise<string> =>
   systemctl('show', '--value', '--property', name, unit)

@@ -251,8 +251,8 @@ async function backUp(
   await makeFolder(dirname(file), 0o700)
   // Going back is an upgrade too, and must not replace the backup from before a bad release.
   await rename(file, `${file}.older`).catch(unlessMissing)
-  const words = program.every(existsSync) ? program : [launcherIn(release.folder)]
-  await runProgram([...words, 'edge', 'backup', file, '--data', data, '--config', config]).catch(
+  const args = program.every(existsSync) ? program : [launcherIn(release.folder)]
+  await runProgram([...args, 'edge', 'backup', file, '--data', data, '--config', config]).catch(
     ({ message }: Fault) => {
       throw new Fault('edge/not-upgraded', message, {
         meaning: 'The edge and its data are unchanged.',

@@ -11,16 +11,16 @@ export interface CommandRequest {
 }
 
 /** Returns the command line after `inxt`. No argument can be taken for an option. */
-function commandWords({ command, arguments: given = [], options = {} }: CommandRequest): string[] {
+function commandArgs({ command, arguments: given = [], options = {} }: CommandRequest): string[] {
   const flags = Object.entries(options).flatMap(([name, value = false]) =>
     typeof value === 'boolean' ? (value ? `--${name}` : []) : [value].flat().map(one => `--${name}=${one}`),
   )
-  const words = given.some(one => one.startsWith('-')) ? [...flags, '--', ...given] : [...given, ...flags]
-  return [...command.split(' '), ...words]
+  const args = given.some(one => one.startsWith('-')) ? [...flags, '--', ...given] : [...given, ...flags]
+  return [...command.split(' '), ...args]
 }
 
 export function lineOf(request: CommandRequest): string {
   const quoted = (word: string): string =>
     /^[\w@%+=:,./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`
-  return `${request.server === undefined ? '' : 'sudo '}inxt ${commandWords(request).map(quoted).join(' ')}`
+  return `${request.server === undefined ? '' : 'sudo '}inxt ${commandArgs(request).map(quoted).join(' ')}`
 }

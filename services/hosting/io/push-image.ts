@@ -14,9 +14,9 @@ const pushMs = 600_000
 const authBytesMax = 64 * 1024
 
 /** Faults: tool/missing, app/failed. */
-export async function skopeo(words: readonly string[], cwd?: string): Promise<string> {
+export async function skopeo(args: readonly string[], cwd?: string): Promise<string> {
   try {
-    return (await promisify(execFile)('skopeo', words, { cwd, timeout: pushMs })).stdout
+    return (await promisify(execFile)('skopeo', args, { cwd, timeout: pushMs })).stdout
   } catch (error) {
     const { code, stderr } = error as { code?: unknown; stderr?: string }
     if (code === 'ENOENT') throw new Fault('tool/missing', 'skopeo is not installed')

@@ -11,9 +11,9 @@ export function isInstalled(program: string): boolean {
 }
 
 /** Returns the output of a program. Fault app/failed. */
-export function runTool(program: string, ...words: readonly string[]): Promise<string> {
+export function runTool(program: string, ...args: readonly string[]): Promise<string> {
   return new Promise((resolve, reject) =>
-    execFile(program, words, (cause, stdout, stderr) => {
+    execFile(program, args, (cause, stdout, stderr) => {
       if (cause === null) resolve(stdout)
       else reject(new Fault('app/failed', `${program}: ${lastWords(stderr) || 'it failed'}`, { cause }))
     }),

@@ -123,8 +123,8 @@ export function asRootOf(pid: number): string[] {
   return ['--user', '--target', `${pid}`, '--setuid', '0', '--setgid', '0']
 }
 
-function tarIn(pid: number, folder: string, words: readonly string[]) {
-  const all = [...asRootOf(pid), 'tar', '--numeric-owner', '--file', '-', ...words]
+function tarIn(pid: number, folder: string, args: readonly string[]) {
+  const all = [...asRootOf(pid), 'tar', '--numeric-owner', '--file', '-', ...args]
   return spawn('nsenter', all, { cwd: folder })
 }
 

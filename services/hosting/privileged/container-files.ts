@@ -45,8 +45,8 @@ export async function addCopies(
     const found = await lstat(join(draft, `${entry}`)).catch(() => undefined)
     if (!found?.isFile() && !found?.isDirectory())
       throw new Fault('bytes/malformed', `the copy ${entry} of the application is not a file or folder`)
-    const words = [...asRootOf(users.pid), 'sh', '-c', modeScripts[writable], `./${entry}`]
-    await promisify(execFile)('nsenter', words, { cwd: draft }).catch(cause => {
+    const args = [...asRootOf(users.pid), 'sh', '-c', modeScripts[writable], `./${entry}`]
+    await promisify(execFile)('nsenter', args, { cwd: draft }).catch(cause => {
       throw new Fault('app/failed', `the copy ${entry} of the application cannot be made readable`, { cause })
     })
     await rename(join(draft, `${entry}`), join(folder, id))

@@ -313,9 +313,9 @@ export class Pod {
     const { run, stopMs = 0 } = (await this.#recordOf(service)) ?? {}
     if (!isRunning(run?.process)) return
     const graceMs = Math.min(graceMsMax, stopMs)
-    const words = ['stop', '--ignore', '--time', `${Math.ceil(graceMs / 1000)}`, this.containerOf(service)]
+    const args = ['stop', '--ignore', '--time', `${Math.ceil(graceMs / 1000)}`, this.containerOf(service)]
     // Podman reports an error now and then while it cleans up after a program.
-    await this.#podman.run(words, { timeout: graceMs + 60_000 }).catch(withoutFault)
+    await this.#podman.run(args, { timeout: graceMs + 60_000 }).catch(withoutFault)
     await kill(run!.process)
   }
 

@@ -235,10 +235,10 @@ export class Podman {
   attach(container: string, { command, hasTerminal, size }: Command): ChildProcessWithoutNullStreams {
     const place = { env: this.#env, cwd: this.#folder }
     const options = ['--interactive', '--detach-keys=', ...(hasTerminal ? ['--tty'] : [])]
-    const words = [...this.#options, 'exec', ...options, container, ...command]
-    if (!hasTerminal || size === undefined) return spawn('podman', words, place)
+    const args = [...this.#options, 'exec', ...options, container, ...command]
+    if (!hasTerminal || size === undefined) return spawn('podman', args, place)
     // Podman takes the size from its own terminal, which `script` provides.
-    const line = `stty raw -echo rows ${size.rows} cols ${size.columns}; exec podman ${shellLine(words)}`
+    const line = `stty raw -echo rows ${size.rows} cols ${size.columns}; exec podman ${shellLine(args)}`
     return spawn('script', ['--quiet', '--flush', '--return', '--command', line, '/dev/null'], place)
   }
 
@@ -266,30 +266,30 @@ export class Podman {
   }
 
   /** Returns the output of a command of Podman. */
-  async run(words: readonly string[], own: ExecFileOptions = {}): Promise<string> {
+  async run(args: readonly string[], own: ExecFileOptions = {}): Promise<string> {
     const usual = { timeout: commandMs, maxBuffer: outputBytesMax, env: this.#env, cwd: this.#folder }
     try {
       const options = { ...usual, ...own, encoding: 'utf8' } as const
-      return (await this.#track(execFileAsync('podman', [...this.#options, ...words], options))).stdout.trim()
+      return (await this.#track(execFileAsync('podman', [...this.#options, ...args], options))).stdout.trim()
     } catch (error) {
       // Everybody can read this text, and the message of the error has the command line with private values.
       const text = (error as { stderr?: string }).stderr?.trim() || 'it did not finish'
-      throw new Fault('app/failed', `podman ${words[0]}: ${text.split('\n').at(-1)!.slice(-500)}`)
+      throw new Fault('app/failed', `podman ${args[0]}: ${text.split('\n').at(-1)!.slice(-500)}`)
     }
   }
 
   /** Runs one script at a time, because one could remove state that another is using. */
-  async #runScript(script: string, words: readonly string[]): Promise<void> {
+  async #runScript(script: string, args: readonly string[]): Promise<void> {
     const lock = ['flock', join(this.#folder, 'lock')]
-    const all = [...lock, 'sh', '-c', script, this.runningFolder, this.#store, ...words, ...this.#options]
+    const all = [...lock, 'sh', '-c', script, this.runningFolder, this.#store, ...args, ...this.#options]
     const { code, stderr } = await this.#capture(all, commandMs)
     if (code !== 0) throw new Fault('app/failed', `podman: ${stderr.trim().slice(-500)}`)
   }
 
   /** Runs a program, and returns the first part of its output. */
-  #capture([program, ...words]: readonly string[], timeout: number): Promise<CommandResponse> {
+  #capture([program, ...args]: readonly string[], timeout: number): Promise<CommandResponse> {
     const options = { env: this.#env, cwd: this.#folder, timeout, maxBuffer: executeBytesMax }
-    const result = execFileAsync(program!, words, options)
+    const result = execFileAsync(program!, args, options)
     const ended = ({
       code = 0,
       stdout = '',

@@ -72,10 +72,10 @@ export async function discard(...paths: readonly string[]): Promise<void> {
 
 /** Passes the output of `btrfs send` to `read`. It ends with an error unless it is complete. */
 export async function sendSubvolume(
-  words: readonly string[],
+  args: readonly string[],
   read: (parts: AsyncIterable<Uint8Array>) => Promise<void>,
 ): Promise<void> {
-  const child = spawn('btrfs', ['--quiet', 'send', ...words], { stdio: ['ignore', 'pipe', 'pipe'] })
+  const child = spawn('btrfs', ['--quiet', 'send', ...args], { stdio: ['ignore', 'pipe', 'pipe'] })
   const ended = endOf(child, btrfsFailure)
   ended.catch(() => {})
   // Without a listener, Node.js drops the unread output of a program that has ended.
@@ -109,8 +109,8 @@ export async function receiveSubvolume(folder: string, parts: AsyncIterable<Uint
     throw new Fault('app/failed', 'the copy was interrupted', { cause: sent.reason })
 }
 
-export function btrfs(...words: readonly string[]): Promise<string> {
-  return runTool('btrfs', '--quiet', ...words)
+export function btrfs(...args: readonly string[]): Promise<string> {
+  return runTool('btrfs', '--quiet', ...args)
 }
 
 function btrfsFailure(text: string): string {
