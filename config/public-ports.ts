@@ -12,6 +12,9 @@ export function publicPorts(settings: Settings): { readonly httpPort: number; re
 }
 
 /** Returns the address and ports by which the registry and other edges know the edge. */
-export function publicPlace(settings: Settings): { readonly address: string; readonly httpPort: number } {
+export function publicEdgeAddress(settings: Settings): {
+  readonly address: string
+  readonly httpPort: number
+} {
   return { address: settings['edge.address'], httpPort: publicPorts(settings).httpPort }
 }

@@ -20,13 +20,13 @@ import {
 import { upgrade } from './http-upgrade.ts'
 import { currentReader, proofHeaders } from './key-proofs.ts'
 import { secretHeaders } from './local-secret.ts'
-import { dialEdge, type EdgePlace, edgeOrigin, reachedPlace } from './pinned/dial.ts'
+import { dialEdge, type EdgeAddress, edgeOrigin, reachedAddress } from './pinned/dial.ts'
 import { keyText } from './pinned/key-certificate.ts'
 import { graceMs, MultiplexedConnection } from './pinned/multiplexed-connection.ts'
 import { forgetConsent, requirePlainConsent } from './pinned/plain-consent.ts'
 
 /** Without `peerKey`, calls use plain HTTP. That suits a process on this machine. */
-export interface EdgeEndpoint extends EdgePlace {
+export interface EdgeEndpoint extends EdgeAddress {
   /** Marks an edge from an old profile, which may be asked only for what is public. */
   readonly lacksKey?: boolean
   /** Opens a stream of libp2p, which replaces plain HTTP at an edge of 0.4.0. */
@@ -70,7 +70,7 @@ export async function callEdge<R extends JsonRoute>(
     target: targetOf(route, call),
     headers: {
       ...(await proofHeaders(edge)),
-      ...(currentReader() === undefined && (await secretHeaders(reachedPlace(edge), route.path))),
+      ...(currentReader() === undefined && (await secretHeaders(reachedAddress(edge), route.path))),
       ...(authorization !== undefined && { authorization }),
       ...(isJson && { 'content-type': 'application/json' }),
     },
@@ -134,7 +134,7 @@ const placeOf = (edge: EdgeEndpoint): string => `${edgeOrigin(edge)} ${edge.peer
 /** Makes later calls to this edge share one connection, if the edge supports that. */
 export function shareConnection(edge: EdgeEndpoint): void {
   if (sharedConnections.has(placeOf(edge))) return
-  const dial = (place: EdgePlace, signal: AbortSignal) =>
+  const dial = (place: EdgeAddress, signal: AbortSignal) =>
     openPinned({ ...place, offersHttp2: true }, dialMs, signal)
   sharedConnections.set(placeOf(edge), new MultiplexedConnection(dial))
 }
@@ -199,7 +199,7 @@ export async function requestEdge(
     throw new Error('the key of this edge is unknown, because the registry could not be read')
   const stream = options.stream ?? (await edge.connect?.())
   const hasOwnConnection = stream !== undefined || options.connect !== undefined
-  return through.request(hasOwnConnection ? url : edgeOrigin(reachedPlace(edge)) + target, {
+  return through.request(hasOwnConnection ? url : edgeOrigin(reachedAddress(edge)) + target, {
     ...options,
     stream,
   })
@@ -222,7 +222,7 @@ export async function upgradeAt(
   timeoutMs = dialMs,
 ): Promise<Duplex> {
   try {
-    const { address, httpPort } = reachedPlace(edge)
+    const { address, httpPort } = reachedAddress(edge)
     const socket = (await openPinned(edge, timeoutMs)) ?? createConnection(httpPort, address)
     const fields = { ...headers, upgrade: protocol }
     return await upgrade(socket, edgeOrigin(edge) + target, fields, AbortSignal.timeout(timeoutMs))

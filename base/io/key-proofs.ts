@@ -5,7 +5,7 @@
 import { AsyncLocalStorage } from 'node:async_hooks'
 import { withoutFault } from '../fault.ts'
 import { textToSign } from '../signed-texts.ts'
-import type { EdgePlace } from './pinned/dial.ts'
+import type { EdgeAddress } from './pinned/dial.ts'
 import { keyText, processKey } from './pinned/key-certificate.ts'
 
 export const proofField = 'inxt-proof'
@@ -47,7 +47,7 @@ export function withdrawKeys(ids: Iterable<string> = offered.keys()): void {
 export async function proofHeaders({
   peerKey,
   ownKey,
-}: Pick<EdgePlace, 'peerKey' | 'ownKey'>): Promise<Record<string, string>> {
+}: Pick<EdgeAddress, 'peerKey' | 'ownKey'>): Promise<Record<string, string>> {
   if (peerKey === undefined || offered.size === 0) return {}
   const holder = keyText(ownKey ?? processKey())
   // The oldest keys always stay, because one of them is an edge's own.

@@ -14,7 +14,7 @@ import { findEdges } from '../../registry-contract/built-in/io/find-edges.ts'
 import { openKeyFile } from '../../registry-contract/built-in/io/key-file.ts'
 import { invitationAddress, Members } from '../../registry-contract/built-in/io/members.ts'
 import { offerWalletKey } from '../../registry-contract/built-in/io/offer-keys.ts'
-import { isSamePlace, type Place } from '../../registry-contract/built-in/whereabouts.ts'
+import { isSameAddress, type ServerAddress } from '../../registry-contract/built-in/whereabouts.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { createReader } from '../../registry-contract/io/wallet/contract-reader.ts'
@@ -128,7 +128,7 @@ export class InvitingNetwork implements AsyncDisposable {
    * have the address `own` replaces the edge that is registered there. Faults: access/denied, chain/unreachable, and
    * those of the file.
    */
-  async join(keyFile: string, role: Role, wanted: WantedName, own?: Place): Promise<Membership> {
+  async join(keyFile: string, role: Role, wanted: WantedName, own?: ServerAddress): Promise<Membership> {
     const { privateKey, address: account } = await openKeyFile(keyFile)
     offerWalletKey({ privateKey })
     const wallet = await createWallet({
@@ -212,10 +212,11 @@ export class InvitingNetwork implements AsyncDisposable {
     return (await new Members(reader, this.addresses).list()).filter(({ role }) => role === 'edge').length
   }
 
-  async #keyAt(place: Place): Promise<string | undefined> {
+  async #keyAt(place: ServerAddress): Promise<string | undefined> {
     const edges = await edgesOn(this.#rpc, this.addresses)
-    return edges.find(({ addresses: [address = ''], httpPort }) => isSamePlace({ address, httpPort }, place))
-      ?.peerKey
+    return edges.find(({ addresses: [address = ''], httpPort }) =>
+      isSameAddress({ address, httpPort }, place),
+    )?.peerKey
   }
 
   async #keysOf(member: string): Promise<string[]> {

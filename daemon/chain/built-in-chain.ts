@@ -18,7 +18,7 @@ import type { Infer } from '../../base/schema.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
 import { edgeDefaultsOf } from '../../config/certificate-settings.ts'
 import { ownEndpoint } from '../../config/listen-addresses.ts'
-import { publicPlace } from '../../config/public-ports.ts'
+import { publicEdgeAddress } from '../../config/public-ports.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { clockToleranceMs } from '../../overlay/health/clock-vote.ts'
@@ -146,7 +146,7 @@ export class BuiltIn implements Rpc {
       copy,
       ledger,
       key,
-      place: publicPlace(settings),
+      place: publicEdgeAddress(settings),
       transport: {
         ...httpTransport,
         sync: (to, ...rest) => httpTransport.sync({ ...to, ownKey: key }, ...rest),

@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { publicPorts } from '../../config/public-ports.ts'
-import type { EdgePlace } from '../../registry-contract/io/wallet/edge-transactions.ts'
+import type { EdgeAddress } from '../../registry-contract/io/wallet/edge-transactions.ts'
 import { ipText, ipv6Hex } from '../../registry-contract/names/edge-address.ts'
 
 /** Returns the address in the spelling of the registry. Throws Fault config/invalid if it is invalid. */
@@ -14,7 +14,7 @@ function ipv6Of(text: string): string {
   return ipText(hex)
 }
 
-export function edgePlaceOf(settings: Settings, peerKey: string): Required<EdgePlace> {
+export function edgeAddressOf(settings: Settings, peerKey: string): Required<EdgeAddress> {
   return {
     peerKey,
     address: settings['edge.address'],

@@ -11,7 +11,7 @@ import { delay, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { removedHint } from '../../registry-contract/built-in/removed-hint.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
-import type { EdgePlace, SignByEdge } from '../../registry-contract/io/wallet/edge-transactions.ts'
+import type { EdgeAddress, SignByEdge } from '../../registry-contract/io/wallet/edge-transactions.ts'
 import { registerInProcess } from '../../registry-contract/io/wallet/spawn-registration.ts'
 import type { WalletKey } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
@@ -20,7 +20,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import { entryElsewhere, findRunning } from '../health/duplicate-identity.ts'
 import type { Problems } from '../health/problems.ts'
 import type { ChainPart } from './chain.ts'
-import { edgePlaceOf } from './edge-endpoint.ts'
+import { edgeAddressOf } from './edge-endpoint.ts'
 import { operatorKey } from './operator-key.ts'
 import { isWithdrawn, returnHint } from './withdrawal-mark.ts'
 
@@ -120,7 +120,7 @@ async function updateEntry(
   stopped: AbortController,
 ): Promise<void> {
   const { log } = context
-  const endpoint = edgePlaceOf(context.settings, `0x${toHex(identity.publicKey)}`)
+  const endpoint = edgeAddressOf(context.settings, `0x${toHex(identity.publicKey)}`)
   if (isCurrent(chain, endpoint)) return
   const key = await operatorKey(context, chain.addresses)
   if (key === undefined) return
@@ -160,16 +160,16 @@ async function updateEntry(
   registered.catch(error => log.error({ what: String(error) }, 'registering this edge failed'))
 }
 
-function isCurrent({ follower }: ChainPart, endpoint: Required<EdgePlace>): boolean {
+function isCurrent({ follower }: ChainPart, endpoint: Required<EdgeAddress>): boolean {
   const entry = follower.registry.edges().find(edge => edge.peerKey === endpoint.peerKey)
-  return Object.entries(endpoint).every(([key, value]) => entry?.[key as keyof EdgePlace] === value)
+  return Object.entries(endpoint).every(([key, value]) => entry?.[key as keyof EdgeAddress] === value)
 }
 
 async function register(
   { settings, folder, log }: EdgeContext,
   chain: ChainPart,
   { sign }: EdgeIdentity,
-  endpoint: EdgePlace,
+  endpoint: EdgeAddress,
   key: WalletKey,
 ): Promise<void> {
   const { addresses } = chain

@@ -3,7 +3,7 @@
 
 import { delay, realClock } from '../../base/io/clock.ts'
 import { publicPorts } from '../../config/public-ports.ts'
-import type { Place } from '../../registry-contract/built-in/whereabouts.ts'
+import type { ServerAddress } from '../../registry-contract/built-in/whereabouts.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -34,7 +34,7 @@ export class PossibleEdges {
   }
 
   /** Neither source has a port, so it is that of this edge. */
-  async list(known: readonly string[], stopped: AbortSignal): Promise<Place[]> {
+  async list(known: readonly string[], stopped: AbortSignal): Promise<ServerAddress[]> {
     const { settings } = this.#context
     using stack = new DisposableStack()
     const stop = (): void => this.#overlay.resolve(undefined)

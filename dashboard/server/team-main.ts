@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { ignoreProxy } from '../../base/io/https-proxy.ts'
 import { useOwnEdge } from '../../base/io/own-edge.ts'
-import { reachedPlace } from '../../base/io/pinned/dial.ts'
+import { reachedAddress } from '../../base/io/pinned/dial.ts'
 import { findEdges } from '../../client/io/find-network.ts'
 import { offerEdgeSecretAt } from '../../client/server/offer-edge-secret.ts'
 import { startDashboard } from './start.ts'
@@ -14,7 +14,7 @@ const ended = Promise.race(['disconnect', 'SIGINT', 'SIGTERM'].map(event => once
 const [options] = (await once(process, 'message')) as [TeamOptions]
 useOwnEdge(options.ownEdge)
 const [own] = options.knownEdges ?? []
-if (own !== undefined && options.data !== undefined) offerEdgeSecretAt(options.data, reachedPlace(own))
+if (own !== undefined && options.data !== undefined) offerEdgeSecretAt(options.data, reachedAddress(own))
 const server = await startDashboard({ address: '127.0.0.1', port: 0 }, () => findEdges(options), options)
 process.send!(server.port)
 await ended

@@ -6,21 +6,21 @@
 import type { ChainPeer } from './blocks.ts'
 
 /** A server whose key is not known. */
-export type Place = Omit<ChainPeer, 'peerKey'>
+export type ServerAddress = Omit<ChainPeer, 'peerKey'>
 
-export const isSamePlace = (a: Place, b: Place): boolean =>
+export const isSameAddress = (a: ServerAddress, b: ServerAddress): boolean =>
   a.address === b.address && a.httpPort === b.httpPort
 
 export class Whereabouts {
-  readonly #messages = new Map<string, { readonly at: number; readonly place: Place | undefined }>()
+  readonly #messages = new Map<string, { readonly at: number; readonly place: ServerAddress | undefined }>()
   readonly #failingSince = new Map<string, number>()
   /** Key that last answered at an edge's registered address; null if nothing answered. */
   readonly #answerers = new Map<string, string | null>()
 
   /** Returns the addresses to try, in their order. */
-  placesOf(peer: ChainPeer): Place[] {
+  addressesOf(peer: ChainPeer): ServerAddress[] {
     const { place } = this.#messages.get(peer.peerKey) ?? {}
-    if (place === undefined || isSamePlace(place, peer)) return [peer]
+    if (place === undefined || isSameAddress(place, peer)) return [peer]
     const hasLeft = this.#answerers.has(peer.peerKey) && this.answererFor(peer.peerKey) !== peer.peerKey
     const moved = { ...peer, ...place }
     return hasLeft ? [moved, peer] : [peer, moved]
@@ -34,7 +34,7 @@ export class Whereabouts {
     this.#answerers.set(key, answerer ?? null)
   }
 
-  noteMessage(key: string, at: number, place: Place | undefined): void {
+  noteMessage(key: string, at: number, place: ServerAddress | undefined): void {
     this.#messages.set(key, { at, place })
   }
 

@@ -31,7 +31,7 @@ import {
   remoteKeyOf,
 } from './key-certificate.ts'
 
-export interface EdgePlace {
+export interface EdgeAddress {
   readonly address: string
   readonly httpPort: number
   /** Absent in tokens and invitations, and 0 without HTTPS. */
@@ -53,12 +53,15 @@ type Attempt<T> = (signal: AbortSignal) => Promise<T>
 const headStartMs = { unknown: 300, known: 3000 }
 const workingPorts = new LRUCache<string, number>(entriesUpTo(10_000))
 
-export function edgeOrigin({ address, httpPort }: EdgePlace): string {
+export function edgeOrigin({ address, httpPort }: EdgeAddress): string {
   return `http://${listenAddressText({ address, port: httpPort })}`
 }
 
 /** Returns the address to which this process connects. It differs only on the server of the edge. */
-export function reachedPlace(edge: EdgePlace, port = edge.httpPort): Pick<EdgePlace, 'address' | 'httpPort'> {
+export function reachedAddress(
+  edge: EdgeAddress,
+  port = edge.httpPort,
+): Pick<EdgeAddress, 'address' | 'httpPort'> {
   if (edge.isFromOutside) return { address: edge.address, httpPort: port }
   const reached = reachedAt(edge.address, port)
   return { address: reached.host, httpPort: reached.port }
@@ -102,7 +105,7 @@ export class DialError extends AggregateError {
 
 /** Takes any key if the edge names none. `lastResort` runs if the HTTP port shows no key. Throws a DialError. */
 export function dialEdge(
-  edge: EdgePlace,
+  edge: EdgeAddress,
   signal: AbortSignal,
   lastResort?: Attempt<undefined>,
 ): Promise<TLSSocket | undefined> {
@@ -141,7 +144,7 @@ function isIntercepted({ cause }: Error): boolean {
 
 /** Returns the key that answers at an address, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
 export async function keyAt(
-  place: EdgePlace,
+  place: EdgeAddress,
   signal = AbortSignal.timeout(5000),
 ): Promise<string | undefined> {
   const socket = await dialEdge({ ...place, peerKey: undefined }, signal).catch(() => undefined)
@@ -151,7 +154,7 @@ export async function keyAt(
 }
 
 /** Tries the hosts of the edge in turn, and reports the failure of the most likely one. */
-async function dialByName(edge: EdgePlace, port: number, hosts: readonly string[], signal: AbortSignal) {
+async function dialByName(edge: EdgeAddress, port: number, hosts: readonly string[], signal: AbortSignal) {
   let failure: Error | undefined
   for (const host of hosts) {
     try {
@@ -166,7 +169,7 @@ async function dialByName(edge: EdgePlace, port: number, hosts: readonly string[
 
 /** With `host`, a proxy sees that name in CONNECT, in the outer handshake and in the upgrade. */
 async function dialPort(
-  edge: EdgePlace,
+  edge: EdgeAddress,
   port: number,
   signal: AbortSignal,
   host?: string,
@@ -176,7 +179,7 @@ async function dialPort(
   const offered = edge.offersHttp2 ? pinnedProtocols : [pinnedProtocol]
   // An edge of 0.4.0 reads the ClientHello as the head of a request, and would wait for its end.
   const ALPNProtocols = port === edge.httpPort ? [...offered, '\r\n\r\n\n\n'] : offered
-  const reached = reachedPlace(edge, port)
+  const reached = reachedAddress(edge, port)
   const proxy = proxyFor(reached.address, reached.httpPort)
   const open = (): Promise<Socket> =>
     host !== undefined && proxy !== undefined
@@ -214,7 +217,7 @@ async function dialPort(
 }
 
 function unprovenText(
-  { address, httpPort: port }: EdgePlace,
+  { address, httpPort: port }: EdgeAddress,
   proxy: string | undefined,
   cause: Error,
 ): string {

@@ -6,12 +6,12 @@ import { createSingleFlight } from '../../concurrency/single-flight.ts'
 import { within } from '../../concurrency/within.ts'
 import { realClock } from '../clock.ts'
 import { DeadlineError, type HttpRequestOptions, type HttpResponse } from '../http-client.ts'
-import { type EdgePlace, edgeOrigin } from './dial.ts'
+import { type EdgeAddress, edgeOrigin } from './dial.ts'
 import type { Http2Client } from './http2-client.ts'
 import { multiplexedProtocol } from './key-certificate.ts'
 
 /** Returns undefined for an edge without pinned TLS. */
-type Dial = (edge: EdgePlace, signal: AbortSignal) => Promise<TLSSocket | undefined>
+type Dial = (edge: EdgeAddress, signal: AbortSignal) => Promise<TLSSocket | undefined>
 
 /** An edge allows 100 streams. Further requests take other connections, so that long ones block nothing. */
 const requestsMax = 64
@@ -52,7 +52,7 @@ export class MultiplexedConnection {
 
   /** Returns undefined if the request must use HTTP/1.1. Rejects as `HttpClient.request`. */
   async request(
-    edge: EdgePlace,
+    edge: EdgeAddress,
     target: string,
     options: HttpRequestOptions,
   ): Promise<HttpResponse | undefined> {
@@ -76,7 +76,7 @@ export class MultiplexedConnection {
     throw new DeadlineError(`no complete response in ${totalMs} ms`)
   }
 
-  async #send(edge: EdgePlace, target: string, options: HttpRequestOptions & { signal: AbortSignal }) {
+  async #send(edge: EdgeAddress, target: string, options: HttpRequestOptions & { signal: AbortSignal }) {
     if (this.isOpen) {
       // The edge may have closed the connection during a computation. Two turns include a poll of the event loop.
       await setImmediate()
@@ -86,11 +86,11 @@ export class MultiplexedConnection {
     return this.isOpen ? this.#client!.request(edgeOrigin(edge), target, options) : undefined
   }
 
-  #connect(edge: EdgePlace, signal: AbortSignal): Promise<void> {
+  #connect(edge: EdgeAddress, signal: AbortSignal): Promise<void> {
     return this.#opening.join('', unwanted => this.#open(edge, unwanted), signal)
   }
 
-  async #open(edge: EdgePlace, signal: AbortSignal): Promise<void> {
+  async #open(edge: EdgeAddress, signal: AbortSignal): Promise<void> {
     // Edges never share connections, and should not pay for node:http2.
     const [socket, { Http2Client }] = await Promise.all([
       this.#dial(edge, signal),

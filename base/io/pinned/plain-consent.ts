@@ -10,7 +10,7 @@ import { readResponse } from '../../api/response.ts'
 import { entriesUpTo } from '../../cache-bound.ts'
 import { createSingleFlight } from '../../concurrency/single-flight.ts'
 import { createHttpClient } from '../http-client.ts'
-import { type EdgePlace, edgeOrigin, reachedPlace, UnprovenEdge } from './dial.ts'
+import { type EdgeAddress, edgeOrigin, reachedAddress, UnprovenEdge } from './dial.ts'
 
 /** The parameter of the request for the chain, and the name of the service on the channel. */
 export const plainQuestion = 'plain-http'
@@ -33,13 +33,13 @@ export function forgetConsent(peerKey: string): void {
 
 /** Rejects unless the edge consents. */
 export async function requirePlainConsent(
-  edge: EdgePlace,
+  edge: EdgeAddress,
   peerKey: string,
   signal: AbortSignal,
 ): Promise<undefined> {
   if (consents.has(peerKey)) return
   const question = { id: randomUUID(), method: 'inxt_addresses', params: [plainQuestion] }
-  const { status, body } = await client.request(edgeOrigin(reachedPlace(edge)) + chainApi.rpc.path, {
+  const { status, body } = await client.request(edgeOrigin(reachedAddress(edge)) + chainApi.rpc.path, {
     method: 'POST',
     headers: { 'content-type': 'application/json' },
     body: JSON.stringify(question),

@@ -15,7 +15,7 @@ import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { assignmentLayer } from '../../../config/io/read-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import { publicPlace } from '../../../config/public-ports.ts'
+import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { sharingSettings } from '../../../config/sharing-settings.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import {
@@ -128,7 +128,7 @@ export async function deriveSettings(
     !('edge.address' in given) &&
     !machine.addresses.includes(ownEndpoint(before).address)
   )
-    await requireGone({ ...publicPlace(before), peerKey: member.peerKey }, settings)
+    await requireGone({ ...publicEdgeAddress(before), peerKey: member.peerKey }, settings)
   const changes = Object.fromEntries(changed.map(name => [name, settings[name]]))
   const own = { text: derived, settings, changes, last, warnings }
   return withOwnEdge(own, member.peerKey, knownEdges(settings))

@@ -9,7 +9,7 @@ import { printWarning } from '../../terminal.ts'
 import { readInvitation } from '../network/read-invitation.ts'
 import { withoutRemovedEdges } from './derive-settings.ts'
 import { ServerSetup, type SetupOptions } from './server-setup.ts'
-import { confirmReplacing, staleRegistrationText, takenPlace } from './stale-registration.ts'
+import { confirmReplacing, staleRegistrationText, takenAddress } from './stale-registration.ts'
 
 const secondServerNote = `
   This is the second server. Sites and DNS will work while one of the two is down.
@@ -51,7 +51,7 @@ export async function edgeJoin(
   if (privateNetworks !== undefined && derived.settings['origin.privateNetworks'] === privateNetworks)
     server.terminal.line(`\n  As on the inviting server, origin.privateNetworks is ${privateNetworks}.`)
   const prepared = await server.prepare(derived, edges)
-  const place = joined === undefined ? await takenPlace(prepared.settings, edges) : undefined
+  const place = joined === undefined ? await takenAddress(prepared.settings, edges) : undefined
   if (place !== undefined) await confirmReplacing(place, options.yes === true)
   const member =
     network &&

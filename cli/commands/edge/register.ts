@@ -18,7 +18,7 @@ import { type EdgeOptions, edgeAccount, edgeSettings } from '../../../client/ser
 import { withUsualPaths } from '../../../client/server/usual-paths.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
-import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
+import { edgeAddressOf } from '../../../daemon/chain/edge-endpoint.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
 import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -67,7 +67,7 @@ export async function edgeAuthorize(typed: string, options: EdgeOptions): Promis
   const authorization: Authorization = {
     owner,
     operatorKey: (await chain.openWallet()).address,
-    place: edgePlaceOf(settings, `0x${toHex(publicKey)}`),
+    place: edgeAddressOf(settings, `0x${toHex(publicKey)}`),
     proof: await signOwner(chain.addresses, owner, signedAt, sign),
   }
   printJson(authorization)

@@ -26,7 +26,7 @@ import { service } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
-import { publicPlace } from '../../../config/public-ports.ts'
+import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { isStream, type Manifest, readArchive } from '../../../daemon/backup/archive.ts'
 import { confirmationHint, readOriginal, writeRestoreMark } from '../../../daemon/backup/restore-mark.ts'
 import { refusedCopy } from '../../../daemon/backup/restored-copy.ts'
@@ -251,7 +251,7 @@ async function unpack(
   const manifest = await readArchive(file, stage)
   await identityIn(join(stage, 'data'))
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
-  const original = { ...publicPlace(settings), wasRunning: false }
+  const original = { ...publicEdgeAddress(settings), wasRunning: false }
   await requireOriginalGone(join(stage, 'data'), original)
   if (manifest.volumes.length > 0) {
     if (isServiceFolder(data)) await installHostingPackages()

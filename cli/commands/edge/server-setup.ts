@@ -17,11 +17,11 @@ import { offerEdgeSecret } from '../../../client/server/offer-edge-secret.ts'
 import { service, withUsualPaths } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { listenAddresses, ownEndpoint } from '../../../config/listen-addresses.ts'
-import { publicPlace } from '../../../config/public-ports.ts'
+import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { openIdentity } from '../../../overlay/io/identity.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
 import { peerKeyOf } from '../../../registry-contract/built-in/signatures.ts'
-import { isSamePlace } from '../../../registry-contract/built-in/whereabouts.ts'
+import { isSameAddress } from '../../../registry-contract/built-in/whereabouts.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { tryRuntime } from '../../../services/hosting/privileged/open-runtime.ts'
@@ -160,7 +160,7 @@ export class ServerSetup {
   async prepare(derived: DerivedSettings, edges: readonly ChainPeer[]): Promise<PreparedServer> {
     const { settings } = derived
     // An entry with this server's address and ports is that of an earlier installation.
-    const others = edges.filter(edge => !isSamePlace(edge, publicPlace(settings)))
+    const others = edges.filter(edge => !isSameAddress(edge, publicEdgeAddress(settings)))
     for (const { state, what, hint } of await checkFirewall(settings))
       if (state !== 'ok') printWarning(`${what}. ${hint}`)
     if (this.joined === undefined) await this.#checkPorts(settings, others)

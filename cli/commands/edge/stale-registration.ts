@@ -3,21 +3,21 @@
 import { Fault } from '../../../base/fault.ts'
 import type { StaleRegistration } from '../../../client/io/join-network.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import { publicPlace } from '../../../config/public-ports.ts'
+import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
-import { isSamePlace, type Place } from '../../../registry-contract/built-in/whereabouts.ts'
+import { isSameAddress, type ServerAddress } from '../../../registry-contract/built-in/whereabouts.ts'
 import { askYesOrNo } from '../../cost-confirmation.ts'
 import { canAsk } from '../../standard-streams.ts'
 import { createTerminal, printWarning } from '../../terminal.ts'
 import { askForPorts } from './check-ports.ts'
 
 /** Returns this server's address if an edge is registered at it. Another edge confirms it, in case of a typo. */
-export async function takenPlace(
+export async function takenAddress(
   settings: Settings,
   edges: readonly ChainPeer[],
-): Promise<Place | undefined> {
-  const own = publicPlace(settings)
-  const others = edges.filter(edge => !isSamePlace(edge, own))
+): Promise<ServerAddress | undefined> {
+  const own = publicEdgeAddress(settings)
+  const others = edges.filter(edge => !isSameAddress(edge, own))
   if (others.length === edges.length) return undefined
   const seen = (await askForPorts(settings, others, { tcp: [], dns: [] }))?.address.replace(/^::ffff:/, '')
   if (seen === own.address) return own
@@ -28,7 +28,7 @@ export async function takenPlace(
 }
 
 /** The address may have passed to this server from an edge that is only stopped. Fault input/declined. */
-export async function confirmReplacing({ address }: Place, yes: boolean): Promise<void> {
+export async function confirmReplacing({ address }: ServerAddress, yes: boolean): Promise<void> {
   if (yes) return
   const what = `another edge is registered at ${address}, and this server would replace it`
   const meaning =

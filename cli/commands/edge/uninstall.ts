@@ -15,7 +15,7 @@ import { listMembers } from '../../../client/team/members.ts'
 import { requireOtherCopies } from '../../../client/team/only-copies.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
-import { publicPlace } from '../../../config/public-ports.ts'
+import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { originAddress } from '../../../config/web-server.ts'
 import { isEdgeFile } from '../../../daemon/backup/data-files.ts'
 import { readOriginal } from '../../../daemon/backup/restore-mark.ts'
@@ -124,7 +124,7 @@ async function confirmedCopyOf(
   options: UninstallOptions,
 ): Promise<string | undefined> {
   const original = await readOriginal(data)
-  const own = publicPlace(settings)
+  const own = publicEdgeAddress(settings)
   // A cloned disk has no restore mark. It is recognised by an edge elsewhere that answers with the same identity.
   const isStopped = (await lockOwner(data)) === undefined
   const running = isStopped ? await findOriginal(data, original ?? own).catch(withoutFault) : undefined

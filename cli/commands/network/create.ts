@@ -10,7 +10,7 @@ import { flushTree } from '../../../base/io/flush-files.ts'
 import { usualInvitation, usualUsesOf } from '../../../client/team/usual-invitation.ts'
 import { settingDefinitions } from '../../../config/all-settings.ts'
 import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
-import { edgePlaceOf } from '../../../daemon/chain/edge-endpoint.ts'
+import { edgeAddressOf } from '../../../daemon/chain/edge-endpoint.ts'
 import { chainOf, formatInvitation } from '../../../registry-contract/built-in/invitation.ts'
 import { openKeyFile } from '../../../registry-contract/built-in/io/key-file.ts'
 import { newInvitation } from '../../../registry-contract/built-in/io/members.ts'
@@ -55,7 +55,7 @@ export async function networkCreate(options: CreateOptions): Promise<void> {
   const first = newInvitation('publisher', hours, usualUsesOf('administrator'))
   const invitations = [newInvitation('edge', hours, uses), newInvitation('publisher', hours, uses), first]
   const changes = initialChanges(options, first.key)
-  const place = edgePlaceOf(settings, peerKeyOf(key))
+  const place = edgeAddressOf(settings, peerKeyOf(key))
   const addresses = await server.terminal.step(`the network ${suffix} is created`, async () => {
     const { privateKey } = await openKeyFile(server.keyFile)
     const name = options.as ?? hostname().slice(0, 64)

@@ -88,7 +88,7 @@ export async function resolver(options: ResolverOptions): Promise<void> {
           ? rootAnchors
           : await readForSetting('--trust-anchor', () => readTrustAnchors(trustAnchor)),
       network,
-      gateway: gatewayPlace(options),
+      gateway: gatewayAddress(options),
       folder: resolverFolder(options),
       cacheFile: options.cacheFile ?? join(resolverFolder(options), 'answers'),
       pageOf,
@@ -150,7 +150,7 @@ function withHint(error: unknown): never {
 const gatewaySettings =
   /^(ens\.\w+|ipfs\.\w+|origin\.(ports|privateNetworks)|gateway\.nameTtlMs|chain\.forks)=/
 
-function gatewayPlace(options: ResolverOptions): LocalResolverOptions['gateway'] {
+function gatewayAddress(options: ResolverOptions): LocalResolverOptions['gateway'] {
   const {
     gateway,
     gatewayHttps = gateway === true ? '127.0.0.1' : undefined,

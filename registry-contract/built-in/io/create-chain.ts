@@ -17,7 +17,7 @@ import {
 import { planSteps } from '../../deployment/plan-deployment.ts'
 import { compileContracts } from '../../io/deployment/compile.ts'
 import type { Call } from '../../io/wallet/contract-reader.ts'
-import { type EdgePlace, memberEdgeCall, signOwner } from '../../io/wallet/edge-transactions.ts'
+import { type EdgeAddress, memberEdgeCall, signOwner } from '../../io/wallet/edge-transactions.ts'
 import { builtInFees } from '../../io/wallet/fees.ts'
 import { privateKeySigner } from '../../io/wallet/key-signer.ts'
 import { nodeOf } from '../../names/label.ts'
@@ -35,7 +35,7 @@ export interface NewChain {
   readonly key: KeyObject
   readonly privateKey: string
   readonly name: string
-  readonly place: EdgePlace
+  readonly place: EdgeAddress
   readonly invitations: readonly NewInvitation[]
   /** Without a change `founded`, names belong to persons as in release 0.3.0. */
   readonly changes?: readonly TeamChange[]

@@ -31,7 +31,7 @@ import {
 import { CatchUp } from '../catch-up.ts'
 import { openEnvelope, peerKeyOf, sealEnvelope } from '../signatures.ts'
 import { addressList, type Obstacle, type OtherChain, sideAgainst } from '../split.ts'
-import { isSamePlace, type Place, Whereabouts } from '../whereabouts.ts'
+import { isSameAddress, type ServerAddress, Whereabouts } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import type { LedgerCalls } from './ledger.ts'
 
@@ -42,7 +42,11 @@ interface Limits {
 
 /** Both methods throw Faults. */
 export interface Transport {
-  sync(to: Place & { readonly ownKey?: KeyObject }, request: Envelope, limits: Limits): Promise<Envelope>
+  sync(
+    to: ServerAddress & { readonly ownKey?: KeyObject },
+    request: Envelope,
+    limits: Limits,
+  ): Promise<Envelope>
   forward(to: ChainPeer, transaction: string, limits: Limits): Promise<RpcAnswer>
 }
 
@@ -51,7 +55,7 @@ export interface ExchangeOptions {
   readonly ledger: Pick<LedgerCalls, 'blocksAfter' | 'hashAt'>
   readonly key: KeyObject
   /** Current address of this edge, which may differ from the registered one. */
-  readonly place: Place
+  readonly place: ServerAddress
   readonly transport: Transport
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>
   readonly times: { readonly holdMs: number; readonly answerMs: number; readonly goneMs: number }
@@ -186,14 +190,14 @@ export class Exchange {
   /** Returns whether the edge is silent, and another registered edge runs at its address. */
   isStaleRegistration(peer: ChainPeer): boolean {
     const answerer = this.#whereabouts.answererFor(peer.peerKey)
-    const successor = isSamePlace(peer, this.#options.place) ? this.#self : answerer
-    const isSuccessor = (edge: ChainPeer): boolean => edge.peerKey === successor && isSamePlace(edge, peer)
+    const successor = isSameAddress(peer, this.#options.place) ? this.#self : answerer
+    const isSuccessor = (edge: ChainPeer): boolean => edge.peerKey === successor && isSameAddress(edge, peer)
     return this.isSilent(peer.peerKey) && this.#copy.confirmed.edges.some(isSuccessor)
   }
 
   /** Returns the edge with the address at which it is asked first. */
   locate(peer: ChainPeer): ChainPeer {
-    return { ...peer, ...this.#whereabouts.placesOf(peer)[0] }
+    return { ...peer, ...this.#whereabouts.addressesOf(peer)[0] }
   }
 
   /** Returns whether this edge, or another one by its last message, agrees to replace the sequencer. */
@@ -332,7 +336,7 @@ export class Exchange {
   }
 
   /** Asks a server for its key and its position, and stores nothing. Throws Faults. */
-  greet(place: Place): Promise<SyncResponse & { readonly peer: ChainPeer }> {
+  greet(place: ServerAddress): Promise<SyncResponse & { readonly peer: ChainPeer }> {
     return this.#send(place, { terms: this.#copy.tip.terms, hash: noHash, holdMs: 0, blocks: [] })
   }
 
@@ -438,7 +442,7 @@ export class Exchange {
   }
 
   async #send(
-    peer: Place & { readonly peerKey?: string },
+    peer: ServerAddress & { readonly peerKey?: string },
     fields: Pick<SyncRequest, 'hash' | 'holdMs' | 'blocks' | 'isTakingOver'> & { terms: readonly TermEnd[] },
     signal = this.#options.stopped,
   ): ReturnType<Exchange['greet']> {
@@ -453,7 +457,7 @@ export class Exchange {
     const whereabouts = this.#whereabouts
     const isKnown = peerKey !== undefined && this.#copy.isEdge(peerKey)
     let failure: unknown
-    for (const place of isKnown ? whereabouts.placesOf({ ...peer, peerKey }) : [peer]) {
+    for (const place of isKnown ? whereabouts.addressesOf({ ...peer, peerKey }) : [peer]) {
       let answerer: string | undefined
       try {
         const limits = { timeoutMs: fields.holdMs + times.answerMs, signal }
@@ -469,7 +473,7 @@ export class Exchange {
         answerer ??= otherKeyIn(error)
         failure = error
       } finally {
-        if (isKnown && isSamePlace(place, peer) && !signal.aborted)
+        if (isKnown && isSameAddress(place, peer) && !signal.aborted)
           whereabouts.noteAnswerer(peerKey, answerer)
       }
     }

@@ -17,7 +17,7 @@ import type { ChainPeer } from '../blocks.ts'
 import { parseEdgeUrls } from '../edge-urls.ts'
 import type { ChainMarks } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
-import type { Place } from '../whereabouts.ts'
+import type { ServerAddress } from '../whereabouts.ts'
 
 export interface Search {
   readonly suffix: string
@@ -40,7 +40,10 @@ function addressesOf(name: string, signal?: AbortSignal): Promise<string[]> {
 }
 
 /** Returns the addresses of the suffix, with the ports of the known edges. */
-export async function placesInDns({ suffix, known, lookUp }: Search, signal?: AbortSignal): Promise<Place[]> {
+export async function addressesInDns(
+  { suffix, known, lookUp }: Search,
+  signal?: AbortSignal,
+): Promise<ServerAddress[]> {
   const isLocal = lookUp === undefined && known.every(({ address }) => address.startsWith('127.'))
   if (isLocal || !suffix.includes('.')) return []
   const ports = [...new Set(known.map(({ httpPort }) => httpPort))]
@@ -51,7 +54,7 @@ export async function placesInDns({ suffix, known, lookUp }: Search, signal?: Ab
 /** Returns candidates, whose answers the caller still checks by their keys. The list is empty if there is none. */
 export async function findEdges(search: Search): Promise<ChainPeer[]> {
   const { known, genesis, newest } = search
-  const places = await placesInDns(search)
+  const places = await addressesInDns(search)
   const found = (await Promise.all(places.map(place => greet(place).catch(withoutFault)))).flatMap(
     one => one ?? [],
   )
@@ -69,7 +72,7 @@ export async function findEdges(search: Search): Promise<ChainPeer[]> {
 
 /** Returns what a server says of itself. An edge lists itself first. */
 export async function greet(
-  place: Place,
+  place: ServerAddress,
   signal?: AbortSignal,
 ): Promise<{ peer: ChainPeer; addresses: Addresses }> {
   const body = { id: randomUUID(), method: 'inxt_addresses', params: [] }

@@ -15,9 +15,9 @@ import {
   isRegistered,
   listedEdgesMax,
 } from '../edge-views.ts'
-import { isSamePlace, type Place } from '../whereabouts.ts'
+import { isSameAddress, type ServerAddress } from '../whereabouts.ts'
 import { askPatiently } from './edge-rpc.ts'
-import { greet, placesInDns, type Search } from './find-edges.ts'
+import { addressesInDns, greet, type Search } from './find-edges.ts'
 
 /**
  * Waits for further answers: before the first one, after two known edges agree, after a single one, and after a single
@@ -135,8 +135,9 @@ class Survey {
 
   async #askDns(): Promise<void> {
     const { signal } = this.#over
-    const isKnown = (place: Place): boolean => this.#following.known.some(edge => isSamePlace(edge, place))
-    for (const place of await placesInDns(this.#following, signal)) {
+    const isKnown = (place: ServerAddress): boolean =>
+      this.#following.known.some(edge => isSameAddress(edge, place))
+    for (const place of await addressesInDns(this.#following, signal)) {
       if (isKnown(place) || signal.aborted) continue
       this.#start(async () => {
         const { peer, addresses } = await greet(place, signal)

@@ -14,7 +14,7 @@ import { type ChainPeer, compareTerms } from '../blocks.ts'
 import { peerKeyOf } from '../signatures.ts'
 import { addressList, describeSplit, type Obstacle, sideAgainst } from '../split.ts'
 import { absentEdgesHint, absentSequencerHint, absentWitnesses, blockedPath } from '../waiting-hints.ts'
-import type { Place } from '../whereabouts.ts'
+import type { ServerAddress } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import { type Comparison, compareCopies } from './compare-copies.ts'
 import { diskHint, Exchange, type ExchangeOptions } from './exchange.ts'
@@ -40,7 +40,10 @@ export const usualTimes = {
 export interface ReplicaOptions extends Omit<ExchangeOptions, 'times' | 'stopped' | 'obstacle'> {
   readonly ledger: Pick<LedgerCalls, 'blocksAfter' | 'hashAt' | 'check'>
   /** Returns servers that may be edges of this network, without those at the `known` addresses. */
-  readonly possibleEdges: (known: readonly string[], stopped: AbortSignal) => Promise<readonly Place[]>
+  readonly possibleEdges: (
+    known: readonly string[],
+    stopped: AbortSignal,
+  ) => Promise<readonly ServerAddress[]>
   readonly times?: typeof usualTimes
 }
 

@@ -14,7 +14,7 @@ import type { ChainPeer } from '../blocks.ts'
 import { edgeUrls } from '../edge-urls.ts'
 import type { Role } from '../invitation.ts'
 import { peerKeyOf } from '../signatures.ts'
-import type { Place } from '../whereabouts.ts'
+import type { ServerAddress } from '../whereabouts.ts'
 import { ChainCopy } from './chain-copy.ts'
 import { createChain } from './create-chain.ts'
 import { resultOf } from './edge-rpc.ts'
@@ -148,7 +148,7 @@ export class TestEdge implements ChainPeer {
   }
 
   #transport(): Transport {
-    const reach = ({ address }: Place): TestEdge => {
+    const reach = ({ address }: ServerAddress): TestEdge => {
       const other = this.#network.edges.find(edge => edge.address === address && edge.isRunning)
       if (other !== undefined && !this.#network.isCut(this, other)) return other
       throw new Fault('net/unreachable', `${address} does not answer`)

@@ -4,7 +4,7 @@
 import { withoutFault } from '../../../base/fault.ts'
 import { commonHeight, compareTerms, isAhead } from '../blocks.ts'
 import type { OtherChain } from '../split.ts'
-import type { Place } from '../whereabouts.ts'
+import type { ServerAddress } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import type { Exchange } from './exchange.ts'
 import type { LedgerCalls } from './ledger.ts'
@@ -18,12 +18,12 @@ interface Parts {
 }
 
 /** Takes the blocks that continue the own chain, offers the own ones, and notes the splits. */
-export async function compareWithUnknown(parts: Parts, places: readonly Place[]): Promise<void> {
+export async function compareWithUnknown(parts: Parts, places: readonly ServerAddress[]): Promise<void> {
   const found = await Promise.all(places.map(place => compare(parts, place).catch(withoutFault)))
   parts.exchange.noteUnknown(found.filter(other => other !== undefined))
 }
 
-async function compare(parts: Parts, place: Place): Promise<OtherChain | undefined> {
+async function compare(parts: Parts, place: ServerAddress): Promise<OtherChain | undefined> {
   const { copy, exchange, ledger, self } = parts
   const { peer, terms, common, knowsSender } = await exchange.greet(place)
   const own = copy.tip.terms

@@ -28,7 +28,7 @@ export interface EdgeTransactionsOptions {
 }
 
 /** Address and ports of an edge. Ports are positive, except that `httpsPort` is 0 without HTTPS. */
-export interface EdgePlace {
+export interface EdgeAddress {
   /** Ed25519 public key, as 0x and 64 hexadecimal digits. */
   readonly peerKey: string
   /** Dotted IPv4 address. */
@@ -88,7 +88,7 @@ function ipv6Bytes(ipv6: string): string {
 }
 
 /** The struct `Endpoint` of EdgeRegistry.sol. */
-function endpointOf(place: EdgePlace): unknown[] {
+function endpointOf(place: EdgeAddress): unknown[] {
   const ports = [place.dnsPort, place.httpPort, place.httpsPort ?? 0, place.overlayPort].map(requirePort)
   return [ipv4Bytes(place.address), ipv6Bytes(place.ipv6 ?? ''), ...ports]
 }
@@ -106,7 +106,7 @@ export async function signOwner(
 }
 
 /** Registers the edge of a member of a private network. `members` is the address of that contract. */
-export function memberEdgeCall(members: string, place: EdgePlace, proof: OwnerProof): Call {
+export function memberEdgeCall(members: string, place: EdgeAddress, proof: OwnerProof): Call {
   const values = [requireKey(place.peerKey), endpointOf(place), [proof.signedAt, proof.signature]]
   return { to: members, data: new Interface(memberCalls).encodeFunctionData('registerEdge', values) }
 }
@@ -174,7 +174,7 @@ export function createEdgeTransactions({
     const least = await stakeMin()
     return stake > least ? stake : least
   }
-  const update = (place: EdgePlace): Promise<Receipt> => {
+  const update = (place: EdgeAddress): Promise<Receipt> => {
     const key = requireKey(place.peerKey)
     const endpoint = endpointOf(place)
     const data = isFirst
@@ -183,7 +183,7 @@ export function createEdgeTransactions({
     return wallet.send({ to, data })
   }
   /** Creates an entry for a server that has a key of its own. The first deployment lacks this. */
-  const registerFor = async (place: EdgePlace, operatorKey: string, proof: OwnerProof, stake = 0n) => {
+  const registerFor = async (place: EdgeAddress, operatorKey: string, proof: OwnerProof, stake = 0n) => {
     const wanted = await wantedStake(stake)
     const words = [requireKey(place.peerKey), operatorKey, wallet.address, endpointOf(place)]
     const call = encode('register', ...words, wanted, [proof.signedAt, proof.signature])
@@ -196,7 +196,7 @@ export function createEdgeTransactions({
     stakeMin,
     registerFor,
     /** Creates or updates the entry, with at least `stake` INXT wei (the default is the minimum of the contract). */
-    async registerEdge(place: EdgePlace, sign: SignByEdge, stake = 0n): Promise<Receipt> {
+    async registerEdge(place: EdgeAddress, sign: SignByEdge, stake = 0n): Promise<Receipt> {
       const [wanted, state] = await Promise.all([wantedStake(stake), edgeState(place.peerKey)])
       if (owner !== wallet.address) {
         if (state.owner !== undefined) return update(place)

@@ -10,7 +10,7 @@ import { fileURLToPath } from 'node:url'
 import { Fault, type FaultCode } from '../../../base/fault.ts'
 import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
-import type { EdgePlace, SignByEdge } from './edge-transactions.ts'
+import type { EdgeAddress, SignByEdge } from './edge-transactions.ts'
 import type { WalletKey } from './wallet.ts'
 
 export interface EdgeRegistration {
@@ -19,7 +19,7 @@ export interface EdgeRegistration {
   readonly chainId: number
   readonly key: WalletKey
   readonly addresses: Addresses
-  readonly place: EdgePlace
+  readonly place: EdgeAddress
   /** Owner of the entry; the wallet by default. */
   readonly owner?: string | undefined
   /** In INXT wei. */
