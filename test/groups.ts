@@ -83,7 +83,7 @@ const unitGroups = [
   /^(edge|daemon|local-resolver)\//,
   /^(resolver|services)\//,
   // Needs a process in which no other test has read the settings of an edge.
-  /^cli\/own-edge-file\./,
+  /^client\/server\/own-edge-file\./,
   /^(cli|client|dashboard)\//,
   /^(sim|overlay|content)\//,
   /^test\/fuzz\//,

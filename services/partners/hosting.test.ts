@@ -181,7 +181,7 @@ test('two edges of a host each name themselves, share the quota, and call the we
   )
   assert.deepEqual(
     edges.flatMap(({ news }) => news),
-    [{ owner: owner.suffix, isDown: true }],
+    [{ owner: owner.suffix, isDown: true, isOverTraffic: false }],
   )
   for (const { partners, table } of edges) partners.hosting.countTraffic(table.labelOf(domain)!, 600_000)
   await world.pass(35)
