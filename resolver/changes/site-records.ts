@@ -5,7 +5,7 @@ import { httpsData } from '../selection/https-record.ts'
 import { types } from '../wire/codes.ts'
 import { childOf, type Name, nameBytesMax, parentOf } from '../wire/name.ts'
 import { absoluteName } from '../wire/zone-file-words.ts'
-import { challengeLabel } from '../zone/acme-challenges.ts'
+import { challengeLabel, challengePlaceholder } from '../zone/acme-challenges.ts'
 import { addressData, linkSet } from '../zone/suffix-zone.ts'
 import type { ChangeLog, LogContent } from './change-log.ts'
 import { addressSets, type GeneratedSet, recordsWith } from './generated-set.ts'
@@ -96,9 +96,7 @@ export class SiteRecords {
     const own = names.setsAt(name).filter(({ type }) => type !== overrideType)
     if (label === challengeLabel) {
       if (!this.#hasChallenge(parent)) return []
-      const records = recordsWith(owner, types.TXT, 1, [
-        { kind: 'text', strings: [Buffer.from('no challenge')] },
-      ])
+      const records = recordsWith(owner, types.TXT, 1, [challengePlaceholder])
       const isDisplaced = own.some(({ type }) => type === 'TXT' || type === 'CNAME')
       return [
         {

@@ -10,7 +10,7 @@ import { classes, types } from '../wire/codes.ts'
 import { foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../wire/name.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import type { ResourceRecord } from '../wire/record.ts'
-import { challengeLabel } from '../zone/acme-challenges.ts'
+import { challengeLabel, challengePlaceholder } from '../zone/acme-challenges.ts'
 import { openZone, type PackedZone } from '../zone/binary-zone.ts'
 import { packZone } from '../zone/build-zone.ts'
 import type { Rrset } from '../zone/rrset.ts'
@@ -41,6 +41,7 @@ const namesMax = 100_000
 const typesMax = 128
 const linePattern = /^(\S{1,1024}) (\d{1,10}) (\d{1,5}) ([A-Za-z0-9+/=]*)$/
 const challengePrefix = String.fromCharCode(challengeLabel.length) + challengeLabel
+const placeholderOctets = Buffer.from(dataOctets(challengePlaceholder))
 const unknown: ZoneNode = { empty: false, rrset: () => ({ kind: 'unavailable' }) }
 
 export function copiedLines(set: Rrset): string[] {
@@ -132,9 +133,14 @@ export function openCopy(source: CopySource): Zone {
       if (source.isAlone || !name.startsWith(challengePrefix)) return node
       // Only the owner knows the DNS-01 challenges of its edges, so SERVFAIL sends an authority there. Clients such
       // as lego store theirs as records, and wait until every name server has them.
-      const stored = node?.rrset(types.TXT) ?? node?.rrset(types.CNAME)
       const { cut } = node ?? encloserOf(whole, name, apex).node
-      return stored === undefined && cut === undefined ? unknown : node
+      return hasStoredChallenge(node) || cut !== undefined ? node : unknown
     },
   }
+}
+
+function hasStoredChallenge(node: ZoneNode | undefined): boolean {
+  const set = node?.rrset(types.TXT) ?? node?.rrset(types.CNAME)
+  if (set === undefined || !('data' in set)) return false
+  return set.data.some(data => !placeholderOctets.equals(dataOctets(data)))
 }

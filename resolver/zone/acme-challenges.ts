@@ -9,6 +9,8 @@ import type { Rrset } from './rrset.ts'
 import type { Zone, ZoneNode } from './zone.ts'
 
 export const challengeLabel = '_acme-challenge'
+/** The TXT record that a signed zone has for a wildcard host while no order is pending. */
+export const challengePlaceholder: RecordData = { kind: 'text', strings: [Buffer.from('no challenge')] }
 const prefix = String.fromCharCode(challengeLabel.length) + challengeLabel
 
 /** Returns where an authority looks for the challenge of a host or wildcard. */
