@@ -145,7 +145,10 @@ export const domainApi = defineRoutes({
         v.array(v.pipe(v.string(), v.regex(/^([0-9a-f]{2})+$/))),
         'The DS records in hexadecimal digits.',
       ),
-      partnerAdvice: about(v.optional(v.array(v.string())), 'Name servers of partners to add or remove.'),
+      partnerAdvice: about(
+        v.optional(v.array(v.string())),
+        'Name servers of partners to add or remove. Only for a caller who may read the zone.',
+      ),
       servedFor: about(v.nullable(hex(20)), 'The account for which the edge serves the domain.'),
       wasNeverFound: v.optional(
         about(v.boolean(), 'True if the team has added the domain, and no look-up has succeeded since.'),

@@ -33,3 +33,17 @@ test('the name server of a partner is no other provider', async () => {
   assert.deepEqual(parent.otherServers, ['192.0.2.3'])
   assert.deepEqual(parent.ownHosts, [hosts[0]])
 })
+
+test('the advice on partners counts from whichever edge has it', async () => {
+  const delegation = { isClear: true, hosts: [], ds: [], servedFor: null }
+  const answerWith = (answer: object) => createServer((_, response) => response.end(JSON.stringify(answer)))
+  await using first = answerWith(delegation)
+  await using second = answerWith({ ...delegation, partnerAdvice: ['Add one.'] })
+  const edges: { address: string; httpPort: number }[] = []
+  for (const server of [first, second]) {
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    edges.push({ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port })
+  }
+  const parent = await askParent(edges, { domain: 'example.com', owner: `0x${'1'.repeat(40)}` })
+  assert.deepEqual(parent.partnerAdvice, ['Add one.'])
+})

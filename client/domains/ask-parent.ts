@@ -51,7 +51,9 @@ export async function askParent(
   const textOf = ({ hosts, ds }: DelegationResponse): string =>
     JSON.stringify([hosts.map(({ host }) => host), ds])
   const isClear = new Set(clear.map(textOf)).size === 1
-  const { hosts = [], ds = [], partnerAdvice } = isClear ? clear[0]! : {}
+  const { hosts = [], ds = [] } = isClear ? clear[0]! : {}
+  // Only the edge that talks to the partners knows which zones they have.
+  const partnerAdvice = [...new Set(clear.flatMap(answer => answer.partnerAdvice ?? []))]
   const token = tokenOf(domainHash(domain)!, owner)
   const isServed = answers.some(({ servedFor }) => servedFor === owner)
   const isOurs = ({ host, isEdge = false }: DelegationResponse['hosts'][number]): boolean =>
@@ -71,7 +73,7 @@ export async function askParent(
     ds: ds.map(text => fromHex(text)!),
     isDelegated: hosts.some(isOurs),
     isServed,
-    ...(partnerAdvice && { partnerAdvice }),
+    ...(isClear && partnerAdvice.length > 0 && { partnerAdvice }),
     otherServers: [...new Set(others)].sort((a, b) => Number(a.includes(':')) - Number(b.includes(':'))),
   }
 }

@@ -3,7 +3,7 @@
 import { domainApi, type SignedChange } from '../../base/api/domains.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { toHex } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { writeJsonInSteps } from '../../base/json-in-steps.ts'
@@ -89,11 +89,8 @@ export function domainRoutes(parts: RouteParts): Routes {
     const isClear =
       finding.kind === 'undelegated' || (finding.kind === 'delegated' && finding.ds !== undefined)
     const servers = await Promise.all(withAddresses)
-    const names = servers.map(({ host }) => host)
-    const partnerAdvice = names.length > 0 ? (parts.partnerServers?.adviceFor(domain, names) ?? []) : []
     return {
       isClear,
-      ...(partnerAdvice.length > 0 && { partnerAdvice }),
       hosts: servers.map(one => ({
         ...one,
         isEdge: domains.isOwnServer(one),
@@ -161,7 +158,17 @@ export function domainRoutes(parts: RouteParts): Routes {
       const found = await lookUp(domain).finally(() => running--)
       const confirmed = domains.confirmedOf(domain)
       const wasNeverFound = !found.isClear && confirmed?.delegation.pending?.kind === 'unclear'
-      return { ...found, servedFor: confirmed?.claim.owner ?? null, ...(wasNeverFound && { wasNeverFound }) }
+      const servers = found.hosts.map(({ host }) => host)
+      // The advice may name a partner that the parent zone does not show yet.
+      const isReadable = (await keys?.zonesReadableBy(request).catch(withoutFault))?.(domain) ?? false
+      const partnerAdvice =
+        isReadable && servers.length > 0 ? (parts.partnerServers?.adviceFor(domain, servers) ?? []) : []
+      return {
+        ...found,
+        servedFor: confirmed?.claim.owner ?? null,
+        ...(wasNeverFound && { wasNeverFound }),
+        ...(partnerAdvice.length > 0 && { partnerAdvice }),
+      }
     }),
   }
 }

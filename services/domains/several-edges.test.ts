@@ -57,7 +57,7 @@ async function createNetwork(t: TestContext) {
   const start = async (
     number: number,
     more = {},
-    guards: Pick<DomainZonesOptions, 'checkZoneFile' | 'keys'> = {},
+    guards: Pick<DomainZonesOptions, 'checkZoneFile' | 'keys' | 'partnerServers'> = {},
   ) => {
     const settings = { 'edge.address': `192.0.2.${number}`, ...more }
     const host = network.start(number, { settings, folder: join(folder.path, `${number}`) })
@@ -278,4 +278,25 @@ test('only a key of the team gets many look-ups, and only a reader of the zone i
   }
   assert.deepEqual(await outcomeFor(member), [200, true])
   assert.deepEqual(await outcomeFor('192.0.2.78'), [20, false])
+})
+
+test('only a reader of the zone learns of a partner that the parent does not name', async t => {
+  const { start, passUntil } = await createNetwork(t)
+  const member = '192.0.2.77'
+  const keys: DomainZonesOptions['keys'] = {
+    hasValidKey: async () => true,
+    async zonesReadableBy({ client }) {
+      return () => client === member
+    },
+  }
+  const partnerServers = { includes: () => false, adviceFor: () => ['Add a.ns.cdn.example.net.'] }
+  const edge = await start(1, {}, { keys, partnerServers })
+  await edge.add('old A 192.0.2.10')
+  await passUntil('the domain is served', () => edge.answer('old') === 'answer')
+  const answerFor = async (client: string) =>
+    JSON.stringify(
+      await callRoute(edge.routes, domainApi.delegation, { client, params: { domain: claimant.domain } }),
+    )
+  assert.match(await answerFor(member), /cdn.example.net/)
+  assert.doesNotMatch(await answerFor('192.0.2.78'), /cdn.example.net/)
 })

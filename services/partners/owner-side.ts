@@ -171,15 +171,21 @@ export class OwnerSide {
     return owned === undefined ? [] : this.#advice.confirmedMissing(owned, heldZones(copies))
   }
 
-  /** Returns what to change at the registrar of a domain, which has these name servers. */
+  /**
+   * Returns what to change at the registrar of a domain, which has these name servers. Only the edge in charge knows
+   * whether a partner has the zone, so only that one advises additions.
+   */
   registrarAdvice(domain: string, servers: readonly string[]): string[] {
     const advice = new RegistrarAdvice({ ...this.#options.own, nameServersOf: () => servers }, () =>
       this.#active(),
     )
     const owned = this.#options.partnerships.owned().filter(({ domains }) => domains.includes(domain))
-    const texts = owned.flatMap(one =>
-      one.endedBy === undefined ? advice.additions(one, [domain]) : advice.removals(one, [domain]),
-    )
+    const texts = owned.flatMap(one => {
+      if (one.endedBy !== undefined) return advice.removals(one, [domain])
+      const feed = this.#feeds.get(one.id)
+      const held = feed === undefined ? [] : heldZones(describeFeed(feed, this.#options.host.date()).copies)
+      return held.includes(domain) ? advice.additions(one, [domain]) : []
+    })
     return [...new Set(texts)]
   }
 

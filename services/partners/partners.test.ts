@@ -196,6 +196,21 @@ describe('while both teams are healthy', () => {
     requireValid(host, `_acme-challenge.app.${domain}`, types.CNAME, world.date())
   })
 
+  test('the host does not hide the challenge for a wildcard host of a signed zone', async () => {
+    const records = ['*.apps SITE shop', '*.own SITE shop', '_acme-challenge.own TXT token']
+    const { host } = await partnered({ records })
+    const kindAt = (label: string) => host.lookUp(`_acme-challenge.${label}.${domain}`, types.TXT).kind
+    assert.deepEqual(['apps', 'own'].map(kindAt), ['error', 'answer'])
+  })
+
+  test('the name server of a host that has dropped the zone is not recommended', async () => {
+    const { world, owner, host } = await partnered()
+    host.store.denied.add(domain)
+    await world.pass(10)
+    assert.equal(host.addressesOf(domain), refusal)
+    assert.deepEqual(owner.partners.owning.registrarAdvice(domain, [`a.ns.${owner.suffix}`]), [])
+  })
+
   test('a name server that the registrar lacks is a problem', async () => {
     const { world, owner, host } = await partnered()
     assert.deepEqual(owner.problems, [], 'the parent has not answered yet')
