@@ -70,7 +70,10 @@ const zonesBytesMax = 64 * 1024 * 1024
 const retryMs = { usual: 10_000, refused: 60_000 }
 /** After a start, the store first has to find its versions again. */
 const startMs = 60_000
-/** How long the previous version of a site stays for downloads that have begun. It is outside the quota. */
+/**
+ * How long the previous version of a site stays for downloads that have begun. Together, these versions may
+ * take the disk quota a second time.
+ */
 const previousMs = 10 * 60_000
 const denied = 'it is on the deny list of the host'
 const noRoom = 'the host needs its disk for its own sites'
@@ -90,7 +93,7 @@ export class HeldCopies {
   readonly #trash: Set<string>
   readonly #attempts = new Map<string, Attempt>()
   /** By site. These versions are in the trash too, so that a restart deletes them. */
-  readonly #previous = new Map<string, { readonly root: string; readonly untilAt: number }>()
+  readonly #previous = new Map<string, HeldSite & { readonly untilAt: number }>()
   readonly #startedAt: number
 
   constructor(options: CopiesOptions, saved?: Infer<typeof savedCopies>, zones: readonly HeldZone[] = []) {
@@ -232,7 +235,7 @@ export class HeldCopies {
   }
 
   async #fetch(name: string, root: string): Promise<void> {
-    const { host, store, onChange } = this.#options
+    const { host, store, diskBytes, onChange } = this.#options
     const attempt: Attempt = this.#attempts.get(name) ?? { root, received: new Map(), retryAt: 0 }
     if (attempt.retryAt > host.clock.now()) return
     this.#attempts.set(name, attempt)
@@ -243,10 +246,12 @@ export class HeldCopies {
       if (obstacle !== undefined) throw new Fault('content/unsupported', obstacle)
       const wanted = this.#wantedOf(name)
       if (wanted?.root !== root) return
-      const former = this.sites.get(name)?.root
+      const former = this.sites.get(name)
       if (former !== undefined) {
-        this.#trash.add(former)
-        this.#previous.set(name, { root: former, untilAt: host.clock.now() + previousMs })
+        this.#trash.add(former.root)
+        this.#previous.delete(name)
+        if (bytesOf(this.#previous.values()) + former.bytes <= diskBytes())
+          this.#previous.set(name, { ...former, untilAt: host.clock.now() + previousMs })
       }
       this.#trash.delete(root)
       this.sites.set(name, { name, ...wanted, at: Math.floor(host.date()), bytes })

@@ -9,6 +9,7 @@ import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { partnerAddresses } from './io/partner-addresses.ts'
 import { PartnerKey, parseInvitation } from './partner-key.ts'
 import { callPartner } from './partner-wire.ts'
+import { Partnerships } from './partnerships.ts'
 import { domain, World } from './testing-teams.ts'
 
 const digest = '0'.repeat(32)
@@ -127,6 +128,46 @@ test('a replaced version stays for running downloads, but not after its site has
   await world.pass(15)
   assert.deepEqual(versions(), [])
   assert.equal(host.store.blocks.size, 0)
+})
+
+test('replaced versions together take no more than the quota', async () => {
+  const { world, host, owner, offer, putZone } = await hostOfStranger(30_000)
+  const names = ['one', 'two', 'three']
+  await putZone(
+    [],
+    names.map(name => ({ name, hosts: [`${name}.${domain}`], records: [] })),
+  )
+  const roots = new Map<string, string>()
+  for (const name of names)
+    for (const text of [range(2500).join(name), name]) {
+      roots.set(name, await owner.upload({ 'index.html': text }))
+      await offer(
+        [...roots].map(([name, root]) => ({
+          name,
+          current: { root, note: '' },
+          isServed: true,
+          isApproved: true,
+        })),
+      )
+      await world.pass(3)
+      assert.ok(host.table.roots.includes(roots.get(name)!))
+    }
+  assert.equal(host.table.roots.length, names.length + 1)
+})
+
+test('a host with a damaged table keeps its copies, and learns of the end after the repair', async t => {
+  const { world, owner, host, add } = await invited()
+  await add()
+  await world.pass(15)
+  t.mock.method(Partnerships.prototype, 'hosted', () => [])
+  t.mock.method(Partnerships.prototype, 'isIntact', () => false)
+  const { problems } = await owner.call(partnerApi.remove, { body: { partner: host.suffix } })
+  assert.match(`${problems}`, /keeps its copies/)
+  await world.pass(3)
+  assert.equal(host.addressesOf(domain), host.address)
+  t.mock.restoreAll()
+  await world.pass(65)
+  assert.deepEqual([host.addressesOf(domain), host.store.blocks.size], [`rcode ${rcodes.REFUSED}`, 0])
 })
 
 test('a used invitation cannot rename the partner', async () => {

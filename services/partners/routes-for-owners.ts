@@ -88,6 +88,8 @@ function callersBy(
     check({ peer }) {
       const found = partnerships.hosted().find(one => peer !== undefined && one[key] === peer)
       if (found !== undefined) return found
+      // An owner takes a denial as proof that the host keeps no copies.
+      if (!partnerships.isIntact()) throw new Fault('net/unreachable', 'the list of partners is damaged here')
       throw new Fault('access/denied', 'this network knows no such partner or invitation', {
         hint: 'An invitation is valid for seven days. Ask for a new one.',
       })
