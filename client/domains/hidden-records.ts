@@ -34,7 +34,8 @@ export function hiddenRecords(parent: ZoneSets, child: ZoneSets): string[] {
 
 export function hiddenText(parent: string, child: string, hidden: readonly string[]): string {
   const more = hidden.length > shownMax ? `, and ${hidden.length - shownMax} more` : ''
-  return `the zone ${child} hides these records of ${parent}: ${hidden.slice(0, shownMax).join(', ')}${more}`
+  const shown = hidden.toSorted(new Intl.Collator('en', { numeric: true }).compare).slice(0, shownMax)
+  return `the zone ${child} hides these records of ${parent}: ${shown.join(', ')}${more}`
 }
 
 /** Returns the warnings about a new zone below `parent`. Fault input/invalid if answers would be lost. */
