@@ -10,7 +10,7 @@ import { checkGlueOf, cutOffSuffix } from '../checks/domain-glue.ts'
 import { leftoverDelegation } from '../checks/leftover-delegation.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import type { EdgeReport } from '../status.ts'
-import { partnerNotes, reportsOnPartners } from '../team/partner-notes.ts'
+import { partnerFindings, reportsOnPartners } from '../team/partner-notes.ts'
 import { addedRecords } from './added-records.ts'
 import { nameServersFor } from './admit-edges.ts'
 import { otherServersOf } from './ask-parent.ts'
@@ -124,6 +124,7 @@ export async function checkSession(
   )
   const https =
     parent.isServed && !isLeaving ? await reportCertificates(session, hosts, parent.isDelegated) : undefined
+  const partners = partnerFindings(reports, parent.partnerAdvice)
   return {
     claim,
     compared: report.compared,
@@ -136,6 +137,7 @@ export async function checkSession(
       ...report.problems,
       ...(bound.problems ?? []).map(({ text }) => text),
       ...(https?.problems ?? []),
+      ...partners.problems,
     ],
     notes: [
       ...glue.notes,
@@ -146,7 +148,7 @@ export async function checkSession(
       ...(bound.notes ?? []).map(({ text }) => text),
       ...review.warnings,
       ...(https?.notes ?? []),
-      ...partnerNotes(reports, parent.partnerAdvice),
+      ...partners.notes,
     ],
     certificates: https?.certificates ?? [],
     servers: hosts,

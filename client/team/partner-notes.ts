@@ -11,10 +11,20 @@ export async function reportsOnPartners({ addresses }: OpenChain, network: Netwo
   return isPrivateNetwork(addresses) ? await edgeReports(network) : []
 }
 
-export function partnerNotes(reports: readonly EdgeReport[], advice: readonly string[] = []): string[] {
-  const problems = reports
+/**
+ * `advice` has the changes that the registrar of one domain needs. The reports of the edges may concern another domain,
+ * so they are only notes.
+ */
+export function partnerFindings(
+  reports: readonly EdgeReport[],
+  advice: readonly string[] = [],
+): { problems: string[]; notes: string[] } {
+  const reported = reports
     .flatMap(({ status }) => status?.problems ?? [])
     .filter(({ kind }) => kind === 'partner')
     .map(({ what, hint }) => `${what}. ${hint}`)
-  return [...new Set([...advice, ...problems])].map(text => printableText(text))
+  return {
+    problems: advice.map(text => printableText(text)),
+    notes: [...new Set(reported)].map(text => printableText(text)),
+  }
 }

@@ -10,7 +10,7 @@ import type { DomainSession } from '../domains/domain-session.ts'
 import type { Edit } from '../domains/remote-zone.ts'
 import { withdrawalWarnings } from '../publish/leave-partners.ts'
 import type { EdgeReport } from '../status.ts'
-import { partnerNotes } from './partner-notes.ts'
+import { partnerFindings } from './partner-notes.ts'
 import { newerCopyLines } from './partner-terms.ts'
 import { beginLog } from './partner-zones.ts'
 import { type AddPartnerRequest, addPartner } from './partners.ts'
@@ -51,7 +51,10 @@ test('a domain check names the changes at the registrar, and the problems of par
     hint: 'Fix it.',
   }))
   const report = { status: { problems } } as unknown as EdgeReport
-  assert.deepEqual(partnerNotes([report, report], ['Add one.']), ['Add one.', 'The partner fails. Fix it.'])
+  assert.deepEqual(partnerFindings([report, report], ['Remove one.']), {
+    problems: ['Remove one.'],
+    notes: ['The partner fails. Fix it.'],
+  })
 })
 
 test('a newer zone is shown with its time and its first changes', () => {
