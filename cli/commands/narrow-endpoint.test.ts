@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { once } from 'node:events'
+import { existsSync } from 'node:fs'
 import { copyFile, readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
@@ -13,6 +14,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
+import { poll } from '../../base/io/poll.ts'
 import { changeBlocksOf, listClaims } from '../../client/registry-from-edges.ts'
 import { openChain } from '../../client/wallet/chain-access.ts'
 import { createRegistryRoutes } from '../../daemon/http/registry-routes.ts'
@@ -58,6 +60,8 @@ describe('an endpoint with narrow ranges', () => {
     })
     stack.defer(() => follower.stop())
     await follower.caughtUp(20_000)
+    // The follower writes the file after it has caught up.
+    assert.ok(await poll({ withinMs: 60_000, pauseMs: 20 }, () => existsSync(registryFile)))
     narrow = {
       ...chain.rpc,
       // As if there were six weeks of blocks.
