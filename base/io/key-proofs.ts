@@ -10,7 +10,7 @@ import { keyText, processKey } from './pinned/key-certificate.ts'
 
 export const proofField = 'inxt-proof'
 /** With this header, a caller that may see everything asks to see only what the named account may. */
-export const readerField = 'inxt-reader'
+export const viewAsField = 'inxt-view-as'
 /** Proofs in one request. */
 export const proofsMax = 16
 
@@ -56,5 +56,5 @@ export async function proofHeaders({
     if (!proofs.has(holder)) proofs.set(holder, sign(proofText(holder)).catch(withoutFault))
   const all = (await Promise.all(keys.map(({ proofs }) => proofs.get(holder)))).filter(Boolean)
   const account = currentReader()
-  return all.length === 0 ? {} : { [proofField]: all.join(','), ...(account && { [readerField]: account }) }
+  return all.length === 0 ? {} : { [proofField]: all.join(','), ...(account && { [viewAsField]: account }) }
 }

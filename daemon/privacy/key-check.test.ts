@@ -11,7 +11,7 @@ import {
   proofHeaders,
   proofsMax,
   proofText,
-  readerField,
+  viewAsField,
   withdrawKeys,
 } from '../../base/io/key-proofs.ts'
 import { keyText, processKey } from '../../base/io/pinned/key-certificate.ts'
@@ -158,7 +158,7 @@ test('a caller can ask for a narrower view, and never for a wider one', async ()
   const { account, proof } = newKey()
   change({ kind: 'key', account, name: 'ci', sites: ['shop'], domains: [], scopes: ['logs'] })
   const sitesOf = async (caller: Caller, reader: string) =>
-    (await keys.viewOf({ ...caller, fields: [...caller.fields, [readerField, reader]] }))?.sites
+    (await keys.viewOf({ ...caller, fields: [...caller.fields, [viewAsField, reader]] }))?.sites
   assert.deepEqual(await sitesOf(callerWith(ada.proof), account), new Set(['shop']))
   assert.deepEqual(await sitesOf(callerWith(proof), ada.account), new Set(['shop']))
   assert.deepEqual(await sitesOf(callerWith(), ada.account), new Set())

@@ -3,7 +3,7 @@
 import { LRUCache } from 'lru-cache'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { proofField, proofsMax, proofText, readerField } from '../../base/io/key-proofs.ts'
+import { proofField, proofsMax, proofText, viewAsField } from '../../base/io/key-proofs.ts'
 import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { isOpenLink } from '../../registry-contract/names/device-refusal.ts'
@@ -101,8 +101,8 @@ export class KeyCheck {
     const { team, delegatesOf } = this.#options
     const keys = this.#needsNoKey(caller) ? undefined : await this.validKeysOf(caller)
     const own = keys && viewOfKeys(team(), keys, delegatesOf)
-    const reader = fieldValue(caller.fields, readerField)
-    return own ?? (reader === undefined ? undefined : viewOfKeys(team(), [reader], delegatesOf))
+    const account = fieldValue(caller.fields, viewAsField)
+    return own ?? (account === undefined ? undefined : viewOfKeys(team(), [account], delegatesOf))
   }
 
   /** Returns the caller's view if it fails the test, also with the newest changes. Faults: net/*. */
