@@ -268,7 +268,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary:
       'a partner keeps a domain and its site online through the loss and the restore of the only server',
     command: 'test/partners/main.ts',
-    usualS: 560,
+    usualS: 596,
     covers: ['services/partners', 'daemon/partners', 'client/team', 'resolver', 'docs/operating/partners.md'],
     debian: ['tcpdump'],
   },
