@@ -3,6 +3,7 @@
 import type { Feature } from '../../base/api/features.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { checkText, invalidCheck, parseCheck } from '../../base/health/check-definition.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { isOfSameTeam, siteRecordRefusal } from '../../registry-contract/names/domain-rights.ts'
@@ -251,7 +252,7 @@ async function withHiddenWarning(
   const host = hostOf(name, session.domain)
   const subdomains =
     (await addedSubdomainsOf(await session.chain(), session.domain).catch(withoutFault)) ?? []
-  const subdomain = subdomains.find(one => `.${host}`.endsWith(`.${one}`))
+  const subdomain = subdomains.find(one => isWithinDomain(host, one))
   if (subdomain === undefined) return change
   const warning = `The edges answer for ${host} from the zone ${subdomain}, so add the record to that domain.`
   return { ...change, warnings: [...change.warnings, warning] }

@@ -5,6 +5,7 @@ import { equalBytes } from '../../base/bytes.ts'
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { isFault } from '../../base/fault.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { dnskeyText } from '../../resolver/changes/change-key.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import {
@@ -203,7 +204,7 @@ async function compare(
   const addedTypes = isLeaving ? ['A'] : ['A', 'AAAA', 'HTTPS']
   for (const name of impliedNames) asked.push(...addedTypes.map(type => ({ name, type })))
   const isOwn = ({ name }: Question): boolean =>
-    !move.subzones.some(zone => `.${hostOf(name, domain)}`.endsWith(`.${zone}`))
+    !move.subzones.some(zone => isWithinDomain(hostOf(name, domain), zone))
   const questions = [...new Map(asked.filter(isOwn).map(question => [setKey(question), question])).values()]
   const there = isLeaving ? 'at the other provider' : 'now'
   const sites = new Set([...sitesByName(domain, sets)].flatMap(([name, site]) => (site ? name : [])))

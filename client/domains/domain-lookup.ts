@@ -6,6 +6,7 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { endpointOf } from '../../base/io/edge-client.ts'
 import { proxyFor } from '../../base/io/https-proxy.ts'
 import { pairHosts } from '../../base/name-server-pair.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
@@ -159,7 +160,7 @@ export async function evaluateOn(
 
 /** Names below the suffix are answered from the chain and cannot be claimed. */
 export function requireForeign(domain: string, suffix: string): void {
-  if (domain !== suffix && !domain.endsWith(`.${suffix}`)) return
+  if (!isWithinDomain(domain, suffix)) return
   throw new Fault('input/invalid', `${domain} is a name of this network, not a domain of the DNS.`, {
     hint: 'It needs no claim: publish your site under it.',
   })

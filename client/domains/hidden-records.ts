@@ -2,6 +2,7 @@
 // that the zone above it has there.
 
 import { Fault } from '../../base/fault.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { addressKinds, isMadeByEdges, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import { hostOf } from './guard-domain.ts'
 
@@ -11,8 +12,6 @@ export interface ZoneSets {
 }
 
 const shownMax = 5
-
-const isAtOrBelow = (host: string, domain: string): boolean => host === domain || host.endsWith(`.${domain}`)
 
 export function delegates(parent: ZoneSets, child: string): boolean {
   return parent.sets.some(({ name, type }) => type === 'NS' && hostOf(name, parent.domain) === child)
@@ -28,7 +27,9 @@ export function hiddenRecords(parent: ZoneSets, child: ZoneSets): string[] {
     .filter(set => !isMadeByEdges(set))
     .flatMap(({ name, type }) => {
       const host = hostOf(name, parent.domain)
-      return isAtOrBelow(host, child.domain) && !kept.has(`${host} ${kindOf(type)}`) ? `${host} ${type}` : []
+      return isWithinDomain(host, child.domain) && !kept.has(`${host} ${kindOf(type)}`)
+        ? `${host} ${type}`
+        : []
     })
 }
 
@@ -55,6 +56,6 @@ export function requireNothingHidden(parent: ZoneSets, child: ZoneSets): string[
   }
   const wildcard = `*${child.domain.slice(child.domain.indexOf('.'))}`
   const hosts = parent.sets.filter(set => !isMadeByEdges(set)).map(({ name }) => hostOf(name, parent.domain))
-  const wasCovered = hosts.includes(wildcard) && !hosts.some(host => isAtOrBelow(host, child.domain))
+  const wasCovered = hosts.includes(wildcard) && !hosts.some(host => isWithinDomain(host, child.domain))
   return wasCovered ? [`${wildcard} no longer answers for ${child.domain} and the names below it`] : []
 }

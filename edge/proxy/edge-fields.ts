@@ -1,8 +1,8 @@
 // Removes what neither an origin nor a function may tell a visitor.
 
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { type Field, type IngressResponse, isNamed } from '../semantics/message.ts'
-import { covers } from './public-urls.ts'
 
 /** Fields that only the edge may set, or that describe the origin's host and ports. */
 const isOfEdge = memoized(name => /^(alt-svc|x-inxt-.*|x-ipfs-.*)$/i.test(name))
@@ -27,6 +27,8 @@ export function withoutEdgeFields(
 function withOwnDomain(cookie: string, host: string, suffixes: readonly string[]): string {
   return cookie.replace(/;\s*domain\s*=([^;]*)/gi, (attribute, text: string) => {
     const domain = text.trim().replace(/^\./, '').toLowerCase()
-    return covers(domain, host) && !suffixes.some(suffix => covers(domain, suffix)) ? attribute : ''
+    return isWithinDomain(host, domain) && !suffixes.some(suffix => isWithinDomain(suffix, domain))
+      ? attribute
+      : ''
   })
 }

@@ -4,6 +4,7 @@
 // Bodies are not changed. An origin that builds URLs from X-Forwarded-Host and X-Forwarded-Proto needs none of this.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { errorPage } from '../error-page.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
@@ -155,18 +156,13 @@ function publicPath(path: string, paths: PathMapping | undefined): string {
     : path
 }
 
-/** Whether a cookie for `domain` is sent to `host` (RFC 6265 §5.1.3). */
-export function covers(domain: string, host: string): boolean {
-  return host === domain || host.endsWith(`.${domain}`)
-}
-
 /** Browsers refuse a cookie for a domain that they did not request. */
 function publicCookie(cookie: string, { origin, authority, paths }: PublicAddress): string {
   const { hostname } = new URL(origin)
   return cookie
     .replace(/;\s*domain\s*=\s*\.?([^;]*)/gi, (attribute, text: string) => {
       const domain = text.trim().toLowerCase()
-      return covers(domain, hostname) && !covers(domain, authority.host) ? '' : attribute
+      return isWithinDomain(hostname, domain) && !isWithinDomain(authority.host, domain) ? '' : attribute
     })
     .replace(/(;\s*path\s*=\s*)([^;]*)/gi, (_, start: string, path: string) => {
       const mapped = publicPath(path.endsWith('/') ? path : `${path}/`, paths)

@@ -3,6 +3,7 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import { networkOf, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import type { CheckedRequest } from '../../edge/serve-route.ts'
 import { serve } from '../../edge/serve-route.ts'
@@ -97,7 +98,7 @@ async function listServices(
   const reader = query.reader && parseRecordText(query.reader)
   if (reader) await options.caughtUp?.()
   const seesAll = reader && options.isReader?.(site, reader)
-  const all = catalogue.entries(site).filter(({ instance }) => isWithin(instance.domain, domain))
+  const all = catalogue.entries(site).filter(({ instance }) => isWithinDomain(instance.domain, domain))
   const states = new Map(all.map(({ instance, state }) => [instance, state]))
   const wanted = all.filter(
     ({ instance, state }) =>
@@ -124,10 +125,6 @@ async function listServices(
       records: nearest.map(instance => recordText(instance.record)),
     }),
   }
-}
-
-function isWithin(domain: string, parent: string): boolean {
-  return domain === parent || domain.endsWith(`.${parent}`)
 }
 
 function prefixOf(address: string): ClientPrefix | undefined {

@@ -10,6 +10,7 @@
 import type { DomainState } from '../../base/api/domain-states.ts'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { memoize } from '../../base/memoize.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import { domainRefusal } from '../../registry-contract/names/domain-rights.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
@@ -158,7 +159,7 @@ export async function openDomains(
     return confirmClaims({ claims, served: served.confirmedOf(domain), found, parent }, confirmation)
   }
   // The registry decides about names under our own suffix, whatever a parent zone says.
-  const isOfSuffix = (domain: string): boolean => `.${domain}`.endsWith(`.${suffix}`)
+  const isOfSuffix = (domain: string): boolean => isWithinDomain(domain, suffix)
   const liveNow = memoize(
     host.peers.live,
     live => new Set(live.flatMap(({ address, ipv6 }) => [address, ipv6])),

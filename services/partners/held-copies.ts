@@ -13,6 +13,7 @@ import { sizeText } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { Infer } from '../../base/schema.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { lifetimeOf } from '../../resolver/dnssec/validate-zone.ts'
 import { type PackedCopy, packCopy } from '../../resolver/transfer/copied-zone.ts'
@@ -77,8 +78,6 @@ const startMs = 60_000
 const previousMs = 10 * 60_000
 const denied = 'it is on the deny list of the host'
 const noRoom = 'the host needs its disk for its own sites'
-
-export const isWithinDomain = (host: string, domain: string): boolean => `.${host}`.endsWith(`.${domain}`)
 
 /** Throws a Fault for an invalid copy. */
 export async function restoreZone(saved: SavedZone): Promise<HeldZone> {

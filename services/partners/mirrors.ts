@@ -4,16 +4,10 @@ import * as v from 'valibot'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { StateFile } from '../../base/io/state-file.ts'
 import type { Infer } from '../../base/schema.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
 import type { BaseHost } from '../host.ts'
 import type { CopyStore } from './copy-store.ts'
-import {
-  HeldCopies,
-  type HeldZone,
-  isWithinDomain,
-  restoreZone,
-  savedCopies,
-  savedZone,
-} from './held-copies.ts'
+import { HeldCopies, type HeldZone, restoreZone, savedCopies, savedZone } from './held-copies.ts'
 import type { HostedTraffic } from './hosted-traffic.ts'
 import { Mirror, savedContact } from './mirror.ts'
 import { MirrorTable } from './mirror-table.ts'

@@ -5,6 +5,7 @@ import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { Route, Routes } from '../../edge/dependencies.ts'
+import { chunksOf } from '../../edge/semantics/body.ts'
 import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import type { CopyStore } from './copy-store.ts'
 import { type HostedSources, holdingsOf } from './describe-hosted.ts'
@@ -64,7 +65,7 @@ export function routesForOwners(sources: Sources): Routes {
       const roots = [...mirrors.require(caller.id).copies.sites.values()].map(({ root }) => root)
       if ((await store.sizeIn(cid, roots)) === undefined)
         throw new Fault('content/missing', 'no copy at this edge has that block')
-      return streamOf(await store.blocksOf(cid)(cid))
+      return chunksOf(await store.blocksOf(cid)(cid))
     }),
   }
 }
@@ -122,8 +123,4 @@ function paced({ host, mirrors, partnerships }: Sources, routes: Routes): Routes
     },
   })
   return Object.fromEntries(Object.entries(routes).map(([key, route]) => [key, pace(route)]))
-}
-
-async function* streamOf(bytes: Uint8Array): AsyncGenerator<Uint8Array> {
-  yield bytes
 }

@@ -5,6 +5,7 @@
 // sites. A certificate is created when its name is first requested, cached, and valid for three months.
 
 import type { Log } from '../../../base/io/log.ts'
+import { isWithinDomain } from '../../../base/text/within-domain.ts'
 import 'reflect-metadata'
 import { webcrypto } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
@@ -68,7 +69,7 @@ export async function openLocalAuthority(options: LocalAuthorityOptions): Promis
     return certificate
   }
   const isAllowed = (name: string): boolean =>
-    suffixes.some(suffix => name === suffix || name.endsWith(`.${suffix}`)) || ownNames.includes(name)
+    suffixes.some(suffix => isWithinDomain(name, suffix)) || ownNames.includes(name)
   return {
     root: pemOf(root),
     find(serverName) {

@@ -6,6 +6,7 @@ import { join } from 'node:path'
 import type { CommandResponse } from '../../../base/api/hosting.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { chunksOf } from '../../../edge/semantics/body.ts'
 import type { Host } from '../../host.ts'
 import { addEarlierVersion, earlierVersionsIn } from '../../io/earlier-releases/folder-note.ts'
 import { limitsOf, volumesOf } from '../application.ts'
@@ -151,13 +152,10 @@ export class PodmanEngine implements Engine {
 
   attach({ pod }: Running, command: Command, { input, signal, send }: Session): Promise<number> {
     const { service, hasTerminal, size } = command
-    async function* once(bytes: Uint8Array): AsyncIterable<Uint8Array> {
-      yield bytes
-    }
     return this.#runtime.call(
       operations.attach,
       { pod, service, command: command.command, hasTerminal, size },
-      { input, signal, onOutput: (bytes, from) => send(from, once(bytes)) },
+      { input, signal, onOutput: (bytes, from) => send(from, chunksOf(bytes)) },
     )
   }
 
