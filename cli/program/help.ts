@@ -24,6 +24,7 @@ Your network:
   doctor           find out what is wrong, and what to do
   dashboard        manage sites, domains and servers in a browser
   edge backup      back up this server to one archive
+  partner          let another team keep your domains and static sites online
 
 Sites and domains:
   dev              try a site on this machine
