@@ -1,7 +1,7 @@
 // The launcher of all sandboxes: those of functions, of store engines and of SQLite.
 //
 // Every sandbox has the arguments `isolation`, a seccomp filter, and a read-only root that is empty but for its mounts.
-// `SandboxOptions` declares all that differs between them.
+// None dumps core, because its memory holds secrets. `SandboxOptions` declares all that differs between them.
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
@@ -24,7 +24,7 @@ export interface SandboxOptions {
   readonly file?: { readonly path: string; readonly content: Uint8Array }
   /** Allows child processes. Threads are always allowed. */
   readonly mayFork?: boolean
-  /** Without them, the program inherits the limits of this process, and the caller must supervise it. */
+  /** By default, the program inherits them from this process, and the caller must supervise it. */
   readonly limits?: ProcessLimits
   readonly stdin: 'pipe' | 'ignore'
   /** Gives the program a pipe as descriptor 3. */
@@ -110,7 +110,7 @@ export function launchSandbox(options: SandboxOptions): Sandboxed {
     ...['--remount-ro', '/'],
     ...options.command,
   ])
-  const [program, ...args] = limits === undefined ? sandbox : withLimits(limits, sandbox)
+  const [program, ...args] = limits === undefined ? withoutCoreDumps(sandbox) : withLimits(limits, sandbox)
   const controlPipe = options.hasControlPipe ? 'pipe' : 'ignore'
   const filePipe = file === undefined ? 'ignore' : 'pipe'
   const child = spawn(program, args, {
@@ -125,6 +125,10 @@ export function launchSandbox(options: SandboxOptions): Sandboxed {
 }
 
 type Command = readonly [program: string, ...args: string[]]
+
+function withoutCoreDumps(command: Command): Command {
+  return ['/bin/sh', '-c', 'ulimit -c 0 && exec "$0" "$@"', ...command]
+}
 
 /** Wraps a command so that it has these limits, dumps no core, and is killed before the edge when memory runs out. */
 export function withLimits({ memoryBytes, fileBytes }: ProcessLimits, command: Command): Command {
