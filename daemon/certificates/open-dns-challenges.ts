@@ -6,7 +6,8 @@ import { parentHost } from '../../base/text/wildcard-names.ts'
 import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import { allowedServers } from '../../resolver/delegation/io/allowed-servers.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
-import { types } from '../../resolver/wire/codes.ts'
+import { rcodes, types } from '../../resolver/wire/codes.ts'
+import { rcodeOf } from '../../resolver/wire/message.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
@@ -69,10 +70,17 @@ export function openDnsChallenges(
   return challenges
 }
 
-async function queryTexts({ address, port }: NameServer, name: string): Promise<string[] | undefined> {
+export async function queryTexts(
+  { address, port, peer }: NameServer,
+  name: string,
+): Promise<string[] | undefined> {
   try {
-    const { answers } = await queryDns({ server: address, port, name, type: types.TXT, timeoutMs })
-    return answers.flatMap(({ data }) => (data.kind === 'text' ? Buffer.concat(data.strings).toString() : []))
+    const reply = await queryDns({ server: address, port, name, type: types.TXT, timeoutMs })
+    // A partner answers SERVFAIL on purpose, so that the authority asks the edges.
+    if (peer === undefined && rcodeOf(reply) === rcodes.SERVFAIL) return undefined
+    return reply.answers.flatMap(({ data }) =>
+      data.kind === 'text' ? Buffer.concat(data.strings).toString() : [],
+    )
   } catch (error) {
     if (isFault(error, 'net/unreachable')) return undefined
     throw error
