@@ -187,7 +187,9 @@ describe('the devices of members', () => {
     const [ofJon, ofKim] = [await use(await linkBy(jon, kim)), await use(await linkBy(jon, kim))]
     const further = await use(await linkBy(ofJon))
     await newKey(further, 'of-jon')
-    const plan = await planRemoval(chain, findMember((await listMembers(chain)).members, 'jon'))
+    const leaver = findMember((await listMembers(chain)).members, 'jon')
+    const plan = await planRemoval(chain, leaver, { sender: ofKim.address })
+    assert.equal(plan.linkedDevices.length, 2, 'the device of the sender stays')
     assert.equal(plan.linkedDevices.at(-1), `phone of kim (${further.address.slice(2, 10)}; keys: of-jon)`)
     await removeMember(chain, ofKim, plan)
     assert.deepEqual(await areValid(ofJon, further, ofKim, kim), [false, false, true, true])

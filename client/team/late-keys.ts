@@ -57,5 +57,7 @@ async function readEnded(
     }
   const { events = [], ownDomains } = teamEventsIn(await chain.rpc.request(teamMethod, ['latest'])) ?? {}
   const end = events.findLastIndex(event => event.kind === 'removed' && event.account === member.account)
-  return end < 0 ? undefined : planRemoval(chain, member, new Team(events.slice(0, end), ownDomains))
+  return end < 0
+    ? undefined
+    : planRemoval(chain, member, { earlier: new Team(events.slice(0, end), ownDomains) })
 }

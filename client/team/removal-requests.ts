@@ -168,7 +168,7 @@ async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalReq
       member.role === 'administrator' && !others.some(({ role }) => role === 'administrator'),
   }
   if (list.isTeam) {
-    const plan = await team.planRemoval(chain, member)
+    const plan = await team.planRemoval(chain, member, { sender: wallet.address })
     const ending = await endingServices(chain, plan, { keepsKeys: request.keepsKeys })
     const exposure =
       member.role === 'edge' &&

@@ -53,11 +53,18 @@ export interface RemovalChoices {
   readonly heir?: ListedMember | undefined
 }
 
-/** Changes nothing. `earlier` replaces the present state of the team. Faults of the chain. */
+interface PlanOptions {
+  /** Account that will send the removal. Its device stays valid. */
+  readonly sender?: string
+  /** Replaces the present state of the team. */
+  readonly earlier?: Team
+}
+
+/** Changes nothing. Faults of the chain. */
 export async function planRemoval(
   chain: OpenChain,
   member: ListedMember,
-  earlier?: Team,
+  { sender, earlier }: PlanOptions = {},
 ): Promise<RemovalPlan> {
   const { account } = member
   const team = earlier ?? (await readTeam(chain.rpc, chain.addresses))!
@@ -78,6 +85,8 @@ export async function planRemoval(
       : team.labels().filter(label => own.includes(team.ownersOf(label).at(-1)!))
   const mayPublish = (label: string): boolean =>
     may(team, account, 'publish', { owner: account, label }, Date.now())
+  // The devices that an edge linked all stay valid, and are listed for a review.
+  const spared = member.role === 'edge' ? undefined : sender?.toLowerCase()
   return {
     member,
     accounts: own,
@@ -89,7 +98,7 @@ export async function planRemoval(
     ],
     ...zones,
     ...published,
-    linkedDevices: devicesLinkedBy(roster, own),
+    linkedDevices: devicesLinkedBy(roster, own, spared),
     sites: sites.toSorted(),
     writableSites: team.labels().filter(mayPublish),
   }
