@@ -226,7 +226,9 @@ function caaIn(message: Message | undefined): string[] {
 
 /** For a failing name server that is no edge. A partner answers SERVFAIL while its copy is outdated or newer. */
 export function otherServerHint(isSilent: boolean, recordsHint: string): string {
-  const ofPartner = isSilent ? '' : 'If it belongs to a partner, `inxt partner list` says what to do.'
+  const ofPartner = isSilent
+    ? ''
+    : 'If it belongs to a partner, `inxt partner list` tells an administrator what to do.'
   const ofOldServer = 'If that is the old address of a server, correct the records of the parent zone.'
   return `${ofPartner} ${ofOldServer} ${recordsHint}`.trim()
 }

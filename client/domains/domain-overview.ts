@@ -1,10 +1,11 @@
 // Lists the domains of an account or its team, with their sites, delegation and DNSSEC state.
 
+import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { type SignedRequest, signerAddress } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type DomainState, readDomainStates } from './domain-states.ts'
-import { domainErrorOf, ownDomains } from './own-domains.ts'
+import { domainErrorOf, ownDomainsIn } from './own-domains.ts'
 
 export interface ListedDomain extends Omit<DomainState, 'sites'> {
   /** The sites that its hosts show. Without an answer of the edges, it has only the site of the claim. */
@@ -16,6 +17,8 @@ export interface ListedDomain extends Omit<DomainState, 'sites'> {
 export interface DomainList {
   /** Sorted by name. */
   readonly domains: readonly ListedDomain[]
+  /** Whether there may be other domains, to which the caller has no right. */
+  readonly isPartial: boolean
   /** Says why the states are `unclear`, if no edge has reported them. */
   readonly warnings: readonly string[]
 }
@@ -28,7 +31,10 @@ export async function listDomains(request: SignedRequest): Promise<DomainList> {
 
 /** Faults of the chain. */
 export async function domainsOf(chain: OpenChain, account: string): Promise<DomainList> {
-  const own = (await ownDomains(chain, account.toLowerCase())).filter(({ maySee }) => maySee)
+  const team = await readTeam(chain.rpc, chain.addresses)
+  const known = await ownDomainsIn(chain, team, account.toLowerCase())
+  const own = known.filter(({ maySee }) => maySee)
+  const isPartial = team?.isPartial === true || own.length < known.length
   const warnings: string[] = []
   const claims = own.map(({ claim }) => claim)
   const states = await readDomainStates(chain.edges, claims).catch(error => {
@@ -41,5 +47,5 @@ export async function domainsOf(chain: OpenChain, account: string): Promise<Doma
     const sites = state?.sites ?? (label === undefined ? [] : [label])
     return { domain: name, owner, ...unknown, hosts: [], servers: [], ...state, sites, mayChange }
   })
-  return { domains, warnings }
+  return { domains, isPartial, warnings }
 }

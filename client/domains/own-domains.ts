@@ -37,7 +37,15 @@ const claimMs = 30_000
 
 /** Returns one claim for each domain, sorted by name. A team's list includes those without a right. Faults: chain/*. */
 export async function ownDomains(chain: OpenChain, account: string): Promise<OwnDomain[]> {
-  const team = await readTeam(chain.rpc, chain.addresses)
+  return await ownDomainsIn(chain, await readTeam(chain.rpc, chain.addresses), account)
+}
+
+/** Like `ownDomains`, for a caller that has read the team of a private network. */
+export async function ownDomainsIn(
+  chain: OpenChain,
+  team: Team | undefined,
+  account: string,
+): Promise<OwnDomain[]> {
   const all = team === undefined ? await ofOpenNetwork(chain, account) : ofPrivateNetwork(team, account)
   const found: OwnDomain[] = []
   for (const same of Map.groupBy(all, ({ claim }) => claim.name).values())

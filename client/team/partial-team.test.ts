@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { newestMethod } from '../../registry-contract/built-in/newest-transactions.ts'
 import { type TeamEvents, teamMethod } from '../../registry-contract/io/read-team.ts'
 import { sampleHosts } from '../checks/choose-hosts.ts'
+import { domainsOf } from '../domains/domain-overview.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { findLateKeys } from './late-keys.ts'
 import type { ListedMember } from './members.ts'
@@ -40,4 +41,8 @@ test('a member who leaves is not told that the edges fail to answer for a domain
 
 test('a check of the network leaves out the domains of other sites', async () => {
   assert.deepEqual(await sampleHosts(chain, []), { sites: [], domains: [], domainCount: 0 })
+})
+
+test('an empty list of domains says that it may be incomplete', async () => {
+  assert.deepEqual(await domainsOf(chain, gus), { domains: [], isPartial: true, warnings: [] })
 })

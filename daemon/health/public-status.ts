@@ -42,7 +42,8 @@ function publicProblem(problem: EdgeProblem): EdgeProblem {
   const kind = problem.kind as ProblemKind
   const cause = kind === 'limit' ? limitCause(problem) : causes[kind]
   if (cause === undefined) return cleaned(problem)
-  const hint = kind === 'partner' ? '`inxt partner list` shows the details.' : detailsHint
+  const hint =
+    kind === 'partner' ? 'An administrator sees the details with `inxt partner list`.' : detailsHint
   return { kind, what: `${cause}: ${effectOf(kind)}`, hint, isFailing: problem.isFailing }
 }
 

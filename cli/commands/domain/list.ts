@@ -21,10 +21,14 @@ const dnssecTexts = {
 } as const
 
 export async function domainList(options: AccountOptions & { json: boolean }): Promise<void> {
-  const { domains, warnings } = await listDomains(await requestFor(options))
+  const { domains, isPartial, warnings } = await listDomains(await requestFor(options))
   for (const text of warnings) printWarning(text)
   if (options.json) return printJson({ domains })
   const { line, table, paint } = createTerminal()
+  if (domains.length === 0 && isPartial)
+    return line(
+      '\n  No domain is visible to this key. The team may have some, to which the key has no right.\n',
+    )
   if (domains.length === 0) return line('\n  You have no domains. `inxt domain add` adds some.\n')
   line()
   table(['domain', 'name servers', 'DNSSEC', 'sites'], domains.map(rowOf))
