@@ -104,6 +104,7 @@ export const takeFromPartner = lazy(partners, 'takeFromPartner')
 export const removePartner = lazy(partners, 'removePartner')
 export type {
   AddPartnerRequest,
+  ChangedPartner,
   InvitePartnerRequest,
   PartnerInvitation,
   PartnerQuotaRequest,

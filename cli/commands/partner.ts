@@ -8,7 +8,7 @@ import { dayOf } from '../../base/usage.ts'
 import { durationText } from '../../client/duration-text.ts'
 import { withRegisteredEdges } from '../../client/registry-from-edges.ts'
 import type { SignedRequest } from '../../client/signed-request.ts'
-import { partnerTrust } from '../../client/team/partner-terms.ts'
+import { partnerTrust, quotaChangeLines } from '../../client/team/partner-terms.ts'
 import {
   addPartner,
   invitePartner,
@@ -93,8 +93,11 @@ export async function partnerQuota(partner: string, options: QuotaOptions): Prom
   const quota = quotaOf(options)
   const changed = await setPartnerQuota({ ...(await requestOf(options)), partner, ...quota })
   if (options.json) return printJson(changed)
+  const { line } = createTerminal()
+  const changes = quotaChangeLines(changed.previousQuota, changed.quota)
+  if (changes.length > 0) line(`\n  ${changes.join('\n  ')}`)
   print(changed)
-  createTerminal().line('')
+  line('')
 }
 
 export async function partnerRemove(partner: string, options: Options): Promise<void> {

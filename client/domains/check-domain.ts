@@ -124,7 +124,8 @@ export async function checkSession(
   )
   const https =
     parent.isServed && !isLeaving ? await reportCertificates(session, hosts, parent.isDelegated) : undefined
-  const partners = partnerFindings(reports, parent.partnerAdvice)
+  const advice = isLeaving ? [] : (parent.partnerAdvice ?? [])
+  const partners = partnerFindings(reports, advice, parent.isDelegated)
   return {
     claim,
     compared: report.compared,

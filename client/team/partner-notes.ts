@@ -12,19 +12,21 @@ export async function reportsOnPartners({ addresses }: OpenChain, network: Netwo
 }
 
 /**
- * `advice` has the changes that the registrar of one domain needs. The reports of the edges may concern another domain,
- * so they are only notes.
+ * `advice` has the changes that the registrar of one domain needs. They must wait until the domain is delegated to the
+ * edges. The reports of the edges may concern another domain, so they are only notes.
  */
 export function partnerFindings(
   reports: readonly EdgeReport[],
-  advice: readonly string[] = [],
+  advice: readonly string[],
+  isDelegated: boolean,
 ): { problems: string[]; notes: string[] } {
   const reported = reports
     .flatMap(({ status }) => status?.problems ?? [])
     .filter(({ kind }) => kind === 'partner')
     .map(({ what, hint }) => `${what}. ${hint}`)
-  return {
-    problems: advice.map(text => printableText(text)),
-    notes: [...new Set(reported)].map(text => printableText(text)),
-  }
+  const notes = [...new Set(reported)].map(text => printableText(text))
+  const changes = advice.map(text => printableText(text))
+  if (isDelegated) return { problems: changes, notes }
+  const later = changes.map(text => `${text} Do that when you change the name servers.`)
+  return { problems: [], notes: [...later, ...notes] }
 }

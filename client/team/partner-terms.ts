@@ -1,6 +1,8 @@
-// What commands and the dashboard say about a partnership before they ask for consent.
+// What commands and the dashboard say about a partnership and its changes.
 
-import type { PartnerCopy } from '../../base/api/partners.ts'
+import type { Partner, PartnerCopy } from '../../base/api/partners.ts'
+import { sizeText } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
 
 export const usualQuota = { diskBytes: 5 * 2 ** 30, trafficBytes: 100 * 2 ** 30 } as const
 
@@ -26,5 +28,28 @@ export function newerCopyLines(
     `The ${kind} ${name} of ${time} UTC is newer there.`,
     ...difference.slice(0, differenceLinesMax).map(line => `  ${line}`),
     ...(omitted > 0 ? [`  and ${omitted} more`] : []),
+  ]
+}
+
+/** Takes a name or an id. Fault input/invalid if it is ambiguous, so that nobody confirms a removal in vain. */
+export function partnerToRemove(partners: readonly Partner[], typed: string): Partner | undefined {
+  const named = partners.filter(({ id, name }) => id === typed || name === typed)
+  const active = named.filter(({ state }) => state !== 'ended')
+  if (active.length < 2) return active[0] ?? named[0]
+  const ids = active.map(
+    ({ id, role }) => `${id} (${role === 'host' ? 'their copies here' : 'your copies there'})`,
+  )
+  throw new Fault('input/invalid', `${typed} has several partnerships: ${ids.join(', ')}`, {
+    hint: 'Use one of these ids.',
+  })
+}
+
+export function quotaChangeLines(before: Partner['quota'], after: Partner['quota']): string[] {
+  if (before === undefined || after === undefined) return []
+  const lineOf = (part: string, from: number, to: number): string[] =>
+    from === to ? [] : [`The ${part} quota was ${sizeText(from)}, and is now ${sizeText(to)}.`]
+  return [
+    ...lineOf('disk', before.diskBytes, after.diskBytes),
+    ...lineOf('traffic', before.trafficBytes, after.trafficBytes),
   ]
 }

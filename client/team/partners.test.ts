@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import type { Partner } from '../../base/api/partners.ts'
 import { parseInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
@@ -11,7 +12,7 @@ import type { Edit } from '../domains/remote-zone.ts'
 import { withdrawalWarnings } from '../publish/leave-partners.ts'
 import type { EdgeReport } from '../status.ts'
 import { partnerFindings } from './partner-notes.ts'
-import { newerCopyLines } from './partner-terms.ts'
+import { newerCopyLines, partnerToRemove, quotaChangeLines } from './partner-terms.ts'
 import { beginLog } from './partner-zones.ts'
 import { type AddPartnerRequest, addPartner } from './partners.ts'
 
@@ -51,9 +52,16 @@ test('a domain check names the changes at the registrar, and the problems of par
     hint: 'Fix it.',
   }))
   const report = { status: { problems } } as unknown as EdgeReport
-  assert.deepEqual(partnerFindings([report, report], ['Remove one.']), {
+  assert.deepEqual(partnerFindings([report, report], ['Remove one.'], true), {
     problems: ['Remove one.'],
     notes: ['The partner fails. Fix it.'],
+  })
+})
+
+test("a partner's name server does not fail the check of a domain that has not moved yet", () => {
+  assert.deepEqual(partnerFindings([], ['Add one.'], false), {
+    problems: [],
+    notes: ['Add one. Do that when you change the name servers.'],
   })
 })
 
@@ -92,4 +100,21 @@ test('only an invitation comes with the terms of trust', async () => {
 
 test('joining a network with the invitation of a partner names the right command', () => {
   assert.throws(() => parseInvitation('inxtpartner1_abc'), { hint: /inxt partner add/ })
+})
+
+test('an ambiguous name is refused before the question, but an ended partnership does not count', () => {
+  const name = 'cdn.example.net'
+  const owned = { id: 'one', name, role: 'owner', state: 'current' } as Partner
+  const hosted = { id: 'two', name, role: 'host', state: 'behind' } as Partner
+  assert.throws(() => partnerToRemove([owned, hosted], name), /one \(your copies there\), two \(their copies/)
+  assert.equal(partnerToRemove([owned, hosted], 'two'), hosted)
+  const ended = { ...owned, state: 'ended' } as const
+  assert.equal(partnerToRemove([ended, hosted], name), hosted)
+  assert.equal(partnerToRemove([ended], name), ended)
+})
+
+test('a changed quota is shown with its previous value', () => {
+  const before = { diskBytes: 2 ** 30, trafficBytes: 2 ** 31 }
+  const lines = quotaChangeLines(before, { ...before, trafficBytes: 2 ** 32 })
+  assert.match(lines.join('\n'), /^The traffic quota was 2\S* GiB, and is now 4\S* GiB\.$/)
 })

@@ -26,7 +26,13 @@ import { signedGrant } from '../signed-grant.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { formatOf, receiverUrl } from './notifications.ts'
-import { lostRulesWarning, newerCopyLines, partnerTrust, usualQuota } from './partner-terms.ts'
+import {
+  lostRulesWarning,
+  newerCopyLines,
+  partnerToRemove,
+  partnerTrust,
+  usualQuota,
+} from './partner-terms.ts'
 import { beginLogs } from './partner-zones.ts'
 
 export interface PartnerState extends Partner {}
@@ -56,6 +62,10 @@ export interface PartnerQuotaRequest extends PartnerRequest {
   readonly diskBytes?: number | undefined
   /** Bytes that all edges send to the partner's visitors in a calendar month. */
   readonly trafficBytes?: number | undefined
+}
+
+export interface ChangedPartner extends PartnerState {
+  readonly previousQuota: Partner['quota']
 }
 
 export interface AddPartnerRequest extends SignedRequest {
@@ -158,12 +168,15 @@ export async function listPartners(request: SignedRequest): Promise<readonly Par
 }
 
 /** Changes the given parts of the quota of a team that has copies here. Faults as `invitePartner`. */
-export function setPartnerQuota(request: PartnerQuotaRequest): Promise<PartnerState> {
+export function setPartnerQuota(request: PartnerQuotaRequest): Promise<ChangedPartner> {
   const { partner, diskBytes, trafficBytes } = request
   const body = { partner, quota: { diskBytes, trafficBytes } }
-  return withEdges(request, false, ask =>
-    ask((edge, signed) => callEdge(edge, partnerApi.setQuota, { ...signed, body })),
-  )
+  return withEdges(request, false, async ask => {
+    const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
+    const changed = await ask((edge, signed) => callEdge(edge, partnerApi.setQuota, { ...signed, body }))
+    const before = partners.find(({ id, role }) => id === changed.id && role === 'host')
+    return { ...changed, previousQuota: before?.quota }
+  })
 }
 
 /** Ends a partnership from either side, or revokes an invitation. `ask` must agree. Faults as `invitePartner`. */
@@ -171,7 +184,7 @@ export function removePartner(request: PartnerRequest): Promise<PartnerState> {
   const { partner } = request
   return withEdges(request, false, async ask => {
     const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
-    const found = partners.find(({ id, name }) => id === partner || name === partner)
+    const found = partnerToRemove(partners, partner)
     // Anything else is unknown, which the edge reports, or has been removed already.
     if (found?.state === 'invited') await requireConsent(request, [], `Revoke the invitation ${partner}?`)
     else if (found !== undefined) {
