@@ -2,10 +2,9 @@ import assert from 'node:assert/strict'
 import { realpath } from 'node:fs/promises'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
-import { toolsMissing } from '../../test/tools.ts'
 import { launchSandbox, librariesOf } from './bubblewrap.ts'
 
-test('no sandbox can dump core, with or without other limits', { skip: toolsMissing('bwrap') }, async () => {
+test('no sandbox can dump core, with or without other limits', async () => {
   const shell = await realpath('/bin/sh')
   const libraries = await librariesOf(shell)
   for (const options of [{}, { limits: { memoryBytes: 2 ** 28 } }]) {
