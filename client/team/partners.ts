@@ -65,6 +65,7 @@ export interface PartnerQuotaRequest extends PartnerRequest {
 }
 
 export interface ChangedPartner extends PartnerState {
+  /** The quota before this change. */
   readonly previousQuota: Partner['quota']
 }
 
