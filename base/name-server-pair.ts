@@ -37,24 +37,22 @@ export interface RingMember {
 }
 
 export class ServerRing<Member extends RingMember> {
-  readonly #places: readonly { readonly position: string; readonly member: Member }[]
+  readonly #ring: readonly { readonly position: string; readonly member: Member }[]
 
   /** Resolvers ask only port 53. A devnet has no edge there, so all of its edges count. */
   constructor(members: readonly Member[]) {
     const usual = members.filter(({ dnsPort }) => dnsPort === 53)
-    this.#places = (usual.length > 0 ? usual : members)
+    this.#ring = (usual.length > 0 ? usual : members)
       .map(member => ({ position: hash('sha256', member.address), member }))
       .sort((a, b) => (a.position < b.position ? -1 : 1))
   }
 
   /** Returns the edges behind each name. With `admitted`, only edges at those IPv4 addresses count. */
   pair(token?: string, admitted?: readonly string[]): [Member[], Member[]] {
-    const places = admitted
-      ? this.#places.filter(({ member }) => admitted.includes(member.address))
-      : this.#places
-    const start = token === undefined ? -1 : places.findIndex(({ position }) => position >= token)
-    const length = Math.min(places.length, token === undefined ? sharedCountMax : countPerTokenMax)
-    const chosen = Array.from({ length }, (_, i) => places[(Math.max(start, 0) + i) % places.length]!.member)
+    const ring = admitted ? this.#ring.filter(({ member }) => admitted.includes(member.address)) : this.#ring
+    const start = token === undefined ? -1 : ring.findIndex(({ position }) => position >= token)
+    const length = Math.min(ring.length, token === undefined ? sharedCountMax : countPerTokenMax)
+    const chosen = Array.from({ length }, (_, i) => ring[(Math.max(start, 0) + i) % ring.length]!.member)
     if (chosen.length === 1) return [chosen, chosen]
     // Registries want two name servers for each address family, so the edges with IPv6 are dealt out first.
     chosen.sort((a, b) => Number(b.hasIpv6) - Number(a.hasIpv6))

@@ -100,7 +100,7 @@ const partnersMax = 4
 /** In a large network, a statement misses one edge in 3,000 (e^8), which gets it in its next round. */
 const receiversMax = 8
 const neighboursAsked = 3
-const witnessesMax = 5
+const askedPeersMax = 5
 const waitMs = 2000
 /** A dishonest edge could otherwise keep a round busy with ids that it invents. */
 const comparisonMsMax = 30_000
@@ -244,7 +244,7 @@ export class StatementExchange {
     for (const row of received) {
       try {
         let verdict = table.add(...row, trustsEdges)
-        if (verdict === 'unproven' && (await this.#isWitnessed(rowOf(...row))))
+        if (verdict === 'unproven' && (await this.#isConfirmedByPeers(rowOf(...row))))
           verdict = table.add(...row, true)
         if (verdict === 'new') added.push(row)
       } catch (error) {
@@ -259,9 +259,9 @@ export class StatementExchange {
    * Whether other edges accepted a statement while its signer had the right. The edges to ask are derived from
    * the name, so a former owner who runs an edge gains nothing by retrying.
    */
-  async #isWitnessed(row: Row): Promise<boolean> {
+  async #isConfirmedByPeers(row: Row): Promise<boolean> {
     const others = this.#others().map(({ peer }) => peer)
-    const asking = rendezvous(row.label, others, witnessesMax).map(peer =>
+    const asking = rendezvous(row.label, others, askedPeersMax).map(peer =>
       this.#options.ask(peer, { ask: 'give', ids: [row.id] }).catch(withoutFault),
     )
     const votes = (await Promise.all(asking)).filter(answer => answer?.rows?.length === 1)

@@ -313,7 +313,7 @@ const rows: readonly Row[] = [
   },
   {
     clause: 'INXT',
-    what: 'a `health` path that fails for 30 s restarts the entrance alone',
+    what: 'a `health` path that fails for 30 s restarts the ingress alone',
     file: { db: '' },
     options: 'health: /up',
     scripts: { web: { answers: s => (s < 20 ? 'well' : 'sick') } },

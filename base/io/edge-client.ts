@@ -129,14 +129,14 @@ const earlierEdges = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 1
 const isEarlier = new Error('the edge has no pinned TLS')
 const dialMs = 10_000
 const sharedConnections = new LRUCache<string, MultiplexedConnection>({ max: 256 })
-const placeOf = (edge: EdgeEndpoint): string => `${edgeOrigin(edge)} ${edge.peerKey}`
+const connectionKey = (edge: EdgeEndpoint): string => `${edgeOrigin(edge)} ${edge.peerKey}`
 
 /** Makes later calls to this edge share one connection, if the edge supports that. */
 export function shareConnection(edge: EdgeEndpoint): void {
-  if (sharedConnections.has(placeOf(edge))) return
-  const dial = (place: EdgeAddress, signal: AbortSignal) =>
-    openPinned({ ...place, offersHttp2: true }, dialMs, signal)
-  sharedConnections.set(placeOf(edge), new MultiplexedConnection(dial))
+  if (sharedConnections.has(connectionKey(edge))) return
+  const dial = (address: EdgeAddress, signal: AbortSignal) =>
+    openPinned({ ...address, offersHttp2: true }, dialMs, signal)
+  sharedConnections.set(connectionKey(edge), new MultiplexedConnection(dial))
 }
 
 /** Returns whether this process has a connection to the port on which the edge itself ends TLS. */
@@ -145,7 +145,7 @@ export function isConnectedDirectly(edge: EdgeEndpoint, port: number): boolean {
 }
 
 function sharedConnectionTo(edge: EdgeEndpoint): MultiplexedConnection | undefined {
-  return edge.ownKey === undefined ? sharedConnections.get(placeOf(edge)) : undefined
+  return edge.ownKey === undefined ? sharedConnections.get(connectionKey(edge)) : undefined
 }
 
 /** Returns undefined if the edge has no known key, or has consented to plain HTTP. */

@@ -43,14 +43,14 @@ export const probeServer: ProbeServer = async (server, check) => {
   return second.state === 'healthy' ? { ...second, reason } : result
 }
 
-type Place = Readonly<{ address: string; port: number; host: string }>
+type Server = Readonly<{ address: string; port: number; host: string }>
 
-async function probeHttp(place: Place, check: Check): Promise<CheckResult> {
+async function probeHttp(server: Server, check: Check): Promise<CheckResult> {
   const { protocol, path = '/' } = check
-  const name = place.host.includes(':') ? `[${place.host}]` : place.host
-  const host = place.port === (protocol === 'https' ? 443 : 80) ? name : `${name}:${place.port}`
+  const name = server.host.includes(':') ? `[${server.host}]` : server.host
+  const host = server.port === (protocol === 'https' ? 443 : 80) ? name : `${name}:${server.port}`
   let redirect: URL | undefined
-  const result = await withSocket(place, check, async socket => {
+  const result = await withSocket(server, check, async socket => {
     const headers = { host, 'user-agent': checkUserAgent, accept: '*/*', connection: 'close' }
     const request = http
       .request({ createConnection: () => socket, path, headers, maxHeaderSize: headBytesMax })
@@ -66,11 +66,11 @@ async function probeHttp(place: Place, check: Check): Promise<CheckResult> {
     return healthy
   })
   if (protocol === 'https') return { ...result, usedTls: true }
-  if (place.port === 443 && result.state === 'failing')
+  if (server.port === 443 && result.state === 'failing')
     return { ...result, reason: `${result.reason}. For HTTPS, begin the check with https` }
   if (redirect === undefined) return result
   const secure = { ...check, protocol: 'https', path: redirect.pathname + redirect.search } as const
-  const second = await probeHttp({ ...place, port: Number(redirect.port || 443) }, secure)
+  const second = await probeHttp({ ...server, port: Number(redirect.port || 443) }, secure)
   return second.state === 'healthy'
     ? second
     : { ...second, reason: `after a redirect to HTTPS, ${second.reason}` }
@@ -78,7 +78,7 @@ async function probeHttp(place: Place, check: Check): Promise<CheckResult> {
 
 /** The timeout covers the connection and `use`. */
 async function withSocket(
-  { address, port, host }: Place,
+  { address, port, host }: Server,
   check: Check,
   use: (socket: Socket) => Promise<CheckResult>,
 ): Promise<CheckResult> {

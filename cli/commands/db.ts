@@ -103,8 +103,8 @@ export async function dbList(typed: Typed, options: Options): Promise<void> {
   )
 }
 
-export async function dbQuery(words: string, typed: Typed, options: Options): Promise<void> {
-  const sql = words === '-' ? await text(process.stdin) : words
+export async function dbQuery(arg: string, typed: Typed, options: Options): Promise<void> {
+  const sql = arg === '-' ? await text(process.stdin) : arg
   const { results, meta } = await withDatabase(typed, options, database => database.query(sql))
   if (options.json) return printJson({ ...results, changes: meta.changes })
   const { line, table } = createTerminal()

@@ -9,14 +9,14 @@ export function addDatabases(program: Command): void {
     .command('db')
     .description('query, migrate, import, export and restore the SQL databases of a site')
   const load = () => import('../commands/db.ts')
-  const atEdges = (name: string, words: string): Command =>
-    example(granting(db.command(name)), words).option('--preview', 'the databases of previews', false)
-  const forAll = (name: string, words: string): Command =>
-    atEdges(name, words).addOption(
+  const atEdges = (name: string, usage: string): Command =>
+    example(granting(db.command(name)), usage).option('--preview', 'the databases of previews', false)
+  const forAll = (name: string, usage: string): Command =>
+    atEdges(name, usage).addOption(
       new Option('--local', 'the databases of `inxt dev` in this folder').default(false).conflicts('preview'),
     )
-  const forOne = (name: string, words: string, add = forAll): Command =>
-    add(name, words)
+  const forOne = (name: string, usage: string, add = forAll): Command =>
+    add(name, usage)
       .option('--database <name>', 'name of the database or of its binding, if there are several')
       .option('--env <name>', "environment in Wrangler's configuration")
 

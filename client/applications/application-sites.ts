@@ -43,10 +43,10 @@ export async function findIngressSites(
 ): Promise<AppIngressSite[]> {
   using blocks = readBlocksFrom(edges, chain)
   const sites: AppIngressSite[] = []
-  for (const entrance of entrances) {
-    const site = `${name}-${entrance.name}`
-    const target = `${entrance.name}.${name}`
-    const key = `x-inxt.entrances.${entrance.name}`
+  for (const ingress of entrances) {
+    const site = `${name}-${ingress.name}`
+    const target = `${ingress.name}.${name}`
+    const key = `x-inxt.entrances.${ingress.name}`
     if (!isApplicationName(site)) throw new Fault('config/invalid', `${key}: the name ${site} is too long`)
     const rights = await readRights(chain, site)
     const root = rights.isFree ? undefined : await liveVersion(edges, site, rights.record.contenthash)
@@ -64,7 +64,7 @@ export async function findIngressSites(
     const refusal = root === undefined ? publishingRefusal(rights, account) : undefined
     if (refusal !== undefined)
       throw deniedByTeam(`${key} needs the name ${site}: ${refusal}`, rights.roster, account)
-    sites.push({ ...entrance, site, files: root === undefined ? siteFilesOf(target) : undefined })
+    sites.push({ ...ingress, site, files: root === undefined ? siteFilesOf(target) : undefined })
   }
   return sites
 }

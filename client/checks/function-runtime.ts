@@ -8,11 +8,11 @@ import { doctorHint } from './edges.ts'
 /** Returns a warning if no edge that answers runs functions. One is enough, because the others pass requests on. */
 export function checkFunctionRuntime(reports: readonly EdgeReport[]): CheckResult | undefined {
   const live = reports.flatMap(({ edge, status }) =>
-    status === undefined ? [] : { address: edge.address, trial: status.sandbox?.functions },
+    status === undefined ? [] : { address: edge.address, selfTest: status.sandbox?.functions },
   )
-  if (live.length === 0 || !live.every(({ trial }) => trial?.isUnavailable)) return undefined
-  const { address, trial } = live[0]!
-  const what = `no edge runs functions, so they answer 503 (${address}: ${trial!.what})`
+  if (live.length === 0 || !live.every(({ selfTest }) => selfTest?.isUnavailable)) return undefined
+  const { address, selfTest } = live[0]!
+  const what = `no edge runs functions, so they answer 503 (${address}: ${selfTest!.what})`
   return warning(
     'functions',
     printableText(what),

@@ -132,17 +132,17 @@ function changesBelowDomain(
       needsGlue(claim.name, server) && !isOfPair(server) && server.host.split('.').includes(claim.token),
   )
   const all = [...serversBelowDomain(claim, edges), ...edges.filter(({ dnsPort }) => dnsPort === 53)]
-  const places = [...new Map(all.map(({ addresses }) => [addresses[0], addresses])).values()]
-  const placeOf = ({ addresses }: NameServer) =>
-    places.find(place => place.some(one => addresses.includes(one)))
-  const unnamed = places.filter(place => !servers.some(server => placeOf(server) === place))
+  const machines = [...new Map(all.map(({ addresses }) => [addresses[0], addresses])).values()]
+  const machineOf = ({ addresses }: NameServer) =>
+    machines.find(machine => machine.some(one => addresses.includes(one)))
+  const unnamed = machines.filter(machine => !servers.some(server => machineOf(server) === machine))
   const changes = own.flatMap((server, i) => {
     const { host, addresses: present } = server
-    const wanted = placeOf(server) ?? unnamed.shift() ?? places[i % places.length]
+    const wanted = machineOf(server) ?? unnamed.shift() ?? machines[i % machines.length]
     if (wanted === undefined || isSame(wanted, present)) return []
     return { domain: claim.name, host, present, wanted }
   })
-  const isOnOneEdge = own.length === servers.length && places.length - unnamed.length === 1
+  const isOnOneEdge = own.length === servers.length && machines.length - unnamed.length === 1
   if (!isOnOneEdge || unnamed.length === 0) return changes
   // A domain that was connected to the only edge would fail with that edge, also in a larger network.
   const free = [1, 2].map(n => `ns${n}.${claim.token}.${claim.name}`).find(host => host !== own[0]!.host)!

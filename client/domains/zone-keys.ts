@@ -46,12 +46,12 @@ export function defaultKeyFolder(apex: Name): string {
   return join(keyFoldersRoot(), fileNameOf(apex).replace(/\.$/, '') || 'root')
 }
 
-const witnessesMax = 5
+const askedPeersMax = 5
 
 async function confirmsClock(edges: readonly EdgeEndpoint[]): Promise<boolean> {
   const ask = (edge: EdgeEndpoint) =>
     callEdge(edge, edgeApi.condition, { timeoutMs: 5000 }).catch(withoutFault)
-  const times = (await Promise.all(edges.slice(0, witnessesMax).map(ask))).flatMap(one => one?.now ?? [])
+  const times = (await Promise.all(edges.slice(0, askedPeersMax).map(ask))).flatMap(one => one?.now ?? [])
   return 2 * times.filter(at => Math.abs(at - Date.now()) <= 1000 * clockErrorMaxS).length > times.length
 }
 

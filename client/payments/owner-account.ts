@@ -257,9 +257,9 @@ export class OwnerAccount {
     const all = await paidEdges(this.chain, contracts)
     const oldest = [...Map.groupBy(all, ({ owner }) => owner).values()].slice(0, approverCount)
     const wanted = given?.map(key => key.toLowerCase()) ?? oldest.flatMap(([edge]) => edge!.operatorKey ?? [])
-    const stranger = wanted.find(key => !all.some(({ operatorKey }) => operatorKey === key))
-    if (stranger !== undefined)
-      throw new Fault('input/invalid', `No registered edge uses the account ${stranger}.`)
+    const unknownKey = wanted.find(key => !all.some(({ operatorKey }) => operatorKey === key))
+    if (unknownKey !== undefined)
+      throw new Fault('input/invalid', `No registered edge uses the account ${unknownKey}.`)
     const keys = [...new Set(wanted)].sort()
     return keys.length === 0 ? [] : [fundsCall('setApprovers', [(keys.length >> 1) + 1, keys])]
   }

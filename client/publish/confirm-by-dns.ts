@@ -22,7 +22,7 @@ const timeoutMs = 1000
 /** After this time, the other edges are asked whether DNS still names a late one. */
 const lateMs = 5000
 /** Wait for another operator's edge after most edges have answered. Probes take it out of DNS sooner. */
-const strangerMs = 45_000
+const otherOperatorsMs = 45_000
 
 interface Change {
   /** Label of the site. */
@@ -56,7 +56,7 @@ export function awaitEdges(
       const waitedMs = performance.now() - startedAt
       if (current.length === 0 || waitedMs < lateMs) return
       const majorityMs = current[Math.floor(live.length / 2)]?.resolvedMs ?? waitedMs
-      const isOverdue = !isPrivate && waitedMs - majorityMs > Math.min(strangerMs, deadlineMs / 2)
+      const isOverdue = !isPrivate && waitedMs - majorityMs > Math.min(otherOperatorsMs, deadlineMs / 2)
       const shares = await askForShares(live, name)
       for (const edge of live.filter(isLate))
         if (isOverdue || shares.get(edge.address) === 0) monitor.giveUp(edge)

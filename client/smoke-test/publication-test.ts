@@ -77,7 +77,7 @@ export class PublicationTest implements Disposable {
   readonly #session: Session
   readonly #options: SessionOptions
   readonly #next: NextVersion
-  readonly #trial: VersionSmokeTest
+  readonly #smokeTest: VersionSmokeTest
   readonly #ended = new AbortController()
   readonly #traits: Promise<VersionTraits>
   readonly #visits: Promise<SiteVisits>
@@ -90,7 +90,7 @@ export class PublicationTest implements Disposable {
     this.#session = session
     this.#options = options
     this.#next = next
-    this.#trial = new VersionSmokeTest(session, next.name.label, formatCid(next.root))
+    this.#smokeTest = new VersionSmokeTest(session, next.name.label, formatCid(next.root))
     const files = versionFiles(next.get, next.root)
     this.#traits = traitsOf(files)
     this.#visits = this.#readVisits()
@@ -106,13 +106,13 @@ export class PublicationTest implements Disposable {
     const { name } = this.#next
     const { holders, changes = new DataChanges() } = deployment
     const { hasFunctions, needsTest } = await this.#traits
-    this.#trial.holders = holders
+    this.#smokeTest.holders = holders
     const isTested = needsTest && !this.#options.skipTrial && name.contenthash !== '0x'
     try {
       if (isTested && (hasFunctions || !this.#isLiveAlready))
         return await this.#withRemovedPages(await this.#deployTested(deployment, changes))
       await deployment.prepare?.()
-      if (hasFunctions && !name.isNew) await this.#trial.migrate(changes, false)
+      if (hasFunctions && !name.isNew) await this.#smokeTest.migrate(changes, false)
       return await this.#withRemovedPages(await deployment.goLive())
     } catch (error) {
       throw changes.explained(error, name.label)
@@ -128,7 +128,7 @@ export class PublicationTest implements Disposable {
   }
 
   async #readVisits(): Promise<SiteVisits> {
-    const access = (await this.#needsVisits()) ? await this.#trial.access() : undefined
+    const access = (await this.#needsVisits()) ? await this.#smokeTest.access() : undefined
     return readVisits({
       edges: access?.edges ?? [],
       label: this.#next.name.label,
@@ -147,14 +147,14 @@ export class PublicationTest implements Disposable {
   }
 
   async #deployTested(deployment: Deployment, changes: DataChanges): Promise<LiveVersion> {
-    const trial = this.#trial
+    const smokeTest = this.#smokeTest
     const pages = choosePages({ ...(await this.#visits), named: (await this.#traits).named })
-    const target: SmokeTarget = { edges: trial.edges, pages }
+    const target: SmokeTarget = { edges: smokeTest.edges, pages }
     // The test before going live also sees what a password or a maintenance page hides.
     const ofLive: SmokeTarget = {
       ...target,
       async visit(edge, page) {
-        const answer = await trial.visit('live', edge, page)
+        const answer = await smokeTest.visit('live', edge, page)
         return answer.status === null && !answer.isLate ? visitPage(edge, page) : answer
       },
     }
@@ -216,13 +216,13 @@ export class PublicationTest implements Disposable {
     before: readonly PageResult[],
     changes: DataChanges,
   ): Promise<string> {
-    const trial = this.#trial
+    const smokeTest = this.#smokeTest
     const { hasFunctions } = await this.#traits
-    if (hasFunctions) await trial.migrate(changes, !this.#isLiveAlready)
+    if (hasFunctions) await smokeTest.migrate(changes, !this.#isLiveAlready)
     if (this.#isLiveAlready && changes.isEmpty) return 'this version is live already'
     const worked = workingPages(before)
     if (worked.length === 0) return 'note: no page of the live version works, so the new one is not tested'
-    const visit: SmokeTarget['visit'] = (edge, page) => trial.visit('new', edge, page)
+    const visit: SmokeTarget['visit'] = (edge, page) => smokeTest.visit('new', edge, page)
     const { broken, untested } = await comparePages({ ...target, visit, skipsSilent: true }, before)
     if (broken.length > 0) throw this.#refusal(broken)
     const tested = worked.length - untested.length
@@ -232,7 +232,7 @@ export class PublicationTest implements Disposable {
       if (broken.length > 0) throw this.#refusal(broken)
       return 'the migrations are tested'
     }
-    const outcome = hasFunctions ? await trial.tryAtEarlierEdges(changes) : 'untested'
+    const outcome = hasFunctions ? await smokeTest.tryAtEarlierEdges(changes) : 'untested'
     if (typeof outcome === 'object')
       throw this.#refusal([{ ...outcome, host: (await this.#visits).host, path: '/' }])
     return outcome === 'passed'
@@ -271,7 +271,7 @@ export class PublicationTest implements Disposable {
   }
 
   #servingEdges(live: LiveVersion | undefined): NetworkEdge[] {
-    const { edges } = this.#trial
+    const { edges } = this.#smokeTest
     const hasVersion = ({ address }: NetworkEdge): boolean =>
       live?.edges.some(edge => edge.address === address) === true && !live.refusedBy.includes(address)
     return edges.some(hasVersion) ? edges.filter(hasVersion) : edges

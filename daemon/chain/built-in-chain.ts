@@ -342,9 +342,9 @@ export class BuiltIn implements Rpc {
     // A block appended after the damage could not be read back.
     if (copy.tip.edges.length === 1) this.#parts.context.damage.requireIntact(chainFile, 'the chain')
     const [transaction, mode] = output
-    const trial = await this.#inTurn(client, () => ledger.attempt(transaction))
-    if ('edges' in trial && trial.content !== undefined) await this.#checkContent?.(trial.content)
-    if (transaction.includes(staleKeyMark) && 'hash' in trial) {
+    const dryRun = await this.#inTurn(client, () => ledger.attempt(transaction))
+    if ('edges' in dryRun && dryRun.content !== undefined) await this.#checkContent?.(dryRun.content)
+    if (transaction.includes(staleKeyMark) && 'hash' in dryRun) {
       const { replaceStaleRegistration } = await import(
         '../../registry-contract/built-in/io/replace-stale-registration.ts'
       )
@@ -352,11 +352,11 @@ export class BuiltIn implements Rpc {
       const answer = await replaceStaleRegistration(
         { copy, replica, addresses, openWallet },
         transaction,
-        trial,
+        dryRun,
       )
       if (answer !== undefined) return answer
     }
-    const sent = await replica.send(transaction, trial, mode !== 'forwarded')
+    const sent = await replica.send(transaction, dryRun, mode !== 'forwarded')
     return mode === withReceipt && 'result' in sent ? this.#receiptOf(sent.result) : sent
   }
 
@@ -392,8 +392,8 @@ export class BuiltIn implements Rpc {
     const from = askerOfEdgeDefaults(addresses.chainId, params, Date.now())
     // Creating an invitation needs the same right as revoking one. The ledger decides that on its own thread.
     const data = selector('revoke(address)') + '0'.repeat(64)
-    const trial = await this.request('eth_estimateGas', [{ from, to: addresses.builtIn!.members, data }])
-    return 'refusal' in trial ? trial : { result: edgeDefaultsOf(context.settings) }
+    const dryRun = await this.request('eth_estimateGas', [{ from, to: addresses.builtIn!.members, data }])
+    return 'refusal' in dryRun ? dryRun : { result: edgeDefaultsOf(context.settings) }
   }
 
   /** Serves client networks round-robin, one request at a time, so that a flood barely delays others. */

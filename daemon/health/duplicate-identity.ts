@@ -19,7 +19,7 @@ import type { EdgeContext } from '../edge-context.ts'
 import { withPeer } from '../live-edges.ts'
 
 const timeoutMs = 3000
-const witnessesMax = 3
+const askedPeersMax = 3
 /** Other edges notice within this time that the original was killed. */
 const askPeersMs = 45_000
 
@@ -56,7 +56,7 @@ async function askAbout(
   const { peer, address } = withPeer(entry)
   const others = registry.edges().filter(({ peerKey }) => peerKey !== entry.peerKey)
   const [own, ...views] = await Promise.all(
-    [entry, ...sample(realRandom, others, witnessesMax)].map(edge =>
+    [entry, ...sample(realRandom, others, askedPeersMax)].map(edge =>
       callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault),
     ),
   )
@@ -74,7 +74,7 @@ export async function findAnswering(
 ): Promise<string | undefined> {
   const ask = ({ address, httpPort }: EdgeEndpoint) =>
     callEdge({ address, httpPort, isFromOutside: true }, edgeApi.status, { timeoutMs }).catch(withoutFault)
-  const [own, ...views] = await Promise.all([last, ...sample(realRandom, others, witnessesMax)].map(ask))
+  const [own, ...views] = await Promise.all([last, ...sample(realRandom, others, askedPeersMax)].map(ask))
   if (own?.peer === peer) return own.address
   const moved = views
     .flatMap(view => view?.members ?? [])

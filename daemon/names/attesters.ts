@@ -26,7 +26,7 @@ export interface Question {
 /** Resolves to undefined unless the edge answers with a valid signature. */
 export type AskAttester = (edge: Attester, question?: Question) => Promise<ChainView | undefined>
 
-const witnessesMax = 15
+const attestersMax = 15
 const attestersMin = 2
 export const attesterTimeoutMs = 2000
 /** Shorter than the 21 days after which an attester can have withdrawn its stake. */
@@ -37,7 +37,7 @@ const attestedMs = 30_000
 export function drawAttesters<Edge extends Attester>(draw: Draw, edges: readonly Edge[]): Edge[] {
   const byPeer = new Map(edges.map(edge => [edge.peer, edge]))
   return drawOrder(draw, 'witnesses', [...byPeer.keys()], attestersMin)
-    .slice(0, witnessesMax)
+    .slice(0, attestersMax)
     .map(peer => byPeer.get(peer)!)
 }
 

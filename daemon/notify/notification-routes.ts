@@ -41,7 +41,7 @@ async function change(options: NotificationRouteOptions, { webhook, heartbeat }:
   if (webhook)
     requireTaken(
       'webhook',
-      await send(webhook, { id: `trial-${date()}`, began: [], ended: [], isTrial: true }),
+      await send(webhook, { id: `trial-${date()}`, began: [], ended: [], isTest: true }),
     )
   await notices.fetch()
   // A script that sets the same webhook again must not repeat the open problems.

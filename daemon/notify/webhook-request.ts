@@ -9,7 +9,7 @@ export interface Message {
   readonly id: string
   readonly began: readonly Fact[]
   readonly ended: readonly Fact[]
-  readonly isTrial?: boolean
+  readonly isTest?: boolean
 }
 
 export interface WebhookRequest {
@@ -30,7 +30,7 @@ export function webhookRequest(
   network: string,
   date: number,
 ): WebhookRequest {
-  const { id, began, ended, isTrial } = message
+  const { id, began, ended, isTest } = message
   const text = (escaped = (line: string): string => line): string => textOf(message, network, escaped)
   switch (format) {
     case 'slack': {
@@ -52,7 +52,7 @@ export function webhookRequest(
         network,
         at: new Date(date).toISOString(),
         text: text(),
-        trial: isTrial,
+        trial: isTest,
         began: began.map(one => ({
           ...identityOf(one),
           what: one.what,
@@ -75,12 +75,12 @@ const forSlack = (line: string): string =>
 const forDiscord = (line: string): string => line.replace(/[\\*_~`|<>[\]#@:]/g, '\\$&')
 
 /** Hints are left out first, and then the last problems. */
-function textOf({ began, ended, isTrial }: Message, network: string, escaped: (line: string) => string) {
+function textOf({ began, ended, isTest }: Message, network: string, escaped: (line: string) => string) {
   const hasRecovered = ended.some(({ outcome = 'healthy' }) => outcome === 'healthy')
   const end = hasRecovered ? 'has recovered from a problem' : 'no longer checks what was failing'
   const endedKeys = new Set(ended.map(keyOf))
   const state = began.some(one => !endedKeys.has(keyOf(one))) ? 'needs attention' : end
-  const title = escaped(isTrial ? `${network} will send its notifications here.` : `${network} ${state}.`)
+  const title = escaped(isTest ? `${network} will send its notifications here.` : `${network} ${state}.`)
   const lineOf = (start: string, text: string, lengthMax = 400): string => {
     const short = text.length > lengthMax ? `${text.slice(0, lengthMax)}…` : text
     return escaped(`${start}${printableText(short.replaceAll('\n', '; '))}`)

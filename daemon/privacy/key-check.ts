@@ -52,7 +52,7 @@ const hints = {
   domainKey: 'A member can create a new key with `inxt key dns add`.',
   key: 'A member can create a new key with `inxt key new`.',
   member: 'Ask an administrator for a new invitation.',
-  stranger:
+  unauthenticated:
     'Become a member with `inxt network join INVITATION`, or put the token of a key into INXT_KEY. ' +
     'On a server, use sudo. Release 0.4.0 sends no key, and must be upgraded.',
 }
@@ -164,7 +164,12 @@ export class KeyCheck {
     const order = Object.values(hints)
     const [first] = refusals.sort((a, b) => order.indexOf(a.hint) - order.indexOf(b.hint))
     const lastBlock = refusals.find(one => one.lastBlock !== undefined)?.lastBlock
-    return { what: 'this request needs a key of the network', hint: hints.stranger, ...first, lastBlock }
+    return {
+      what: 'this request needs a key of the network',
+      hint: hints.unauthenticated,
+      ...first,
+      lastBlock,
+    }
   }
 
   async #judgeAccount(account: string): Promise<Refusal | undefined> {
@@ -201,7 +206,7 @@ export class KeyCheck {
       return isOpenLink(roster, account, now()) ? undefined : { what: endedLinkText, hint: hints.device }
     return deployKeys.length > 0
       ? { what: `${nameOf(roster, account)} was revoked, or its creator was removed`, hint: hints.key }
-      : { what: `${account} is neither a member nor a key of the team`, hint: hints.stranger }
+      : { what: `${account} is neither a member nor a key of the team`, hint: hints.unauthenticated }
   }
 
   #judgeDomainKey(key: DomainKey, domain = key.domain): Refusal | undefined {

@@ -48,8 +48,8 @@ const withPrivateCode = v.object({ private: v.object({}) })
 
 /** Returns 0 for a network that began as a team, where only a wrong clock can date a preview earlier. */
 export function convertedAt(roster: Roster | undefined): number {
-  const founding = roster?.history.find(event => event.kind === 'changed' && event.change.kind === 'founded')
-  return founding?.block === 0 ? 0 : (founding?.at ?? 0)
+  const creation = roster?.history.find(event => event.kind === 'changed' && event.change.kind === 'founded')
+  return creation?.block === 0 ? 0 : (creation?.at ?? 0)
 }
 
 export class VersionVisibility {

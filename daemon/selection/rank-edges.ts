@@ -7,9 +7,9 @@ import { sample } from '../../base/random.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { MappedEdge } from '../../resolver/selection/client-map.ts'
 import { type Bands, bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
+import { edgesToTry } from '../../resolver/selection/edges-to-try.ts'
 import { type LoadPlan, type Share, twoInProportion } from '../../resolver/selection/load-plan.ts'
 import { SteadyDistances } from '../../resolver/selection/steady-distances.ts'
-import { edgesToTry } from '../../resolver/selection/trial-edges.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { betweenMs, type ClientLocation, type Distances, expectedMs } from './client-locations.ts'
 
@@ -35,7 +35,7 @@ const regionMs = 40
 /** Edges stored per client, with ties broken at random. An answer contains fewer. */
 const nearMax = 16
 /** Number of edges compared to find one worth measuring. */
-const trialsAmongMax = 64
+const consideredMax = 64
 
 export class EdgeRanker {
   readonly #sources: Distances
@@ -204,13 +204,13 @@ function bandsFor(location: ClientLocation, { serving, coordinateOf }: Distances
   const [first = []] = bands
   if (first.length !== 1) return bands
   const others = serving().filter(edge => edge !== first[0])
-  const trials = edgesToTry(
-    sample(realRandom, others, trialsAmongMax).map(({ peer }) => peer),
+  const toTry = edgesToTry(
+    sample(realRandom, others, consideredMax).map(({ peer }) => peer),
     location.seenMs,
     (a, b) => betweenMs(coordinateOf(a), coordinateOf(b)),
     1,
   )
-  const tried = others.filter(({ peer }) => trials.includes(peer))
+  const tried = others.filter(({ peer }) => toTry.includes(peer))
   if (tried.length === 0) return bands
   return [first, tried, ...bands.slice(1).map(band => band.filter(edge => !tried.includes(edge)))].filter(
     band => band.length > 0,

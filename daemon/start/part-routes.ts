@@ -57,7 +57,7 @@ export function partRoutes(
       now: Date.now,
     }),
     activity: core.activity?.routes,
-    witness: core.attesterRoutes,
+    attester: core.attesterRoutes,
     notifications: notify?.routes,
     partners: partners?.routes({
       administrators: administratorCheck(

@@ -4,7 +4,7 @@ import { topic } from '../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import { allocateLimits, type LimitMemory } from '../../edge/rules/client-limits.ts'
 
-export const accessRates = topic<undefined, LimitMemory>('readers.accessRates')
+export const accessRates = topic<undefined, LimitMemory>('workers.accessRates')
 
 export function shareAccessRates(group: ThreadGroup | undefined, memory = allocateLimits()): LimitMemory {
   group?.handle(accessRates, () => memory)

@@ -20,7 +20,7 @@ export interface EdgeSetup {
   readonly hasApplications: boolean
 }
 
-export const settingsChanged = topic<Settings>('readers.settings')
+export const settingsChanged = topic<Settings>('workers.settings')
 /** Answered once the main thread shares all its parts. */
-export const edgeSetup = topic<undefined, EdgeSetup>('readers.edge')
-export const folderVersion = topic<{ readonly root: string; readonly sequence: number }>('readers.folder')
+export const edgeSetup = topic<undefined, EdgeSetup>('workers.edge')
+export const folderVersion = topic<{ readonly root: string; readonly sequence: number }>('workers.folder')

@@ -7,7 +7,7 @@ import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { withoutInterface } from '../../resolver/recursive/io/allowed-clients.ts'
 
-const strangersMax = 1000
+const unknownMax = 1000
 /** A device in a wireless network answers the kernel within this time, because it has just sent a query. */
 const discoveryMs = 100
 const discardPort = 9
@@ -15,7 +15,7 @@ const discardPort = 9
 export class Neighbours {
   #table = new Map<string, string>()
   /** Addresses being looked up or not found, as happens for every machine behind a router. */
-  readonly #strangers = new Map<string, Promise<void> | undefined>()
+  readonly #unknown = new Map<string, Promise<void> | undefined>()
   #reading: Promise<void> | undefined
 
   hardwareOf(address: string): string | undefined {
@@ -25,21 +25,21 @@ export class Neighbours {
   /** Rereads the table, which catches devices too slow for `discover`. Fault tool/missing. */
   async refresh(): Promise<void> {
     this.#table = await readTable()
-    const isFull = this.#strangers.size >= strangersMax
-    for (const [address, search] of this.#strangers)
-      if (search === undefined && (isFull || this.hardwareOf(address))) this.#strangers.delete(address)
+    const isFull = this.#unknown.size >= unknownMax
+    for (const [address, search] of this.#unknown)
+      if (search === undefined && (isFull || this.hardwareOf(address))) this.#unknown.delete(address)
   }
 
   /** Returns a promise while the kernel is asked for a new address, so that its first query gets the device's rules. */
   discover(address: string): Promise<void> | undefined {
-    if (this.#strangers.has(address)) return this.#strangers.get(address)
-    if (this.hardwareOf(address) !== undefined || this.#strangers.size >= strangersMax) return undefined
+    if (this.#unknown.has(address)) return this.#unknown.get(address)
+    if (this.hardwareOf(address) !== undefined || this.#unknown.size >= unknownMax) return undefined
     if (address.startsWith('127.') || address === '::1') return undefined
     const found = this.#lookFor(address).finally(() => {
-      if (this.hardwareOf(address) === undefined) this.#strangers.set(address, undefined)
-      else this.#strangers.delete(address)
+      if (this.hardwareOf(address) === undefined) this.#unknown.set(address, undefined)
+      else this.#unknown.delete(address)
     })
-    this.#strangers.set(address, found)
+    this.#unknown.set(address, found)
     return found
   }
 

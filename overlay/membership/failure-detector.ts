@@ -220,8 +220,8 @@ export class FailureDetector {
     // this; the paper does not.
     this.#awareness.worsen(probe.helpers.length === 0 ? 1 : probe.helpers.length - probe.nacks.size)
     // Each helper without an answer is an independent confirmation.
-    const witnesses = this.#tuning.isExtended ? probe.nacks : []
-    return this.#state.accuse(probe.id, now, witnesses).map(emit)
+    const probers = this.#tuning.isExtended ? probe.nacks : []
+    return this.#state.accuse(probe.id, now, probers).map(emit)
   }
 
   #askHelpers(probe: Probe): MembershipEffect[] {

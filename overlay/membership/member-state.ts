@@ -126,13 +126,13 @@ export class MemberState {
     return this.#count(accusation, now)
   }
 
-  /** Reports that this peer's probe failed. `witnesses` are the helpers that had no answer either. */
-  accuse(id: PeerId, now: number, witnesses: Iterable<PeerId> = []): MembershipEvent[] {
+  /** Reports that this peer's probe failed. `probers` are the helpers that had no answer either. */
+  accuse(id: PeerId, now: number, probers: Iterable<PeerId> = []): MembershipEvent[] {
     const member = this.table.get(id)
     if (!member || !isLive(member)) return []
     if (this.#tuning.suspicionAlpha === 0) return this.declareDead(id, now)
     const own = this.#self.id
-    const accusers = [this.#ownShortId, ...Array.from(witnesses, shortIdOf)].slice(0, accusersMax)
+    const accusers = [this.#ownShortId, ...Array.from(probers, shortIdOf)].slice(0, accusersMax)
     const events = this.apply({ ...member, status: 'suspect', accusers }, own, now)
     if (this.#tuning.dampingHigh === Number.POSITIVE_INFINITY) return events
     const fields = { id, incarnation: member.incarnation, accuser: own }

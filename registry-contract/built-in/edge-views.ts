@@ -30,15 +30,15 @@ export function agree(a: EdgeView, b: EdgeView): boolean {
 }
 
 /**
- * Returns the newest view of an edge that all others accept, or undefined if they disagree. `witnesses` are servers
+ * Returns the newest view of an edge that all others accept, or undefined if they disagree. `untrusted` are servers
  * that only DNS names: they can object, but are never followed.
  */
-export function chooseView(views: readonly EdgeView[], witnesses: readonly EdgeView[]): EdgeView | undefined {
+export function chooseView(views: readonly EdgeView[], untrusted: readonly EdgeView[]): EdgeView | undefined {
   const sorted = views.toSorted((a, b) => b.height - a.height)
   const newest = sorted.filter(({ height }) => height === sorted[0]!.height)
   return sorted.find(
     view =>
-      [...views, ...witnesses].every(other => accepts(other, view.edge)) &&
+      [...views, ...untrusted].every(other => accepts(other, view.edge)) &&
       newest.every(other => agree(other, view)),
   )
 }
@@ -46,10 +46,10 @@ export function chooseView(views: readonly EdgeView[], witnesses: readonly EdgeV
 export function disagreement(
   suffix: string,
   views: readonly EdgeView[],
-  witnesses: readonly EdgeView[],
+  untrusted: readonly EdgeView[],
 ): Fault {
-  const lines = [...views, ...witnesses].map(view => {
-    const source = witnesses.includes(view) ? ', found in DNS,' : ''
+  const lines = [...views, ...untrusted].map(view => {
+    const source = untrusted.includes(view) ? ', found in DNS,' : ''
     return `${edgeUrls([view.edge])}${source} lists ${addressList(view.edges)}`
   })
   return new Fault(

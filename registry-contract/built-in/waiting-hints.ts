@@ -17,18 +17,18 @@ export function absentSequencerHint(
   edgeCount: number,
   hasHeard: boolean,
 ): string {
-  const takeOver = `\`inxt network take-over${hasHeard ? '' : ` --without ${sequencer}`}\` on ${own}`
+  const failover = `\`inxt network take-over${hasHeard ? '' : ` --without ${sequencer}`}\` on ${own}`
   return hasHeard && edgeCount >= 3
-    ? `Start it again. Another edge takes over when none has reached it for a minute. If none does, run ${takeOver}.`
-    : `Start it again. If it is permanently lost, run ${takeOver}.`
+    ? `Start it again. Another edge takes over when none has reached it for a minute. If none does, run ${failover}.`
+    : `Start it again. If it is permanently lost, run ${failover}.`
 }
 
 /** A failover needs the silent witnesses too. They may be healthy, while this edge is the one that is cut off. */
 export function absentEdgesHint(own: string, sequencer: string, witnesses: readonly ChainPeer[]): string {
-  const takeOver = `\`inxt network take-over --without ${sequencer},${addressList(witnesses, ',')}\``
+  const failover = `\`inxt network take-over --without ${sequencer},${addressList(witnesses, ',')}\``
   return (
     `No answer comes from ${addressList(witnesses)} either. Check the connection of ${own}, and start ` +
-    `these edges. If all their servers are permanently lost, run ${takeOver} on ${own}.`
+    `these edges. If all their servers are permanently lost, run ${failover} on ${own}.`
   )
 }
 

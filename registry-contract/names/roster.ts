@@ -73,7 +73,7 @@ export class Roster {
   /** Accounts that have ever had a name, by its folded form. */
   readonly #namesakes = new Map<string, Set<string>>()
   readonly #history: RosterEvent[] = []
-  #founding: Extract<TeamChange, { kind: 'founded' }> | undefined
+  #creation: Extract<TeamChange, { kind: 'founded' }> | undefined
   #requiresKeys = false
 
   constructor(events: readonly RosterEvent[] = []) {
@@ -81,8 +81,8 @@ export class Roster {
   }
 
   /** Undefined in a private network of release 0.3.0 until it is converted. */
-  get founding(): Extract<TeamChange, { kind: 'founded' }> | undefined {
-    return this.#founding
+  get creation(): Extract<TeamChange, { kind: 'founded' }> | undefined {
+    return this.#creation
   }
 
   get requiresKeys(): boolean {
@@ -200,7 +200,7 @@ export class Roster {
 
   /** Conversion gives nobody a right to a colleague's site, also not by an invitation from before it. */
   #usualSites(): Sites {
-    return this.#founding === undefined ? [] : 'all'
+    return this.#creation === undefined ? [] : 'all'
   }
 
   #join({
@@ -256,7 +256,7 @@ export class Roster {
   #change(change: TeamChange, by: string, at: number | undefined): void {
     switch (change.kind) {
       case 'founded':
-        this.#founding ??= change
+        this.#creation ??= change
         for (const account of change.administrators) this.#setRole(account, 'administrator', 'all')
         break
       case 'keysRequired':

@@ -59,7 +59,7 @@ export class Team {
 
   /** Returns the team of the names that an account owns. A private network is one team, once it has converted. */
   rosterOf(_owner?: string): Roster | undefined {
-    return this.#roster.founding && this.#roster
+    return this.#roster.creation && this.#roster
   }
 
   /** Whether other sites, their domains and their keys are left out. */

@@ -35,8 +35,8 @@ export const tcpForm: QueryForm = { hasCookie: false, hasEdns: true, hasMixedCas
 export const clientCookieBytes = 8
 /** Minimum and maximum (RFC 7873 §4). */
 const serverCookieBytes = [8, 32] as const
-const trialsPerPeriod = 4
-const trialPeriodMs = 10_000
+const probesPerPeriod = 4
+const probePeriodMs = 10_000
 
 export class KnownServer {
   form = fullForm
@@ -45,8 +45,8 @@ export class KnownServer {
   /** The client cookie, followed by the server cookie. */
   cookie: Uint8Array
   /** Resolves when the time for the current probe of other query forms is up. */
-  trial: Promise<void> | undefined
-  #trialsLeft = 0
+  probe: Promise<void> | undefined
+  #probesLeft = 0
   #periodEndsAt = 0
 
   constructor(clientCookie: Uint8Array) {
@@ -54,13 +54,13 @@ export class KnownServer {
   }
 
   /** Returns whether weaker forms may be tried now. Queries for a dead server must not multiply. */
-  takeTrial(now: number): boolean {
+  takeProbe(now: number): boolean {
     if (this.isProven) return false
     if (now >= this.#periodEndsAt) {
-      this.#periodEndsAt = now + trialPeriodMs
-      this.#trialsLeft = trialsPerPeriod
+      this.#periodEndsAt = now + probePeriodMs
+      this.#probesLeft = probesPerPeriod
     }
-    return this.#trialsLeft-- > 0
+    return this.#probesLeft-- > 0
   }
 
   /** Returns whether the answer to a query with the cookie can be used, and keeps the cookie of the server. */

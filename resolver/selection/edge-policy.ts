@@ -81,8 +81,8 @@ export function admittedEdges<Edge>(
 
 /** Typical maximum between edges in one country. Beyond it, a claimed location is doubted. */
 const countryMsMax = 80
-const witnessesMin = 3
-const witnessesMax = 16
+const comparedPeersMin = 3
+const comparedPeersMax = 16
 
 /**
  * Removes implausible countries: those of edges that are far from most others that state the same one. With less than
@@ -95,9 +95,9 @@ export function plausibleCountries<Peer>(
   const byCountry = Map.groupBy(stated.keys(), peer => stated.get(peer)!)
   const isPlausible = (peer: Peer, country: string): boolean => {
     const others = byCountry.get(country)!.filter(other => other !== peer)
-    const distances = others.slice(0, witnessesMax).flatMap(other => distanceMs(peer, other) ?? [])
+    const distances = others.slice(0, comparedPeersMax).flatMap(other => distanceMs(peer, other) ?? [])
     const far = distances.filter(ms => ms > countryMsMax).length
-    return distances.length < witnessesMin || far <= distances.length / 2
+    return distances.length < comparedPeersMin || far <= distances.length / 2
   }
   return new Map([...stated].filter(([peer, country]) => isPlausible(peer, country)))
 }

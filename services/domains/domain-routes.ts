@@ -24,7 +24,7 @@ import type { LogExchange } from './log-exchange.ts'
 /** Limit on concurrent look-ups for callers. */
 const lookupsMax = 16
 /** Limit on the look-ups for a caller without a key of the team. Each makes the edge query other servers. */
-const strangerRate = { perS: 1, burst: 20, clientsMax: 8192 }
+const unauthenticatedRate = { perS: 1, burst: 20, clientsMax: 8192 }
 const hostsMax = 8
 /** Commands of 0.3.0 ask for no pages, and read no larger response. */
 const unpagedBytes = 16 * 1024 * 1024
@@ -72,7 +72,7 @@ export function domainRoutes(parts: RouteParts): Routes {
     if (logs.find(claimant) === undefined) logs.requireClaim(claimant)
     return logs.get(claimant)
   }
-  const strangers = new RateLimiter(strangerRate)
+  const unauthenticated = new RateLimiter(unauthenticatedRate)
   let running = 0
   const lookUp = async (domain: string) => {
     const finding = await domains.lookUp(domain)
@@ -147,7 +147,7 @@ export function domainRoutes(parts: RouteParts): Routes {
     ),
     ...serve(domainApi.delegation, async request => {
       const { domain } = request.params
-      if (!strangers.take(networkOf(request.client, 32), now()) && !(await keys?.hasValidKey(request)))
+      if (!unauthenticated.take(networkOf(request.client, 32), now()) && !(await keys?.hasValidKey(request)))
         throw new Fault('net/limited', 'this client has asked for too many look-ups')
       if (domain !== suffix && domains.statusOf(domain) === undefined)
         throw new Fault('name/invalid', `${domain} is not claimed`, {

@@ -61,16 +61,16 @@ export function createResultCheck<Edge>(options: ResultCheckOptions<Edge>): (sam
   const pause = (ms: number) => new Promise<void>(resolve => void clock.after(ms, resolve))
   const check = async ({ label, path, sent }: Sample): Promise<void> => {
     await pause(settledMs)
-    const [edge, witness] = otherEdges(label)
+    const [edge, secondPeer] = otherEdges(label)
     if (
       edge === undefined ||
-      witness === undefined ||
+      secondPeer === undefined ||
       sentBy(label) !== sent ||
       (await isSame(edge, label, path)) !== false
     )
       return
     await pause(confirmedMs)
-    const isProved = (await isSame(witness, label, path)) && (await isSame(edge, label, path)) === false
+    const isProved = (await isSame(secondPeer, label, path)) && (await isSame(edge, label, path)) === false
     if (isProved) onDifference(edge, label, path)
   }
   return sample => {

@@ -21,7 +21,7 @@ export interface ScheduleOptions {
 
 const minuteMs = 60_000
 /** Longer than a claim takes. */
-const takeoverMs = 10_000
+const failoverMs = 10_000
 
 /** Throws an Error for anything but the five fields of cron. */
 export function parseCron(text: string): Cron {
@@ -45,7 +45,7 @@ export function runSchedules(options: ScheduleOptions): () => void {
       // Two clocks differ by some ms.
       const at = Math.round(date() / minuteMs) * minuteMs
       for (const { label, rank } of sites())
-        clock.after(rank * takeoverMs, () => void runDue(label, at).catch(error => onError(label, error)))
+        clock.after(rank * failoverMs, () => void runDue(label, at).catch(error => onError(label, error)))
       cancel = clock.after(minuteMs / 2, wait)
     })
   }

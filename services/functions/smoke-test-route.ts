@@ -182,32 +182,36 @@ export function smokeTestRoute(
     return migrate(grant.name, formatCid(parseCid(params.root)))
   })
 
-  const trial = serve(publisherApi.tryVersion, host.publishers, async ({ caller: { grant }, params }) => {
-    const label = grant.name
-    requireAdmitted(host, label)
-    const root = formatCid(parseCid(params.root))
-    const liveRoot = sites.rootOf(label)
-    await rereadSecrets(label)
-    // The live version is first, because the other one may use up the CPU time of the site.
-    const live = liveRoot === undefined ? undefined : await tryStartPage(label, liveRoot)
-    const migrated = await migrate(label, root).catch(error => {
-      // After an error, the command goes live untested and says so. That must not replace a working version.
-      if (!isFault(error, 'function/limited') || live === undefined || live.status >= 500) throw error
-      return { cause: error.message }
-    })
-    if ('cause' in migrated) return { tried: { status: 503, ...migrated }, live }
-    const { appliedMigrations, missingMigrations } = migrated
-    const facts = { ...(live && { live }), ...(appliedMigrations.length > 0 && { appliedMigrations }) }
-    // Commands of release 0.4.0 read only the status.
-    if (missingMigrations.length > 0)
-      return {
-        tried: { status: 503, cause: missingMigrations[0]!.cause },
-        ...facts,
-        missingMigrations,
-      }
-    const tried = await tryStartPage(label, root)
-    logFailure(label, root, '/', tried)
-    return { tried, ...facts }
-  })
-  return { ...migration, ...pages, ...trial }
+  const tryVersion = serve(
+    publisherApi.tryVersion,
+    host.publishers,
+    async ({ caller: { grant }, params }) => {
+      const label = grant.name
+      requireAdmitted(host, label)
+      const root = formatCid(parseCid(params.root))
+      const liveRoot = sites.rootOf(label)
+      await rereadSecrets(label)
+      // The live version is first, because the other one may use up the CPU time of the site.
+      const live = liveRoot === undefined ? undefined : await tryStartPage(label, liveRoot)
+      const migrated = await migrate(label, root).catch(error => {
+        // After an error, the command goes live untested and says so. That must not replace a working version.
+        if (!isFault(error, 'function/limited') || live === undefined || live.status >= 500) throw error
+        return { cause: error.message }
+      })
+      if ('cause' in migrated) return { tried: { status: 503, ...migrated }, live }
+      const { appliedMigrations, missingMigrations } = migrated
+      const facts = { ...(live && { live }), ...(appliedMigrations.length > 0 && { appliedMigrations }) }
+      // Commands of release 0.4.0 read only the status.
+      if (missingMigrations.length > 0)
+        return {
+          tried: { status: 503, cause: missingMigrations[0]!.cause },
+          ...facts,
+          missingMigrations,
+        }
+      const tried = await tryStartPage(label, root)
+      logFailure(label, root, '/', tried)
+      return { tried, ...facts }
+    },
+  )
+  return { ...migration, ...pages, ...tryVersion }
 }

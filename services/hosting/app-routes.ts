@@ -62,8 +62,8 @@ function machinesOf(
   target: string,
   application: Application,
 ): AppMachine[] {
-  const { name, entrance } = splitTarget(target)
-  const { service } = application.furtherEntrances?.find(one => one.name === entrance) ?? {}
+  const { name, ingress } = splitTarget(target)
+  const { service } = application.furtherEntrances?.find(one => one.name === ingress) ?? {}
   /** The state of a machine is that of the first ingress. Each further one has the state of its own service. */
   const stateAt = (peer: string): InstanceState | undefined => {
     const answer = states.answerOf(name, peer)
@@ -76,7 +76,7 @@ function machinesOf(
   }
   return application.machines.map(peer => ({
     peer,
-    socket: peer === peers.self ? ingressSocket(socketOf(name) ?? '/nonexistent', entrance) : undefined,
+    socket: peer === peers.self ? ingressSocket(socketOf(name) ?? '/nonexistent', ingress) : undefined,
     state: stateAt(peer),
     rttMs: peer === peers.self ? 0 : peers.rttMs(peer),
     weight: Math.max(0.1, 1 - (states.answerOf(name, peer)?.load ?? 0)),

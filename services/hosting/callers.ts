@@ -41,15 +41,15 @@ export function createCallerCheck(
     return publicRoots.get(root)!
   }
   return async ({ site, target }, { furtherEntrances = [], callers = [] }, asker) => {
-    const { name, entrance } = splitTarget(target)
-    if (entrance !== '' && !furtherEntrances.some(one => one.name === entrance))
-      return `${name} has no ingress ${entrance}`
+    const { name, ingress } = splitTarget(target)
+    if (ingress !== '' && !furtherEntrances.some(one => one.name === ingress))
+      return `${name} has no ingress ${ingress}`
     if (site === name) return undefined
-    const ownSite = entrance === '' ? name : `${name}-${entrance}`
+    const ownSite = ingress === '' ? name : `${name}-${ingress}`
     const isRelated = sites.belongTogether(site, name)
     if (isRelated && (site === ownSite || callers.includes(site))) return undefined
     try {
-      if ((isRelated || entrance === '') && (await isPublic(ownSite, asker))) return undefined
+      if ((isRelated || ingress === '') && (await isPublic(ownSite, asker))) return undefined
     } catch (error) {
       if (!isFault(error)) throw error
       return `the access rules of ${ownSite} cannot be read: ${error.message}`

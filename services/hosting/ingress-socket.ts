@@ -3,13 +3,13 @@
 import { createHash } from 'node:crypto'
 
 /** A target is `NAME` or `INGRESS.NAME`. */
-export function splitTarget(target: string): { readonly name: string; readonly entrance: string } {
+export function splitTarget(target: string): { readonly name: string; readonly ingress: string } {
   const at = target.lastIndexOf('.')
-  return { name: target.slice(at + 1), entrance: target.slice(0, Math.max(0, at)) }
+  return { name: target.slice(at + 1), ingress: target.slice(0, Math.max(0, at)) }
 }
 
 /** `socket` is that of the main ingress, whose name is empty. The path of a socket may have only 107 bytes. */
-export function ingressSocket(socket: string, entrance: string): string {
-  if (entrance === '') return socket
-  return `${socket}.${createHash('sha256').update(entrance).digest('base64url').slice(0, 6)}`
+export function ingressSocket(socket: string, ingress: string): string {
+  if (ingress === '') return socket
+  return `${socket}.${createHash('sha256').update(ingress).digest('base64url').slice(0, 6)}`
 }

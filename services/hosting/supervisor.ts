@@ -67,7 +67,7 @@ export class Supervisor {
   readonly #containers: Containers
   readonly #now: () => number
   #owner: Owner | undefined
-  #entrance = new AppIngressHealth()
+  #ingress = new AppIngressHealth()
   #isProbing = false
   /** Time since which the port has been closed, also across crashes of its program. */
   #closedAt: number | undefined
@@ -114,7 +114,7 @@ export class Supervisor {
       this.#all.every(
         one => one.isStopped || one.isCompleted || isUp(one) || (hasFailed(one) && this.#isOptional(one)),
       ) &&
-      (this.state() === 'stopped' || (this.state() === 'running' && this.#entrance.hasAnswered))
+      (this.state() === 'stopped' || (this.state() === 'running' && this.#ingress.hasAnswered))
     if (this.#bugs.length > 0) throw this.#bugs.splice(0)[0]
   }
 
@@ -139,7 +139,7 @@ export class Supervisor {
       this.#healthPath = next.healthPath
       this.#minutesToOpen = minutesToOpen(next.services)
       // The version may name another port of a program that goes on.
-      this.#entrance = Object.assign(new AppIngressHealth(), { isAnswering: this.#entrance.isAnswering })
+      this.#ingress = Object.assign(new AppIngressHealth(), { isAnswering: this.#ingress.isAnswering })
       this.#closedAt = undefined
     } finally {
       this.#isPaused = false
@@ -161,14 +161,14 @@ export class Supervisor {
 
   /** The state is that of the ingress alone. Visitors wait while it is `starting`. */
   state(): 'starting' | 'running' | 'failing' | 'stopped' {
-    const entrances = this.#entrances
-    if (this.#isOpen && this.#entrance.isAnswering) return 'running'
-    if (entrances.some(({ isStopped }) => isStopped)) return 'stopped'
+    const ingresses = this.#ingresses
+    if (this.#isOpen && this.#ingress.isAnswering) return 'running'
+    if (ingresses.some(({ isStopped }) => isStopped)) return 'stopped'
     const isDown = (one: Program): boolean =>
       one.phase === 'exited' ||
       (one.phase === 'restarting' && one.quickExits > awaitedExitsMax) ||
       this.#failedDependencyOf(one) !== undefined
-    return this.#entrance.silentAt !== undefined || entrances.every(isDown) ? 'failing' : 'starting'
+    return this.#ingress.silentAt !== undefined || ingresses.every(isDown) ? 'failing' : 'starting'
   }
 
   services(): ServiceState[] {
@@ -183,8 +183,8 @@ export class Supervisor {
     const problems = this.services().flatMap(({ name, problem }) =>
       problem ? `the service ${name} ${problem}` : [],
     )
-    if (this.#entrance.silentAt !== undefined) problems.push('it does not answer its health check')
-    else if (this.#isOpen && !this.#entrance.isAnswering && this.#isSettled)
+    if (this.#ingress.silentAt !== undefined) problems.push('it does not answer its health check')
+    else if (this.#isOpen && !this.#ingress.isAnswering && this.#isSettled)
       problems.push('its port for visitors does not answer yet')
     return problems.join('; ')
   }
@@ -202,7 +202,7 @@ export class Supervisor {
         'it must listen on 0.0.0.0, and a slower start needs a healthcheck with a start_period'
       )
     const isOver =
-      this.#entrance.silentAt !== undefined || this.#entrances.every(one => one.phase === 'exited')
+      this.#ingress.silentAt !== undefined || this.#ingresses.every(one => one.phase === 'exited')
     return isOver ? this.problem() || 'the service for visitors has exited' : ''
   }
 
@@ -215,23 +215,23 @@ export class Supervisor {
     return [...this.#programs.values()]
   }
 
-  get #entrances(): Program[] {
+  get #ingresses(): Program[] {
     return this.#all.filter(({ service }) => service.isEntrance)
   }
 
   /** A new program gets visitors once its own health check has a result. */
   get #isOpen(): boolean {
-    return this.#entrances.some(one => one.isRunning && (one.isAdopted || one.health?.state !== 'starting'))
+    return this.#ingresses.some(one => one.isRunning && (one.isAdopted || one.health?.state !== 'starting'))
   }
 
   get #isSettled(): boolean {
-    return this.#entrances.every(({ startedAt }) => this.#now() >= startedAt + settleMs)
+    return this.#ingresses.every(({ startedAt }) => this.#now() >= startedAt + settleMs)
   }
 
   #problemOf(program: Program): string | undefined {
     const { isStopped, isCompleted } = program
     if (isStopped || program.mustEnd !== undefined) return undefined
-    if (isCompleted && !this.#entrances.every(one => one === program)) return undefined
+    if (isCompleted && !this.#ingresses.every(one => one === program)) return undefined
     const awaited = this.#failedDependencyOf(program)
     if (awaited !== undefined) return `waits for ${awaited.service}`
     return program.hasEnded || hasFailed(program) ? failureOf(program) : undefined
@@ -368,8 +368,8 @@ export class Supervisor {
   /** While another ingress runs, visitors go on until the next check fails. */
   #resetIngress(changed: Program): void {
     const isAnswering =
-      this.#entrance.isAnswering && this.#entrances.some(one => one !== changed && one.isRunning)
-    this.#entrance = Object.assign(new AppIngressHealth(), { isAnswering })
+      this.#ingress.isAnswering && this.#ingresses.some(one => one !== changed && one.isRunning)
+    this.#ingress = Object.assign(new AppIngressHealth(), { isAnswering })
   }
 
   #watch(program: Program): void {
@@ -396,20 +396,20 @@ export class Supervisor {
   }
 
   #watchIngress(): void {
-    const entrance = this.#entrance
+    const ingress = this.#ingress
     const askedAt = this.#now()
-    if (entrance.hasAnswered && askedAt >= (entrance.silentAt ?? askedAt) + silentMs) {
+    if (ingress.hasAnswered && askedAt >= (ingress.silentAt ?? askedAt) + silentMs) {
       const ending: Ending = { cause: 'check', what: `was restarted, because its health path failed` }
-      for (const program of this.#entrances) if (program.isRunning) program.renew(ending)
+      for (const program of this.#ingresses) if (program.isRunning) program.renew(ending)
     }
-    if (this.#isProbing || !this.#isOpen || (entrance.hasAnswered && this.#healthPath === '')) return
+    if (this.#isProbing || !this.#isOpen || (ingress.hasAnswered && this.#healthPath === '')) return
     this.#isProbing = true
     void this.#orFailed<Probe>(this.#containers.probe(this.#healthPath), 'closed').then(probe => {
       this.#isProbing = false
       this.answerMs = this.#healthPath === '' ? 0 : this.#now() - askedAt
-      if (probe !== 'well' && !entrance.hasAnswered) entrance.isAnswering = false
-      entrance.add(probe, this.#now())
-      if (entrance === this.#entrance)
+      if (probe !== 'well' && !ingress.hasAnswered) ingress.isAnswering = false
+      ingress.add(probe, this.#now())
+      if (ingress === this.#ingress)
         this.#closedAt = probe === 'closed' ? (this.#closedAt ?? askedAt) : undefined
     })
   }

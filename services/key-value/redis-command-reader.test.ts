@@ -19,7 +19,7 @@ function readAll(chunks: readonly string[], given = limits): (string[] | string)
     reader.push(Buffer.from(chunk, 'latin1'))
     for (let next = reader.next(given); next !== undefined; next = reader.next(given)) {
       if ('error' in next) return [...found, next.error]
-      found.push(next.words.map(word => word.toString('latin1')))
+      found.push(next.args.map(word => word.toString('latin1')))
     }
   }
   return found

@@ -15,7 +15,7 @@ export interface CommandLimits {
 
 /** `bytes` is what the command has reserved. After an error, the connection cannot be read further. */
 export type ReadCommand =
-  | { readonly words: readonly Buffer[]; readonly bytes: number }
+  | { readonly args: readonly Buffer[]; readonly bytes: number }
   | { readonly error: string }
 
 const lineBytesMax = 64 * 1024
@@ -32,7 +32,7 @@ export class CommandReader {
   #end = 0
   #searched = 0
   /** Arguments of the current command so far. The fields below track how many remain, and the next one's length. */
-  #words: Buffer[] = []
+  #args: Buffer[] = []
   #bytes = 0
   #missing = 0
   #length: number | undefined
@@ -70,14 +70,14 @@ export class CommandReader {
       const length = this.#length
       if (length === undefined) return refusal
       if (this.#end - this.#start < length + 2) return undefined
-      const word = this.#buffer.subarray(this.#start, this.#start + length)
+      const arg = this.#buffer.subarray(this.#start, this.#start + length)
       // The copy keeps a stored value from retaining the whole buffer.
-      this.#words.push(limits.isTransient ? word : Buffer.from(word))
+      this.#args.push(limits.isTransient ? arg : Buffer.from(arg))
       this.#start += length + 2
       this.#length = undefined
     }
-    const command = { words: this.#words, bytes: this.#bytes }
-    this.#words = []
+    const command = { args: this.#args, bytes: this.#bytes }
+    this.#args = []
     this.#bytes = 0
     return command
   }
@@ -96,7 +96,7 @@ export class CommandReader {
     const length = this.#takeNumber(end)
     if (length === undefined || length < 0 || length > limits.argumentBytesMax)
       return { error: 'invalid bulk length' }
-    const number = this.#words.length
+    const number = this.#args.length
     if (this.#bytes - number * argumentOverheadBytes + length > limits.commandBytesMax)
       return { error: `argument ${number} makes the command larger than ${limits.commandBytesMax} bytes` }
     if (!limits.reserve(length + argumentOverheadBytes))
@@ -115,7 +115,7 @@ export class CommandReader {
     if (texts.length > limits.argumentsMax || !limits.reserve(bytes))
       return { error: 'too big inline request' }
     this.#start = end + 1
-    return { words: texts.map(text => Buffer.from(text, 'latin1')), bytes }
+    return { args: texts.map(text => Buffer.from(text, 'latin1')), bytes }
   }
 
   /** Returns the position of the next line feed, or -1. */

@@ -2,11 +2,11 @@
 //
 // A client gets three addresses and connects to one of them at random. The edge measures the round trip of the
 // handshake, which queues can extend. The coordinates of the edges tell which others are worth a try
-// (resolver/selection/trial-edges.ts).
+// (resolver/selection/edges-to-try.ts).
 
 import { integerBelow, type Random } from '../../base/random.ts'
 import { distanceMs, type Point } from '../../overlay/coordinates/coordinate.ts'
-import { edgesToTry } from '../../resolver/selection/trial-edges.ts'
+import { edgesToTry } from '../../resolver/selection/edges-to-try.ts'
 import { settledPoints } from '../coordinates/coordinate-world.ts'
 import { jitter } from '../coordinates/jitter.ts'
 import type { Matrix } from '../coordinates/matrix.ts'

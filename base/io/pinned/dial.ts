@@ -144,10 +144,10 @@ function isIntercepted({ cause }: Error): boolean {
 
 /** Returns the key that answers at an address, for which nobody has vouched yet. An edge of 0.4.0 shows none. */
 export async function keyAt(
-  place: EdgeAddress,
+  server: EdgeAddress,
   signal = AbortSignal.timeout(5000),
 ): Promise<string | undefined> {
-  const socket = await dialEdge({ ...place, peerKey: undefined }, signal).catch(() => undefined)
+  const socket = await dialEdge({ ...server, peerKey: undefined }, signal).catch(() => undefined)
   const key = socket && remoteKeyOf(socket)
   socket?.destroy()
   return key
@@ -193,15 +193,15 @@ async function dialPort(
     socket?.destroy()
     if (signal.aborted) throw new Error('the handshake timed out')
     const tcp = await open()
-    const place = { address: host ?? address, httpPort: port }
+    const server = { address: host ?? address, httpPort: port }
     try {
       // The outer layer protects nothing, so any certificate will do.
       const outer =
         port === edge.httpPort ? tcp : await startTls(tcp, { ...named, rejectUnauthorized: false }, signal)
-      const url = edgeOrigin(place) + transportApi.pinned.path
+      const url = edgeOrigin(server) + transportApi.pinned.path
       socket = await startTls(await upgrade(outer, url, { upgrade: pinnedProtocol }, signal), options, signal)
     } catch (cause) {
-      throw new Error(unprovenText(place, proxyFor(reached.address, reached.httpPort), cause as Error), {
+      throw new Error(unprovenText(server, proxyFor(reached.address, reached.httpPort), cause as Error), {
         cause,
       })
     }

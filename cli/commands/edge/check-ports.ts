@@ -58,10 +58,11 @@ export async function checkPorts(
   }
   const unforwarded = await checkForwarding(settings).catch(asFault)
   if (unforwarded !== undefined && !isFault(unforwarded)) return [unforwarded]
-  const trial = unforwarded ?? (await openProbeListeners(listenAddresses(settings), tcp, dns).catch(asFault))
-  if (isFault(trial, 'net/port-taken')) return [await explainTakenPort(trial, settings)]
-  if (isFault(trial)) return [failed('ports', trial.message, trial.hint)]
-  await using _ = trial
+  const listeners =
+    unforwarded ?? (await openProbeListeners(listenAddresses(settings), tcp, dns).catch(asFault))
+  if (isFault(listeners, 'net/port-taken')) return [await explainTakenPort(listeners, settings)]
+  if (isFault(listeners)) return [failed('ports', listeners.message, listeners.hint)]
+  await using _ = listeners
   const all = [dns, ...tcp].join(', ')
   const local = ok('ports', `${all} are free`)
   if (others.length === 0)

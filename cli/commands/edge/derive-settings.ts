@@ -75,7 +75,7 @@ export interface DerivedSettings {
 }
 
 export const lastChoiceName = 'chosen-addresses.json'
-const twinMs = 2000
+const duplicateMs = 2000
 
 /** Reads the folder of a server that has joined. Fault config/unreadable if it has lost its identity. */
 export async function memberIn(data: string): Promise<ServerState['member']> {
@@ -188,7 +188,7 @@ function usualSettings(data: string, given: Partial<Settings>, network: Surround
 
 /** Prevents a cloned disk or a test restore from replacing an edge that is still running. */
 async function requireGone(old: ChainPeer, settings: Settings): Promise<void> {
-  const limits = { timeoutMs: twinMs, signal: AbortSignal.timeout(twinMs) }
+  const limits = { timeoutMs: duplicateMs, signal: AbortSignal.timeout(duplicateMs) }
   if ((await askEdge(old, 'eth_chainId', [], limits).catch(withoutFault)) === undefined) return
   throw new Fault('input/invalid', `this edge still runs at ${old.address}`, {
     meaning: 'Two machines with one key would keep replacing each other. Nothing was changed.',

@@ -51,12 +51,12 @@ export async function edgeJoin(
   if (privateNetworks !== undefined && derived.settings['origin.privateNetworks'] === privateNetworks)
     server.terminal.line(`\n  As on the inviting server, origin.privateNetworks is ${privateNetworks}.`)
   const prepared = await server.prepare(derived, edges)
-  const place = joined === undefined ? await takenAddress(prepared.settings, edges) : undefined
-  if (place !== undefined) await confirmReplacing(place, options.yes === true)
+  const taken = joined === undefined ? await takenAddress(prepared.settings, edges) : undefined
+  if (taken !== undefined) await confirmReplacing(taken, options.yes === true)
   const member =
     network &&
     (await server.terminal.step(`this server is a member of ${addresses.suffix}`, () =>
-      network.join(server.keyFile, 'edge', { usual: options.as ?? hostname().slice(0, 60) }, place),
+      network.join(server.keyFile, 'edge', { usual: options.as ?? hostname().slice(0, 60) }, taken),
     ))
   // Another server may join at the same time, so the count is taken afterwards.
   if (

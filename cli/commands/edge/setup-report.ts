@@ -38,7 +38,7 @@ interface Outcome extends DerivedSettings {
 
 /** Other edges notice a new one within seconds, and check its ports within a minute. */
 const servingMs = 180_000
-const trialMs = 60_000
+const selfTestMs = 60_000
 
 /** Resolves when DNS names the edge, and the registry has its present addresses. Fault net/unreachable. */
 export async function awaitServing(settings: Settings, peerKey: string, isService: boolean): Promise<void> {
@@ -56,7 +56,7 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
   if (serving !== undefined) {
     const tried = serving.sandbox
       ? serving
-      : await poll({ withinMs: trialMs, pauseMs: 500 }, async () => {
+      : await poll({ withinMs: selfTestMs, pauseMs: 500 }, async () => {
           const latest = await callEdge(own, edgeApi.status).catch(withoutFault)
           return latest?.sandbox && latest
         })

@@ -45,12 +45,12 @@ export async function confirmReplacing({ address }: ServerAddress, yes: boolean)
 }
 
 export function staleRegistrationText({ name, account, isRemoved, endedKeys }: StaleRegistration): string {
-  const ghost = `${name}, the earlier edge of this server,`
+  const stale = `${name}, the earlier edge of this server,`
   if (!isRemoved)
-    return `${ghost} is still a member. Run \`sudo inxt network remove ${account}\` on the sequencer`
+    return `${stale} is still a member. Run \`sudo inxt network remove ${account}\` on the sequencer`
   const keys = endedKeys.length === 0 ? '' : ` (${endedKeys.join(', ')})`
   return (
-    `${ghost} is removed. The invitations that it made or used have been revoked, and so have its ` +
+    `${stale} is removed. The invitations that it made or used have been revoked, and so have its ` +
     `keys${keys}. Data stored only there is lost, and \`inxt status\` lists such sites`
   )
 }

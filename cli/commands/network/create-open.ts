@@ -31,7 +31,7 @@ const supplyInxt = 50_000_000
 export async function createOpenNetwork(options: OpenOptions): Promise<void> {
   const suffix = requireSuffix(options.domain)
   const [chainId, { name: chain, publicRpc }] = chainNamed(options.chain)
-  const founder = await founderOf(options.wallet ?? defaultWalletFile())
+  const creator = await creatorOf(options.wallet ?? defaultWalletFile())
   const rpc = options.rpc ?? publicRpc!
   const sharedRpc = options.publicRpc ?? publicRpc!
   await requireChain(rpc, chainId, chain!)
@@ -42,9 +42,9 @@ export async function createOpenNetwork(options: OpenOptions): Promise<void> {
     suffix,
     out: join(settingsFolder(), 'deployments', suffix),
     supply: supplyInxt,
-    holder: founder,
-    governor: founder,
-    treasury: founder,
+    holder: creator,
+    governor: creator,
+    treasury: creator,
     replace: false,
   })
   const { name } = await addNetwork(profile, { rpc })
@@ -73,7 +73,7 @@ function chainNamed(name: string | undefined): (typeof publicChains)[number] {
   })
 }
 
-async function founderOf(file: string): Promise<string> {
+async function creatorOf(file: string): Promise<string> {
   const isThere = existsSync(file)
   const address = isThere ? await readWalletAddress(file) : undefined
   if (address !== undefined) return address

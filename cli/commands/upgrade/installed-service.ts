@@ -34,12 +34,12 @@ export async function findService(): Promise<InstalledService | undefined> {
 /** Reverses `unitText`. Fault edge/not-upgraded for any other command, whose options an upgrade would drop. */
 export function parseService(unit: string, dropIns: string): InstalledService {
   const line = (/^ExecStart=(.*)$/m.exec(unit)?.[1] ?? '').replaceAll(/([$%])\1/g, '$1')
-  const words = [...line.matchAll(/"((?:\\.|[^"\\])*)"|\S+/g)].map(
-    ([word, inQuotes]) => inQuotes?.replaceAll(/\\(.)/g, '$1') ?? word,
+  const args = [...line.matchAll(/"((?:\\.|[^"\\])*)"|\S+/g)].map(
+    ([arg, inQuotes]) => inQuotes?.replaceAll(/\\(.)/g, '$1') ?? arg,
   )
-  const [command, first, data = '', second, config = ''] = words.splice(-5)
+  const [command, first, data = '', second, config = ''] = args.splice(-5)
   const isUsual = `${command} ${first} ${second}` === 'edge --data --config' && config.startsWith('/')
-  if (isUsual && !/^\s*ExecStart\s*=/m.test(dropIns)) return { program: words, data, config, dropIns }
+  if (isUsual && !/^\s*ExecStart\s*=/m.test(dropIns)) return { program: args, data, config, dropIns }
   throw new Fault('edge/not-upgraded', `the service ${edgeUnit} is masked, or has an ExecStart of its own`, {
     hint: `See \`systemctl cat ${edgeUnit}\`. Use the shipped ExecStart, and move other options to the settings.`,
   })

@@ -12,11 +12,11 @@ import { dialogWith } from '../page-dialog.ts'
 import { runOperation } from '../run-operation.ts'
 import { type CommandCall, serverCommands, siteCommands } from './command-table.ts'
 
-const word = text(65_535)
+const arg = text(65_535)
 const requestSchema = v.object({
   command: text(40),
-  arguments: v.optional(v.array(word), []),
-  options: v.optional(v.record(text(40), v.union([v.boolean(), word, listOf(word)])), {}),
+  arguments: v.optional(v.array(arg), []),
+  options: v.optional(v.record(text(40), v.union([v.boolean(), arg, listOf(arg)])), {}),
   input: v.optional(v.string(), ''),
   server: v.optional(v.string()),
 })
@@ -29,13 +29,12 @@ const refused = (what: string): Fault =>
 /** Faults: input/invalid, and those of the operations. */
 export async function runCommand(context: ActionContext, fields: Fields): Promise<unknown> {
   const request = parse(requestSchema, fields, 'input/invalid', 'the request')
-  const { command, arguments: words, server } = request
+  const { command, arguments: args, server } = request
   const table = server === undefined ? siteCommands : serverCommands
   if (!Object.hasOwn(table, command)) throw refused(`The dashboard cannot run ${JSON.stringify(command)}.`)
   const [count, allowed, adapt] = table[command]!
   const [min, max] = typeof count === 'number' ? [count, count] : count
-  if (words.length < min || words.length > max)
-    throw refused(`Wrong number of arguments for inxt ${command}.`)
+  if (args.length < min || args.length > max) throw refused(`Wrong number of arguments for inxt ${command}.`)
   const options = Object.fromEntries(Object.entries(request.options).filter(([, value]) => value !== false))
   for (const [name, value] of Object.entries(options))
     if (name.includes('=') || !(allowed.includes(name) || allowed.includes(`${name}=${value}`)))
@@ -48,7 +47,7 @@ export async function runCommand(context: ActionContext, fields: Fields): Promis
       throw new Fault('input/declined', 'Nothing was changed.')
   }
   const { network } = context
-  return adapt({ options, input: request.input, network, run: run as CommandCall['run'], confirm }, ...words)
+  return adapt({ options, input: request.input, network, run: run as CommandCall['run'], confirm }, ...args)
 }
 
 /** Turns warnings, logs and questions into the lines of text that callers of this route expect. */

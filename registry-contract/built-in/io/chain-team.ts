@@ -13,7 +13,7 @@ export class ChainTeam {
   readonly #rules: ChainRules
   readonly #evm: Evm
   readonly #database: StateDatabase
-  #founder: TeamEvent | undefined
+  #creator: TeamEvent | undefined
   /** Events up to the block `#hash`. */
   #events: TeamEvent[] = []
   #hash: string | undefined
@@ -27,7 +27,7 @@ export class ChainTeam {
 
   /** Returns the events after the block with the hash `known`, or all if that was replaced, up to the block `to`. */
   async eventsAfter(known: string | undefined, to: number): Promise<TeamEvents> {
-    await this.#readFounder()
+    await this.#readCreator()
     this.#update()
     const from = this.#after(known)
     const first = this.#events.findLastIndex(({ block }) => block < from) + 1
@@ -37,7 +37,7 @@ export class ChainTeam {
 
   /** Works like `admitCall`, after the last block. */
   async actorOf(call: MessageCall): Promise<string | undefined> {
-    await this.#readFounder()
+    await this.#readCreator()
     this.#update()
     const sequencer = this.#database.header(this.#database.height())!.miner
     return admitCall({ ...this.#rules, team: this.#team, sequencer, now: Date.now() }, call)
@@ -55,7 +55,7 @@ export class ChainTeam {
     const calls = database.transactionsTo([this.#rules.members, teamAddress], from, to)
     const logs = database.logs({ from, to, addresses: [], topics: [teamTopics] }, Number.MAX_SAFE_INTEGER)
     const events = teamEventsOf(this.#rules.chainId, calls, logs, hash => database.transaction(hash)!.from)
-    for (const event of from === 0 && this.#founder ? [this.#founder, ...events] : events) {
+    for (const event of from === 0 && this.#creator ? [this.#creator, ...events] : events) {
       const dated = { ...event, at: 1000 * Number(database.header(event.block)!.timestamp) }
       this.#events.push(dated)
       this.#team.apply(dated)
@@ -64,13 +64,13 @@ export class ChainTeam {
   }
 
   /** The constructor of Members adds the first member, so no call names it. */
-  async #readFounder(): Promise<void> {
-    const header = this.#founder === undefined && this.#database.header(0)
+  async #readCreator(): Promise<void> {
+    const header = this.#creator === undefined && this.#database.header(0)
     if (!header) return
     const call = { from: header.miner, to: this.#rules.members, data: selector('members()') }
     const { data } = await this.#evm.call(new Nodes(this.#database.node), header, call)
     const member = tailAt(tailAt(data.slice(2), 0).slice(64), 0)
-    this.#founder = {
+    this.#creator = {
       block: 0,
       kind: 'joined',
       account: addressAt(member, 0),

@@ -111,7 +111,7 @@ export async function createChain(newChain: NewChain): Promise<Addresses> {
   }
 }
 
-async function planContracts({ suffix, name: founder }: NewChain, from: string) {
+async function planContracts({ suffix, name: creator }: NewChain, from: string) {
   const artifacts = await compileContracts()
   const encode = (types: readonly string[], values: readonly unknown[]): string =>
     AbiCoder.defaultAbiCoder().encode(types, values).slice(2)
@@ -122,7 +122,7 @@ async function planContracts({ suffix, name: founder }: NewChain, from: string) 
     creationOf(name, at) {
       if (name === 'Members') {
         const open = [at.NameRegistry, at.NameResolver, at.NameRegistrar, at.DomainClaims, at.EdgeRegistry]
-        const values = [at.InxtToken, at.NameRegistry, at.EdgeRegistry, open, founder]
+        const values = [at.InxtToken, at.NameRegistry, at.EdgeRegistry, open, creator]
         return (
           artifacts.Members.bytecode +
           encode(['address', 'address', 'address', 'address[]', 'string'], values)

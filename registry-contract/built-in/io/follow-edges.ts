@@ -53,12 +53,12 @@ export async function followEdges(following: Following): Promise<string | undefi
   if (last?.hasWaited && isFresh(last)) return last.urls
   let survey = await new Survey(following).run()
   if (survey.views.length === 0) return undefined
-  let chosen = chooseView(survey.views, survey.witnesses)
+  let chosen = chooseView(survey.views, survey.untrusted)
   if (chosen === undefined) {
     await delay(blockMs)
     survey = await new Survey(following, survey).run()
-    chosen = chooseView(survey.views, survey.witnesses)
-    if (chosen === undefined) throw disagreement(following.suffix, survey.views, survey.witnesses)
+    chosen = chooseView(survey.views, survey.untrusted)
+    if (chosen === undefined) throw disagreement(following.suffix, survey.views, survey.untrusted)
   }
   const urls = edgeUrls(distinctPeers([chosen.edge, ...chosen.edges]))
   const result = { at: Date.now(), urls, hasWaited: survey.hasWaited }
@@ -83,7 +83,7 @@ const isFresh = ({ at }: Result): boolean => Math.abs(Date.now() - at) < reuseMs
 
 interface Answers {
   readonly views: readonly EdgeView[]
-  readonly witnesses: readonly EdgeView[]
+  readonly untrusted: readonly EdgeView[]
   /** Whether an edge or DNS was still silent at the end. */
   readonly hasWaited: boolean
 }
@@ -121,9 +121,9 @@ class Survey {
     this.#over.abort()
     const isSilent = ({ edge }: EdgeView): boolean => !this.#hasAnswered(edge)
     const views = [...this.#trustedViews(), ...(this.#earlier?.views.filter(isSilent) ?? [])]
-    const strangers = this.#views.filter(view => !this.#trusted.has(view.edge.peerKey) && isRegistered(view))
-    const witnesses = [...strangers, ...(this.#earlier?.witnesses.filter(isSilent) ?? [])]
-    return { views, witnesses, hasWaited }
+    const justFound = this.#views.filter(view => !this.#trusted.has(view.edge.peerKey) && isRegistered(view))
+    const untrusted = [...justFound, ...(this.#earlier?.untrusted.filter(isSilent) ?? [])]
+    return { views, untrusted, hasWaited }
   }
 
   #start(work: () => Promise<void>): void {
@@ -135,12 +135,12 @@ class Survey {
 
   async #askDns(): Promise<void> {
     const { signal } = this.#over
-    const isKnown = (place: ServerAddress): boolean =>
-      this.#following.known.some(edge => isSameAddress(edge, place))
-    for (const place of await addressesInDns(this.#following, signal)) {
-      if (isKnown(place) || signal.aborted) continue
+    const isKnown = (server: ServerAddress): boolean =>
+      this.#following.known.some(edge => isSameAddress(edge, server))
+    for (const server of await addressesInDns(this.#following, signal)) {
+      if (isKnown(server) || signal.aborted) continue
       this.#start(async () => {
-        const { peer, addresses } = await greet(place, signal)
+        const { peer, addresses } = await greet(server, signal)
         const { chainId = addresses.chainId } = this.#following
         if (addresses.chainId === chainId) this.#ask(peer)
       })

@@ -40,7 +40,7 @@ export interface LedgerOptions extends ChainRules {
 }
 
 /** Result of a dry run: refused, already in a block, or the edges that would be registered afterwards. */
-export type Trial =
+export type DryRun =
   | { readonly refusal: RpcRefusal }
   | { readonly hash: string; readonly block: number }
   | { readonly hash: string; readonly edges: readonly ChainEdge[]; readonly content?: NewContent }
@@ -140,7 +140,7 @@ export class Ledger {
   }
 
   /** Executes a transaction without storing it. Throws Fault access/denied for that of a non-member. */
-  async attempt(transaction: string): Promise<Trial> {
+  async attempt(transaction: string): Promise<DryRun> {
     const hash = `0x${toHex(keccak_256(fromHex(transaction)!))}`
     const mined = this.#database.transaction(hash)
     if (mined !== undefined) return { hash, block: mined.number }

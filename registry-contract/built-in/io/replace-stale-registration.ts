@@ -11,7 +11,7 @@ import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
 import type { Wallet } from '../../io/wallet/wallet.ts'
 import { isJoinOfEdge, staleKeyIn } from '../team-calls.ts'
 import type { ChainCopy } from './chain-copy.ts'
-import type { Trial } from './ledger.ts'
+import type { DryRun } from './ledger.ts'
 import { Members } from './members.ts'
 import type { Replica } from './replica.ts'
 
@@ -27,11 +27,11 @@ interface Parts {
 export async function replaceStaleRegistration(
   parts: Parts,
   transaction: string,
-  trial: Trial,
+  dryRun: DryRun,
 ): Promise<RpcAnswer | undefined> {
   const { copy, replica, addresses } = parts
   // Anybody can send a confirmed transaction again.
-  if ('refusal' in trial || ('block' in trial && trial.block <= copy.confirmed.number)) return undefined
+  if ('refusal' in dryRun || ('block' in dryRun && dryRun.block <= copy.confirmed.number)) return undefined
   const { to, data } = Transaction.from(transaction)
   const stale = copy.confirmed.edges.find(({ peerKey }) => peerKey === staleKeyIn(data))
   if (stale === undefined || to?.toLowerCase() !== addresses.builtIn!.members || !isJoinOfEdge(data))
@@ -46,8 +46,8 @@ export async function replaceStaleRegistration(
   if (!copy.isSequencer || replica.obstacle() !== undefined) await replica.takeOver([stale.address])
   const hasWitness = copy.witnesses().some(({ peerKey }) => peerKey !== stale.peerKey)
   const answer = await (hasWitness
-    ? replica.send(transaction, trial, false)
-    : replica.add(transaction, trial))
+    ? replica.send(transaction, dryRun, false)
+    : replica.add(transaction, dryRun))
   if ('result' in answer) await new Members(wallet, addresses).remove(wallet, stale.account)
   return answer
 }

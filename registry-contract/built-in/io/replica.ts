@@ -19,7 +19,7 @@ import type { ChainCopy } from './chain-copy.ts'
 import { type Comparison, compareCopies } from './compare-copies.ts'
 import { diskHint, Exchange, type ExchangeOptions } from './exchange.ts'
 import { beginTerm, contested, isSuccessor } from './failover.ts'
-import type { LedgerCalls, Trial } from './ledger.ts'
+import type { DryRun, LedgerCalls } from './ledger.ts'
 import { planRepair, type RepairPlan, repair } from './repair.ts'
 import { compareWithUnknown } from './unknown-edges.ts'
 
@@ -180,17 +180,17 @@ export class Replica {
   }
 
   /**
-   * Resolves when the transaction is confirmed and this edge shows it. `trial` is its result on this edge. Throws Fault
-   * chain/unreachable while changes wait, and access/denied.
+   * Resolves when the transaction is confirmed and this edge shows it. `dryRun` is its result on this edge. Throws
+   * Fault chain/unreachable while changes wait, and access/denied.
    */
-  async send(transaction: string, trial: Trial, mayForward: boolean): Promise<RpcAnswer> {
-    if ('refusal' in trial) return trial
+  async send(transaction: string, dryRun: DryRun, mayForward: boolean): Promise<RpcAnswer> {
+    if ('refusal' in dryRun) return dryRun
     const copy = this.#copy
     // Anybody can send an old transaction again, which must cause no work at the sequencer.
-    if ('block' in trial && trial.block <= copy.confirmed.number && !copy.isTakenOver)
-      return { result: trial.hash }
+    if ('block' in dryRun && dryRun.block <= copy.confirmed.number && !copy.isTakenOver)
+      return { result: dryRun.hash }
     // Edges that are gone must be removable although nobody else could confirm that.
-    const isRemoval = 'edges' in trial && trial.edges.length < copy.tip.edges.length
+    const isRemoval = 'edges' in dryRun && dryRun.edges.length < copy.tip.edges.length
     const isPossible = (): boolean =>
       this.#ownObstacle() === undefined || (isRemoval && copy.isSequencer && this.#doubt() === undefined)
     await this.#until(() => !this.#isSearching(), 2 * this.#times.answerMs)
@@ -199,7 +199,7 @@ export class Replica {
     if (!copy.isSequencer && mayForward) return this.#forward(transaction)
     if (!copy.isSequencer) throw this.#refusal('Nothing was changed')
     const { term } = copy
-    const sealed = 'block' in trial ? trial.block : await this.#seal([transaction])
+    const sealed = 'block' in dryRun ? dryRun.block : await this.#seal([transaction])
     if (sealed === undefined) throw this.#refusal('Nothing was changed')
     if (typeof sealed === 'object') return sealed
     const isSameTerm = (): boolean => compareTerms(copy.term, term) === 0
@@ -210,16 +210,16 @@ export class Replica {
       (!isRemoval && this.#ownObstacle() !== undefined) ||
       this.#isAlone()
     await this.#until(() => isConfirmed() || isHopeless(), 3 * this.#times.patienceMs)
-    if (isConfirmed()) return { result: trial.hash }
+    if (isConfirmed()) return { result: dryRun.hash }
     throw this.#refusal(unconfirmed)
   }
 
   /** Adds a transaction without waiting for a witness. It takes effect with the next confirmed block. */
-  async add(transaction: string, trial: Exclude<Trial, { refusal: unknown }>): Promise<RpcAnswer> {
+  async add(transaction: string, dryRun: Exclude<DryRun, { refusal: unknown }>): Promise<RpcAnswer> {
     if (!this.#copy.isSequencer || this.#doubt() !== undefined) throw this.#refusal('Nothing was changed')
-    const sealed = 'block' in trial ? trial.block : await this.#seal([transaction])
+    const sealed = 'block' in dryRun ? dryRun.block : await this.#seal([transaction])
     if (sealed === undefined) throw this.#refusal('Nothing was changed')
-    return typeof sealed === 'object' ? sealed : { result: trial.hash }
+    return typeof sealed === 'object' ? sealed : { result: dryRun.hash }
   }
 
   /** Asks an edge now. Returns whether it answers with its key, or still sends requests. */

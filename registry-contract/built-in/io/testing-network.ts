@@ -138,12 +138,12 @@ export class TestEdge implements ChainPeer {
   }
 
   async #send(transaction: string, mayForward: boolean): Promise<RpcAnswer> {
-    const trial = await this.ledger.attempt(transaction)
+    const dryRun = await this.ledger.attempt(transaction)
     const { copy, replica } = this
     const parts = { copy, replica, addresses: this.#network.addresses, openWallet: () => this.wallet() }
     return (
-      (await replaceStaleRegistration(parts, transaction, trial)) ??
-      replica.send(transaction, trial, mayForward)
+      (await replaceStaleRegistration(parts, transaction, dryRun)) ??
+      replica.send(transaction, dryRun, mayForward)
     )
   }
 

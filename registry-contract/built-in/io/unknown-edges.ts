@@ -18,14 +18,14 @@ interface Parts {
 }
 
 /** Takes the blocks that continue the own chain, offers the own ones, and notes the splits. */
-export async function compareWithUnknown(parts: Parts, places: readonly ServerAddress[]): Promise<void> {
-  const found = await Promise.all(places.map(place => compare(parts, place).catch(withoutFault)))
+export async function compareWithUnknown(parts: Parts, servers: readonly ServerAddress[]): Promise<void> {
+  const found = await Promise.all(servers.map(server => compare(parts, server).catch(withoutFault)))
   parts.exchange.noteUnknown(found.filter(other => other !== undefined))
 }
 
-async function compare(parts: Parts, place: ServerAddress): Promise<OtherChain | undefined> {
+async function compare(parts: Parts, server: ServerAddress): Promise<OtherChain | undefined> {
   const { copy, exchange, ledger, self } = parts
-  const { peer, terms, common, knowsSender } = await exchange.greet(place)
+  const { peer, terms, common, knowsSender } = await exchange.greet(server)
   const own = copy.tip.terms
   const shared = commonHeight(own, terms)
   if (peer.peerKey === self || shared < 0 || common?.number !== shared) return undefined

@@ -88,9 +88,9 @@ function ipv6Bytes(ipv6: string): string {
 }
 
 /** The struct `Endpoint` of EdgeRegistry.sol. */
-function endpointOf(place: EdgeAddress): unknown[] {
-  const ports = [place.dnsPort, place.httpPort, place.httpsPort ?? 0, place.overlayPort].map(requirePort)
-  return [ipv4Bytes(place.address), ipv6Bytes(place.ipv6 ?? ''), ...ports]
+function endpointOf(edge: EdgeAddress): unknown[] {
+  const ports = [edge.dnsPort, edge.httpPort, edge.httpsPort ?? 0, edge.overlayPort].map(requirePort)
+  return [ipv4Bytes(edge.address), ipv6Bytes(edge.ipv6 ?? ''), ...ports]
 }
 
 /** The signature of `owner` by the edge's key, at this second. */
@@ -106,8 +106,8 @@ export async function signOwner(
 }
 
 /** Registers the edge of a member of a private network. `members` is the address of that contract. */
-export function memberEdgeCall(members: string, place: EdgeAddress, proof: OwnerProof): Call {
-  const values = [requireKey(place.peerKey), endpointOf(place), [proof.signedAt, proof.signature]]
+export function memberEdgeCall(members: string, edge: EdgeAddress, proof: OwnerProof): Call {
+  const values = [requireKey(edge.peerKey), endpointOf(edge), [proof.signedAt, proof.signature]]
   return { to: members, data: new Interface(memberCalls).encodeFunctionData('registerEdge', values) }
 }
 
@@ -174,20 +174,20 @@ export function createEdgeTransactions({
     const least = await stakeMin()
     return stake > least ? stake : least
   }
-  const update = (place: EdgeAddress): Promise<Receipt> => {
-    const key = requireKey(place.peerKey)
-    const endpoint = endpointOf(place)
+  const update = (edge: EdgeAddress): Promise<Receipt> => {
+    const key = requireKey(edge.peerKey)
+    const endpoint = endpointOf(edge)
     const data = isFirst
       ? encode('update', key, wallet.address, endpoint)
       : encode('setEndpoint', key, owner, endpoint)
     return wallet.send({ to, data })
   }
   /** Creates an entry for a server that has a key of its own. The first deployment lacks this. */
-  const registerFor = async (place: EdgeAddress, operatorKey: string, proof: OwnerProof, stake = 0n) => {
+  const registerFor = async (edge: EdgeAddress, operatorKey: string, proof: OwnerProof, stake = 0n) => {
     const wanted = await wantedStake(stake)
-    const words = [requireKey(place.peerKey), operatorKey, wallet.address, endpointOf(place)]
+    const words = [requireKey(edge.peerKey), operatorKey, wallet.address, endpointOf(edge)]
     const call = encode('register', ...words, wanted, [proof.signedAt, proof.signature])
-    return payment.pay(spender, [call], async () => wanted, `register ${JSON.stringify(place)} for ${owner}`)
+    return payment.pay(spender, [call], async () => wanted, `register ${JSON.stringify(edge)} for ${owner}`)
   }
 
   return {
@@ -196,13 +196,13 @@ export function createEdgeTransactions({
     stakeMin,
     registerFor,
     /** Creates or updates the entry, with at least `stake` INXT wei (the default is the minimum of the contract). */
-    async registerEdge(place: EdgeAddress, sign: SignByEdge, stake = 0n): Promise<Receipt> {
-      const [wanted, state] = await Promise.all([wantedStake(stake), edgeState(place.peerKey)])
+    async registerEdge(edge: EdgeAddress, sign: SignByEdge, stake = 0n): Promise<Receipt> {
+      const [wanted, state] = await Promise.all([wantedStake(stake), edgeState(edge.peerKey)])
       if (owner !== wallet.address) {
-        if (state.owner !== undefined) return update(place)
+        if (state.owner !== undefined) return update(edge)
         if (addresses.builtIn !== undefined) {
           const proof = await signOwner(addresses, owner, Math.floor(realClock.now() / 1000), sign)
-          return wallet.send(memberEdgeCall(owner, place, proof))
+          return wallet.send(memberEdgeCall(owner, edge, proof))
         }
         throw new Fault('input/invalid', `${owner} has not registered this edge.`, {
           hint: `Run \`inxt edge authorize ${owner}\` here, and \`inxt edge register\` with the owner's wallet.`,
@@ -212,9 +212,9 @@ export function createEdgeTransactions({
       if (state.owner !== wallet.address) {
         if (!isFirst) {
           const signedAt = Math.max(await wallet.now(), Math.floor(realClock.now() / 1000))
-          return registerFor(place, wallet.address, await signOwner(addresses, owner, signedAt, sign), stake)
+          return registerFor(edge, wallet.address, await signOwner(addresses, owner, signedAt, sign), stake)
         }
-        const call = encode('register', requireKey(place.peerKey), wallet.address, endpointOf(place), wanted)
+        const call = encode('register', requireKey(edge.peerKey), wallet.address, endpointOf(edge), wanted)
         return payment.pay(spender, [call], async () => wanted)
       }
       requireStake(state)
@@ -223,9 +223,9 @@ export function createEdgeTransactions({
           hint: 'Stop the edge, or run `inxt edge leave --undo` and restart it.',
         })
       const missing = wanted - state.stake
-      const more = encode('addStake', place.peerKey, missing > 0n ? missing : 0n)
+      const more = encode('addStake', edge.peerKey, missing > 0n ? missing : 0n)
       if (missing > 0n) await payment.pay(spender, [more], async () => missing)
-      return update(place)
+      return update(edge)
     },
     calls: {
       /** Removes the edge from the list; the stake can be withdrawn after the unbonding term. */

@@ -137,7 +137,7 @@ export class ServerClient {
   /** Some load balancers deny a name that has capital letters. */
   async #checkDenial(call: Call, denial: Message): Promise<Message> {
     const now = realClock.now()
-    if (!call.known.takeTrial(now)) return denial
+    if (!call.known.takeProbe(now)) return denial
     const limitAt = Math.min(call.limitAt, now + this.#options.times.timeoutMs(call.question.server))
     const reply = await new Promise<Parameters<OnReply>[0]>(resolve =>
       this.#send({ ...call, limitAt }, lowerCaseForm, true, resolve),
@@ -149,8 +149,8 @@ export class ServerClient {
   async #retry(call: Call, isUsable: (reply: Message) => boolean): Promise<Message | undefined> {
     const { known } = call
     const before = known.form
-    await known.trial
-    const isTried = known.form === before && known.takeTrial(realClock.now())
+    await known.probe
+    const isTried = known.form === before && known.takeProbe(realClock.now())
     return this.#try(call, isTried ? udpForms : [known.form], isUsable)
   }
 
@@ -162,7 +162,7 @@ export class ServerClient {
   ): Promise<Message | undefined> {
     const { known, question } = call
     const all = forms.includes(tcpForm) ? forms : [...forms, tcpForm]
-    const isTrial = forms.length > 1
+    const isProbe = forms.length > 1
     const waitMs = this.#options.times.timeoutMs(question.server)
     const overAt = realClock.now() + waitMs
     const { promise, resolve } = Promise.withResolvers<Message | undefined>()
@@ -171,7 +171,7 @@ export class ServerClient {
     let open = all.length
     const settle = (): void => {
       const form = all.find(form => usable.has(form) && (form === fullForm || form.isTcp || !known.isProven))
-      if (form !== undefined && isTrial && !known.isProven) known.form = form
+      if (form !== undefined && isProbe && !known.isProven) known.form = form
       resolve(form && usable.get(form))
     }
     for (const form of all) {
@@ -185,7 +185,7 @@ export class ServerClient {
       })
     }
     const over = Promise.withResolvers<void>()
-    if (isTrial) known.trial = over.promise
+    if (isProbe) known.probe = over.promise
     const end = (): void => {
       if (usable.size === 0) call.onOverdue()
       over.resolve()
@@ -193,7 +193,7 @@ export class ServerClient {
     const timer = setTimeout(end, waitMs + 2 * jitterMs)
     // After a probe without success, the next one need not wait.
     void promise.then(() => {
-      if (usable.size > 0 && isTrial && !usable.has(fullForm)) return
+      if (usable.size > 0 && isProbe && !usable.has(fullForm)) return
       clearTimeout(timer)
       over.resolve()
     })

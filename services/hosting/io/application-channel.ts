@@ -47,11 +47,11 @@ export function acceptApplicationStreams(
   local: () => LocalApplications | undefined,
 ): Routes {
   const accept = (from: string, target: string): ((stream: Duplex) => void) => {
-    const { name, entrance } = splitTarget(target)
+    const { name, ingress } = splitTarget(target)
     const path = local()?.socketOf(name)
     if (path === undefined) throw new Fault('app/failed', `${name} is not running here`)
     return stream => {
-      const application = connectLocally(ingressSocket(path, entrance))
+      const application = connectLocally(ingressSocket(path, ingress))
       stream.pipe(application).pipe(stream)
       stream.on('data', () => local()?.visited(name, from)).on('close', () => application.destroy())
       application.on('error', () => stream.destroy())

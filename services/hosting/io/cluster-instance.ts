@@ -94,7 +94,7 @@ export class ClusterInstance implements Instance {
     const known = this.#clusterProblem || this.#rollout.problem()
     if (known !== '' || this.state() === 'running') return known
     if (!this.#rollout.isReady) return this.#warning && `the cluster warns: ${this.#warning}`
-    const isReady = this.#entrances().some(pod => containerOf(pod)?.ready)
+    const isReady = this.#ingressPods().some(pod => containerOf(pod)?.ready)
     return isReady ? 'its pod is ready, but the edge gets no answer from it' : ''
   }
 
@@ -212,7 +212,7 @@ export class ClusterInstance implements Instance {
     const path = deployment.application.entrance.health
     // The kubelet connects to the port for the pod's readiness, so the edge need not go on with it.
     const isKnown = path === '' && this.#health.isAnswering
-    const isReady = this.#entrances().some(pod => containerOf(pod)?.ready)
+    const isReady = this.#ingressPods().some(pod => containerOf(pod)?.ready)
     const probe = isKnown && isReady ? 'well' : await probeIngress(this.socket, path)
     if (rollout !== this.#rollout) return
     if (path !== '') this.#load = 0.8 * this.#load + (0.2 * (now() - askedAt)) / slowMs
@@ -222,7 +222,7 @@ export class ClusterInstance implements Instance {
   }
 
   /** The address of a pod that has ended may belong to another application already. */
-  #entrances(): V1Pod[] {
+  #ingressPods(): V1Pod[] {
     const pods = this.#options.services.map(({ name, isEntrance }) =>
       isEntrance ? podOf(this.#pods, name) : undefined,
     )
@@ -230,7 +230,7 @@ export class ClusterInstance implements Instance {
   }
 
   #forward(incoming: Socket): void {
-    const addresses = this.#entrances().map(pod => pod.status!.podIP!)
+    const addresses = this.#ingressPods().map(pod => pod.status!.podIP!)
     if (addresses.length === 0) return void incoming.destroy()
     const outgoing = connectToFirst(addresses, this.#options.deployment.application.entrance.port)
     this.#connections.add(incoming.on('close', () => this.#connections.delete(incoming)))

@@ -23,7 +23,7 @@ const finishMs = 20_000
 export class RuntimeProcess {
   readonly #context: RuntimeContext
   #opened: Promise<RuntimeParts> | undefined
-  #trial: Promise<void> | undefined
+  #selfTest: Promise<void> | undefined
   #close = async (): Promise<void> => {}
 
   /** The members of `group` may call it. */
@@ -82,7 +82,7 @@ export class RuntimeProcess {
     })
     const find = async (name: string) => {
       // Pruning would remove the image of the self-test before its container exists.
-      if (name === containerOperations.prune.name) await this.#trial?.catch(() => {})
+      if (name === containerOperations.prune.name) await this.#selfTest?.catch(() => {})
       return [...own, ...(await this.#parts()).handlers].find(({ operation }) => operation.name === name)
     }
     const server = await serveOperations(socketOf(folder), find, log)
@@ -93,8 +93,8 @@ export class RuntimeProcess {
   #try(): Promise<void> {
     const { folder } = this.#context
     const runtime = createRuntimeClient(() => connectToSocket(socketOf(folder)))
-    this.#trial ??= tryContainer(runtime, folder).finally(() => (this.#trial = undefined))
-    return this.#trial
+    this.#selfTest ??= tryContainer(runtime, folder).finally(() => (this.#selfTest = undefined))
+    return this.#selfTest
   }
 
   async #clear(): Promise<void> {

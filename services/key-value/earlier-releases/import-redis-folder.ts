@@ -81,8 +81,8 @@ async function startServer(wanted: string, values: string) {
   const program = wanted === 'redis' ? (await findEngine('auto'))?.path : wanted
   if (program === undefined) throw new Error('there is no redis-server')
   const socket = join(values, 'socket')
-  const words = [join(values, 'server.conf'), '--dir', values, '--unixsocket', socket]
-  const child = spawn(program, words, { argv0: 'redis-server', stdio: 'ignore' })
+  const args = [join(values, 'server.conf'), '--dir', values, '--unixsocket', socket]
+  const child = spawn(program, args, { argv0: 'redis-server', stdio: 'ignore' })
   let hasEnded = false
   const ended = new Promise(resolve => child.once('close', resolve).once('error', resolve)).then(() => {
     hasEnded = true

@@ -9,18 +9,18 @@ import { RedisError } from './redis-options.ts'
 import { typeOf } from './redis-values.ts'
 import { inParts, readRecords, type Value } from './value-records.ts'
 
-export type Words = readonly (string | Uint8Array)[]
+export type Args = readonly (string | Uint8Array)[]
 
 /** Redis has sixteen databases by default. */
 export const metadataDatabase = 15
 export const metadataPrefix = 'inxt:metadata:'
 
-export function commandsOf(key: string, stored: Value): Words[] {
+export function commandsOf(key: string, stored: Value): Args[] {
   const { value, metadata, expiresAt } = stored
   const at = expiresAt === undefined ? undefined : `${Math.min(Math.max(1, Math.ceil(expiresAt)), 2 ** 53)}`
   const expiry = at === undefined ? [] : ['PXAT', at]
   const fields = hashFields(stored)
-  const own: Words[] =
+  const own: Args[] =
     fields.length === 0
       ? [['SET', key, value, ...expiry]]
       : [['DEL', key], ['HSET', key, ...fields], ...(at === undefined ? [] : [['PEXPIREAT', key, at]])]

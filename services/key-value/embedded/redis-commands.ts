@@ -37,7 +37,7 @@ const ok = { status: 'OK' }
 const scanCount = 10
 const keysMax = 10_000
 
-const textsOf = (words: readonly Buffer[]): string[] => words.map(word => word.toString())
+const textsOf = (args: readonly Buffer[]): string[] => args.map(arg => arg.toString())
 
 const get: Run = async ({ values, site }, [key]) => textOf(await values.get(site, keyOf(key))) ?? null
 
@@ -123,15 +123,15 @@ const removeAll: Run = async ({ values, site }, [mode]) => {
   return ok
 }
 
-const scan: Run = async (context, [cursor, ...words]) => {
+const scan: Run = async (context, [cursor, ...args]) => {
   const text = cursor!.toString()
   if (!/^\d{1,20}$/.test(text)) throw new RedisError('ERR invalid cursor')
   let pattern = '*'
   let count = scanCount
   let type = 'any'
-  for (let i = 0; i < words.length; i += 2) {
-    const name = words[i]!.toString().toLowerCase()
-    const value = words[i + 1]?.toString()
+  for (let i = 0; i < args.length; i += 2) {
+    const name = args[i]!.toString().toLowerCase()
+    const value = args[i + 1]?.toString()
     if (value === undefined) throw syntaxError()
     if (name === 'match') pattern = value
     else if (name === 'type') type = value.toLowerCase()
@@ -160,9 +160,9 @@ const getAndExpire: Run = async (context, [key, ...options]) => {
   ])
 }
 
-const setAll: Run = async (context, words) => {
-  if (words.length % 2 !== 0) throw new RedisError("ERR wrong number of arguments for 'mset' command")
-  const pairs = Array.from({ length: words.length / 2 }, (_, i) => [words[2 * i]!, words[2 * i + 1]!])
+const setAll: Run = async (context, args) => {
+  if (args.length % 2 !== 0) throw new RedisError("ERR wrong number of arguments for 'mset' command")
+  const pairs = Array.from({ length: args.length / 2 }, (_, i) => [args[2 * i]!, args[2 * i + 1]!])
   // The last one of equal keys wins.
   const last = new Map(pairs.map(pair => [keyOf(pair[0]), pair]))
   await Promise.all([...last.values()].map(pair => set(context, pair)))
@@ -243,10 +243,10 @@ const rows: readonly CommandRow[] = [
   [
     'setnx',
     3,
-    async (context, words) => ((await set(context, [...words, Buffer.from('nx')])) === null ? 0 : 1),
+    async (context, args) => ((await set(context, [...args, Buffer.from('nx')])) === null ? 0 : 1),
   ],
   ['mset', -3, setAll],
-  ['getset', 3, (context, words) => set(context, [...words, Buffer.from('get')])],
+  ['getset', 3, (context, args) => set(context, [...args, Buffer.from('get')])],
   ['getex', -2, getAndExpire],
   [
     'getdel',

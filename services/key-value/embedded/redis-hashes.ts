@@ -23,7 +23,7 @@ type ReadonlyFields = ReadonlyMap<string, Uint8Array>
 /** HRANDFIELD returns at most this many repeated fields. */
 const randomMax = 10_000
 
-const fieldOf = (word: Buffer | undefined): string => word!.toString('latin1')
+const fieldOf = (arg: Buffer | undefined): string => arg!.toString('latin1')
 const bytesOf = (field: string): Buffer => Buffer.from(field, 'latin1')
 
 /** Bytes that are not UTF-8 are stored as base64. */
@@ -88,12 +88,12 @@ const edit = (
 
 const set =
   (name: string, reply: (added: number) => Reply): Run =>
-  async (context, [key, ...words]) => {
-    if (words.length === 0 || words.length % 2 !== 0)
+  async (context, [key, ...args]) => {
+    if (args.length === 0 || args.length % 2 !== 0)
       throw new RedisError(`ERR wrong number of arguments for '${name}' command`)
     return edit(context, key, fields => {
       const before = fields.size
-      for (let i = 0; i < words.length; i += 2) fields.set(fieldOf(words[i]), words[i + 1]!)
+      for (let i = 0; i < args.length; i += 2) fields.set(fieldOf(args[i]), args[i + 1]!)
       return { result: reply(fields.size - before), isChanged: true }
     })
   }
@@ -138,12 +138,12 @@ function hashFloatSum(before: string, by: string): string {
 }
 
 /** Returns all fields at once, because a hash has at most 1 MB. */
-const scan: Run = async (context, [key, cursor, ...words]) => {
+const scan: Run = async (context, [key, cursor, ...args]) => {
   if (!/^\d{1,20}$/.test(cursor!.toString())) throw new RedisError('ERR invalid cursor')
   let pattern = '*'
-  for (let i = 0; i < words.length; i += 2) {
-    const name = words[i]!.toString().toLowerCase()
-    const value = words[i + 1]?.toString('latin1')
+  for (let i = 0; i < args.length; i += 2) {
+    const name = args[i]!.toString().toLowerCase()
+    const value = args[i + 1]?.toString('latin1')
     if (value === undefined || !/^(match|count)$/.test(name)) throw syntaxError()
     if (name === 'match') pattern = value
     else if (integerOf(value) < 1n) throw syntaxError()

@@ -56,12 +56,10 @@ export function expiryOf(unit: string, text: string, now: number, command: strin
 }
 
 /** Parses the options of EXPIRE. The result says whether a key that expires at `before` may get the time `at`. */
-export function parseCondition(
-  words: readonly string[],
-): (before: number | undefined, at: number) => boolean {
-  const options = new Set(words.map(word => word.toLowerCase()))
+export function parseCondition(args: readonly string[]): (before: number | undefined, at: number) => boolean {
+  const options = new Set(args.map(arg => arg.toLowerCase()))
   for (const [i, option] of [...options].entries())
-    if (!/^(nx|xx|gt|lt)$/.test(option)) throw new RedisError(`ERR Unsupported option ${words[i]}`)
+    if (!/^(nx|xx|gt|lt)$/.test(option)) throw new RedisError(`ERR Unsupported option ${args[i]}`)
   const [nx, xx, gt, lt] = ['nx', 'xx', 'gt', 'lt'].map(option => options.has(option))
   if (nx && options.size > 1)
     throw new RedisError('ERR NX and XX, GT or LT options at the same time are not compatible')
@@ -81,20 +79,20 @@ export interface SetOptions {
   readonly returnsOld: boolean
 }
 
-export function parseSetOptions(words: readonly string[], now: number): SetOptions {
+export function parseSetOptions(args: readonly string[], now: number): SetOptions {
   let expiresAt: SetOptions['expiresAt']
   let only: SetOptions['only']
   let returnsOld = false
-  for (let i = 0; i < words.length; i++) {
-    const word = words[i]!.toLowerCase()
-    if (word === 'get') returnsOld = true
-    else if (word === 'nx' || word === 'xx') {
-      if (only !== undefined && only !== word) throw syntaxError()
-      only = word
+  for (let i = 0; i < args.length; i++) {
+    const arg = args[i]!.toLowerCase()
+    if (arg === 'get') returnsOld = true
+    else if (arg === 'nx' || arg === 'xx') {
+      if (only !== undefined && only !== arg) throw syntaxError()
+      only = arg
     } else if (expiresAt !== undefined) throw syntaxError()
-    else if (word === 'keepttl') expiresAt = 'keep'
-    else if (/^(ex|px|exat|pxat)$/.test(word) && i + 1 < words.length)
-      expiresAt = expiryOf(word, words[++i]!, now, 'set')
+    else if (arg === 'keepttl') expiresAt = 'keep'
+    else if (/^(ex|px|exat|pxat)$/.test(arg) && i + 1 < args.length)
+      expiresAt = expiryOf(arg, args[++i]!, now, 'set')
     else throw syntaxError()
   }
   return { expiresAt, only, returnsOld }

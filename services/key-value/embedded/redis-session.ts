@@ -31,18 +31,18 @@ export class RedisSession {
   }
 
   /** Never rejects for what a client can cause. Wait for each reply before the next command. */
-  run(words: readonly Buffer[]): Promise<Reply> {
-    return this.#answer(words[0]!.toString('latin1').toLowerCase(), words).catch(replyOf)
+  run(args: readonly Buffer[]): Promise<Reply> {
+    return this.#answer(args[0]!.toString('latin1').toLowerCase(), args).catch(replyOf)
   }
 
-  async #answer(name: string, words: readonly Buffer[]): Promise<Reply> {
+  async #answer(name: string, args: readonly Buffer[]): Promise<Reply> {
     if (name === 'quit') return ok
     if (this.#isInTransaction || name === 'multi') return this.#refuseTransaction(name)
-    const rest = words.slice(1)
+    const rest = args.slice(1)
     const command = commands.get(name)
-    if (command === undefined) return this.#answerOther(name, words[0]!, rest)
+    if (command === undefined) return this.#answerOther(name, args[0]!, rest)
     const { arity } = command
-    if (arity > 0 ? words.length !== arity : words.length < -arity)
+    if (arity > 0 ? args.length !== arity : args.length < -arity)
       return { error: `ERR wrong number of arguments for '${name}' command` }
     return this.#options.inOneStep(() => command.run(this.#options, rest))
   }
@@ -57,8 +57,8 @@ export class RedisSession {
   }
 
   /** Answers the commands that use no keys. */
-  #answerOther(name: string, sent: Buffer, words: readonly Buffer[]): Reply {
-    const texts = words.map(word => word.toString())
+  #answerOther(name: string, sent: Buffer, args: readonly Buffer[]): Reply {
+    const texts = args.map(arg => arg.toString())
     const own = this.#connectionCommand(name, texts)
     if (own !== undefined) return own
     const shown = texts
@@ -76,13 +76,13 @@ export class RedisSession {
     throw new RedisError('WRONGPASS invalid username-password pair or user is disabled.')
   }
 
-  #greet([version, ...words]: readonly string[]): Reply {
+  #greet([version, ...args]: readonly string[]): Reply {
     if (version !== undefined && !/^[23]$/.test(version))
       throw new RedisError('NOPROTO unsupported protocol version')
-    for (let i = 0; i < words.length; ) {
-      const word = words[i]!.toLowerCase()
-      if (word === 'auth' && i + 2 < words.length) this.#authenticate(words[(i += 3) - 2])
-      else if (word === 'setname' && i + 1 < words.length) this.#clientName = words[(i += 2) - 1]!
+    for (let i = 0; i < args.length; ) {
+      const arg = args[i]!.toLowerCase()
+      if (arg === 'auth' && i + 2 < args.length) this.#authenticate(args[(i += 3) - 2])
+      else if (arg === 'setname' && i + 1 < args.length) this.#clientName = args[(i += 2) - 1]!
       else throw syntaxError()
     }
     if (version !== undefined) this.version = Number(version)
@@ -99,15 +99,15 @@ export class RedisSession {
   }
 
   /** Returns undefined for an unknown command. */
-  #connectionCommand(name: string, words: readonly string[]): Reply | undefined {
-    const [first = ''] = words
+  #connectionCommand(name: string, args: readonly string[]): Reply | undefined {
+    const [first = ''] = args
     switch (name) {
       case 'auth':
         return this.#authenticate(first)
       case 'hello':
-        return this.#greet(words)
+        return this.#greet(args)
       case 'ping':
-        return words.length === 0 ? { status: 'PONG' } : first
+        return args.length === 0 ? { status: 'PONG' } : first
       case 'echo':
         return first
       case 'select':
@@ -117,11 +117,11 @@ export class RedisSession {
         return [`${Math.floor(now / 1000)}`, `${Math.floor((now % 1000) * 1000)}`]
       }
       case 'info':
-        return infoText(words.map(word => word.toLowerCase()))
+        return infoText(args.map(arg => arg.toLowerCase()))
       case 'command':
         return first.toLowerCase() === 'count' ? commands.size : []
       case 'client':
-        return this.#clientCommand(first.toLowerCase(), words[1])
+        return this.#clientCommand(first.toLowerCase(), args[1])
       default:
         return undefined
     }

@@ -21,7 +21,7 @@ export interface CommandContext {
 export interface Command {
   /** Number of arguments, the name included. A negative number is a minimum. */
   readonly arity: number
-  run(context: CommandContext, words: readonly Buffer[]): Promise<Reply>
+  run(context: CommandContext, args: readonly Buffer[]): Promise<Reply>
 }
 
 type NextValue = ValueOptions & { readonly value: Uint8Array | undefined }
@@ -33,9 +33,9 @@ export const valueBytesMax = 1024 * 1024
 export const hashMetadata = '{"type":"hash"}'
 export const plain = { metadata: undefined, expiresAt: undefined }
 
-export function keyOf(word: Buffer | undefined): string {
-  const key = fromUtf8(word!)
-  if (key === undefined || word!.length > 512)
+export function keyOf(arg: Buffer | undefined): string {
+  const key = fromUtf8(arg!)
+  if (key === undefined || arg!.length > 512)
     throw new RedisError('ERR a key must be UTF-8 text of at most 512 bytes')
   return key
 }

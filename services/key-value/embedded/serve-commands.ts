@@ -58,10 +58,10 @@ async function serveCommands(
     for (let command = reader.next(limits); command !== undefined; command = reader.next(limits)) {
       if ('error' in command) output.add({ error: `ERR Protocol error: ${command.error}` }, 2)
       if ('error' in command || stream.destroyed) return false
-      if (command.words.length > 0) output.add(await session.run(command.words), session.version)
+      if (command.args.length > 0) output.add(await session.run(command.args), session.version)
       memory.release(site, command.bytes)
       reserved -= command.bytes
-      if (command.words[0]?.toString('latin1').toLowerCase() === 'quit') return false
+      if (command.args[0]?.toString('latin1').toLowerCase() === 'quit') return false
       if (output.isFull) await output.flush()
     }
     return true

@@ -52,7 +52,7 @@ export async function readRecords(content: Iterable<Uint8Array>): Promise<Map<st
     for (let record = reader.next(limits); record !== undefined; record = reader.next(limits)) {
       if ('error' in record)
         throw new Fault('bytes/malformed', `the log of a store is damaged: ${record.error}`)
-      const [key, value, metadata, expiry] = record.words
+      const [key, value, metadata, expiry] = record.args
       const expiresAt = expiry?.length ? Number(`${expiry}`) : undefined
       if (value === undefined) values.delete(`${key}`)
       else values.set(`${key}`, { value, metadata: metadata?.toString() || undefined, expiresAt })

@@ -4,7 +4,7 @@ import { createClient, RESP_TYPES } from '@redis/client'
 import { storedKeyBytesMax } from '../../../base/api/values.ts'
 import { fromUtf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
-import { commandsOf, metadataDatabase, metadataPrefix, type Words } from '../embedded/engine-commands.ts'
+import { type Args, commandsOf, metadataDatabase, metadataPrefix } from '../embedded/engine-commands.ts'
 import { encodeFields } from '../embedded/redis-hashes.ts'
 import { hashMetadata } from '../embedded/redis-values.ts'
 import { onlyInternal } from '../internal-stores.ts'
@@ -13,7 +13,7 @@ import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 
 export interface EngineClient {
   /** Texts are returned as bytes. Faults: store/full, net/unreachable. */
-  send<Reply>(words: Words): Promise<Reply>
+  send<Reply>(args: Args): Promise<Reply>
   readonly isOpen: boolean
   close(): void
 }
@@ -68,11 +68,11 @@ export async function connectEngine(where: string): Promise<EngineClient> {
     .connect()
     .catch(fail)
   return {
-    send: async <Reply>(words: Words) =>
+    send: async <Reply>(args: Args) =>
       (await client
         .sendCommand(
-          words.map(word =>
-            typeof word === 'string' ? word : Buffer.from(word.buffer, word.byteOffset, word.length),
+          args.map(arg =>
+            typeof arg === 'string' ? arg : Buffer.from(arg.buffer, arg.byteOffset, arg.length),
           ),
         )
         .catch(fail)) as Reply,
@@ -92,7 +92,7 @@ function fail(cause: Error): never {
 export async function runInEngine(
   { send }: EngineClient,
   request: KeyRequest,
-  withPut: readonly Words[] = [],
+  withPut: readonly Args[] = [],
 ): Promise<KeyResult> {
   switch (request.kind) {
     case 'get': {
@@ -145,6 +145,6 @@ export async function runInEngine(
   }
 }
 
-function fieldsIn(words: readonly Buffer[]): Map<string, Uint8Array> {
-  return new Map(words.flatMap((word, i) => (i % 2 === 0 ? [[word.toString('latin1'), words[i + 1]!]] : [])))
+function fieldsIn(args: readonly Buffer[]): Map<string, Uint8Array> {
+  return new Map(args.flatMap((arg, i) => (i % 2 === 0 ? [[arg.toString('latin1'), args[i + 1]!]] : [])))
 }

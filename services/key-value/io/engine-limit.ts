@@ -148,15 +148,15 @@ export class EngineLimit {
     // The edge has admitted the pending values. The engine counts them beside those that they replace.
     const pendingBytes = 2 * slackBytes * Math.round(this.#pendingBytes / slackBytes)
     const slack = slackBytes + pendingBytes + (isEvictedHere ? evictionSlackShare * allowedBytes : 0)
-    const words = [
+    const args = [
       'maxmemory-policy',
       policy,
       'maxmemory',
       `${Math.ceil(this.#baseBytes + allowedBytes + slack)}`,
     ]
-    if (this.#configuration === `${words}`) return
-    this.#configuration = `${words}`
-    await this.#client.send(['CONFIG', 'SET', ...words]).catch(error => {
+    if (this.#configuration === `${args}`) return
+    this.#configuration = `${args}`
+    await this.#client.send(['CONFIG', 'SET', ...args]).catch(error => {
       // No write may follow under unknown settings. Without this client, the next check ends the engine.
       this.#client.close()
       throw error

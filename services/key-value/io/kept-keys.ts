@@ -4,7 +4,7 @@
 // member "" says that the list is complete. A store that no Redis client has used needs no list: it evicts nothing.
 // Values without an expiry are listed only once a leader has had an `allkeys-*` policy.
 
-import { metadataDatabase, type Words } from '../embedded/engine-commands.ts'
+import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
 import type { EngineClient } from './engine-keys.ts'
 
 const listKey = 'inxt:kept'
@@ -70,7 +70,7 @@ return {page[1], freed}`
 /** Bounds the pause that one eviction causes. The next one continues at its cursors. */
 const pagesMax = 200
 
-const inListDatabase = (...commands: Words[]): Words[] => [
+const inListDatabase = (...commands: Args[]): Args[] => [
   ['SELECT', `${metadataDatabase}`],
   ...commands,
   ['SELECT', '0'],
@@ -112,8 +112,8 @@ export class KeptKeys {
     if (this.#hasBegun) return
     this.#hasBegun = this.#isListing = true
     for (let cursor = '0'; mayHaveKeys; mayHaveKeys = cursor !== '0') {
-      const words = [cursor, `${this.#listsAll}`]
-      const [next, count] = await this.#send<[Buffer, number]>(['EVAL', adoptScript, '0', ...words])
+      const args = [cursor, `${this.#listsAll}`]
+      const [next, count] = await this.#send<[Buffer, number]>(['EVAL', adoptScript, '0', ...args])
       this.hasKeys ||= count > 0
       cursor = `${next}`
     }
@@ -121,7 +121,7 @@ export class KeptKeys {
   }
 
   /** Returns the commands that belong in the transaction of a function's write. */
-  commandsFor(key: string, expiresAt: number | undefined): Words[] {
+  commandsFor(key: string, expiresAt: number | undefined): Args[] {
     if (!this.#isListing || (expiresAt === undefined && !this.#listsAll)) return []
     this.hasKeys = true
     return inListDatabase([
@@ -149,8 +149,8 @@ export class KeptKeys {
     for (let pages = 0; pages < pagesMax && emptyEnds.size > 0 && freedBytes < wantedBytes; )
       for (const [database, ends] of emptyEnds) {
         const cursor = this.#cursors.get(database) ?? '0'
-        const words = [database, cursor, `${wantedBytes - freedBytes}`, `${this.#evictsAll}`]
-        const [next, bytes] = await this.#send<[Buffer, number]>(['EVAL', evictScript, '0', ...words])
+        const args = [database, cursor, `${wantedBytes - freedBytes}`, `${this.#evictsAll}`]
+        const [next, bytes] = await this.#send<[Buffer, number]>(['EVAL', evictScript, '0', ...args])
         this.#cursors.set(database, `${next}`)
         emptyEnds.set(database, bytes > 0 ? 0 : ends + Number(`${next}` === '0'))
         if (emptyEnds.get(database) === 2) emptyEnds.delete(database)

@@ -35,11 +35,11 @@ export class MultiplexedConnection {
       this.#stream = stream?.on('data', (chunk: Buffer) => this.#read(chunk))
       if (stream === undefined || this.#isClosed) return close()
       stream.once('end', close).once('close', close)
-      for (const words of [
+      for (const args of [
         ['HELLO', protocol!],
         ['SELECT', database!],
       ])
-        this.#prepare(words)
+        this.#prepare(args)
     }, close)
   }
 
@@ -66,14 +66,14 @@ export class MultiplexedConnection {
     for (const { sharer } of this.#turns.splice(this.#next)) sharer.close()
   }
 
-  #prepare(words: string[]): void {
+  #prepare(args: string[]): void {
     let isFirst = true
     const receive = (bytes: Buffer, count: number): void => {
       if (isFirst && bytes[0] === minus) this.close()
       isFirst = false
       this.#isReady = count > 0 && this.#next === this.#turns.length
     }
-    this.send({ receive, close() {} }, bytesOf(words), 1)
+    this.send({ receive, close() {} }, bytesOf(args), 1)
   }
 
   #flush(): void {

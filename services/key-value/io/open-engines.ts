@@ -123,15 +123,15 @@ async function findWorking(
     if (program === undefined)
       throw new Error(wanted === 'auto' ? 'none is installed' : `${wanted} is not an executable`)
     const account = fixedAccount(settings['functions.storeBytesMax'])
-    const trial = await startRedis(host, program, account, {
+    const probe = await startRedis(host, program, account, {
       space: 'trial',
       content: [],
       onChange() {},
       onEnd() {},
     })
-    trial.close()
+    probe.close()
     log.info({ program: program.path }, 'the stores of sites can use an engine')
-    return { program, format: trial.format }
+    return { program, format: probe.format }
   } catch (error) {
     const what = (error as Error).message
     log[level](

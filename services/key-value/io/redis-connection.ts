@@ -100,9 +100,9 @@ export class RedisConnection {
   async #greet(): Promise<Buffer | undefined> {
     const reader = new CommandReader()
     for (;;) {
-      const words = await this.#nextCommand(reader, unauthenticatedLimits)
-      if (words === undefined) return undefined
-      const [name, ...texts] = words.map((word, i) => (i === 0 ? `${word}`.toLowerCase() : `${word}`))
+      const args = await this.#nextCommand(reader, unauthenticatedLimits)
+      if (args === undefined) return undefined
+      const [name, ...texts] = args.map((arg, i) => (i === 0 ? `${arg}`.toLowerCase() : `${arg}`))
       const at = name === 'hello' ? texts.findIndex((text, i) => i > 0 && /^auth$/i.test(text)) : -1
       if (name === 'quit') return this.#end({ status: 'OK' })
       if (name === 'auth' && texts.length !== 1 && texts.length !== 2)
@@ -147,9 +147,9 @@ export class RedisConnection {
     reader.push(first)
     let isInTransaction = false
     do {
-      const words = await this.#nextCommand(reader, refusedLimits)
-      if (words === undefined) return
-      const name = `${words[0]}`.toLowerCase()
+      const args = await this.#nextCommand(reader, refusedLimits)
+      if (args === undefined) return
+      const name = `${args[0]}`.toLowerCase()
       isInTransaction = name === 'multi' || (isInTransaction && name !== 'exec' && name !== 'discard')
       this.#send(refusal)
     } while (isInTransaction || reader.rest().length + this.#socket.readableLength > 0)
@@ -161,7 +161,7 @@ export class RedisConnection {
       const command = reader.next(limits)
       if (command !== undefined && 'error' in command)
         return this.#end({ error: `ERR Protocol error: ${command.error}` })
-      if (command?.words.length) return command.words
+      if (command?.args.length) return command.args
       if (command !== undefined) continue
       const chunk = await this.#nextChunk()
       if (chunk === undefined) return undefined

@@ -9,7 +9,7 @@ import { delay } from '../../../base/io/clock.ts'
 import { tryNamespaces } from '../../io/bubblewrap.ts'
 import { type EngineProgram, findEngine, startEngine } from './engine-process.ts'
 
-const trialMs = 60_000
+const selfTestMs = 60_000
 const pollMs = 20
 const hint =
   'Install Valkey, or Redis 7 or later (on Debian: `sudo apt-get install redis-tools`), and restart the edge.'
@@ -37,7 +37,7 @@ async function failureOf(program: EngineProgram): Promise<string | undefined> {
     const data = join(folder, 'data')
     const settings = { label: 'trial', bytesMax: 1024 * 1024 }
     const { ended, kill } = await startEngine(program, settings, data, [])
-    const timer = setTimeout(kill, trialMs)
+    const timer = setTimeout(kill, selfTestMs)
     let failure: string | undefined
     while (failure === undefined && !existsSync(join(data, 'socket')))
       failure = await Promise.race([ended, delay(pollMs).then(() => undefined)])

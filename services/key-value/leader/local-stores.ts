@@ -17,7 +17,7 @@ import type { MemberMessage, StoreReply, StoreRequest } from './store-messages.t
 /** A member that was woken waits this long for the election before it answers. */
 const electionWaitMs = 1400
 /** An edge tries its engine at the first use. It answers without the outcome if that takes longer. */
-const trialWaitMs = 400
+const selfTestWaitMs = 400
 /** How long a leader waits for its engine to start. Short enough to reply before the caller times out. */
 const startWaitMs = 1000
 /** An edge erases its copy when it is no member any more, and no leader has written to it for this time. */
@@ -180,7 +180,7 @@ export class LocalStores {
   }
 
   async #report(space: string, wakes: boolean): Promise<StoreReply> {
-    const engine = await within(this.#context.clock, trialWaitMs, this.#context.engines.format())
+    const engine = await within(this.#context.clock, selfTestWaitMs, this.#context.engines.format())
     if (wakes && engine !== undefined) await this.#copyOf(space)?.want(electionWaitMs)
     const log = this.#context.logs.of(space)
     const { state, members, last: position } = log

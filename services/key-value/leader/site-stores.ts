@@ -265,8 +265,8 @@ export class SiteStores {
   async #repair(space: string, survey: Survey): Promise<StoreReply> {
     const { edgesOf, stores, ask } = this.#context
     if (survey.isEmpty) {
-      const founder = edgesOf(space).live.find(peer => survey.replies.has(peer) && stores(peer, space))
-      return founder === undefined ? {} : ask(founder, space, { kind: 'found' })
+      const creator = edgesOf(space).live.find(peer => survey.replies.has(peer) && stores(peer, space))
+      return creator === undefined ? {} : ask(creator, space, { kind: 'found' })
     }
     if (!survey.isBeyondRepair) return {}
     // The first answers may be from different moments of a change of members.

@@ -35,8 +35,8 @@ export class StoreCopy {
   #flushing: StoreLog['last'] | undefined
   #isClosed = false
 
-  /** `isFounder` says that this edge has just created the store, and so needs no proof. */
-  constructor(context: StoreContext, space: string, startedAt: number, isFounder = false) {
+  /** `isCreator` says that this edge has just created the store, and so needs no proof. */
+  constructor(context: StoreContext, space: string, startedAt: number, isCreator = false) {
     const { self, random, logs, stores, isClockRight } = context
     const log = logs.of(space)
     const mayLead = (): boolean =>
@@ -49,7 +49,7 @@ export class StoreCopy {
     this.#log = log
     this.#activeAt = context.clock.now()
     this.#replica = new Replica({ self, log, random, startedAt, mayLead })
-    if (isFounder) this.#replica.accept({ epoch: 0, position: log.last })
+    if (isCreator) this.#replica.accept({ epoch: 0, position: log.last })
   }
 
   /** Returns the leader if it is this edge, and can serve clients now. */

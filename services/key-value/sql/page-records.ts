@@ -112,7 +112,7 @@ export function* decodeRecords(parts: Iterable<Uint8Array>): Generator<PageRecor
     const records: PageRecord[] = []
     for (let read = reader.next(limits); read !== undefined; read = reader.next(limits)) {
       if ('error' in read) throw damaged(read.error)
-      const record = recordOf(`${read.words[0]}`, read.words[1])
+      const record = recordOf(`${read.args[0]}`, read.args[1])
       if (record !== undefined) records.push(record)
     }
     yield records

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { edgesToTry } from './trial-edges.ts'
+import { edgesToTry } from './edges-to-try.ts'
 
 /** Positions on a line, in ms. */
 const edges = [0, 10, 100, 110, 300]
