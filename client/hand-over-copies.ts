@@ -10,6 +10,9 @@ import { poll } from '../base/io/poll.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
 import { missingFeature, readFeatures } from './edge-features.ts'
 
+/** Data may exist only on the leaving edge. The hint names --discard-copies. */
+export class OnlyCopyFault extends Fault {}
+
 export interface StoringEdge {
   readonly peerKey: string
   readonly address: string
@@ -89,7 +92,7 @@ export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_00
     return sites.length === 0
   })
   if (isShared) return
-  throw new Fault(
+  throw new OnlyCopyFault(
     'content/missing',
     `no other edge has the secrets or values of ${sites.slice(0, namedMax).join(', ')}`,
     {
@@ -104,7 +107,7 @@ function onlyCopies(copies: readonly Copy[]): Fault {
     .slice(0, namedMax)
     .map(({ root, site }) => (site === undefined ? root : `${site} (${root})`))
   const more = copies.length > namedMax ? ` and ${copies.length - namedMax} more` : ''
-  return new Fault('content/missing', `no other edge stores ${names.join(', ')}${more}`, {
+  return new OnlyCopyFault('content/missing', `no other edge stores ${names.join(', ')}${more}`, {
     meaning: 'These versions would be lost with the edge, so it stays in the network.',
     hint: 'Check that this edge and another one are running and have space. --discard-copies discards the versions.',
   })

@@ -4,7 +4,7 @@
 export const protocolPhrases = {
   /** Peer channel; followed by the quoted name of the service. */
   unknownService: 'this edge has no service',
-  /** Obstacle of a restarted witness; followed by addresses. */
+  /** Obstacle of a restarted edge that confirms blocks; followed by addresses. */
   awaitsWitness: 'confirms no change until it has heard from',
   /** Refused secret; followed by the ISO time of the stored one. */
   changedLater: 'was changed later, at',
@@ -20,4 +20,6 @@ export const protocolPhrases = {
   privateAddress: 'it has no public address, or that of an edge',
   /** Error page for an origin. */
   forbiddenPort: 'its port is not allowed',
+  /** Hint of a problem in the status. A command elsewhere replaces it with the address of the edge. */
+  onThisServer: 'on this server',
 } as const

@@ -22,6 +22,17 @@ const problem = v.pipe(
 /** Fallback codes for statuses that the HTTP server sends without a Fault code. */
 const codesByStatus: Readonly<Record<number, FaultCode>> = { 413: 'bytes/too-large', 429: 'net/limited' }
 
+/** An error that an edge has sent. Its message begins with the name of the edge. */
+export class SentFault extends Fault {
+  /** The message without that name. */
+  readonly sentMessage: string
+
+  constructor(code: FaultCode, edge: string, what: string, texts: ConstructorParameters<typeof Fault>[2]) {
+    super(code, `${edge}: ${what}`, texts)
+    this.sentMessage = what
+  }
+}
+
 /** Throws the Fault that the edge sent, or `edge/failed`. `edge` names the edge in messages. */
 export function readResponse<R extends JsonRoute>(
   route: R,
@@ -44,7 +55,7 @@ export function readResponse<R extends JsonRoute>(
     hint,
   } = sent.success ? sent.output : {}
   const ownCode = codeOf(route, status, code)
-  throw new Fault(ownCode, `${edge}: ${printableText(what)}`, {
+  throw new SentFault(ownCode, edge, printableText(what), {
     meaning: ownCode === code && meaning ? printableText(meaning) : undefined,
     hint: hint && printableText(hint),
   })

@@ -1,6 +1,7 @@
 // Judges what the edges report: whether they answer, and whether a change could be made now. No change is made.
 
 import { type EdgeProblem, type EdgeStatus, isFailing, problemSubjectsMax } from '../../base/api/edge.ts'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { checkCountryDatabases } from '../country-database.ts'
@@ -76,8 +77,7 @@ function problemsOf({ address, serving, problems = [] }: EdgeStatus, isDropped: 
     .map(problem => {
       const isFatal = isServing && isFailing(problem) && kindsForVisitors.includes(problem.kind)
       const what = printableText(`${address}: ${problem.what}`)
-      // Edges of every release write their hints for a user on the server.
-      const hint = printableText(problem.hint.replace('on this server', `on ${address}`))
+      const hint = printableText(problem.hint.replace(protocolPhrases.onThisServer, `on ${address}`))
       return { ...(isFatal ? visitorsFail : warning)(printableText(problem.kind), what, hint), edge: address }
     })
   if (isServing || results.length > 0) return results

@@ -1,9 +1,8 @@
 // The step before an edge leaves or is removed: other edges take over what only it stores.
 
-import { Fault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { awaitSharedValues, copiesAt, handOverCopies } from '../hand-over-copies.ts'
+import { awaitSharedValues, copiesAt, handOverCopies, OnlyCopyFault } from '../hand-over-copies.ts'
 import { createSteps } from '../progress.ts'
 import type { SignedRequest } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -22,7 +21,7 @@ export async function requireOtherCopies(
     const silence = `${leaving.address} does not answer`
     if (own === undefined)
       return onWarning?.(`${silence}, so data stored only there is lost. \`inxt status\` lists such sites`)
-    throw new Fault('net/unreachable', silence, {
+    throw new OnlyCopyFault('net/unreachable', silence, {
       meaning: 'It may have the only copy of a site, a secret or a value, so it stays in the network.',
       hint: 'Start the edge, and run the command again. --discard-copies discards such copies.',
     })

@@ -6,6 +6,7 @@ import { join, resolve } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { lockOwner } from '../../../base/io/folder-lock.ts'
 import { poll } from '../../../base/io/poll.ts'
+import { OnlyCopyFault } from '../../../client/hand-over-copies.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { forgetNetworksOf } from '../../../client/io/network-list.ts'
 import { edgeAccount } from '../../../client/server/edge-settings.ts'
@@ -162,7 +163,7 @@ async function leaveOrAsk(edge: OwnEdge, options: UninstallOptions): Promise<Rec
 /** --yes does not answer this question, because the loss cannot be undone. */
 async function requireDiscarding(cause: Fault, { discardCopies }: UninstallOptions): Promise<void> {
   if (discardCopies) return printWarning(cause.message)
-  const [, , hint = ''] = cause.lines()
+  const { hint } = cause
   if (canAsk()) {
     createTerminal(process.stderr).line(`\n  ${cause.message}\n  ${hint}\n`)
     if (await askYesOrNo('  Data stored only on this server would be lost permanently. Delete it anyway?'))
@@ -170,7 +171,7 @@ async function requireDiscarding(cause: Fault, { discardCopies }: UninstallOptio
   }
   throw new Fault('input/declined', cause.message, {
     meaning: 'Data stored only on this server would be lost permanently. Nothing was deleted.',
-    hint: hint.includes('--discard-copies') ? hint : `${hint} --discard-copies deletes it anyway.`,
+    hint: cause instanceof OnlyCopyFault ? hint : `${hint} --discard-copies deletes it anyway.`,
   })
 }
 

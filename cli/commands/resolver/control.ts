@@ -1,6 +1,7 @@
 // The commands for the running resolver, such as `status` and `why`. They use the interface of its page.
 
 import { existsSync } from 'node:fs'
+import { SentFault } from '../../../base/api/response.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
@@ -45,7 +46,7 @@ export async function ask<T>(
     return await call(resolver)
   } catch (error) {
     if (!isFault(error)) throw error
-    if (error.code !== 'net/unreachable') throw asOwnFault(error, resolver)
+    if (error.code !== 'net/unreachable') throw asOwnFault(error)
     const start = existsSync(servicePaths.unit)
       ? 'Start and repair the service with `sudo inxt resolver install --service`'
       : 'Start one with `inxt resolver`'
@@ -57,12 +58,11 @@ export async function ask<T>(
 }
 
 /** Removes the resolver's address from an error, and speaks of a command rather than a request. */
-function asOwnFault(fault: Fault, { address }: EdgeEndpoint): Fault {
-  const { code, message, hint } = fault
-  const prefix = `${address}: `
-  if (!message.startsWith(prefix)) return fault
+function asOwnFault(fault: Fault): Fault {
+  if (!(fault instanceof SentFault)) return fault
+  const { code, sentMessage, hint } = fault
   const meaning = code === 'input/invalid' ? 'The resolver refused the command.' : fault.meaning
-  return new Fault(code, message.slice(prefix.length), { meaning, hint, cause: fault })
+  return new Fault(code, sentMessage, { meaning, hint, cause: fault })
 }
 
 /** `inxt doctor --resolver`. The resolver makes the checks itself, because only it has its settings. */
