@@ -32,7 +32,7 @@ export interface StatementKind<S> {
   onNoRoom?(label: string, statement: S): void
   /** Release 0.3.0 had a file for each kind. `parse` returns undefined for an unknown format. */
   readonly released?: { readonly file: string; parse(json: unknown): readonly Labelled<S>[] | undefined }
-  /** An earlier release deletes the statements that it cannot read, so a second file keeps a copy of those. */
+  /** An earlier release deletes the statements that it cannot use, so a second file keeps a copy of those. */
   readonly newer?: { readonly file: string; includes(statement: S): boolean }
 }
 
@@ -154,9 +154,7 @@ class KindRows<S> implements Statements<S> {
     const file = await open(fileOf(name), () => this.#rows())
     this.#file = file
     if (newer !== undefined)
-      this.#newerFile = await open(newer.file, () =>
-        this.#rows().filter(row => newer.includes(row.statement as S)),
-      )
+      this.#newerFile = await open(newer.file, () => this.#rows().filter(row => this.#isNewer(row)))
     const migrated = released?.parse(await files.read(released.file))
     // The file of the table comes last, because the others may be outdated.
     for (const [label, json] of [
@@ -166,6 +164,11 @@ class KindRows<S> implements Statements<S> {
     ]) {
       const { success, output } = v.safeParse(this.#kind.schema, json)
       if (success) this.#put(label, this.#kind.subjectOf(output), rowOf(name, label, output))
+    }
+    // After an earlier release, the two files may differ.
+    if (this.#newerFile?.restored.length && this.isIntact()) {
+      file.write()
+      this.#newerFile.write()
     }
     if (migrated === undefined) return
     file.write()
@@ -236,24 +239,24 @@ class KindRows<S> implements Statements<S> {
       onNoRoom?.(label, statement)
       throw full()
     }
-    this.#put(label, subject, row)
-    this.#write()
+    this.#change(label, subject, row)
     kind.onAdded?.(label, statement)
     return this.#index.get(row.id) === undefined ? 'old' : 'new'
   }
 
   delete(label: string, statement: S): void {
-    this.#put(label, this.#kind.subjectOf(statement), undefined)
-    this.#write()
+    this.#change(label, this.#kind.subjectOf(statement), undefined)
   }
 
   saved(): Promise<void> {
     return this.#file!.saved()
   }
 
-  #write(): void {
+  #change(label: string, subject: string, row: Row | undefined): void {
+    const replaced = this.#names.get(label)?.get(subject)
+    this.#put(label, subject, row)
     this.#file!.write()
-    this.#newerFile?.write()
+    if (this.#isNewer(replaced) || this.#isNewer(row)) this.#newerFile!.write()
   }
 
   /** An expired name may be renewed, so its statements go only when the room is needed. */
@@ -291,6 +294,10 @@ class KindRows<S> implements Statements<S> {
     }
     if (rows.size === 0) this.#names.delete(label)
     else this.#names.set(label, rows)
+  }
+
+  #isNewer(row: Row | undefined): boolean {
+    return row !== undefined && this.#kind.newer?.includes(row.statement as S) === true
   }
 
   #rows(): Row[] {

@@ -61,8 +61,9 @@ const rebuildable = [
   'format.json',
   // Without it, the defaults of release 0.5.0 apply
   'earlier-release.json',
-  // A copy of the rules that release 0.5.0 deletes
+  // Copies of the statements that release 0.5.0 deletes
   'newer-rules.json',
+  'device-previews.json',
   'certificates',
   'gateway/certificates',
   // From the chain
