@@ -24,6 +24,8 @@ const scripts: Record<string, string> = {
 for (const [platform, script] of Object.entries(scripts))
   test(`the probe of ${platform} follows the settings of the admin interface`, async () => {
     await using stack = new AsyncDisposableStack()
+    process.env['container'] = 'oci'
+    stack.defer(() => void delete process.env['container'])
     const folder = await temporaryFolder('probes', stack)
     const lifecycle: Lifecycle = { phase: 'starting', status: undefined }
     const open = (values: object): Promise<void> => {
@@ -44,5 +46,9 @@ for (const [platform, script] of Object.entries(scripts))
     assert.equal(await passes(), false)
 
     await open({ 'admin.port': 0 })
+    assert.equal(await passes(), false)
+    lifecycle.findVisitorProblem = async () => undefined
     assert.equal(await passes(), true)
+    const probePort = readFileSync(join(folder, 'admin-address'), 'utf8').trim()
+    assert.equal((await fetch(`http://${probePort}/log-level`)).status, 404)
   })

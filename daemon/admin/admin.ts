@@ -15,12 +15,13 @@
 import { join } from 'node:path'
 import { isFault } from '../../base/fault.ts'
 import { writeWhole } from '../../base/io/file.ts'
+import { isInContainer } from '../../base/io/in-container.ts'
 import type { Log } from '../../base/io/log.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import type { StreamHandler } from '../../edge/io/serve-stream.ts'
-import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
+import { serveHttp } from '../../edge/io/server.ts'
 import { json } from '../../edge/json-response.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import {
@@ -56,9 +57,11 @@ export async function openAdmin(
   lifecycle: Lifecycle,
   dashboard?: Dashboard,
 ): Promise<void> {
-  const endpoint = await listen(context, lifecycle, dashboard)
+  const endpoint =
+    (await listen(context, lifecycle, dashboard)) ?? (await listenForProbes(context, lifecycle))
+  if (endpoint === undefined) return
   // The probes of Compose and Kubernetes read this file, because they know nothing of the edge's settings.
-  await writeWhole(join(context.folder, 'admin-address'), `${endpoint ?? 'off'}\n`).catch(error => {
+  await writeWhole(join(context.folder, 'admin-address'), `${endpoint}\n`).catch(error => {
     if (!isFault(error)) throw error
     context.log.warn({ what: error.message }, 'the probe of a container may not find the admin interface')
   })
@@ -66,32 +69,45 @@ export async function openAdmin(
 
 /** Resolves to ADDRESS:PORT, or to undefined if there is no admin interface. */
 async function listen(
-  { settings, log, stack }: AdminContext,
+  context: AdminContext,
   lifecycle: Lifecycle,
   dashboard: Dashboard | undefined,
 ): Promise<string | undefined> {
+  const { settings, log, stack } = context
   const port = settings['admin.port']
   if (port === 0) return undefined
   const address = settings['admin.address'] || loopbackOf(settings['edge.address'])
   const ingress = createAdminHandler(lifecycle, log, stack.use(dashboard)?.handler)
-  let server: HttpServer
   try {
-    // Its requests are not counted among those of clients.
-    server = await serveHttp({
-      address,
-      port,
-      ingress,
-      log,
-      meter: createMeter(),
-      limits: { cookielessHost: '*' },
-    })
+    const endpoint = await serveAt(context, address, port, ingress)
+    log.info({ address, port }, 'the admin interface is listening')
+    return endpoint
   } catch (error) {
     if (!isFault(error, 'net/port-taken') || port !== settingDefinitions['admin.port'].default) throw error
     log.warn({ what: error.message }, 'no admin interface: set admin.port')
     return undefined
   }
+}
+
+/** A container without an admin interface still needs its health check. It gets only that, on a free port. */
+async function listenForProbes(context: AdminContext, lifecycle: Lifecycle): Promise<string | undefined> {
+  if (!isInContainer()) return undefined
+  const admin = createAdminHandler(lifecycle, context.log)
+  const ingress: Handler = request =>
+    request.target === '/readyz?visitors' ? admin(request) : withLength(text(404, 'use /readyz?visitors'))
+  return serveAt(context, '127.0.0.1', 0, ingress)
+}
+
+async function serveAt(
+  { log, stack }: AdminContext,
+  address: string,
+  port: number,
+  ingress: Handler,
+): Promise<string> {
+  // Its requests are not counted among those of clients.
+  const meter = createMeter()
+  const server = await serveHttp({ address, port, ingress, log, meter, limits: { cookielessHost: '*' } })
   stack.defer(() => server.close(0))
-  log.info({ address, port: server.port }, 'the admin interface is listening')
   return `${address}:${server.port}`
 }
 

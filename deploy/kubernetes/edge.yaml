@@ -59,7 +59,6 @@ spec:
                 - -ec
                 - |
                   read -r admin < /var/lib/inxt/admin-address || admin=127.0.0.1:9480
-                  [ "$admin" != off ] || exit 0
                   exec 3<>"/dev/tcp/${admin/://}"
                   printf 'GET /readyz?visitors HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n\r\n' >&3
                   tail -n 1 <&3 | tee /dev/stderr | grep -qx serving
