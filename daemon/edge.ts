@@ -19,6 +19,7 @@ import type { Lifecycle } from './admin/edge-phase.ts'
 import { identityFile, updateInventory } from './backup/deleted-files.ts'
 import { watchCopy } from './backup/watch-copy.ts'
 import { awaitNetworkAfterRestore } from './chain/after-restore.ts'
+import { closeInvitationsOfDevices } from './chain/device-invitations.ts'
 import { registerEdge } from './chain/edge-registration.ts'
 import { collectMeters, type EdgeContext, type ServiceContext } from './edge-context.ts'
 import type { CheckSuffix } from './health/watch.ts'
@@ -150,6 +151,7 @@ async function startParts(
   await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify })
   await registerEdge(context, chain, overlay, problems)
   chain.builtIn?.watch(problems)
+  closeInvitationsOfDevices(context, chain)
   reports.watch.start(() => notify?.toldSubjects('delegation') ?? [])
   notify?.start()
 

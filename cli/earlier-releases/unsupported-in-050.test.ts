@@ -150,7 +150,6 @@ test('what a device signed is named, also after its revocation', async t => {
   apply(phone, { kind: 'deviceAdded', account: phone, key: 'link', name: 'phone', signature: '' })
   addToken(ada, 'from-ada')
   addToken(phone, 'from-phone')
-  team.apply({ kind: 'opened', block: 1, key: '0x1234567890', by: phone })
   const notes = [
     ['shop', { by: phone, note: { isPreview: true } }],
     ['blog', { by: phone, note: { isPreview: false } }],
@@ -180,7 +179,6 @@ test('what a device signed is named, also after its revocation', async t => {
   apply(ada, { kind: 'deviceRevoked', account: phone })
   assert.deepEqual(namesIn(await unsupportedIn(copy, suffix, network)), [
     ['ada.example'],
-    ['12345678'],
     ['FROM_PHONE of shop'],
     ['phone.example'],
   ])

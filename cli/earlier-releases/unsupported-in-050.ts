@@ -109,12 +109,8 @@ async function madeByDevices(copy: string, network: PrivateNetwork): Promise<Uns
       names: devices.map(({ name, member }) => `${name} of ${nameOf(roster, member)}`),
     },
     { effect: 'It refuses these keys, which devices created', names: keysOf(network) },
-    {
-      effect: 'It accepts these invitations of devices again, unless they have expired or are used up',
-      names: endedInvitationsOf(roster),
-    },
     { effect: 'It hides these secrets, which devices set', names: await secretsIn(copy, roster) },
-    { effect: 'It ends the previews that devices published for', names: await previewsIn(copy, roster) },
+    { effect: 'It hides the previews that devices published for', names: await previewsIn(copy, roster) },
     {
       effect: 'Its commands can neither list nor change the records of these domains, which devices changed',
       names: await zonesIn(copy, network),
@@ -134,13 +130,6 @@ function keysOf({ team: { people }, registry }: PrivateNetwork): string[] {
     return isDevice(people, sponsor) && !isRevoked && [site?.delegate, site?.zoneDelegate].includes(account)
   })
   return [...tokens.map(({ name }) => name), ...deployKeys.map(({ label }) => `the deploy key of ${label}`)]
-}
-
-function endedInvitationsOf(roster: Roster): string[] {
-  return roster.history.flatMap(event => {
-    if (event.kind !== 'opened' || !isDevice(roster, event.by)) return []
-    return roster.invitation(event.key)?.isEnded ? event.key.slice(2, 10) : []
-  })
 }
 
 async function secretsIn(copy: string, roster: Roster): Promise<string[]> {

@@ -201,6 +201,17 @@ export class BuiltIn implements Rpc {
     return Date.now() < expiryOfInvitation(`${await this.call('eth_call', [call])}`, key)
   }
 
+  get isSequencer(): boolean {
+    return this.#parts.copy.isSequencer
+  }
+
+  /** Faults: wallet/refused, access/denied, and those of the chain. */
+  async revokeInvitation(key: string): Promise<void> {
+    const { Members } = await import('../../registry-contract/built-in/io/members.ts')
+    const wallet = await this.#openWallet()
+    await new Members(wallet, this.#parts.addresses).revoke(wallet, key)
+  }
+
   /** Does nothing: the edge's disposable stack closes the copy. */
   async close(): Promise<void> {}
 
@@ -377,7 +388,7 @@ export class BuiltIn implements Rpc {
     const { context, addresses } = this.#parts
     const { createWallet } = await import('../../registry-contract/io/wallet/wallet.ts')
     const key = await operatorKey(context, addresses)
-    if (key === undefined) throw new Fault('wallet/refused', 'this edge has no key to remove another one')
+    if (key === undefined) throw new Fault('wallet/refused', 'this edge has no key to sign a change')
     const request: Rpc['request'] = (method, params) =>
       this.#answer({ id: 0, method, params }, context.settings['edge.address'], () =>
         this.request(method, params),

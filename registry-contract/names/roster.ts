@@ -133,6 +133,13 @@ export class Roster {
     return this.#invitations.get(key)
   }
 
+  /** Returns the keys of the invitations that a device made, and that have ended with it or with its role. */
+  endedInvitationsOfDevices(): string[] {
+    return [...this.#invitations].flatMap(([key, { by, isEnded }]) =>
+      isEnded && this.devices.get(by) !== undefined ? key : [],
+    )
+  }
+
   /** Includes those who were removed. */
   members(): TeamMember[] {
     return [...this.#members.values()]

@@ -1,6 +1,7 @@
 // A network that uses devices and other new things goes back to release 0.5.0, as a container does, and returns.
 
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { readSettingsFile } from '../../cli/commands/edge/settings-file.ts'
 import { findUnsupported } from '../../cli/earlier-releases/unsupported-in-050.ts'
@@ -37,6 +38,10 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   await phone('domain add added.test --yes')
   await phone('dns add added.test phone TXT added')
   const ban = await phone('rule add corp limit 600/min --ban 1h --yes')
+  writeFileSync(join(servers.folder, 'corp', 'index.html'), 'a draft')
+  const draft = new URL((await phone('publish corp corp --preview --yes')).url)
+  const visitDraft = () => page(address, draft.hostname, draft.pathname + draft.search)
+  const draftPage = await visitDraft()
   await servers.inxt(present, 'ada', `dns add ${domain} later TXT later`)
   assert.deepEqual(await unsupportedNames(), [
     ['added.test'],
@@ -44,8 +49,20 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
     ['phone of ada'],
     ['ci'],
     ['PASSWORD of corp'],
+    ['corp'],
     [domain],
   ])
+
+  beginStage('a stolen device invites, and is revoked')
+  const stolen = await servers.inxt(present, 'ada', 'network device link')
+  await servers.inxt(present, 'stolen', `network join ${stolen.link} --as stolen`)
+  const { invitation: thiefs, id } = await servers.inxt(present, 'stolen', 'network invite administrator')
+  await servers.inxt(present, 'ada', 'network device revoke stolen')
+  await until('the sequencer has revoked its invitation', 60_000, async () =>
+    JSON.stringify(await servers.inxt(present, 'ada', 'network history')).includes(
+      `revoked the invitation ${id}`,
+    ),
+  )
 
   beginStage('the earlier release does what the check has said, and rewrites its files')
   await servers.startEdge(earlier, address, create)
@@ -54,6 +71,11 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   await shows(() => textOf(`later.${domain}`), '"later"')
   assert.equal(await textOf('phone.added.test'), '')
   await servers.refuses(earlier, 'ada', `dns add ${domain} old TXT old`, /not signed by anyone/)
+  await servers.refuses(earlier, 'thief', `network join ${thiefs} --as thief`, /revoked/)
+  assert.notEqual(await visitDraft(), draftPage)
+  // A new preview makes that release delete those whose signer it does not know.
+  writeFileSync(join(servers.folder, 'corp', 'index.html'), 'another draft')
+  await servers.inxt(earlier, 'ada', 'publish corp corp --preview --yes')
   await servers.inxt(earlier, 'ada', 'secret set OTHER corp --yes', 'other')
   const block = await servers.inxt(earlier, 'ada', 'rule add corp block --path /closed/* --yes')
   const ruleIds = async (program: string): Promise<string[]> => {
@@ -66,6 +88,7 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   await servers.startEdge(present, address, create)
   await until('the visit is as before', 60_000, () => visit([address]).then(() => true))
   await shows(() => textOf('phone.added.test'), '"added"')
+  await shows(visitDraft, draftPage)
   assert.deepEqual(await ruleIds(present), [ban.id, block.id].sort())
   await phone(`dns add ${domain} again TXT again`)
 }
