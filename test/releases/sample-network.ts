@@ -94,9 +94,19 @@ export async function fillNetwork(
   const { invitation } = (await run('ada', 'network invite viewer --site shop')) as { invitation: string }
   await run('ben', `network join ${invitation} --as ben`)
   if (commands.includes('rule add')) await run('ada', 'rule add shop block --path /blocked/* --yes')
+  if (commands.includes('network device link')) await addDevice(run)
   const filled = await fetchSite(edge, `shop.${suffix}`, '/state?fill')
   if (filled.status !== 200) assert.fail(JSON.stringify(await run('ada', 'logs shop')))
   return { previewUrl: preview.url, token: key.token }
+}
+
+/** Stores what release 0.6.0 added: a device, a domain without a site, and a rule with a ban. */
+async function addDevice(run: RunCommand): Promise<void> {
+  const { link } = (await run('ada', 'network device link')) as { link: string }
+  await run('phone', `network join ${link} --as phone`)
+  await run('phone', 'domain dns add shop.test phone TXT kept')
+  await run('phone', 'domain add added.test --yes')
+  await run('phone', 'rule add shop limit 600/min --ban 1h --yes')
 }
 
 /** Commands that show stored data. Their values must stay the same. */
@@ -113,6 +123,7 @@ export const dataCommands = [
   'rule list shop',
   'network members',
   'network history',
+  'network device list',
   'name show shop',
 ]
 
