@@ -12,6 +12,7 @@
 //
 // All other paths are those of the dashboard, which accepts requests of its own pages.
 
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { isFault } from '../../base/fault.ts'
 import { writeWhole } from '../../base/io/file.ts'
@@ -46,6 +47,7 @@ type AdminContext = Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'stack'>
 const plainText = ['Content-Type', 'text/plain; charset=utf-8'] as const
 /** Long enough that a thread that is merely busy causes no restart. */
 const silenceMsMax = 10_000
+const addressFileOf = ({ folder }: AdminContext): string => join(folder, 'admin-address')
 const levels = settingDefinitions['log.level'].pattern
 
 /**
@@ -61,7 +63,7 @@ export async function openAdmin(
     (await listen(context, lifecycle, dashboard)) ?? (await listenForProbes(context, lifecycle))
   if (endpoint === undefined) return
   // The probes of Compose and Kubernetes read this file, because they know nothing of the edge's settings.
-  await writeWhole(join(context.folder, 'admin-address'), `${endpoint}\n`).catch(error => {
+  await writeWhole(addressFileOf(context), `${endpoint}\n`).catch(error => {
     if (!isFault(error)) throw error
     context.log.warn({ what: error.message }, 'the probe of a container may not find the admin interface')
   })
@@ -95,6 +97,8 @@ async function listenForProbes(context: AdminContext, lifecycle: Lifecycle): Pro
   const admin = createAdminHandler(lifecycle, context.log)
   const ingress: Handler = request =>
     request.target === '/readyz?visitors' ? admin(request) : withLength(text(404, 'use /readyz?visitors'))
+  // After a downgrade, the probe must not stay with a port that nothing opens again.
+  context.stack.defer(() => rm(addressFileOf(context), { force: true }).catch(() => {}))
   return serveAt(context, '127.0.0.1', 0, ingress)
 }
 
