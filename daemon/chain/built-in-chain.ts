@@ -197,8 +197,14 @@ export class BuiltIn implements Rpc {
   }
 
   async isOpenInvitation(key: string): Promise<boolean> {
+    return (await this.openInvitationsAmong([key])).length > 0
+  }
+
+  async openInvitationsAmong(keys: readonly string[]): Promise<string[]> {
+    if (keys.length === 0) return []
     const call = { to: this.#parts.addresses.builtIn!.members, data: selector('invitations()') }
-    return Date.now() < expiryOfInvitation(`${await this.call('eth_call', [call])}`, key)
+    const invitations = `${await this.call('eth_call', [call])}`
+    return keys.filter(key => Date.now() < expiryOfInvitation(invitations, key))
   }
 
   get isSequencer(): boolean {

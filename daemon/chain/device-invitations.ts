@@ -8,26 +8,29 @@ import type { EdgeContext } from '../edge-context.ts'
 import type { ChainPart } from './chain.ts'
 
 const checkMs = 1000
+const retryMs = 30_000
 
 export function closeInvitationsOfDevices(
   { log, stack }: Pick<EdgeContext, 'log' | 'stack'>,
-  { builtIn, team }: Pick<ChainPart, 'builtIn' | 'team'>,
+  { builtIn, team, teamHeight }: Pick<ChainPart, 'builtIn' | 'team' | 'teamHeight'>,
 ): void {
   if (builtIn === undefined) return
-  const closed = new Set<string>()
+  let checkedHeight: number | undefined
+  let hasFailed = false
   const closeEnded = async (): Promise<void> => {
-    // Otherwise all edges would send the same change.
-    if (!builtIn.isSequencer) return
-    for (const key of team().people.endedInvitationsOfDevices()) {
-      if (closed.has(key)) continue
-      if (await builtIn.isOpenInvitation(key)) await builtIn.revokeInvitation(key)
-      closed.add(key)
-    }
+    // Any block may open a revoked invitation again.
+    const height = teamHeight()
+    if (!builtIn.isSequencer || height === checkedHeight) return
+    const ended = team().people.endedInvitationsOfDevices()
+    for (const key of await builtIn.openInvitationsAmong(ended)) await builtIn.revokeInvitation(key)
+    checkedHeight = height
+    hasFailed = false
   }
   const onError = (err: unknown): void => {
-    // The problem `changes` reports why the chain accepts none.
-    if (isFault(err)) log.debug({ what: err.message }, 'an invitation of a revoked device is not closed yet')
-    else log.error({ err }, 'closing an invitation failed because of a bug')
+    if (!isFault(err)) log.error({ err }, 'closing an invitation failed because of a bug')
+    else if (!hasFailed)
+      log.warn({ what: err.message }, 'release 0.5.0 would still accept an invitation of a revoked device')
+    hasFailed = true
   }
-  stack.defer(startInterval(checkMs, closeEnded, onError))
+  stack.defer(startInterval(() => (hasFailed ? retryMs : checkMs), closeEnded, onError))
 }
