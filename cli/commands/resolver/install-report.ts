@@ -8,7 +8,7 @@ import { checkFirewallPorts } from '../edge/check-firewall.ts'
 import type { Draft } from './configuration-draft.ts'
 import { type HomeNetwork, listensAt } from './home-network.ts'
 import { servicePaths } from './installed-paths.ts'
-import { listTextWithoutKey } from './list-text.ts'
+import { listWarnings } from './list-text.ts'
 import { resolverUnit } from './systemd-unit.ts'
 
 interface InstalledService {
@@ -41,7 +41,7 @@ export function printService(terminal: Terminal, installed: InstalledService): v
   terminal.line()
   if (page !== undefined && status === undefined)
     warnOn(terminal, `the page does not answer. \`journalctl -u ${resolverUnit}\` shows the log.`)
-  for (const list of status?.lists ?? []) if (list.problem) warnOn(terminal, listTextWithoutKey(list))
+  for (const warning of listWarnings(status?.lists ?? [])) warnOn(terminal, warning)
 }
 
 export async function printRouterSettings(

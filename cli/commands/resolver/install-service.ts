@@ -44,6 +44,7 @@ import { resolverUnit, serviceAddress } from './systemd-unit.ts'
 /** The resolver may have to try each of its routes. */
 const firstLookupMs = 20_000
 const reloadMs = 10_000
+const downloadMs = 20_000
 
 export async function installService(
   isHousehold: boolean,
@@ -72,6 +73,7 @@ export async function installService(
   try {
     await terminal.step('it looks up names', () => requireLookups(page))
     await terminal.step('this machine uses it', () => switchSystemDns(serviceAddress))
+    if (page !== undefined) await downloadPendingLists(page)
   } finally {
     // A generated password is shown only now.
     printService(terminal, { draft, home, page, password, status: await statusAt(page) })
@@ -180,6 +182,15 @@ async function requireLookups(page: ListenAddress | undefined): Promise<void> {
           : 'Run `sudo inxt doctor --resolver` to find the cause. Then run this command again.',
     },
   )
+}
+
+/** Lets the report name the result of the first downloads. A slow one continues in the service. */
+async function downloadPendingLists(page: ListenAddress): Promise<void> {
+  const pending = (await statusAt(page))?.lists.filter(({ isPending }) => isPending) ?? []
+  if (pending.length > 0) createTerminal().line('  downloading the lists')
+  const download = (list: string) =>
+    callEdge(offerPageSecret(page), resolverApi.updateLists, { body: { list }, timeoutMs: downloadMs })
+  await Promise.all(pending.map(({ file }) => download(file).catch(withoutFault)))
 }
 
 async function statusAt(page: ListenAddress | undefined): Promise<ResolverStatus | undefined> {

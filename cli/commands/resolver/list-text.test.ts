@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { listText, listTextWithoutKey } from './list-text.ts'
+import { listText, listTextWithoutKey, listWarnings } from './list-text.ts'
 
 test('the resolver prints a list without the key in its URL', () => {
   const file = 'https://me:word@lists.example/ads.txt?key=abc'
@@ -24,4 +24,15 @@ test('a list that has failed does not seem updated', () => {
     listText({ ...list, names: 0, problem: 'it is too large' }),
     /: not in force: it is too large$/,
   )
+})
+
+test('the installation warns of a list that is not in force, also before its download has failed', () => {
+  const loaded = { file: 'a.txt', kind: 'block', names: 1, ignored: 0 }
+  const pending = { ...loaded, file: 'https://lists.example/ads.txt', names: 0, isPending: true }
+  assert.deepEqual(listWarnings([loaded]), [])
+  assert.match(
+    listWarnings([pending]).join('\n'),
+    /ads\.txt: not in force yet.*\nNo list blocks anything yet/,
+  )
+  assert.match(listWarnings([loaded, pending]).join('\n'), /not in force yet.*\nThe resolver keeps trying/)
 })

@@ -48,3 +48,13 @@ export function listText(list: ListState): string {
 export function listTextWithoutKey(list: ListState): string {
   return listText(list).replaceAll(list.file, withoutKeys)
 }
+
+/** For the installation: the lists that are not in force or out of date, and what follows from that. */
+export function listWarnings(lists: readonly ListState[]): string[] {
+  const warnings = lists.filter(list => list.isPending || list.problem).map(listTextWithoutKey)
+  if (!lists.some(({ isPending }) => isPending)) return warnings
+  const blockLists = lists.filter(({ kind, isDisabled }) => kind === 'block' && !isDisabled)
+  const isUnfiltered = blockLists.length > 0 && blockLists.every(({ names }) => names === 0)
+  const retry = 'The resolver keeps trying. `sudo inxt resolver update` tries now, and shows the result.'
+  return [...warnings, isUnfiltered ? `No list blocks anything yet. ${retry}` : retry]
+}
