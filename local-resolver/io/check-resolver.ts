@@ -11,7 +11,7 @@ import type { Settings } from '../../config/all-settings.ts'
 import type { NetworkRecursor } from '../../resolver/recursive/io/network-recursor.ts'
 import { parseForwarder } from '../../resolver/recursive/parse-forwarders.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
-import { rootName } from '../../resolver/wire/name.ts'
+import { type Name, parseName, rootName } from '../../resolver/wire/name.ts'
 import type { ResolverNetwork } from './network-names.ts'
 
 /** Only a resolver with a gateway has `settings`, and uses ENS and IPFS. */
@@ -57,10 +57,10 @@ async function checkForwarders(recursor: NetworkRecursor) {
 }
 
 async function checkNames(recursor: NetworkRecursor) {
-  const found = await recursor.resolve(rootName, types.SOA, { isRefresh: true })
-  const { rcode, reason, isCached } = recursor.explain(rootName, found)
-  // If no server answers, the cache does.
-  if (rcode === rcodes.NOERROR && !isCached)
+  const { isAnswered, reason } = await lookUp(recursor, rootName, types.SOA)
+  // A forwarder may refuse questions about the root, and still answer those of users.
+  const isForwarded = recursor.status().route.kind === 'forwarder'
+  if (isAnswered || (isForwarded && (await lookUp(recursor, parseName('example.com'), types.A)).isAnswered))
     return { name: 'names', state: 'ok', what: recursor.status().route.text, hint: '' } as const
   const what = reason?.text || 'no name server answers'
   return {
@@ -69,4 +69,11 @@ async function checkNames(recursor: NetworkRecursor) {
     what,
     hint: '`inxt resolver status` shows the servers that were asked.',
   } as const
+}
+
+async function lookUp(recursor: NetworkRecursor, name: Name, type: number) {
+  const found = await recursor.resolve(name, type, { isRefresh: true })
+  const { rcode, reason, isCached } = recursor.explain(name, found)
+  // If no server answers, the cache does.
+  return { isAnswered: rcode === rcodes.NOERROR && !isCached, reason }
 }

@@ -17,7 +17,9 @@ for (const rules of [[], ['example.com']])
   for (const rcode of ['NOERROR', 'REFUSED'] as const)
     test(`the forwarder's ${rcode} decides, with the rules [${rules}]`, async () => {
       await using forwarder = createSocket('udp4', (packet, { port, address }) => {
-        packet.writeUInt16BE(flagBits.QR | flagBits.RD | flagBits.RA | rcodes[rcode], 2)
+        // Like dnsmasq without a server of its own, it refuses questions about the root.
+        const code = packet[12] === 0 ? rcodes.REFUSED : rcodes[rcode]
+        packet.writeUInt16BE(flagBits.QR | flagBits.RD | flagBits.RA | code, 2)
         forwarder.send(packet, port, address)
       })
       await once(forwarder.bind(0, '127.0.0.1'), 'listening')
