@@ -64,6 +64,10 @@ const outcomes = {
   restarted: 'The edge runs it.',
 }
 
+const firstSteps = `  To create a network for your sites and domains, run \`sudo inxt network create\`.
+  To add this server to a network, run \`sudo inxt edge join\` with an invitation.
+  To set up a resolver for your household, run \`sudo inxt resolver install --household\`.`
+
 interface Upgraded {
   readonly service: keyof typeof outcomes
   readonly backup?: string | undefined
@@ -99,10 +103,7 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
     if (options.json) return printJson({ ...release, ...upgraded, isResolverRestarted })
     terminal.line(`\n  inxt ${release.version} is installed. ${outcomes[upgraded.service]}`)
     if (isResolverRestarted) terminal.line('  The resolver was restarted.')
-    else if (service === undefined && !existsSync(servicePaths.unit))
-      terminal.line(
-        '  To set up a resolver for your household, run `sudo inxt resolver install --household`.',
-      )
+    else if (service === undefined && !existsSync(servicePaths.unit)) terminal.line(firstSteps)
     if (upgraded.backup) terminal.line(`  The backup ${upgraded.backup} contains the keys of this edge.`)
     terminal.line()
   } catch (error) {
