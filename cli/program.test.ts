@@ -131,3 +131,13 @@ test('`inxt proxy` refuses the options of its other form', async () => {
   for (const [words, message] of rows)
     await assert.rejects(program.parseAsync(['proxy', ...words.split(' ')], { from: 'user' }), { message })
 })
+
+test('`inxt resolver` names its commands for an unknown one', async () => {
+  const rows: [words: string, expected: object][] = [
+    ['allow shop.example', { message: /has no command "allow"/, hint: /inxt resolver unblock NAME/ }],
+    ['stats', { message: /has no command "stats"/, hint: /status, flush, .*import/ }],
+    ['block a.example b.example', { message: /too many arguments for 'block'/ }],
+  ]
+  for (const [words, expected] of rows)
+    await assert.rejects(program.parseAsync(['resolver', ...words.split(' ')], { from: 'user' }), expected)
+})

@@ -1,11 +1,13 @@
 // Changes of files, on a real file system with real programs that write.
 
 import assert from 'node:assert/strict'
+import { writeFileSync } from 'node:fs'
 import { appendFile, mkdir, mkdtemp, open, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { pino } from 'pino'
+import { realClock } from './clock.ts'
 import { watchFiles } from './file-watcher.ts'
 
 const root = await mkdtemp(join(tmpdir(), 'inxt-watch-'))
@@ -102,4 +104,27 @@ test('waits until a program has written the whole file', { timeout: 300_000, ski
   await handle.write('whole\n')
   await handle.close()
   assert.equal(await watch.change(), file)
+})
+
+test('an edited file may shrink, but one that is cut or emptied waits', { timeout: 300_000 }, async () => {
+  const texts = { cut: 'one\ntw', empty: '', shorter: 'one\n' }
+  const files = Object.keys(texts).map(name => join(root, name))
+  for (const file of files) await writeFile(file, 'one\ntwo\n')
+  // Each check takes a second on this clock, however busy the machine is.
+  let now = 0
+  const clock = {
+    now: () => now,
+    after: (_: number, action: () => void) =>
+      realClock.after(10, () => {
+        now += 1000
+        action()
+      }),
+  }
+  const first = Promise.withResolvers<string>()
+  using watch = await watchFiles(files, first.resolve, log, { isEdited: true, clock })
+  const changedAt = now
+  for (const [name, text] of Object.entries(texts)) writeFileSync(join(root, name), text)
+  assert.equal(await first.promise, join(root, 'shorter'))
+  assert.ok(now - changedAt < 10_000)
+  assert.deepEqual(files.map(watch.isPending), [true, true, false])
 })

@@ -1,6 +1,8 @@
 // `inxt resolver`: the local DNS resolver and the commands about it.
 
 import { type Command, Option } from 'commander'
+import { Fault } from '../../base/fault.ts'
+import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import { collect, example, onNetwork, repeatable, wholeNumber, withJson } from './options.ts'
 
 const running = () => import('../commands/resolver/control.ts')
@@ -98,11 +100,23 @@ export function addResolver(program: Command): void {
     .option('--gateway-folder <folder>', 'folder for visited sites (default: in ~/.cache/inxt)')
     .option('--gateway-gb <gigabytes>', 'size of visited sites', wholeNumber, 2)
     .option('--page <address:port>', `address of the page, or off (default: ${defaultPage})`)
-    .action(async options => (await import('../commands/resolver/resolver.ts')).resolver(options))
+    .action(async options => {
+      if (resolver.args.length > 0) throw unknownCommand(resolver)
+      return (await import('../commands/resolver/resolver.ts')).resolver(options)
+    })
 
   addControl(resolver)
   addInstall(resolver)
   addImport(resolver)
+  // Subcommands that are added later would inherit this.
+  resolver.allowExcessArguments()
+}
+
+function unknownCommand({ args: [word], commands }: Command): Fault {
+  const hint = /^(allow|allowlist|whitelist)$/.test(word!)
+    ? 'To allow a domain, run `inxt resolver unblock NAME`. To answer another network, use --allow.'
+    : `Its commands are ${commands.map(command => command.name()).join(', ')}.`
+  return new Fault('input/invalid', `\`inxt resolver\` has no command "${withoutKeys(word!)}"`, { hint })
 }
 
 /** Commands for the running resolver. */
@@ -136,7 +150,7 @@ function addControl(resolver: Command): void {
   for (const name of ['block', 'unblock'] as const) {
     example(control(name), `inxt resolver ${name} ads.example`)
       .description(`${name} a domain and the names below it, by a rule in the configuration file`)
-      .argument('<name>', 'domain or URL')
+      .argument('<name>', 'domain, or URL whose host is meant; not a list')
       .option('--client <name|address>', 'change only the rules of this entry of "clients"')
       .option('--remove', 'remove that rule', false)
       .action(async (domain, options) => (await running()).resolverRule(domain, name === 'block', options))

@@ -5,6 +5,7 @@ import { hash } from 'node:crypto'
 import { existsSync, type Stats } from 'node:fs'
 import { realpath, stat } from 'node:fs/promises'
 import { dirname, resolve } from 'node:path'
+import { Fault } from '../../base/fault.ts'
 import { isUrl } from '../../base/io/download-lists.ts'
 import { type Modes, readOptionalText, writeWhole } from '../../base/io/file.ts'
 import { checkSettings, type GivenSettings } from '../resolver-settings.ts'
@@ -21,6 +22,17 @@ export async function parseConfiguration(text: string, file: string): Promise<Gi
   // A resolver without a file need not load the parser.
   const { parseYaml } = await import('../yaml-settings.ts')
   return checkSettings(parseYaml(text, file), file)
+}
+
+/** The usual hint for a denied file advises sudo, which does not help a resolver that runs as another user. */
+export function withAccessHint(fault: Fault, configurationFile: string): Fault {
+  const { code, message, cause } = fault
+  if (code !== 'config/unreadable' || (cause as NodeJS.ErrnoException | undefined)?.code !== 'EACCES')
+    return fault
+  const hint =
+    `Keep the file in ${dirname(configurationFile)}, readable for the resolver's user. ` +
+    'The service cannot read home folders.'
+  return new Fault(code, message, { hint, cause })
 }
 
 export function digestOf(settings: GivenSettings): string {

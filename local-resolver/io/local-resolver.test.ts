@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -163,6 +163,44 @@ describe('the local resolver', { concurrency: true }, () => {
     assert.equal((await call('/check', {}, other)).status, 401)
     const { checks } = await call('/check', {})
     assert.deepEqual([checks.length, checks[0].name, checks[0].state], [1, 'names', 'failed'])
+  })
+
+  test('says where a list belongs that it may not read', { skip: !process.getuid?.() }, async t => {
+    const { file, folder, status } = await open(t, '')
+    // A large list is read by another process.
+    await writeFile(join(folder, 'large.txt'), 'ads.example\n'.repeat(10_000))
+    for (const list of ['list.txt', 'large.txt']) {
+      await chmod(join(folder, list), 0)
+      await writeWhole(file, `block: ${list}\n`)
+      await eventually(list, () => status().configuration!.problem?.includes(list))
+      assert.match(status().configuration!.problem!, /permission denied \(Keep the file in .*home folders/)
+    }
+  })
+
+  test('`inxt resolver block` says that it adds no list', async t => {
+    const { folder, pagePort } = await open(t, '', '127.0.0.1:0')
+    const args = [join(import.meta.dirname, '../../cli/inxt.mjs'), 'resolver', 'block']
+    const block = (name: string) =>
+      promisify(execFile)(process.execPath, [...args, name, '--page', `127.0.0.1:${pagePort()}`], {
+        cwd: folder,
+        env: { ...process.env, XDG_CACHE_HOME: folder },
+      })
+    assert.match((await block('list.txt')).stderr, /No list was added: \|\|list\.txt\^ only blocks.*"block:"/)
+    assert.match((await block('https://lists.example/ads')).stderr, /\|\|lists\.example\^.*enter its URL/)
+    assert.doesNotMatch((await block('https://ads.example/')).stderr, /list/)
+    await assert.rejects(block(join(folder, 'list.txt')), { stderr: /copy the file beside resolver\.yaml/ })
+  })
+
+  test('explains an answer to others without its rule, and without keys', async t => {
+    const forward = 'https://127.0.0.1:9/k3y'
+    const { call } = await open(t, JSON.stringify({ allow: other, block: 'list.txt', forward }))
+    const why = (name: string) => call(`/why?name=${name}`, undefined, other)
+    const { security, rule } = await why('ads.example')
+    assert.deepEqual([security, rule], ['blocked', undefined])
+    assert.doesNotMatch(
+      JSON.stringify([await why('ads.example'), await why('www.example')]),
+      /k3y|inxt-resolver-/,
+    )
   })
 
   test('blocks a name whose rule was switched off', async t => {

@@ -6,7 +6,7 @@ import { join } from 'node:path'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, faultCodes, isFault } from '../../base/fault.ts'
 import { readOptionalText } from '../../base/io/file.ts'
-import { watchFiles } from '../../base/io/file-watcher.ts'
+import { type FileWatch, watchFiles } from '../../base/io/file-watcher.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import type { Log } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -28,6 +28,7 @@ import {
   parseConfiguration,
   readConfiguration,
   saveConfiguration,
+  withAccessHint,
   withFullPaths,
   writeConfiguration,
 } from './configuration-file.ts'
@@ -93,6 +94,7 @@ export class LocalResolver implements AsyncDisposable {
   readonly #startedAt = Date.now()
   #ens: EnsNames | undefined
   #kept!: KeptRecursor
+  #watch: FileWatch | undefined
   #fileProblem: string | null = null
   #digest = ''
 
@@ -139,6 +141,7 @@ export class LocalResolver implements AsyncDisposable {
       configuration: {
         file,
         problem: this.#fileProblem,
+        isPending: this.#watch?.isPending(file),
         digest: this.#digest,
         queryLog: this.settings.queryLog,
         isLogFixed: given.queryLog !== undefined,
@@ -241,7 +244,8 @@ export class LocalResolver implements AsyncDisposable {
       await this.#kept?.[Symbol.asyncDispose]()
     })
     const logBug = (err: unknown): void => log.error({ err }, 'applying the settings failed because of a bug')
-    stack.use(await watchFiles([file], () => void this.#reload().catch(logBug), log))
+    const reload = (): void => void this.#reload().catch(logBug)
+    this.#watch = stack.use(await watchFiles([file], reload, log, { isEdited: true }))
     await this.#inTurn('', async () => {
       const read = await readConfiguration(file)
       this.hasFile = read !== undefined
@@ -267,7 +271,7 @@ export class LocalResolver implements AsyncDisposable {
         this.#fileProblem = null
       } catch (error) {
         if (!isFault(error)) throw error
-        const { message: what, hint, code } = error
+        const { message: what, hint, code } = withAccessHint(error, file)
         // The general hint of a code speaks of commands, and adds nothing here.
         this.#fileProblem = hint === faultCodes[code][1] ? what : `${what} (${hint})`
         log.warn(
@@ -299,7 +303,11 @@ export class LocalResolver implements AsyncDisposable {
       resolveHost: (host: string) => resolveListHost(host, kept.recursor),
       onChange: () => this.filters.update(),
     }
-    const policy = opened.use(await NamePolicy.open(settings, lists, before.policy))
+    const policy = opened.use(
+      await NamePolicy.open(settings, lists, before.policy).catch(error => {
+        throw isFault(error) ? withAccessHint(error, configurationFile) : error
+      }),
+    )
     if (kept !== before.kept) {
       await before.kept?.save()
       await kept.start()

@@ -17,8 +17,9 @@ import { parseType } from '../../../resolver/wire/codes.ts'
 import { choosePassphrase } from '../../passphrase-prompt.ts'
 import { printChecks } from '../../print-checks.ts'
 import { markFailed } from '../../standard-streams.ts'
-import { createTerminal, printJson } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { servicePaths } from './installed-paths.ts'
+import { listAdvice } from './list-advice.ts'
 import { listText } from './list-text.ts'
 import { offerPageSecret } from './offer-page-secret.ts'
 
@@ -34,6 +35,8 @@ interface ClientOptions extends ControlOptions {
 }
 
 const downloadWaitMs = 30_000
+const pendingText =
+  'the configuration file has changed: it is read after 2 s, or after 30 s if its last line is incomplete'
 const secretHint =
   'Run the command on the machine of the resolver, as its user, or with sudo for the service.'
 
@@ -107,7 +110,9 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
   if (status.timeZone && status.runningSchedules?.length === 0)
     terminal.line(`  schedules follow the time zone ${status.timeZone}`)
   if (status.serviceProblem) terminal.line(`  ${terminal.paint('red', status.serviceProblem)}`)
-  if (configuration?.problem)
+  // The problem is that of the version before.
+  if (configuration?.isPending) terminal.line(`  ${terminal.paint('yellow', pendingText)}`)
+  else if (configuration?.problem)
     terminal.line(`  ${terminal.paint('red', 'the configuration is not applied:')} ${configuration.problem}`)
   if (status.logIn) terminal.line(`  ${terminal.paint('yellow', logInText(status.logIn))}`)
   const megabytes = (cache.bytes / 1024 / 1024).toFixed(1)
@@ -225,9 +230,20 @@ export async function resolverRule(
       `  the rule ${removed.rule}${removed.client ? ` of ${removed.client}` : ''} is removed`,
     )
   }
-  const saved = await ask(options, resolver => callEdge(resolver, resolverApi.setRule, { body }))
-  if (options.json) return printJson(saved)
+  const command = isBlocked ? 'block' : 'unblock'
+  const advice = listAdvice(name, command)
+  const saved = await ask(options, resolver => callEdge(resolver, resolverApi.setRule, { body })).catch(
+    error => {
+      if (advice === undefined || !isFault(error, 'name/invalid')) throw error
+      throw new Fault(error.code, error.message, { meaning: 'This command takes one domain.', hint: advice })
+    },
+  )
   const { rule, client, exceptFor } = saved
+  if (advice !== undefined) {
+    const undo = 'To remove the rule, repeat the command with --remove.'
+    printWarning(`No list was added: ${rule} only ${command}s the domain of that name. ${advice} ${undo}`)
+  }
+  if (options.json) return printJson(saved)
   const terminal = createTerminal()
   terminal.line(`  the rule ${rule} is saved and active${client === undefined ? '' : ` for ${client}`}`)
   if (exceptFor.length > 0)

@@ -88,7 +88,7 @@ export class CompiledLists implements Disposable {
     const { kind, isDownloaded, path } = list
     const job = { kind, isDownloaded, path, key: keyOf(list), target, namesMin }
     const reply = await inTurn('', () => runCompiler(job, this.isBackground, this.#closed.signal))
-    if ('code' in reply) throw new Fault(reply.code, reply.what, { hint: reply.hint })
+    if ('code' in reply) throw new Fault(reply.code, reply.what, { hint: reply.hint, cause: reply.cause })
     if (reply.unwritten !== undefined)
       this.#log.warn(
         { what: reply.unwritten },

@@ -29,6 +29,8 @@ export interface CompilerFault {
   readonly code: FaultCode
   readonly what: string
   readonly hint: string
+  /** The code of the system's error, such as EACCES. */
+  readonly cause: { readonly code: string | undefined }
 }
 
 async function compile(job: CompilerJob): Promise<CompilerReply> {
@@ -48,7 +50,8 @@ async function compile(job: CompilerJob): Promise<CompilerReply> {
 
 function describe(error: unknown): CompilerFault {
   if (!isFault(error)) throw error
-  return { code: error.code, what: error.message, hint: error.hint }
+  const cause = { code: (error.cause as NodeJS.ErrnoException | undefined)?.code }
+  return { code: error.code, what: error.message, hint: error.hint, cause }
 }
 
 // Nobody needs the result after the resolver has ended.
