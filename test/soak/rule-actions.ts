@@ -24,11 +24,11 @@ export function ruleActions(): Steps {
         const path = `/${soak.unique('gate')}/`
         const fact = soak.team.fact(`the rule for ${path} of ${site.name}`, async address => {
           const page = await soak.browser.load(address, hostOf(site), path)
-          return page.status === 404 ? absent : `${page.status}`
+          return page.status === 404 ? absent : `status ${page.status}`
         })
         const words = `rule add ${site.name} ${action} --path '${path}*'`
         const add = () => soak.as<{ id: string }>(soak.memberFor(site), words, { input: 'sesame' })
-        const { result, json } = await fact.change(status, add)
+        const { result, json } = await fact.change(`status ${status}`, add)
         if (result !== 'confirmed') return undefined
         for (const edge of soak.isBetweenFaults ? soak.network.edges : [])
           if ((await fact.read(edge.address)) === absent)
