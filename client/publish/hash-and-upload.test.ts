@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { isFault } from '../../base/fault.ts'
 import type { requireLive } from '../status.ts'
-import { acceptingEdges, warnIfUndelegated } from './hash-and-upload.ts'
+import { acceptingEdges } from './hash-and-upload.ts'
 
 type Live = ReturnType<typeof requireLive>[number]
 
@@ -31,17 +31,4 @@ test('a site goes to the edges that accept its size and number of files, before 
   assert.throws(() => accepting(all.slice(0, 2), 101, 50), tooLarge(/101 files.*at most 100/))
   assert.throws(() => accepting(all.slice(0, 1), 10, 2000), tooLarge(/2.0 KiB.*at most 100 B/))
   assert.throws(() => accepting(all.slice(0, 2), 50, 500), tooLarge(/50 files.*at most 20/))
-})
-
-test('a publisher is warned if the edges report that the suffix is not delegated', () => {
-  const warningOf = (problems?: object[]): string => {
-    const warnings: string[] = []
-    const network = { suffix: 'cdn.example' } as never
-    warnIfUndelegated([{ status: { problems } } as Live], { network, onWarning: text => warnings.push(text) })
-    return warnings.join()
-  }
-  assert.match(warningOf([{ kind: 'delegation', isFailing: true }]), /cdn\.example was not delegated/)
-  assert.equal(warningOf([{ kind: 'delegation', isFailing: false }]), '')
-  assert.equal(warningOf([{ kind: 'disk', isFailing: true }]), '')
-  assert.equal(warningOf(), '')
 })

@@ -12,6 +12,7 @@ import { addressesOf, type Network, type NetworkEdge } from '../network-profile.
 import { openToRead } from '../open-to-read.ts'
 import { createSteps } from '../progress.ts'
 import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
+import { checkNewNetwork, warnIfUndelegated } from './delegation-warning.ts'
 import { isCodePrivate, requireSupported } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
@@ -103,7 +104,11 @@ export async function prepareUpload(
   const { root } = summary
   const grant = await signGrant(session.account.wallet, name, root)
   const upload = async () => {
-    const stored = await uploadMissingBlocks(session, imported, grant)
+    const isNewPrivateSite = owned.isNew && session.account.chain.addresses.builtIn !== undefined
+    const [stored] = await Promise.all([
+      uploadMissingBlocks(session, imported, grant),
+      isNewPrivateSite && checkNewNetwork(session.reports, request),
+    ])
     return { ...summary, ...stored, ...(await storeCode(session, imported, name, grant)) }
   }
   return { session, owned, imported, upload }
@@ -189,19 +194,6 @@ function edgesFor(
     imported,
     live.sort((a, b) => stores(b) - stores(a)),
   )
-}
-
-/** The edges of a private network watch its delegation. That of a custom domain never counts as failing. */
-export function warnIfUndelegated(
-  live: ReturnType<typeof requireLive>,
-  { network, onWarning }: Pick<FolderRequest, 'network' | 'onWarning'>,
-): void {
-  const problems = live.flatMap(({ status }) => status.problems ?? [])
-  if (problems.some(({ kind, isFailing }) => kind === 'delegation' && isFailing))
-    onWarning?.(
-      `At the last check, ${network.suffix} was not delegated to the edges. Its URLs do not resolve until the ` +
-        'parent zone has the records from `inxt network delegation`.',
-    )
 }
 
 /** Fault bytes/too-large if there is none. */
