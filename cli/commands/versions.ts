@@ -5,6 +5,7 @@ import { resolve, sep } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { listed } from '../../base/text/counted.ts'
 import { neverExpires } from '../../base/text/name-expiry.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { type SiteHealth, siteStateWords } from '../../client/health/site-state.ts'
@@ -67,8 +68,10 @@ export async function promote(
   }
   const name = typed ?? known!.name
   if (version === undefined && known === undefined) {
+    const others = [...new Set(previews.map(preview => preview.name))]
     throw new Fault('input/invalid', `there is no preview of ${name} from this machine`, {
-      hint: 'Specify its CID, too, or create one: inxt publish --preview FOLDER NAME',
+      meaning: others.length > 0 ? `This machine has published previews of ${listed(others)}.` : undefined,
+      hint: 'Check the spelling, add the CID, or create a preview: inxt publish --preview FOLDER NAME',
     })
   }
   const root = version === undefined ? known!.cid : requireVersion(version)
@@ -156,7 +159,10 @@ export async function history(
   const texts = await sourceTexts([...versions, ...previews])
   const address = (url: string | null): string => (url && browserUrl([url], network)) ?? ''
   if (versions.length === 0)
-    terminal.line(`\n  ${name} has never had a site. Publish one: inxt publish FOLDER ${name}`)
+    terminal.line(
+      `\n  ${name} has never had a site. Check the spelling with \`inxt sites\`, or publish one: ` +
+        `inxt publish FOLDER ${name}`,
+    )
   else if (!options.previews) {
     terminal.line()
     terminal.table(
@@ -169,7 +175,7 @@ export async function history(
         byName,
         address(url),
         bytes === null ? '' : sizeText(bytes),
-        isRollback ? `rollback ${texts[i]}`.trim() : texts[i]!,
+        isRollback ? `restored ${texts[i]}`.trim() : texts[i]!,
       ]),
     )
     if (versions.slice(1).some(({ cid }) => cid))

@@ -203,6 +203,6 @@ export async function requireHolder({ chain, name }: NameSession): Promise<strin
   const { owner, expiresAt } = await readName(chain.reader, chain.addresses, name.label)
   if (expiresAt > 0) return owner
   throw new Fault('input/invalid', `${name.label} is not registered.`, {
-    hint: `Register it first: inxt name register ${name.label}`,
+    hint: `Check the spelling, or register it: inxt name register ${name.label}`,
   })
 }

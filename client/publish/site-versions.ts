@@ -19,6 +19,7 @@ import {
   describeVersions,
   earlierVersion,
   previousPosition,
+  requireSite,
   type SitePreview,
   versionsRead,
 } from './version-history.ts'
@@ -116,12 +117,13 @@ export async function rollback(
     throw new Fault('input/invalid', `the number of a version must be from 0 to 9999, not ${version}`)
   const name = await siteOf(request)
   await using chain = await openChainOf(request, network.edges)
-  const { versions } = await describeVersions(
+  const { versions, previews } = await describeVersions(
     chain,
     network.edges,
     name,
     Math.max(versionsRead, (version ?? 0) + 1),
   )
+  requireSite(name, { versions, previews })
   const root = earlierVersion(versions, version ?? previousPosition(versions))
   const first = versions.findLast(({ cid }) => cid === root)!
   const switched = await makeLive(root)

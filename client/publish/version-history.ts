@@ -99,6 +99,17 @@ export async function describeVersions(
   return { versions, previews }
 }
 
+/** Fault input/invalid if nothing was ever published under the name, which is usually a typo. */
+export function requireSite(
+  name: string,
+  { versions, previews }: { versions: readonly SiteVersion[]; previews: readonly SitePreview[] },
+): void {
+  if (versions.length > 0 || previews.length > 0) return
+  throw new Fault('input/invalid', `there is no site named ${name}`, {
+    hint: 'Check the spelling. `inxt sites` lists your sites.',
+  })
+}
+
 /**
  * Returns the position of the version that preceded the live one when that was first published. So each rollback goes
  * further back. After `unpublish` it is the last version. Fault input/invalid.

@@ -134,7 +134,7 @@ describe('projects', { skip: toolsMissing('bwrap') }, () => {
       assert.match(await succeed('rollback'), /Rolled club back/)
       assert.match(await read('http://club.inxt/count'), new RegExp(`^200 ${version} `))
     }
-    assert.match(await succeed('history'), /live .*--club\.ipfs.*rollback.*First.*fix-menu--club/s)
+    assert.match(await succeed('history'), /live .*--club\.ipfs.*restored.*First.*fix-menu--club/s)
     assert.match(await succeed('sites'), /club +live +http:\/\/club\.localhost/)
     await writeFiles(join(shared.folder, 'club'), {
       'inxt.json': { name: 'club', ignore: ['drafts/'] },
