@@ -14,6 +14,7 @@ import { sessionOptions } from './publication-options.ts'
 import { withTarget } from './publish-target.ts'
 import { PublishCommand } from './run-publication.ts'
 import { isImport, type PublishOptions, siteOf } from './site-to-publish.ts'
+import { refuseSwapped } from './swapped-arguments.ts'
 
 const shortRunMs = 500
 
@@ -23,6 +24,7 @@ export async function publish(
   typedOptions: PublishOptions,
 ): Promise<void> {
   const startedAt = performance.now()
+  if (!isImport(typedFolder)) refuseSwapped(typedFolder, typedName)
   const options = await withTarget(typedName, typedOptions)
   const { encrypt, notes, builtFor, first, ...site } = await siteOf(typedFolder, typedName, options)
   if (encrypt && !options.encrypt && options.makePublic)
