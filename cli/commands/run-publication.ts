@@ -175,9 +175,11 @@ export class PublishCommand {
       printNote(this.#terminal, what)
     }
     if (page === undefined) return
-    const text = printableLines(`${page.status ?? 'no answer:'} ${page.about}`).trim()
-    if (page.status === null || page.status >= 400) warnOn(this.#terminal, `the start page answers ${text}`)
-    else if (this.#options.verbose) line(`  start page  ${text}`)
+    const about = printableLines(page.about).trim()
+    if (page.status === null || page.status >= 400) {
+      const what = page.status === null ? 'does not answer' : `answers ${page.status}`
+      warnOn(this.#terminal, `the start page ${what}${about && `: ${about}`}`)
+    } else if (this.#options.verbose) line(`  start page  ${page.status} ${about}`.trimEnd())
     if (page.status !== null && page.status >= 500 && !page.isMaintenance)
       line(`  \`inxt logs ${name}\` shows the errors of functions`)
   }

@@ -26,7 +26,7 @@ interface Layout {
 }
 
 export const builtFolders = ['dist', 'build', 'out']
-const finishedFolders = ['dist', 'build', 'public', '_site', 'site', 'out', 'www']
+export const finishedFolders = ['dist', 'build', 'public', '_site', 'site', 'out', 'www']
 
 export function hostBuildOf({ wrangler, netlify, vercel }: Hosts): HostBuild {
   return {
