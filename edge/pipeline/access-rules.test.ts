@@ -139,6 +139,18 @@ test('a site that wants HTTPS only redirects plain requests, if the edge has HTT
   assert.equal((await (await startEdge(t, { origin, files })).send('/')).status, 200)
 })
 
+test('a site of plain files can ask for HTTPS too', async t => {
+  const rows = [
+    [{ '_proxy.json': '{ "httpsOnly": true }' }, 308],
+    [{ _redirects: 'http://shop.example/* https://shop.example/:splat 301!' }, 301],
+  ] as const
+  for (const [rules, expected] of rows) {
+    const { send } = await startEdge(t, { files: { ...rules, 'a.txt': 'a' }, ingress: { httpsPort: 443 } })
+    const { status, headers } = await send('/a.txt?b')
+    assert.deepEqual([status, headers.location], [expected, 'https://shop.example/a.txt?b'])
+  }
+})
+
 test('the current rules protect the host of an earlier version too', async t => {
   const { url: origin } = await startOrigin(t, (_, to) => to.end())
   const access = [{ path: '/admin/*', passwordSecret: 'USERS' }]
