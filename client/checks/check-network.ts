@@ -71,7 +71,17 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const serving = reports.flatMap(({ status }) => status?.serving ?? [])
   const needsPage = site !== undefined
   const delegable = agreedServing(reports.map(({ status }) => status))
-  const reader = new VisitorPath({ suffix, edges, serving, delegable, helper, viewpoint, path, needsPage })
+  const reader = new VisitorPath({
+    suffix,
+    edges,
+    serving,
+    delegable,
+    helper,
+    viewpoint,
+    path,
+    needsPage,
+    namedDomain: domain,
+  })
   const chosen = isFault(hosts) ? withOnly(site) : hosts
   const domains = chosen.domains.map(one => one.domain)
   const [{ checks, delegation }, targets] = await Promise.all([

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { createSignedWorld, worldAt } from '../../resolver/recursive/testing-signed-internet.ts'
 import { types } from '../../resolver/wire/codes.ts'
-import { parseName } from '../../resolver/wire/name.ts'
+import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { caaObstacle } from '../../resolver/zone/caa.ts'
 import { ok } from '../check-result.ts'
@@ -169,6 +169,7 @@ test('without the root servers, port 53 is blamed only if no zone is answered', 
       reachesRoots: false,
       parentOf: async () => ({ kind: 'delegated', hosts }),
       serversOf: async () => [],
+      lacksAddress: async () => false,
       caaAbove: async () => undefined,
       async ask(zone: string) {
         const isServed = served.includes(zone)
@@ -187,6 +188,57 @@ test('without the root servers, port 53 is blamed only if no zone is answered', 
   assert.equal(await readers(['inxt', 'shop.example']), 'are served')
   assert.equal(await readers(['inxt']), 'shop.example is silent')
   assert.match(await readers([]), /cannot reach any name server/)
+})
+
+/** Checks an added domain whose parent lists `hosts`. Those in `typo.example` have no address. */
+async function checkAdded(hosts: readonly string[], namedDomain?: string) {
+  const edge = edgeAt('192.0.2.1')
+  const delegated = hosts.map(host => ({ name: parseName(host), addresses: [] }))
+  const isMistyped = ({ name }: { name: Name }) => nameText(name).endsWith('.typo.example.')
+  const path = {
+    reachesRoots: true,
+    parentOf: async () =>
+      hosts.length > 0 ? { kind: 'delegated', hosts: delegated } : { kind: 'undelegated' },
+    serversOf: async () => (delegated.every(isMistyped) ? [] : [{ address: edge.address, port: 53 }]),
+    lacksAddress: async (host: { name: Name }) => isMistyped(host),
+    caaAbove: async () => undefined,
+    async ask(zone: string, _: unknown, servers: readonly unknown[]) {
+      const isServed = servers.length > 0
+      return { isServed, servers: [ok('name servers', zone)], dnssec: [], hosts: new Map(), caa: [] }
+    },
+  } as unknown as ZonePath
+  const network = { suffix: 'inxt', edges: [edge], serving: [], delegable: [], helper: undefined }
+  const reader = new VisitorPath({
+    ...network,
+    needsPage: false,
+    viewpoint: { roots: [] },
+    path,
+    namedDomain,
+  })
+  const claims = [{ token: 'abc', owner: '0xme', site: undefined, isAdded: true as const }]
+  const domains = [{ domain: 'shop.example', claims }]
+  const { checks } = await reader.check({ sites: [], domains, domainCount: 1 }, undefined)
+  return { checks, readers: verdictOf(checks).readers }
+}
+
+test('the visitors of a named domain are not called served unless it is delegated to the edges', async () => {
+  const { readers } = await checkAdded(['a.ns.typo.example'], 'shop.example')
+  assert.equal(readers.state, 'failed')
+  assert.match(readers.what, /no name server answers for it: its parent lists a\.ns\.typo\.example$/)
+  for (const hosts of [['ns.old.example'], []])
+    assert.equal((await checkAdded(hosts, 'shop.example')).readers.state, 'unknown')
+  assert.equal((await checkAdded(['a.ns.inxt'], 'shop.example')).readers.state, 'ok')
+  for (const hosts of [['ns.old.example'], ['a.ns.typo.example'], []])
+    assert.equal((await checkAdded(hosts)).readers.state, 'ok')
+})
+
+test('a name server without an address is named, although the others serve the visitors', async () => {
+  const { checks, readers } = await checkAdded(['a.ns.inxt', 'b.ns.typo.example', 'ns.secondary.example'])
+  assert.equal(readers.state, 'ok')
+  assert.deepEqual(
+    checks.filter(({ name }) => name === 'name servers').map(({ state, what }) => [state, what]),
+    [['warning', 'no address of b.ns.typo.example, a name server of shop.example, is found']],
+  )
 })
 
 test('the check of one site leaves out the failing pages of others', () => {

@@ -14,6 +14,7 @@ import { nameText } from '../../resolver/wire/name.ts'
 import { caaObstacle, usualAuthority } from '../../resolver/zone/caa.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { askParent } from '../domains/ask-parent.ts'
+import { readDomainStates } from '../domains/domain-states.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { ChosenDomain, ChosenHosts } from './choose-hosts.ts'
 import {
@@ -44,6 +45,8 @@ export interface VisitorPathOptions {
   readonly path: ZonePath
   /** One site is checked, which should have a start page. */
   readonly needsPage: boolean
+  /** The domain that the user asked about. The verdict is then about its visitors. */
+  readonly namedDomain?: string | undefined
 }
 
 /** A host, and the name of the site that it shows. */
@@ -55,6 +58,7 @@ const localHint =
   'The local authority issues only for the suffix. Set certificates.authority to an ACME directory on the servers.'
 
 const edgesMax = 8
+const hostsMax = 8
 /** Reasons that still let DNS return an edge to other clients or at other times. */
 const namedElsewhere = ['farther', 'takes turns', 'overloaded']
 
@@ -161,7 +165,7 @@ export class VisitorPath {
   }
 
   async #checkDomain({ domain, claims }: ChosenDomain, ofSuffix: SuffixParent | undefined): Promise<void> {
-    const { path, helper, edges, suffix } = this.#options
+    const { path, helper, edges, suffix, namedDomain } = this.#options
     const name = 'domains'
     const parent = await path.parentOf(domain, Promise.resolve(helper))
     const hint = `\`inxt domain show ${domain}\` prints the records for its registrar.`
@@ -172,6 +176,8 @@ export class VisitorPath {
     const delegated = parent.kind === 'delegated' ? parent.hosts : []
     const servers = delegated.map(host => ({ ...host, host: nameText(host.name).slice(0, -1) }))
     const claim = await this.#confirmedClaim({ domain, claims }, servers)
+    if (claim === undefined && domain === namedDomain)
+      return void this.#results.push(await this.#checkElsewhere({ domain, claims }, parent, servers, hint))
     // Its visitors may still be with another provider.
     if (claim === undefined) {
       const isAdded = claims.some(({ isAdded }) => isAdded)
@@ -205,7 +211,17 @@ export class VisitorPath {
         ? { ...server, addresses: server.addresses.filter(isEdge) }
         : server,
     )
-    const addresses = await path.serversOf(parent.kind === 'delegated' ? { ...parent, hosts } : parent, edges)
+    const [addresses] = await Promise.all([
+      path.serversOf(parent.kind === 'delegated' ? { ...parent, hosts } : parent, edges),
+      ...servers
+        .filter(server => !isOfSuffix(server))
+        .slice(0, hostsMax)
+        .map(async server => {
+          if (!(await path.lacksAddress(server))) return
+          const what = `no address of ${server.host}, a name server of ${domain}, is found`
+          this.#zones.push(warning('name servers', what, 'Correct or remove it at the registrar.'))
+        }),
+    ])
     if (addresses.length === 0 && servers.every(isOfSuffix)) {
       const what = `resolvers find no address of the name servers below ${suffix}`
       return void this.#zones.push(
@@ -214,6 +230,32 @@ export class VisitorPath {
     }
     const targets = claim.site === undefined ? [] : [{ host: domain, site: claim.site }]
     await this.#checkZone(domain, targets, addresses, parent, hint)
+  }
+
+  /** Another provider may serve the visitors, so they are known to fail only if none of its name servers answers. */
+  async #checkElsewhere(
+    { domain, claims }: ChosenDomain,
+    parent: LookupResult,
+    servers: readonly { readonly host: string }[],
+    hint: string,
+  ): Promise<CheckResult> {
+    const { path, edges, helper } = this.#options
+    const what = `${domain} is not delegated to the edges`
+    if (servers.length === 0) {
+      // A look-up sees no delegation of a subdomain whose parent is at the same edges.
+      const owned = claims.map(({ owner }) => ({ name: domain, owner }))
+      const states = helper && (await readDomainStates([helper], owned).catch(withoutFault))
+      const state = states?.get(domain)
+      const isInParent = state?.parent !== undefined && state.delegation === 'edges'
+      return isInParent ? ok('domains', domain) : unknown('readers', 'domains', what, hint)
+    }
+    const hosts = listed(servers.map(({ host }) => host))
+    const isDead =
+      path.reachesRoots &&
+      !(await path.ask(domain, [], await path.serversOf(parent, edges), [], edges)).isServed
+    return isDead
+      ? visitorsFail('domains', `${what}, and no name server answers for it: its parent lists ${hosts}`, hint)
+      : unknown('readers', 'domains', `${what}: its parent lists ${hosts}`, hint)
   }
 
   /** Without a token among the name servers, only an edge knows whether they confirm a claim. */

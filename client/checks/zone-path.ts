@@ -117,6 +117,14 @@ export class ZonePath implements Disposable {
       .map(address => ({ address, port: 53 }))
   }
 
+  /** Whether resolvers find no address of a name server. False if this machine cannot tell. */
+  async lacksAddress(host: { readonly name: Name; readonly addresses: readonly string[] }): Promise<boolean> {
+    if (host.addresses.length > 0 || !this.reachesRoots) return false
+    for (const type of [types.A, types.AAAA])
+      if (addressesIn(await this.#find(host.name, type)).length > 0) return false
+    return true
+  }
+
   /** Queries all servers at once. Resolvers skip a failing server, so clients are affected only if all fail. */
   async ask(
     zone: string,
