@@ -34,7 +34,7 @@ const askedMax = 3
 const timeoutMs = 30_000
 
 /** Returns the first few name servers of another provider. */
-export function otherServersOf({ otherServers }: Parent): ListenAddress[] {
+export function otherServersOf({ otherServers }: Pick<Parent, 'otherServers'>): ListenAddress[] {
   return otherServers.slice(0, 4).map(address => ({ address, port: 53 }))
 }
 

@@ -19,6 +19,7 @@ import { reportCertificates } from './domain-certificates.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import type { CheckedCertificate } from './early-certificates.ts'
 import { delegates } from './hidden-records.ts'
+import { checkListedServers, isCutOff } from './listed-servers.ts'
 import { parentInUse } from './moving-parent.ts'
 import { type OwnDomain, ownDomains } from './own-domains.ts'
 import { reviewZone } from './review-zone.ts'
@@ -36,6 +37,10 @@ export interface DomainCheck {
   /** The name servers at the edges. The registrar has them already if `isDelegated`. */
   readonly servers: readonly NameServer[]
   readonly isDelegated: boolean
+  /** Name servers of another provider that answer beside those of the edges. */
+  readonly otherHosts: readonly string[]
+  /** Whether no address is found for any name server at the parent. */
+  readonly isCutOff: boolean
   /** Whether the name servers of other domains depend on glue of this one that must change. */
   readonly hasWrongSharedGlue: boolean
   /** Whether the parent zone has a DS record. */
@@ -96,6 +101,7 @@ export async function checkSession(
     )
     .map(({ name }) => name)
   const implied = file === undefined ? impliedRecords(zone.log, label).map(({ name }) => name) : undefined
+  const listed = await checkListedServers(domain, parent)
   const report = await checkMove({
     domain: session.domain,
     parent,
@@ -103,7 +109,7 @@ export async function checkSession(
     implied: implied ?? [],
     subzones,
     ownKeys: await servedKeys(session),
-    oldServers: from === undefined ? otherServersOf(parent) : [parseListenAddress('--from', from, 53)],
+    oldServers: from === undefined ? otherServersOf(listed) : [parseListenAddress('--from', from, 53)],
     newServers,
     isEdge: address => edgeAt(address) !== undefined,
   })
@@ -132,6 +138,7 @@ export async function checkSession(
     problems: [
       ...waits,
       ...glue.problems,
+      ...listed.problems,
       ...(leftover?.isProblem ? [leftover.text] : []),
       ...(unfindable === undefined ? [] : [unfindable]),
       ...(claim.site === noSite && !zone.log.hasZone && file === undefined ? [noRecords(domain)] : []),
@@ -142,6 +149,7 @@ export async function checkSession(
     ],
     notes: [
       ...glue.notes,
+      ...(isLeaving ? [] : listed.notes),
       ...(leftover?.isProblem === false ? [leftover.text] : []),
       ...report.notes,
       ...(zone.log.hasZone ? addedRecords(session.domain, zone.log, label) : []),
@@ -154,6 +162,8 @@ export async function checkSession(
     certificates: https?.certificates ?? [],
     servers: hosts,
     isDelegated: parent.isDelegated,
+    otherHosts: listed.otherHosts,
+    isCutOff: from === undefined && isCutOff(parent),
     hasWrongSharedGlue: glue.isShared,
     hasDs: parent.ds.length > 0,
   }

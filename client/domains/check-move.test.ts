@@ -91,8 +91,35 @@ test('a provider whose name servers have no known address is not taken for none'
     return problemsOf(t, false, '', '', undefined, { parent, oldServers: [] })
   }
   const [problem] = await problemsWith([{ host: 'ns.example.net', addresses: [] }])
-  assert.match(problem!, /^nothing was compared, because no address of ns\.example\.net is found/)
+  assert.match(
+    problem!,
+    /^resolvers cannot reach the domain, because no address of ns\.example\.net is found/,
+  )
   assert.deepEqual(await problemsWith([]), [])
+})
+
+test('a DS record that matches no key is called an outage once the domain has moved', async t => {
+  const key = Uint8Array.of(1, 1, 3, 15, ...new Uint8Array(32).fill(7))
+  const ds = [Uint8Array.of(0, 1, 15, 2, ...new Uint8Array(32))]
+  const lastProblem = async (isDelegated: boolean, ownKeys: Uint8Array[]) => {
+    const parent = {
+      isClear: true,
+      isDelegated,
+      isServed: true,
+      hosts: [],
+      ownHosts: [],
+      ds,
+      otherServers: [],
+    }
+    return (await problemsOf(t, isDelegated, '', '', undefined, { parent, ownKeys, oldServers: [] })).at(-1)!
+  }
+  for (const ownKeys of [[key], []]) {
+    assert.match(
+      await lastProblem(true, ownKeys),
+      /^validating resolvers now reject example\.com, because the parent/,
+    )
+    assert.match(await lastProblem(false, ownKeys), /^the parent has (a|no) DS record/)
+  }
 })
 
 test('the delegation of a subdomain that moves too may change', async t => {

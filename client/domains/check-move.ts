@@ -26,6 +26,7 @@ import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import type { Parent } from './ask-parent.ts'
 import { isChallengeAlias, sitesByName } from './early-certificates.ts'
 import { hostOf } from './guard-domain.ts'
+import { isCutOff } from './listed-servers.ts'
 import { isProxyAddress } from './provider-records.ts'
 import { answeringFirst, askServers, queriesAtOnce, scanZone } from './scan-zone.ts'
 
@@ -100,6 +101,12 @@ function withoutComparison({ parent }: Move): MoveReport {
   const nothing = { compared: 0, problems: [], notes: [] }
   if (parent.isDelegated || !parent.isClear) return nothing
   const hosts = parent.hosts.map(({ host }) => host).join(', ')
+  if (isCutOff(parent)) {
+    const problem =
+      `resolvers cannot reach the domain, because no address of ${hosts} is found: correct the name servers at ` +
+      'the registrar. If they are right, --from ADDRESS names a server of the present provider'
+    return { ...nothing, problems: [problem] }
+  }
   const why = hosts === '' ? 'the domain has no name servers' : `no address of ${hosts} is found`
   const text = `nothing was compared, because ${why}: --from ADDRESS names a server of the present provider`
   return hosts === '' ? { ...nothing, notes: [text] } : { ...nothing, problems: [text] }
@@ -147,12 +154,15 @@ function dsProblems({ domain, parent, ownKeys }: Move, apex: Name): string[] {
   if (!parent.isClear)
     return [`the parent zone of ${domain} gives no clear answer, so its DS records are unknown`]
   if (securityOf(apex, parent.ds, ownKeys) !== 'bogus') return []
+  const rejected = parent.otherServers.length > 0 ? 'the answers of the edges' : domain
+  const effect = parent.isDelegated ? `validating resolvers now reject ${rejected}, because ` : ''
   if (ownKeys.length === 0)
     return [
-      `the parent has a DS record, but the zone at the edges is unsigned: run \`inxt domain dns sign ${domain}\``,
+      `${effect}the parent has a DS record, but the zone at the edges is unsigned: ` +
+        `run \`inxt domain dns sign ${domain}\``,
     ]
   const records = `DS ${dsTextsOf(apex, ownKeys)[0]} or DNSKEY ${entryKeyTextsOf(apex, ownKeys)[0]}`
-  return [`the parent has no DS record for the key of the edges' zone: add ${records}`]
+  return [`${effect}the parent has no DS record for the key of the edges' zone: add ${records}`]
 }
 
 function signerProblems(

@@ -30,6 +30,7 @@ import { surveyEdges } from '../team/survey-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { sendWithConsent } from '../wallet/cost-consent.ts'
 import { requireForeign, silentServers } from './domain-lookup.ts'
+import { finishedSteps } from './finished-steps.ts'
 import { heldClaim, ownClaims } from './held-claim.ts'
 import { requireNothingHidden } from './hidden-records.ts'
 import { type HostRecord, hostRecords } from './host-records.ts'
@@ -56,6 +57,8 @@ export interface DomainClaim {
   readonly siteOwner: string
   /** Name servers to enter at the registrar. */
   readonly servers: readonly NameServer[]
+  /** Whether the domain got another site, and its registrar has name servers of the edges already. */
+  readonly wasDelegated: boolean
   /** Addresses of name servers that do not answer this machine. */
   readonly silent: readonly string[]
   /** With `cname`, the records to add at the provider. */
@@ -78,17 +81,15 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   await confirmContracts(chain.rpc, addresses, ['DomainClaims'])
   const wallet = await chain.openWallet()
   const planned = await planClaim(chain, wallet, request, domain, label)
+  const finished =
+    planned.before && planned.call && (await finishedSteps(chain, request.network, planned.before, label))
   const receipt =
     planned.call && (await sendWithConsent(request, wallet, `claim ${domain} for ${label}`, planned.call))
   // An existing claim keeps its rules: it ends with its TXT record or delegation, and may show every site of the team.
   const isToAdd = planned.before === undefined && !request.cname
   const isAdded = isToAdd ? await addToTeam(chain, wallet, request, domain) : planned.before?.isAdded
   const claim: ClaimEntry = { ...planned.claim, ...(isAdded && { isAdded }) }
-  if (planned.before?.site === noSite)
-    request.onWarning?.(
-      `The records of ${domain} stay as they are. ` +
-        `To show the site, run \`inxt domain dns set ${domain} @ SITE ${label}\`.`,
-    )
+  if (finished?.warning !== undefined) request.onWarning?.(finished.warning)
   const [edges, claims] = await Promise.all([listEdges(chain), listClaims(chain, domain)])
   const servers = await nameServersToEnter(chain, claim, edges)
   return {
@@ -96,6 +97,7 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
     site: label,
     siteOwner,
     servers,
+    wasDelegated: finished?.isDelegated ?? false,
     silent: request.cname ? [] : await silentServers(domain, servers, edges),
     records: request.cname ? hostRecords(claim, `${label}.${addresses.suffix}`, servers) : undefined,
     isContested: claims.some(other => other.claim.owner !== claim.owner),

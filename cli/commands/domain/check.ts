@@ -59,11 +59,17 @@ export async function domainCheckAll(options: CheckOptions): Promise<void> {
   terminal.line()
 }
 
+function placeOf({ isDelegated, isCutOff, otherHosts }: DomainCheck): string {
+  if (isCutOff) return 'unreachable'
+  if (!isDelegated) return 'not moved yet'
+  return otherHosts.length > 0 ? 'at the edges and at another provider' : 'at the edges'
+}
+
 function lineOf({ domain, check, error }: CheckedDomain): OutcomeLine {
   if (error !== undefined) return failedLine(domain, error)
   const { compared, problems, notes, isDelegated } = check
   const parts = [
-    isDelegated ? 'at the edges' : 'not moved yet',
+    placeOf(check),
     compared > 0 ? `${counted(compared, 'record set')} compared` : !isDelegated && 'nothing to compare with',
     problems.length > 0 && counted(problems.length, 'problem'),
     notes.length > 0 && counted(notes.length, 'note'),
@@ -87,6 +93,10 @@ export async function domainCheck(domain: string, options: CheckOptions): Promis
   for (const text of notes) terminal.line(`  ${terminal.paint('yellow', 'note')}    ${text}`)
   for (const text of problems) terminal.line(`  ${terminal.paint('red', 'problem')} ${text}`)
   const compared = report.compared > 0 ? `${report.compared} record sets were compared. ` : ''
+  if (report.isCutOff && !isDelegated) {
+    printServers(terminal, claim, report.servers)
+    return terminal.line()
+  }
   if (problems.length > 0)
     return terminal.line(
       `\n  ${compared}Fix the problems${isDelegated ? '' : ' before you change the name servers'}.\n`,

@@ -70,7 +70,9 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
     await watch()
     return printJson({ domain, site, siteOwner, token: claim.token, servers, silent, records, transaction })
   }
-  if (records === undefined) {
+  if (records !== undefined) printHostRecords(terminal, records)
+  else if (claimed.wasDelegated) terminal.line(`\n  ${domain} is delegated to the edges already.`)
+  else {
     terminal.line(`\n  If ${domain} has mail or other records, copy them first: inxt domain import ${domain}`)
     await using chain = await openChainFor(options)
     const parent = claim.isAdded && (await addedParentOf(chain, domain))
@@ -81,7 +83,7 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
       printSilent(terminal, silent)
     }
     if (claimed.isContested) printContested(terminal, claim)
-  } else printHostRecords(terminal, records)
+  }
   terminal.line(`  \`inxt domain show ${domain}\` shows what edges see.${transactionText(transaction)}\n`)
   await watch()
 }
