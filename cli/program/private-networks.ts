@@ -274,7 +274,7 @@ function addTeamCommands(network: Command): void {
 
   example(withWallet(withJson(onNetwork(network.command('history')))), 'inxt network history mysite')
     .description('list who changed what in a private network, newest first')
-    .argument('[subject]', 'a site, a domain, a member or a key (default: everything)')
+    .argument('[subject]', 'a site, a domain, a member, a device or a key (default: everything)')
     .option('--limit <count>', 'number of changes', wholeNumber, 30)
     .action(async (subject, options) =>
       (await import('../commands/network/history.ts')).networkHistory(subject, options),

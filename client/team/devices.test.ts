@@ -18,8 +18,10 @@ import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'
 import { isOpenLink } from '../../registry-contract/names/device-refusal.ts'
 import { actions, hasEverActed, may, nameOf } from '../../registry-contract/names/rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { membersInvitedBy } from './describe-devices.ts'
 import { sendDeviceLink } from './devices.ts'
-import { type InvitationRequest, invite } from './invitations.ts'
+import { readHistory } from './history.ts'
+import { type InvitationRequest, invite, revokeInvitation } from './invitations.ts'
 import { findMember, listMembers } from './members.ts'
 import { planRemoval, removeMember } from './remove-member.ts'
 import { setRole } from './roles.ts'
@@ -177,6 +179,50 @@ describe('the devices of members', () => {
     for (const wallet of [second, key])
       await assert.rejects(names(wallet).setContenthash('shop', content('d')), /was revoked/)
     await assert.rejects(revoke(ida, phone), /revoked already/)
+  })
+
+  test('the history shows what a stolen device did, and who came in through it', async () => {
+    const lea = await admit('lea', { role: 'administrator' })
+    const phone = await use(await linkBy(lea))
+    const id = phone.address.slice(2, 10)
+    const unused = await invite(chain, phone, { role: 'viewer' })
+    await revokeInvitation(chain, server, unused.id)
+    const made = await invite(chain, phone, { role: 'administrator', uses: 2 })
+    const thief = await join('thief', made.invitation)
+    await join('friend', (await invite(chain, thief, { role: 'viewer' })).invitation)
+    await join('colleague', (await invite(chain, lea, { role: 'viewer' })).invitation)
+    const linked = await use(await linkBy(phone))
+    await names(linked).setContenthash('shop', content('f'))
+    await revoke(lea, phone)
+    await network.members(server).revoke(server, invitationAddress(parseInvitation(made.invitation)))
+
+    const changesOf = async (subject?: string) => (await readHistory(chain, { subject, limit: 30 })).changes
+    const changes = await changesOf(id)
+    assert.deepEqual(await changesOf(phone.address), changes)
+    assert.deepEqual(
+      changes.map(({ by, device, invitation }) => [by, device?.id ?? invitation]),
+      [
+        ['lea', undefined],
+        ['lea', linked.address.slice(2, 10)],
+        ['lea', linked.address.slice(2, 10)],
+        ['lea', id],
+        ['thief', made.id],
+        ['lea', id],
+        ['lea', id],
+        ['lea', id],
+      ],
+    )
+    assert.ok((await changesOf('phone')).some(({ device }) => device?.id === id))
+    const texts = (await changesOf()).map(({ what }) => what)
+    assert.equal(
+      texts[0],
+      `revoked the invitation ${made.id} automatically, because the device phone of lea had lost the right to invite`,
+    )
+    assert.ok(texts.includes(`revoked the invitation ${unused.id}`))
+    const invited = async () => membersInvitedBy((await team()).people, [phone.address])
+    assert.deepEqual(await invited(), ['thief (administrator)', 'friend (viewer)'])
+    await network.members(lea).remove(lea, thief.address)
+    assert.deepEqual(await invited(), ['friend (viewer)'])
   })
 
   test("an administrator's removal ends the devices that they linked for colleagues", async () => {

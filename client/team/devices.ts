@@ -7,14 +7,14 @@ import { noEdgeDefaults } from '../../registry-contract/built-in/new-edge-defaul
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { type Device, deviceLinkMs } from '../../registry-contract/names/devices.ts'
+import { type Device, deviceLinkMs, idOf } from '../../registry-contract/names/devices.ts'
 import { deviceNameOf, endOfMember, nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
 import { createSteps } from '../progress.ts'
 import { deniedByTeam } from '../rights.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
-import { devicesLinkedBy, idOf, keysOf } from './describe-devices.ts'
+import { devicesLinkedBy, keysOf, membersInvitedBy } from './describe-devices.ts'
 import { dashboardUrl, invitationText } from './invitations.ts'
 import { findMember, listMembers, requireRoles, type TeamChain } from './members.ts'
 import { requireAtAllEdges } from './survey-edges.ts'
@@ -62,6 +62,8 @@ export interface RevokeDeviceRequest extends SignedRequest {
 export interface RevokedDevice extends ListedDevice, Partial<AppliedChange> {
   /** Whether `linkedDevices` stay valid. */
   readonly keepsLinked: boolean
+  /** Members and edges who came in through its invitations, also indirectly. They stay. */
+  readonly invitedMembers: readonly string[]
   /** False if the device was revoked already. */
   readonly isChanged: boolean
 }
@@ -128,8 +130,12 @@ export function revokeDevice(request: RevokeDeviceRequest): Promise<RevokedDevic
         hint: `Name one of their accounts instead: ${accounts.join(', ')}`,
       })
     }
+    const withInvited = (device: ListedDevice) => ({
+      ...device,
+      invitedMembers: membersInvitedBy(roster, roster.devices.withLinked(device.account)),
+    })
     if (found === undefined) {
-      if (revoked.length > 0) return { ...revoked.at(-1)!, keepsLinked: true, isChanged: false }
+      if (revoked.length > 0) return { ...withInvited(revoked.at(-1)!), keepsLinked: true, isChanged: false }
       throw new Fault('input/invalid', `there is no device ${quoted(request.device)} that you can revoke`, {
         hint: '`inxt network device list` shows the devices.',
       })
@@ -138,7 +144,7 @@ export function revokeDevice(request: RevokeDeviceRequest): Promise<RevokedDevic
     const call = teamCall({ kind: 'deviceRevoked', account: found.account, keepsLinked })
     const { blockNumber } = await wallet.send(call)
     const applied = await confirmAtEdges(chain, blockNumber, createSteps(request.onProgress))
-    return { ...found, keepsLinked, isChanged: true, ...applied }
+    return { ...withInvited(found), keepsLinked, isChanged: true, ...applied }
   })
 }
 

@@ -5,6 +5,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { authorOf, ChainHistory } from '../../registry-contract/built-in/io/describe-changes.ts'
+import { idOf } from '../../registry-contract/names/devices.ts'
 import { domainHash } from '../../registry-contract/names/domain-claims.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
@@ -27,6 +28,10 @@ export interface HistoryEntry {
   /** `by` is the name of the member or key, and `what` continues the sentence. */
   readonly by: string
   readonly what: string
+  /** Set if the member acted on a linked device. */
+  readonly device?: { readonly id: string; readonly name: string }
+  /** Id of the invitation with which a member joined. */
+  readonly invitation?: string
   /** Set for on-chain changes. */
   readonly block?: number
   /** Diff of a record change; lines begin with + or -. */
@@ -41,7 +46,7 @@ export interface History {
 }
 
 export interface HistoryRequest {
-  /** Site, domain, member or key. An ambiguous name matches all of them. */
+  /** Site, domain, member, device or key. An ambiguous name matches all of them. */
   readonly subject?: string | undefined
   readonly limit: number
   /** Whether to include what needs the signature of the chain's wallet: activity, and a site's secrets and rules. */
@@ -74,7 +79,16 @@ export async function readHistory(chain: OpenChain, request: HistoryRequest): Pr
       : [secretChanges(chain, history.team.people, label), ruleChanges(chain, label)]),
   ])
   const others = parts.flatMap(({ changes }) => changes).sort((a, b) => b.at - a.at)
-  return { changes: merge(onChain, others).slice(0, limit), gaps: parts.flatMap(({ gaps }) => gaps) }
+  const changes = merge(onChain, others).slice(0, limit)
+  return {
+    changes: changes.map(entry => withDevice(history.team.people, entry)),
+    gaps: parts.flatMap(({ gaps }) => gaps),
+  }
+}
+
+function withDevice(roster: Roster, entry: HistoryEntry): HistoryEntry {
+  const device = roster.devices.get(entry.account ?? '')
+  return device ? { ...entry, device: { id: idOf(device.account), name: printableText(device.name) } } : entry
 }
 
 /** Blocks keep their order, even if the sequencer's clock was set back. Their time is in whole seconds. */
@@ -99,9 +113,9 @@ function findSubjects({ team, claims }: ChainHistory, typed: string): Subjects {
   const among = team.isPartial ? ' that you have a right to see' : ''
   throw new Fault(
     'input/invalid',
-    `there is no site, domain, member or key ${JSON.stringify(typed.slice(0, 80))}${among}`,
+    `there is no site, domain, member, device or key ${JSON.stringify(typed.slice(0, 80))}${among}`,
     {
-      hint: '`inxt sites`, `inxt network members` and `inxt key list` show their names.',
+      hint: '`inxt sites`, `inxt network members`, `inxt network device list` and `inxt key list` show their names.',
     },
   )
 }
@@ -130,6 +144,10 @@ function concerns(roster: Roster, event: RosterEvent, { label, domains, accounts
   const fields = event.kind === 'changed' ? event.change : event
   const account = 'account' in fields ? fields.account : 'member' in fields ? fields.member : ''
   if (accounts.includes(account) || accounts.includes(authorOf(event))) return true
+  if (event.kind === 'joined') {
+    const inviter = roster.invitation(event.invitation ?? '')?.by ?? ''
+    return roster.devices.get(inviter) !== undefined && accounts.includes(inviter)
+  }
   if (event.kind !== 'changed') return false
   const reach = roster.key(account) ?? event.change
   const sites = 'sites' in reach && reach.sites !== 'all' ? reach.sites : []

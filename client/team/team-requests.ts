@@ -32,7 +32,7 @@ export interface ChangedRole extends Omit<roles.RoleChange, 'block'>, Partial<Ap
 }
 
 export interface ChangesRequest extends SignedRequest {
-  /** A site, a domain, a member or a key. A site also lists the changes of its secrets. */
+  /** A site, a domain, a member, a device or a key. A site also lists the changes of its secrets. */
   readonly subject?: string | undefined
   /** 30 by default, 1000 at most. */
   readonly limit?: number

@@ -191,7 +191,7 @@ describe('the administration of a private network', () => {
       (await lines('ada', 100)).join('\n'),
       /revoked the invitation \w{8}\nada made the invitation \w{8} for a viewer of shop/,
     )
-    await assert.rejects(lines('nobody', 1), /no site, domain, member or key/)
+    await assert.rejects(lines('nobody', 1), /no site, domain, member, device or key/)
     await assert.rejects(lines(undefined, 0), /--limit/)
     const height = edge.copy.confirmed.number
     assert.deepEqual(

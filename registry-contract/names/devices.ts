@@ -27,6 +27,8 @@ export interface DeviceLink {
   readonly isEnded: boolean
 }
 
+export const idOf = (account: string): string => account.slice(2, 10)
+
 export const deviceLinkMs = 15 * 60_000
 
 export const isDeviceChange = (change: TeamChange): change is DeviceChange =>
@@ -58,20 +60,30 @@ export class Devices {
     return this.all().filter(device => device.member === member && !device.isRevoked)
   }
 
-  /**
-   * Returns the valid devices that the accounts linked, directly or through other devices, also revoked ones. Leaves
-   * out the device `spared` and those that it linked.
-   */
+  /** Returns the valid devices among those of `everLinkedBy`. */
   linkedBy(accounts: readonly string[], spared?: string): Device[] {
+    return this.everLinkedBy(accounts, spared).filter(({ isRevoked }) => !isRevoked)
+  }
+
+  /**
+   * Returns the devices that the accounts linked, directly or through other devices. Leaves out the device `spared`
+   * and those that it linked.
+   */
+  everLinkedBy(accounts: readonly string[], spared?: string): Device[] {
     const linkers = new Set(accounts)
     const linked: Device[] = []
     // One pass is enough, because a device is added after the one that linked it.
     for (const device of this.#devices.values()) {
       if (!linkers.has(device.linkedBy) || linkers.has(device.account) || device.account === spared) continue
       linkers.add(device.account)
-      if (!device.isRevoked) linked.push(device)
+      linked.push(device)
     }
     return linked
+  }
+
+  /** Returns the accounts of the device and of all devices that it has ever linked. */
+  withLinked(account: string): string[] {
+    return [account, ...this.everLinkedBy([account]).map(device => device.account)]
   }
 
   link(key: string): DeviceLink | undefined {

@@ -2,7 +2,7 @@
 //
 // The chain has checked the author of each event. Nobody is forgotten, so that old changes keep their author's name.
 
-import { Devices } from './devices.ts'
+import { Devices, idOf } from './devices.ts'
 import { foldName, isMisleading } from './member-names.ts'
 import type { KeyScope, Sites, TeamChange, TeamRole } from './team-change.ts'
 
@@ -61,6 +61,8 @@ export interface TeamInvitation {
   readonly by: string
   /** Set permanently when the inviter is removed or demoted. */
   readonly isEnded?: boolean
+  /** The block in which it ended. */
+  readonly endedIn?: number
 }
 
 export class Roster {
@@ -154,11 +156,17 @@ export class Roster {
     return [...this.#deployKeys.values()]
   }
 
-  /** Returns the members and keys with this name or address, their devices, and the keys that they made. */
+  /**
+   * Returns the members, keys and devices with this name, address or id. Adds the devices of those members, the
+   * devices that those devices linked, and the keys that any of them made.
+   */
   accountsOf(typed: string): string[] {
     const named = [...this.members(), ...this.keys()].flatMap(({ name, account }) =>
       name === typed || account === typed.toLowerCase() ? this.withDevices(account) : [],
     )
+    for (const { name, account } of this.devices.all())
+      if (name === typed || [account, idOf(account)].includes(typed.toLowerCase()))
+        named.push(...this.devices.withLinked(account))
     const made = [...this.keys(), ...this.deployKeys()].filter(({ madeBy }) => named.includes(madeBy))
     // A colleague whom the member made the delegate of a site acts for itself.
     return [...new Set([...named, ...made.flatMap(({ account }) => (this.member(account) ? [] : account))])]
@@ -245,8 +253,10 @@ export class Roster {
   }
 
   #endInvitations(makers: readonly string[]): void {
+    const endedIn = this.#history.at(-1)!.block
     for (const [key, invitation] of this.#invitations)
-      if (makers.includes(invitation.by)) this.#invitations.set(key, { ...invitation, isEnded: true })
+      if (makers.includes(invitation.by) && !invitation.isEnded)
+        this.#invitations.set(key, { ...invitation, isEnded: true, endedIn })
   }
 
   #setRole(account: string, role: TeamRole, sites: Sites): void {

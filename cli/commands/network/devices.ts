@@ -45,10 +45,15 @@ export async function deviceRevoke(
 ): Promise<void> {
   const { request } = await administrator(options)
   const revoked = await revokeDevice({ ...request, device, keepsLinked: options.keepLinked })
-  const { name, member, keys, linkedDevices, keepsLinked } = revoked
+  const { id, name, member, keys, linkedDevices, keepsLinked, invitedMembers } = revoked
   warnOfLateEdges(revoked)
   if (keepsLinked && linkedDevices.length > 0)
     printWarning(`${name} linked these devices, which stay valid: ${linkedDevices.join(', ')}.`)
+  if (invitedMembers.length > 0)
+    printWarning(
+      `these members came in through invitations of ${name}, and stay: ${invitedMembers.join(', ')}. ` +
+        'Remove any that you do not know with `inxt network remove MEMBER`.',
+    )
   if (options.json) return printJson(revoked)
   const { line } = createTerminal()
   if (!revoked.isChanged) return line(`\n  The device ${name} of ${member} was revoked already.\n`)
@@ -57,5 +62,6 @@ export async function deviceRevoke(
   if (!keepsLinked && linkedDevices.length > 0)
     line(`  So are the devices that it linked: ${linkedDevices.join(', ')}.`)
   line('  Its previews, invitations, Redis passwords, service registrations and keys of domains end too.')
-  line('  If it was stolen, check what it changed with `inxt network history`.\n')
+  line(`  If it was stolen, check what it changed with \`inxt network history ${id}\`.`)
+  line('  Changes of rules and secrets appear only in `inxt network history SITE`.\n')
 }

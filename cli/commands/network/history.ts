@@ -1,9 +1,10 @@
 // `inxt network history`: who changed what in a private network.
 
+import type { HistoryEntry } from '../../../client/team/history.ts'
 import { listChanges } from '../../../client/team/team-requests.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { chainRequestFor } from '../../request-for.ts'
-import { createTerminal, printJson, printWarning } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning, type Terminal } from '../../terminal.ts'
 import { timeText } from '../publication-options.ts'
 
 /** `inxt domain dns history` shows all lines of a change. */
@@ -16,15 +17,27 @@ export async function networkHistory(
   const history = await listChanges({ ...(await chainRequestFor(options)), subject, limit: options.limit })
   for (const gap of history.gaps) printWarning(gap)
   if (options.json) return printJson(history)
-  const terminal = createTerminal()
-  terminal.line()
-  terminal.table(
-    ['time', 'who', 'change'],
-    history.changes.flatMap(({ at, by, what, difference = [] }) => {
-      const more = difference.length > differenceMax ? [`and ${difference.length - differenceMax} more`] : []
-      const lines = [...difference.slice(0, differenceMax), ...more]
-      return [[timeText(at), by, what], ...lines.map(line => ['', '', `  ${line}`])]
-    }),
-  )
-  terminal.line()
+  printHistory(createTerminal(), history.changes, options.limit)
+}
+
+export function printHistory(
+  { line, table }: Pick<Terminal, 'line' | 'table'>,
+  changes: readonly HistoryEntry[],
+  limit: number,
+): void {
+  line()
+  table(['time', 'who', 'change'], changes.flatMap(rowsOf))
+  if (changes.length === limit)
+    line(
+      `\n  The list stops at --limit ${limit}. For earlier changes, raise it or name a site, member or device.`,
+    )
+  line()
+}
+
+function rowsOf({ at, by, device, what, invitation, difference = [] }: HistoryEntry): string[][] {
+  const who = device ? `${by} on ${device.name} (device ${device.id})` : by
+  const change = invitation ? `${what} with the invitation ${invitation}` : what
+  const more = difference.length > differenceMax ? [`and ${difference.length - differenceMax} more`] : []
+  const lines = [...difference.slice(0, differenceMax), ...more]
+  return [[timeText(at), who, change], ...lines.map(line => ['', '', `  ${line}`])]
 }

@@ -76,14 +76,16 @@ function RevokeDevice({ device }: { readonly device: ListedDevice }) {
       input={values => ({ device: account, keepsLinked: values['keep'] !== undefined })}
       command={values => ({ ...revocation(id), options: { 'keep-linked': values['keep'] !== undefined } })}
       done={revoked =>
-        outcomeOf(
-          `The device ${name} is revoked.`,
-          revoked,
-          textIf(
+        outcomeOf(`The device ${name} is revoked.`, revoked, [
+          ...textIf(
             revoked.keepsLinked ? revoked.linkedDevices : [],
             list => `It linked these devices, which stay valid: ${list}.`,
           ),
-        )
+          ...textIf(
+            revoked.invitedMembers,
+            list => `These members came in through its invitations, and stay: ${list}.`,
+          ),
+        ])
       }
     >
       <p>The device is signed out at once, and needs a new link to sign in again.</p>

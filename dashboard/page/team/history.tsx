@@ -18,7 +18,7 @@ const shortened = (what: string): string => what.replace(/\bb[a-z2-7]{45,}$/, ve
 export function History() {
   const [{ subject, limit }, setView] = useState({ subject: '', limit: step })
   const history = useOperation('member.history', { subject: subject || undefined, limit }, { signs: true })
-  const label = 'Site, domain, member or key'
+  const label = 'Site, domain, member, device or key'
   return (
     <>
       <Heading
@@ -28,7 +28,7 @@ export function History() {
         <form
           onSubmit={submitting(values => setView({ subject: values['subject']?.trim() ?? '', limit: step }))}
         >
-          <input type="search" name="subject" size={26} aria-label={label} placeholder={label} />
+          <input type="search" name="subject" size={32} aria-label={label} placeholder={label} />
           <button type="submit">Filter</button>
         </form>
       </Heading>
@@ -38,16 +38,22 @@ export function History() {
             <>
               <Warnings texts={gaps} />
               <Table class="rows" heads={['Time', 'Who', 'Change']} empty="Nothing was changed">
-                {changes.map(({ at, by, what, difference = [] }, i) => (
+                {changes.map(({ at, by, device, what, invitation, difference = [] }, i) => (
                   <tr key={i}>
                     <td class="day soft">{timeText(at)}</td>
                     <td>
                       <b>
                         <bdi>{by}</bdi>
                       </b>
+                      {device && (
+                        <small>
+                          on <bdi>{device.name}</bdi> (device {device.id})
+                        </small>
+                      )}
                     </td>
                     <td class="breaks" title={what}>
                       {shortened(what)}
+                      {invitation && ` with the invitation ${invitation}`}
                       {difference.length > 0 && <Difference lines={difference.slice(0, linesMax)} />}
                       {difference.length > linesMax && (
                         <small>and {countText(difference.length - linesMax, 'more line')}</small>

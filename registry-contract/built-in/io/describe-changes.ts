@@ -6,6 +6,7 @@ import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { type TeamEvents, teamEventsIn, teamMethod } from '../../io/read-team.ts'
 import type { Rpc } from '../../io/rpc-endpoint.ts'
 import { decodeEvent, type RegistryEvent } from '../../names/decode-events.ts'
+import { idOf } from '../../names/devices.ts'
 import { domainHash, noSite } from '../../names/domain-claims.ts'
 import { domainOfSpelling } from '../../names/domain-spelling.ts'
 import { deviceNameOf, nameOf } from '../../names/rights.ts'
@@ -26,6 +27,8 @@ export interface ChainChange {
   /** `by` is the name of the account, and `what` continues the sentence. */
   readonly by: string
   readonly what: string
+  /** Id of the invitation with which a member joined. */
+  readonly invitation?: string
   /** Set for a publication. */
   readonly contenthash?: string
 }
@@ -77,7 +80,10 @@ export class ChainHistory {
       .filter(isOwnChange)
       .slice(-limit)
       .reverse()
-      .map(event => this.#changeOf(event.block, event.at ?? 0, authorOf(event), this.#eventText(event)))
+      .map(event => ({
+        ...this.#changeOf(event.block, event.at ?? 0, authorOf(event), this.#eventText(event)),
+        ...(event.kind === 'joined' && event.invitation && { invitation: idOf(event.invitation) }),
+      }))
     const others: ChainChange[] = []
     // A registration and an invitation take two transactions each.
     for await (const transaction of newestTransactions(this.#rpc, { ...filter, count: 2 * limit })) {
@@ -115,7 +121,7 @@ export class ChainHistory {
     })
   }
 
-  #callText({ to, input, logs: [log] }: PastTransaction): string | undefined {
+  #callText({ block, to, input, logs: [log] }: PastTransaction): string | undefined {
     const values = argumentsOf(input)
     if (input.startsWith(setText) && log !== undefined) {
       const name = textAt(log.data.slice(2), 0).slice(0, 80)
@@ -124,11 +130,19 @@ export class ChainHistory {
     }
     if (to !== this.#addresses.builtIn!.members) return undefined
     const key = addressAt(values, 0)
-    if (input.startsWith(revoke)) return `revoked the invitation ${key.slice(2, 10)}`
+    if (input.startsWith(revoke)) return this.#revocationText(key, block)
     if (!input.startsWith(invite)) return undefined
     const isEdge = numberAt(values, 1) === roles.indexOf('edge')
     const { role = 'publisher', sites = [] } = this.team.people.invitation(key) ?? {}
-    return `made the invitation ${key.slice(2, 10)} for ${isEdge ? 'an edge' : roleText(role, sites)}`
+    return `made the invitation ${idOf(key)} for ${isEdge ? 'an edge' : roleText(role, sites)}`
+  }
+
+  #revocationText(key: string, block: number): string {
+    const { people } = this.team
+    const { by = '', endedIn = block } = people.invitation(key) ?? {}
+    const text = `revoked the invitation ${idOf(key)}`
+    if (endedIn >= block || people.devices.get(by) === undefined) return text
+    return `${text} automatically, because ${deviceNameOf(people, by)} had lost the right to invite`
   }
 
   #logText(event: RegistryEvent): string | undefined {
