@@ -161,7 +161,10 @@ describe('the devices of members', () => {
     await assert.rejects(revoke(phone, tablet), revoked)
     await assert.rejects(linkBy(phone), revoked)
     await assert.rejects(use(link), ended)
-    await assert.rejects(join('mallory', invitation), /no longer valid/)
+    await assert.rejects(
+      join('mallory', invitation),
+      /the device phone of cleo, which created it, was revoked/,
+    )
     await assert.rejects(use(await linkBy(cleo), phone), /is or was a member/)
     for (const wallet of [cleo, tablet, ofCleo]) await names(wallet).setContenthash('shop', content('d'))
     assert.ok(hasEverActed(await team(), phone.address, { owner: '', label: 'shop' }, 'secrets'))
@@ -259,7 +262,7 @@ describe('the devices of members', () => {
     assert.deepEqual(demotion.endedDevices, [`phone of fay (${rescued.address.slice(2, 10)})`])
     assert.deepEqual(await areValid(rescued, own), [false, true])
     await assert.rejects(use(link), ended)
-    await assert.rejects(join('mallory', invitation), /no longer valid/)
+    await assert.rejects(join('mallory', invitation), /because eve was removed or lost the role/)
   })
 
   test('a removal ends the devices and their keys, also if the member joins again', async () => {

@@ -8,7 +8,13 @@ import { fieldValue, type IngressRequest } from '../../edge/semantics/message.ts
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { isOpenLink } from '../../registry-contract/names/device-refusal.ts'
 import { endedLinkText, newLinkHint } from '../../registry-contract/names/devices.ts'
-import { endOfKey, endOfMember, isRevokedDevice, nameOf } from '../../registry-contract/names/rights.ts'
+import {
+  endOfInvitation,
+  endOfKey,
+  endOfMember,
+  isRevokedDevice,
+  nameOf,
+} from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
@@ -193,9 +199,8 @@ export class KeyCheck {
     }
     if (invitation !== undefined) {
       if (!invitation.isEnded && (await isOpenInvitation(account))) return undefined
-      const maker = nameOf(roster, invitation.by)
       const what = invitation.isEnded
-        ? `the invitation is no longer valid, because ${maker} was removed or lost the role of administrator`
+        ? endOfInvitation(roster, invitation.by)
         : 'The invitation has expired, is used up, or was revoked.'
       return { what, hint: hints.invitation }
     }

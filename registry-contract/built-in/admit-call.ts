@@ -9,7 +9,7 @@ import { changeRefusal } from '../names/change-refusal.ts'
 import { isDeviceChange, newLinkHint } from '../names/devices.ts'
 import { domainOfSpelling } from '../names/domain-spelling.ts'
 import { isTaken, nameTaken } from '../names/member-names.ts'
-import { type Action, hintForEnded, may, nameOf, refusalOf, type Target } from '../names/rights.ts'
+import { type Action, endOfInvitation, hintForEnded, may, refusalOf, type Target } from '../names/rights.ts'
 import type { Roster } from '../names/roster.ts'
 import type { Team } from '../names/team.ts'
 import { addressAt, argumentsOf, bytesAt, numberAt, selector, tailAt, textAt, wordAt } from './call-data.ts'
@@ -135,9 +135,9 @@ function admitGuest({ admission, roster, call, values }: Request): undefined {
     if (!isEdge && isTaken(textAt(values, 1), others)) throw nameTaken(textAt(values, 1))
     return undefined
   }
-  const maker = nameOf(roster, invitation.by)
-  const what = `the invitation is no longer valid, because ${maker} was removed or lost the role of administrator`
-  throw denied(what, { hint: 'Ask for a new one: `inxt network invite` creates it.' })
+  throw denied(endOfInvitation(roster, invitation.by), {
+    hint: 'Ask for a new one: `inxt network invite` creates it.',
+  })
 }
 
 /** A deploy key acts as itself, so the contract checks that the site still has it. */

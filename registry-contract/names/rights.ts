@@ -161,6 +161,14 @@ export function endOfMember(roster: Roster, account: string): string {
     : `${nameOf(roster, account)} was removed from the team`
 }
 
+/** Says why an invitation has ended with the member or device that created it. */
+export function endOfInvitation(roster: Roster, creator: string): string {
+  const reason = isRevokedDevice(roster, creator)
+    ? `${deviceNameOf(roster, creator)}, which created it, was revoked`
+    : `${nameOf(roster, creator)} was removed or lost the role of administrator`
+  return `the invitation is no longer valid, because ${reason}`
+}
+
 /** Whether the account is a key whose scopes concern only previews. */
 export function isPreviewKey(roster: Roster, account: string): boolean {
   const key = roster.member(account) === undefined ? roster.key(account) : undefined
