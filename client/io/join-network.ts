@@ -23,6 +23,7 @@ import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { freeName, isTaken, nameTaken } from '../../registry-contract/names/member-names.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster, TeamMember } from '../../registry-contract/names/roster.ts'
+import type { TeamRole } from '../../registry-contract/names/team-change.ts'
 import { formatKeyName } from '../keys/key-names.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
@@ -36,6 +37,8 @@ export interface Membership {
   readonly rights?: Pick<TeamMember, 'role' | 'sites' | 'domains'> | undefined
   /** Name of this machine, if it is a device of the member. */
   readonly device?: string | undefined
+  /** Role of an invitation that was not used, because the key had joined with another one. */
+  readonly unusedRole?: TeamRole | undefined
   readonly ghost?: StaleRegistration | undefined
 }
 
@@ -65,6 +68,13 @@ function membershipOf(roster: Roster, account: string, isNew: boolean): Membersh
     rights: roster.member(account),
     device: device && printableText(device.name),
   }
+}
+
+/** Repeating the command with the invitation that admitted the member leaves nothing unused. */
+function unusedRoleOf(roster: Roster, account: string, invitation: string): TeamRole | undefined {
+  const last = roster.history.findLast(event => event.kind === 'joined' && event.account === account)
+  const isUsed = last?.kind === 'joined' && last.invitation === invitation
+  return isUsed ? undefined : roster.invitation(invitation)?.role
 }
 
 /** A network as a guest sees it. Only the keys and the chain in the invitation vouch for what its edges answer. */
@@ -169,14 +179,18 @@ export class InvitingNetwork implements AsyncDisposable {
     const first = await openKeyFile(keyFile)
     offerWalletKey(first)
     const roster = await this.#roster()
-    const link = roster?.devices.link(invitationAddress(this.#invitation))
+    const invitation = invitationAddress(this.#invitation)
+    const link = roster?.devices.link(invitation)
+    const unusedRole = roster && unusedRoleOf(roster, first.address, invitation)
     const known = roster?.member(first.address)
     const wasDevice = roster?.devices.get(first.address) !== undefined
-    if (roster === undefined || (link === undefined && !wasDevice))
-      return this.join(keyFile, 'publisher', wanted)
+    if (roster === undefined || (link === undefined && !wasDevice)) {
+      const membership = await this.join(keyFile, 'publisher', wanted)
+      return membership.isNew ? membership : { ...membership, unusedRole }
+    }
     if (known?.isRemoved === false) {
       if (link === undefined || link.member === known.account)
-        return membershipOf(roster, first.address, false)
+        return { ...membershipOf(roster, first.address, false), unusedRole }
       const [present, other] = [known.account, link.member].map(account => nameOf(roster, account))
       throw new Fault(
         'input/invalid',

@@ -1,5 +1,6 @@
 // `inxt network join`: makes this machine a member of a private network, and chooses that network for all commands.
 
+import { typedLine } from '../../../base/io/shell.ts'
 import type { Membership } from '../../../client/io/join-network.ts'
 import { useNetwork } from '../../../client/io/network-list.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
@@ -47,16 +48,27 @@ export async function networkJoin(typed: string, options: JoinOptions): Promise<
   line(`\n  ${paint('cyan', 'inxt publish ./site mysite')} puts a folder at ${exampleUrl(suffix, edges)}\n`)
 }
 
-export function joinWarnings({ name, isNew }: Membership, invitedAs: Role, wanted?: string): string[] {
+export function joinWarnings(membership: Membership, invitedAs: Role, wanted?: string): string[] {
+  const { name, isNew, unusedRole } = membership
   if (isNew && invitedAs === 'edge') {
     return [
       'this invitation is for servers, and you have joined as a publisher. Whoever has it can add a server, ' +
         'which gets the secrets of all sites. On a server, use `inxt edge join`',
     ]
   }
-  return wanted === undefined || wanted === name || isNew
-    ? []
-    : [`--as has no effect: a member keeps its name`]
+  const warnings = unusedRole === undefined ? [] : [unusedInvitationText(membership)]
+  if (wanted !== undefined && wanted !== name && !isNew)
+    warnings.push('--as has no effect: a member keeps its name')
+  return warnings
+}
+
+function unusedInvitationText({ name, rights, unusedRole }: Membership): string {
+  const text = 'the invitation was not used, because you are a member already'
+  if (rights?.role === 'administrator') return text
+  if (unusedRole !== 'administrator')
+    return `${text}. An administrator can change your role and sites with \`inxt network role\``
+  const command = `sudo inxt network role ${typedLine([name])} administrator`
+  return `${text}. To become an administrator, run \`${command}\` on a server of the network`
 }
 
 export function exampleUrl(suffix: string, edges: readonly Pick<NetworkEdge, 'httpsPort'>[]): string {
