@@ -314,7 +314,7 @@ export const publisherApi = defineRoutes({
     caller: 'member',
     rate: { perS: 2, burst: 40 },
     query: v.object({
-      subject: about(v.optional(v.string()), 'A site, or the name or address of a member or key.'),
+      subject: about(v.optional(v.string()), 'A site, or the name or address of a member, device or key.'),
       limit: numberParameter(1, 1000),
     }),
     response: v.object({

@@ -47,6 +47,7 @@ export function History() {
                       </b>
                       {device && (
                         <small>
+                          {' '}
                           on <bdi>{device.name}</bdi> (device {device.id})
                         </small>
                       )}
