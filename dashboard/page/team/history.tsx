@@ -18,7 +18,7 @@ const shortened = (what: string): string => what.replace(/\bb[a-z2-7]{45,}$/, ve
 export function History() {
   const [{ subject, limit }, setView] = useState({ subject: '', limit: step })
   const history = useOperation('member.history', { subject: subject || undefined, limit }, { signs: true })
-  const label = 'Site, domain, member, device or key'
+  const label = 'Site, domain, member, device'
   return (
     <>
       <Heading
@@ -28,7 +28,7 @@ export function History() {
         <form
           onSubmit={submitting(values => setView({ subject: values['subject']?.trim() ?? '', limit: step }))}
         >
-          <input type="search" name="subject" size={32} aria-label={label} placeholder={label} />
+          <input type="search" name="subject" size={26} aria-label={label} placeholder={label} />
           <button type="submit">Filter</button>
         </form>
       </Heading>
