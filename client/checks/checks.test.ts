@@ -5,6 +5,7 @@ import { createSignedWorld, worldAt } from '../../resolver/recursive/testing-sig
 import { types } from '../../resolver/wire/codes.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
+import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import { caaObstacle } from '../../resolver/zone/caa.ts'
 import { ok } from '../check-result.ts'
 import type { EdgeReport } from '../status.ts'
@@ -14,7 +15,7 @@ import { checkChanges, checkEdges } from './edges.ts'
 import { checkFunctionRuntime } from './function-runtime.ts'
 import { summarise, unknown, verdictOf, visitorsFail } from './verdict.ts'
 import { VisitorPath } from './visitor-path.ts'
-import type { ZonePath } from './zone-path.ts'
+import { isDenial, type ZonePath } from './zone-path.ts'
 
 const edgeAt = (address: string) => ({
   number: 1,
@@ -190,16 +191,17 @@ test('without the root servers, port 53 is blamed only if no zone is answered', 
   assert.match(await readers([]), /cannot reach any name server/)
 })
 
-/** Checks an added domain whose parent lists `hosts`. Those in `typo.example` have no address. */
+/** Checks an added domain whose parent lists `hosts`. Those in `typo.example` have no address, `v6.example` no IPv4. */
 async function checkAdded(hosts: readonly string[], namedDomain?: string) {
   const edge = edgeAt('192.0.2.1')
   const delegated = hosts.map(host => ({ name: parseName(host), addresses: [] }))
   const isMistyped = ({ name }: { name: Name }) => nameText(name).endsWith('.typo.example.')
+  const hasIpv4 = ({ name }: { name: Name }) => !/\.(typo|v6)\.example\.$/.test(nameText(name))
   const path = {
     reachesRoots: true,
     parentOf: async () =>
       hosts.length > 0 ? { kind: 'delegated', hosts: delegated } : { kind: 'undelegated' },
-    serversOf: async () => (delegated.every(isMistyped) ? [] : [{ address: edge.address, port: 53 }]),
+    serversOf: async () => (delegated.some(hasIpv4) ? [{ address: edge.address, port: 53 }] : []),
     lacksAddress: async (host: { name: Name }) => isMistyped(host),
     caaAbove: async () => undefined,
     async ask(zone: string, _: unknown, servers: readonly unknown[]) {
@@ -230,6 +232,13 @@ test('the visitors of a named domain are not called served unless it is delegate
   assert.equal((await checkAdded(['a.ns.inxt'], 'shop.example')).readers.state, 'ok')
   for (const hosts of [['ns.old.example'], ['a.ns.typo.example'], []])
     assert.equal((await checkAdded(hosts)).readers.state, 'ok')
+})
+
+test('name servers that this machine cannot ask or look up are not called dead', async () => {
+  const { readers } = await checkAdded(['a.ns.typo.example', 'ns.v6.example'], 'shop.example')
+  assert.equal(readers.state, 'unknown')
+  const alias = { type: types.CNAME } as ResourceRecord
+  assert.deepEqual([undefined, { answers: [alias] }, { answers: [] }].map(isDenial), [false, false, true])
 })
 
 test('a name server without an address is named, although the others serve the visitors', async () => {

@@ -239,7 +239,7 @@ export class VisitorPath {
     servers: readonly { readonly host: string }[],
     hint: string,
   ): Promise<CheckResult> {
-    const { path, edges, helper } = this.#options
+    const { helper } = this.#options
     const what = `${domain} is not delegated to the edges`
     if (servers.length === 0) {
       // A look-up sees no delegation of a subdomain whose parent is at the same edges.
@@ -250,12 +250,20 @@ export class VisitorPath {
       return isInParent ? ok('domains', domain) : unknown('readers', 'domains', what, hint)
     }
     const hosts = listed(servers.map(({ host }) => host))
-    const isDead =
-      path.reachesRoots &&
-      !(await path.ask(domain, [], await path.serversOf(parent, edges), [], edges)).isServed
-    return isDead
+    return (await this.#isDead(domain, parent))
       ? visitorsFail('domains', `${what}, and no name server answers for it: its parent lists ${hosts}`, hint)
       : unknown('readers', 'domains', `${what}: its parent lists ${hosts}`, hint)
+  }
+
+  /** False if this machine may be unable to ask the name servers, such as those with only IPv6. */
+  async #isDead(domain: string, parent: LookupResult): Promise<boolean> {
+    const { path, edges } = this.#options
+    if (!path.reachesRoots || parent.kind !== 'delegated') return false
+    const servers = await path.serversOf(parent, edges)
+    if (servers.some(({ address }) => !address.includes(':')))
+      return !(await path.ask(domain, [], servers, [], edges)).isServed
+    const lacking = await Promise.all(parent.hosts.slice(0, hostsMax).map(host => path.lacksAddress(host)))
+    return lacking.every(Boolean)
   }
 
   /** Without a token among the name servers, only an edge knows whether they confirm a claim. */

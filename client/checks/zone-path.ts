@@ -119,9 +119,8 @@ export class ZonePath implements Disposable {
 
   /** Whether resolvers find no address of a name server. False if this machine cannot tell. */
   async lacksAddress(host: { readonly name: Name; readonly addresses: readonly string[] }): Promise<boolean> {
-    if (host.addresses.length > 0 || !this.reachesRoots) return false
-    for (const type of [types.A, types.AAAA])
-      if (addressesIn(await this.#find(host.name, type)).length > 0) return false
+    if (host.addresses.length > 0) return false
+    for (const type of [types.A, types.AAAA]) if (!isDenial(await this.#find(host.name, type))) return false
     return true
   }
 
@@ -219,6 +218,11 @@ export class ZonePath implements Disposable {
       return { address, isSilent: true, why: 'does not answer' }
     }
   }
+}
+
+/** A look-up without an answer proves nothing, and resolvers follow the alias of a name server. */
+export function isDenial(message: Pick<Message, 'answers'> | undefined): boolean {
+  return message?.answers.length === 0
 }
 
 function addressesIn(message: Message | undefined): string[] {
