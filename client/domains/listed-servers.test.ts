@@ -22,7 +22,8 @@ test('a listed name server is a problem if it has no address, or does not answer
   const { problems, otherServers } = await check([own], [mistyped, old, lame])
   assert.deepEqual(problems, [
     'no address of the name server b.ns.cnd.example is found: correct or remove it at the registrar',
-    'the name server ns2.old.example does not answer for shop.example: correct or remove it at the registrar',
+    'the name server ns2.old.example does not answer for shop.example: ' +
+      "unless this machine's network blocks port 53, correct or remove it at the registrar",
   ])
   assert.deepEqual(otherServers, old.addresses)
 })
@@ -33,6 +34,12 @@ test('another provider that answers is only a note', async () => {
   assert.deepEqual(problems, [])
   assert.deepEqual(otherHosts, [old.host, onlyIpv6.host])
   assert.match(notes.join(), /^some resolvers ask another provider, .* lists ns1\.old\.example, ns6/)
+})
+
+test('a name server of the edges is not blamed for another one at its address', async () => {
+  const { problems } = await check([own], [{ host: 'ns.old.example', addresses: own.addresses }])
+  assert.equal(problems.length, 1)
+  assert.match(problems[0]!, /ns\.old\.example/)
 })
 
 test('partners, missing glue and a domain that has not moved are left to other checks', async () => {

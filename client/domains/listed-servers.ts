@@ -27,7 +27,9 @@ export async function checkListedServers(
   // The check of the glue reports these.
   const hasOwnGlue = (server: NameServer) => ownHosts.includes(server) && needsGlue(domain, server)
   const unfound = hosts.filter(server => server.addresses.length === 0 && !hasOwnGlue(server))
-  const others = hosts.filter(({ addresses }) => addresses.some(one => otherServers.includes(one)))
+  const others = hosts.filter(
+    server => !ownHosts.includes(server) && server.addresses.some(one => otherServers.includes(one)),
+  )
   const answers = await Promise.all(
     others.map(({ addresses }) => {
       // This machine may lack IPv6.
@@ -45,7 +47,11 @@ export async function checkListedServers(
   return {
     problems: [
       ...unfound.map(({ host }) => `no address of the name server ${host} is found: ${advice}`),
-      ...silent.map(({ host }) => `the name server ${host} does not answer for ${domain}: ${advice}`),
+      ...silent.map(
+        ({ host }) =>
+          `the name server ${host} does not answer for ${domain}: ` +
+          `unless this machine's network blocks port 53, ${advice}`,
+      ),
     ],
     notes: working.length > 0 ? [shared] : [],
     otherHosts,
