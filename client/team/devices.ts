@@ -132,7 +132,7 @@ export function revokeDevice(request: RevokeDeviceRequest): Promise<RevokedDevic
     }
     const withInvited = (device: ListedDevice) => ({
       ...device,
-      invitedMembers: membersInvitedBy(roster, roster.devices.withLinked(device.account)),
+      invitedMembers: membersInvitedBy(roster, roster.devices.withLinked([device.account])),
     })
     if (found === undefined) {
       if (revoked.length > 0) return { ...withInvited(revoked.at(-1)!), keepsLinked: true, isChanged: false }

@@ -81,9 +81,9 @@ export class Devices {
     return linked
   }
 
-  /** Returns the accounts of the device and of all devices that it has ever linked. */
-  withLinked(account: string): string[] {
-    return [account, ...this.everLinkedBy([account]).map(device => device.account)]
+  /** Returns the accounts of the devices, and of all devices that they have ever linked. */
+  withLinked(accounts: readonly string[]): string[] {
+    return [...accounts, ...this.everLinkedBy(accounts).map(device => device.account)]
   }
 
   link(key: string): DeviceLink | undefined {

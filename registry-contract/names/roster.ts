@@ -161,13 +161,17 @@ export class Roster {
    * devices that those devices linked, and the keys that any of them made.
    */
   accountsOf(typed: string): string[] {
-    const named = [...this.members(), ...this.keys()].flatMap(({ name, account }) =>
-      name === typed || account === typed.toLowerCase() ? this.withDevices(account) : [],
+    const word = typed.toLowerCase()
+    const people = [...this.members(), ...this.keys()].flatMap(({ name, account }) =>
+      name === typed || account === word ? this.withDevices(account) : [],
     )
-    for (const { name, account } of this.devices.all())
-      if (name === typed || [account, idOf(account)].includes(typed.toLowerCase()))
-        named.push(...this.devices.withLinked(account))
-    const made = [...this.keys(), ...this.deployKeys()].filter(({ madeBy }) => named.includes(madeBy))
+    const devices = this.devices
+      .all()
+      .flatMap(({ name, account }) =>
+        name === typed || [account, idOf(account)].includes(word) ? account : [],
+      )
+    const named = new Set([...people, ...this.devices.withLinked(devices)])
+    const made = [...this.keys(), ...this.deployKeys()].filter(({ madeBy }) => named.has(madeBy))
     // A colleague whom the member made the delegate of a site acts for itself.
     return [...new Set([...named, ...made.flatMap(({ account }) => (this.member(account) ? [] : account))])]
   }
