@@ -1,7 +1,7 @@
 // Keeps the memory of an edge small, without flags or variables that an operator must know.
 
 import { setFlagsFromString } from 'node:v8'
-import { releaseFreedMemory } from '../../base/io/free-memory.ts'
+import { collectAllGarbage, releaseFreedMemory } from '../../base/io/free-memory.ts'
 import { lowerEnginePriority } from '../../base/io/thread-priority.ts'
 import { collectWhenIdle } from './idle-collection.ts'
 import { limitYoungGeneration, sizeYoungGenerationOfWorkers } from './young-generation.ts'
@@ -21,6 +21,8 @@ export function prepareHeap(): void {
 export function limitHeapGrowth(): void {
   // V8 would let the old generation grow to four times its live size.
   setFlagsFromString('--heap-growing-percent=50')
+  // The start has grown the young generation, and V8 sets the limit of the old one only at a collection.
+  collectAllGarbage()
   limitYoungGeneration()
   collectWhenIdle(128 * mib)
 }

@@ -1,6 +1,5 @@
 // `inxt edge`: runs one edge as a process.
 
-import { Session } from 'node:inspector'
 import { flushCompileCache } from 'node:module'
 import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
@@ -72,7 +71,6 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
     notifyParent({ ready: true })
     notifySystemd('ready')
     await deleteOldSavedData(data, log).catch(err => log.warn({ err }, 'the old saved data is not deleted'))
-    collectGarbage()
     // Otherwise the cache is written at the exit, which an edge that is killed never reaches.
     flushCompileCache()
     limitHeapGrowth()
@@ -119,17 +117,6 @@ async function reload(
       'SIGHUP: the settings were not changed',
     )
   }
-}
-
-/**
- * The start leaves about 20 MiB of garbage, which an idle edge would not collect by itself. This uses the inspector
- * because `--expose-gc` would invalidate the cached compiled code.
- */
-function collectGarbage(): void {
-  const session = new Session()
-  session.connect()
-  session.post('HeapProfiler.collectGarbage')
-  session.disconnect()
 }
 
 function notifyParent(message: IpcMessage): void {
