@@ -72,7 +72,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'the Ansible role creates, joins and upgrades a private network under systemd, and an open one',
     command: 'test/installation/ansible.check.ts',
     preparation: 'test/installation/prepare.ts --earlier',
-    usualS: 2019,
+    usualS: 1718,
     covers: [...archive, 'cli/commands/edge'],
     debian: ['systemd-container'],
   },
@@ -206,6 +206,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   'platforms-compose': {
     summary: 'a network under Docker Compose is created, upgraded to a broken and a good release, and joined',
     ...platform('compose'),
+    usualS: 423,
     covers: [...archive, 'daemon/admin', 'services/io/bubblewrap.ts', 'docs/operating/containers.md'],
     debian: ['mmdebstrap'],
   },
