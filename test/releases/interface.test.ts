@@ -26,6 +26,8 @@ const choices: Readonly<Record<string, readonly string[]>> = {
   completion: ['bash'],
   'network invite': ['edge'],
   'network role': ['ada', 'viewer'],
+  'edge behind': ['nginx'],
+  'edge in-front-of': ['nginx'],
   'edge extract': ['1', 'site', '1', '1'],
   'team role': ['1', '1', 'viewer'],
 }
