@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { chmod, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -165,12 +165,13 @@ describe('the local resolver', { concurrency: true }, () => {
     assert.deepEqual([checks.length, checks[0].name, checks[0].state], [1, 'names', 'failed'])
   })
 
-  test('says where a list belongs that it may not read', { skip: !process.getuid?.() }, async t => {
+  test('says where a list belongs that it may not read', async t => {
     const { file, folder, status } = await open(t, '')
-    // A large list is read by another process.
-    await writeFile(join(folder, 'large.txt'), 'ads.example\n'.repeat(10_000))
-    for (const list of ['list.txt', 'large.txt']) {
-      await chmod(join(folder, list), 0)
+    // Not even root may read a write-only setting of the kernel.
+    await symlink('/proc/sys/vm/drop_caches', join(folder, 'small.txt'))
+    // A large list is read by another process. Only other users than root can be denied one.
+    await writeFile(join(folder, 'large.txt'), 'ads.example\n'.repeat(10_000), { mode: 0 })
+    for (const list of process.getuid?.() === 0 ? ['small.txt'] : ['small.txt', 'large.txt']) {
       await writeWhole(file, `block: ${list}\n`)
       await eventually(list, () => status().configuration!.problem?.includes(list))
       assert.match(status().configuration!.problem!, /permission denied \(Keep the file in .*home folders/)
