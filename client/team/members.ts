@@ -4,6 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import { Members, type OpenInvitation } from '../../registry-contract/built-in/io/members.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { idOf } from '../../registry-contract/names/devices.ts'
 import { nameOf, refusalOf } from '../../registry-contract/names/rights.ts'
 import type { Sites, TeamRole } from '../../registry-contract/names/team-change.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -46,7 +47,7 @@ export interface MemberList {
 }
 
 /** Returns an invitation's short id: the start of its key's address. */
-export const invitationId = ({ key }: Pick<OpenInvitation, 'key'>): string => key.slice(2, 10)
+export const invitationId = ({ key }: Pick<OpenInvitation, 'key'>): string => idOf(key)
 
 /** Faults: input/invalid on an open network, and those of the chain. */
 export async function listMembers({ rpc, reader, addresses }: TeamChain): Promise<MemberList> {
