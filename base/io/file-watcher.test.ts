@@ -106,8 +106,10 @@ test('waits until a program has written the whole file', { timeout: 300_000, ski
   assert.equal(await watch.change(), file)
 })
 
-test('an edited file may shrink, but one that is cut or emptied waits', { timeout: 300_000 }, async () => {
-  const texts = { cut: 'one\ntw', empty: '', shorter: 'one\n' }
+test('a file that is cut or emptied is pending, while a longer one is reported', {
+  timeout: 300_000,
+}, async () => {
+  const texts = { cut: 'one\ntw', empty: '', longer: 'one\ntwo\nthree\n' }
   const files = Object.keys(texts).map(name => join(root, name))
   for (const file of files) await writeFile(file, 'one\ntwo\n')
   // Each check takes a second on this clock, however busy the machine is.
@@ -121,10 +123,10 @@ test('an edited file may shrink, but one that is cut or emptied waits', { timeou
       }),
   }
   const first = Promise.withResolvers<string>()
-  using watch = await watchFiles(files, first.resolve, log, { isEdited: true, clock })
+  using watch = await watchFiles(files, first.resolve, log, clock)
   const changedAt = now
   for (const [name, text] of Object.entries(texts)) writeFileSync(join(root, name), text)
-  assert.equal(await first.promise, join(root, 'shorter'))
+  assert.equal(await first.promise, join(root, 'longer'))
   assert.ok(now - changedAt < 10_000)
   assert.deepEqual(files.map(watch.isPending), [true, true, false])
 })

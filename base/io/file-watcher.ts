@@ -38,7 +38,6 @@ interface WatchedFile {
   endedWithNewline: boolean
   changedAt: number
   isWarned: boolean
-  readonly isEdited: boolean
 }
 
 export interface FileWatch extends Disposable {
@@ -48,18 +47,12 @@ export interface FileWatch extends Disposable {
   isPending(file: string): boolean
 }
 
-interface WatchOptions {
-  /** The files are small, and people edit them: an editor writes them at once, and a shorter version is normal. */
-  readonly isEdited?: boolean
-  readonly clock?: Pick<Clock, 'after' | 'now'>
-}
-
 /** Calls `onChange` with the path of each changed file. `files` may return another list at each check. */
 export async function watchFiles(
   files: readonly string[] | (() => readonly string[]),
   onChange: (file: string) => void,
   log: Log,
-  { isEdited = false, clock = realClock }: WatchOptions = {},
+  clock: Pick<Clock, 'after' | 'now'> = realClock,
 ): Promise<FileWatch> {
   const list = typeof files === 'function' ? files : () => files
   const watched = new Map<string, WatchedFile>()
@@ -71,14 +64,7 @@ export async function watchFiles(
         // A file that is being written now is reported when it is complete.
         const reported = (await isOpenForWriting(file)) === true ? absent : latest
         const endedWithNewline = await endsWithNewline(file)
-        watched.set(file, {
-          reported,
-          latest,
-          endedWithNewline,
-          changedAt: clock.now(),
-          isWarned: false,
-          isEdited,
-        })
+        watched.set(file, { reported, latest, endedWithNewline, changedAt: clock.now(), isWarned: false })
       } else if (latest.id !== known.latest.id) {
         Object.assign(known, { latest, changedAt: clock.now(), isWarned: false })
       } else if (latest.id !== known.reported.id && (await isComplete(file, known, clock.now(), log))) {
@@ -128,8 +114,7 @@ async function isComplete(file: string, known: WatchedFile, now: number, log: Lo
   const isShorter = known.latest.size < known.reported.size
   // An aborted copy also leaves a shorter file with an incomplete last line.
   const isClosed = isWritten === false || known.latest.isRenamed
-  const mayShrink = known.isEdited && known.latest.size > 0
-  const isSuspicious = isClosed ? isCut && isShorter : isCut || (isShorter && !mayShrink)
+  const isSuspicious = isClosed ? isCut && isShorter : isCut || isShorter
   if (!isSuspicious) return isClosed || quietMs >= pauseMs
   if (quietMs >= pauseMs && !known.isWarned) {
     known.isWarned = true

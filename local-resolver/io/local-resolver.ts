@@ -245,7 +245,7 @@ export class LocalResolver implements AsyncDisposable {
     })
     const logBug = (err: unknown): void => log.error({ err }, 'applying the settings failed because of a bug')
     const reload = (): void => void this.#reload().catch(logBug)
-    this.#watch = stack.use(await watchFiles([file], reload, log, { isEdited: true }))
+    this.#watch = stack.use(await watchFiles([file], reload, log))
     await this.#inTurn('', async () => {
       const read = await readConfiguration(file)
       this.hasFile = read !== undefined

@@ -36,7 +36,7 @@ interface ClientOptions extends ControlOptions {
 
 const downloadWaitMs = 30_000
 const pendingText =
-  'the configuration file has changed: it is read after 2 s, or after 30 s if its last line is incomplete'
+  'the configuration file has changed: it is read after 2 s, or after 30 s if it may be an unfinished copy'
 const secretHint =
   'Run the command on the machine of the resolver, as its user, or with sudo for the service.'
 
