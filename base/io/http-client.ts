@@ -53,6 +53,8 @@ export interface HttpRequestOptions {
   /** Timeout from the call to the last byte, including the wait for a connection. */
   readonly totalMs?: number
   readonly signal?: AbortSignal | undefined
+  /** Called before the body of the response is read. */
+  readonly onHead?: (status: number, headers: IncomingHttpHeaders) => void
   /** Receives the body of a response with status 200 as it arrives; `body` of the response is then empty. */
   readonly onChunk?: (chunk: Buffer) => void
   /** Like `onChunk`, but the returned stream sets the pace. After a failure, the caller destroys that stream. */
@@ -204,7 +206,7 @@ function lookupOf(address: string): LookupFunction {
 
 /** Sends the body here, so that no event of the request is missed. */
 function responseTo(request: ClientRequest, options: HttpRequestOptions): Promise<HttpResponse> {
-  const { body, bytesMax, connectMs, idleMs, totalMs, signal, onChunk, pipeTo } = options
+  const { body, bytesMax, connectMs, idleMs, totalMs, signal, onHead, onChunk, pipeTo } = options
   return new Promise<HttpResponse>((resolve, reject) => {
     const timers: Partial<Record<'total' | 'next', NodeJS.Timeout>> = {}
     const limit = (timer: 'total' | 'next', ms: number | undefined, missing: string): void => {
@@ -253,6 +255,7 @@ function responseTo(request: ClientRequest, options: HttpRequestOptions): Promis
         settle(() => resolve(result(undefined)))
         request.destroy()
       }
+      onHead?.(status, headers)
       response.on('error', fail)
       response.on('end', () => settle(() => resolve(result(Buffer.concat(chunks)))))
       if (Number(headers['content-length'] ?? 0) > bytesMax) return tooLong()

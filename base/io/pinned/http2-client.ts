@@ -89,7 +89,7 @@ export class Http2Client {
 
 type Response = Omit<HttpResponse, 'receivedBytes'>
 
-function responseTo(stream: ClientHttp2Stream, { bytesMax, onChunk, signal }: HttpRequestOptions) {
+function responseTo(stream: ClientHttp2Stream, { bytesMax, onHead, onChunk, signal }: HttpRequestOptions) {
   const { promise, resolve, reject } = Promise.withResolvers<Response | undefined>()
   const onAbort = (): void => reject(signal!.reason)
   signal?.addEventListener('abort', onAbort)
@@ -101,6 +101,7 @@ function responseTo(stream: ClientHttp2Stream, { bytesMax, onChunk, signal }: Ht
   stream.on('response', ({ ':status': status = 0, ...headers }) => {
     const chunks: Buffer[] = []
     let bytes = 0
+    onHead?.(status, headers)
     if (Number(headers['content-length'] ?? 0) > bytesMax) resolve({ status, headers, body: undefined })
     stream.on('data', (chunk: Buffer) => {
       bytes += chunk.length
