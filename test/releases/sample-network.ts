@@ -158,10 +158,15 @@ export async function callPublicRoutes(folder: string): Promise<Record<string, u
   return responses
 }
 
+export const staticPaths = ['/', '/staff/', '/blocked/']
+export const functionPath = '/state'
+
 /** Returns what visitors and DNS clients get. Error pages may change, so only their status counts. */
-export async function visitNetwork(previewUrl: string): Promise<Record<string, string | number>> {
+export async function visitNetwork(
+  previewUrl: string,
+  paths: readonly string[] = [...staticPaths, functionPath],
+): Promise<Record<string, string | number>> {
   const seen: Record<string, string | number> = {}
-  const paths = ['/', '/state', '/staff/', '/blocked/']
   for (const url of [...paths.map(path => `http://shop.${suffix}${path}`), previewUrl]) {
     const { hostname, pathname, search } = new URL(url)
     let page = await fetchSite(edge, hostname, pathname + search)

@@ -1,0 +1,79 @@
+// Starts an edge and the commands of today on the private network that a recorded release has filled. Their clock is
+// set back to the day of the recording, because previews and values expire.
+
+import { execFileSync } from 'node:child_process'
+import { globSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { pathToFileURL } from 'node:url'
+import { withSettings } from '../../config/edit-settings.ts'
+import { resumePrivateEdge } from '../harness/launcher.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { outputOf, projectRoot } from '../harness/processes.ts'
+import { lostIn } from '../releases/compare-json.ts'
+import { folderOfRelease, type RecordedFile, readRecorded } from '../releases/recordings.ts'
+import * as sample from '../releases/sample-network.ts'
+import { startCommandProcess } from './command-process.ts'
+
+/** Sentences for people, which may be reworded. */
+const wording = /\.what$/
+const clockFile = pathToFileURL(join(projectRoot, 'test', 'releases', 'shifted-clock.mjs'))
+
+/** Whether a recorded command reads the key-value store, whose snapshot only Redis or Valkey can load. */
+export const needsEngine = (line: string): boolean => line.startsWith('kv ')
+
+export type ReleasedNetwork = Awaited<ReturnType<typeof openReleasedNetwork>>
+
+/** `engine` is the setting `redis.engine`. */
+export async function openReleasedNetwork(
+  version: string,
+  engine: 'auto' | 'off',
+  stack: AsyncDisposableStack,
+) {
+  const folder = await temporaryFolder('released', stack)
+  unpack(version, folder)
+  const config = join(folder, 'edge', 'edge.json')
+  writeFileSync(config, withSettings(readFileSync(config, 'utf8'), { 'redis.engine': engine }))
+  const recorded = (file: RecordedFile) =>
+    JSON.parse(readRecorded(version, file).replaceAll(sample.folderMark, folder))
+  const { recordedAt, token } = recorded('release.json')
+  const shiftMs = recordedAt + 60_000 - Date.now()
+  const inside = ['env', `INXT_TEST_SHIFT_MS=${shiftMs}`, `NODE_OPTIONS=--import=${clockFile}`]
+  const commands = stack.adopt(startCommandProcess(inside), one => one.stop())
+  const run: sample.RunCommand = async (person, line) => {
+    const home = join(folder, person)
+    const env = {
+      XDG_CONFIG_HOME: home,
+      XDG_CACHE_HOME: home,
+      ...(person === 'builder' && { INXT_KEY: token }),
+    }
+    return JSON.parse(outputOf(await commands.run([...sample.argsOf(line), '--json'], env), line))
+  }
+  const launch = { inside, home: join(folder, 'server'), stopSignal: 'SIGTERM' } as const
+  const edge = stack.use(await resumePrivateEdge(join(folder, 'edge'), launch))
+
+  /** Runs some of the recorded commands again, and returns what their output has lost. */
+  async function lostOutputs(isWanted: (line: string) => boolean): Promise<string[]> {
+    const lost: string[] = []
+    // In reverse, because a query of a database adds to the history of the network.
+    for (const [line, output] of Object.entries(recorded('outputs.json')).reverse()) {
+      const mustEqual = (path: string) => !sample.stateCommands.includes(line) && !wording.test(path)
+      if (isWanted(line)) lost.push(...lostIn(output, await run('ada', line), mustEqual, line))
+    }
+    return lost
+  }
+  return { folder, edge, run, recorded, lostOutputs }
+}
+
+function unpack(version: string, folder: string): void {
+  execFileSync('tar', [
+    '-xzf',
+    join(folderOfRelease(version), 'data.tar.gz'),
+    '--no-same-owner',
+    '-C',
+    folder,
+  ])
+  for (const path of globSync('**/*.json', { cwd: folder })) {
+    const file = join(folder, path)
+    writeFileSync(file, readFileSync(file, 'utf8').replaceAll(sample.folderMark, folder))
+  }
+}
