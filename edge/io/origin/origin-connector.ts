@@ -171,14 +171,41 @@ export class ProtocolMissing extends Error {}
 
 class ConnectTimeout extends Error {}
 
-export function failureOf(
-  error: Error & { code?: string; syscall?: string; isOfHost?: boolean },
-  connected: boolean,
-): OriginFailure {
-  // With the origin's address, a visitor could bypass the rules of the site.
-  const message = error.syscall === 'connect' ? '' : error.message
-  // An AggregateError has no message. Node's advice about its flags is of no use to a visitor.
-  const what = (message || `connect ${error.code}`).toLowerCase().replace(/\.$|; if the root ca .*/, '')
+const unknownName = 'its host name has no address in DNS'
+const silentDns = 'DNS does not answer for its host name'
+const unreachable = 'its address cannot be reached'
+const closedEarly = 'it closed the connection'
+
+/** Causes by the codes of Node.js, whose messages name system calls. */
+const causes: Readonly<Record<string, string>> = {
+  ECONNREFUSED: 'its port is closed',
+  EHOSTUNREACH: unreachable,
+  ENETUNREACH: unreachable,
+  ETIMEDOUT: 'the connection timed out',
+  ECONNRESET: closedEarly,
+  EPIPE: closedEarly,
+  ENOTFOUND: unknownName,
+  ENODATA: unknownName,
+  ERR_TLS_CERT_ALTNAME_INVALID: 'its certificate is for another host name',
+  ERR_SSL_WRONG_VERSION_NUMBER: 'its port does not speak TLS',
+  ERR_SSL_PACKET_LENGTH_TOO_LONG: 'its port does not speak TLS',
+}
+
+function causeOf({ code = '', syscall = '', message, reason }: SocketError): string {
+  // A resolver can refuse a connection too.
+  if (/^(query|getaddrinfo)/.test(syscall)) return causes[code] === unknownName ? unknownName : silentDns
+  if (code in causes) return causes[code]!
+  if (code.startsWith('ERR_SSL_') && reason !== undefined) return `TLS failed (${reason})`
+  // With the origin's address, a visitor could bypass the rules of the site. An AggregateError has no message.
+  if (syscall === 'connect' || message === '') return `connecting to it failed (${code})`
+  // Node's advice about its flags is of no use to a visitor.
+  return message.toLowerCase().replace(/\.$|; if the root ca .*/, '')
+}
+
+type SocketError = Error & { code?: string; syscall?: string; reason?: string; isOfHost?: boolean }
+
+export function failureOf(error: SocketError, connected: boolean): OriginFailure {
+  const what = causeOf(error)
   if (error instanceof NotPublic) return { failure: 'refused', what }
   // Any visitor can ask for gRPC or an upgrade, so that must not count as an outage, which pauses all requests.
   if (error instanceof ProtocolMissing) return { failure: 'malformed', what }
@@ -187,5 +214,6 @@ export function failureOf(
   if (error.isOfHost && !connected) return { failure: 'down', what, isOfHost: true }
   const failure = connected ? 'broken' : 'down'
   if (error instanceof ConnectTimeout) return { failure, what, isTimeout: true }
-  return message ? { failure, what } : { failure, what, connectCode: error.code }
+  const isOfConnect = error.syscall === 'connect' || error.message === ''
+  return isOfConnect ? { failure, what, connectCode: error.code } : { failure, what }
 }
