@@ -6,7 +6,7 @@ export interface EndedRequest {
   readonly request: Pick<IngressRequest, 'method' | 'target' | 'fields'>
   readonly client: { readonly address: string; readonly isSecure: boolean }
   readonly response: IngressResponse
-  /** The status of the response, or 499 if the client left before it, as in nginx. */
+  /** The status of the response, 499 if the client left before it, as in nginx, or one of `failedStatuses`. */
   readonly status: number
   readonly trace: RequestTrace
   /** The id on the error page. */
@@ -24,3 +24,6 @@ export interface RequestLog {
 
 /** Status for a request whose client left before the response. */
 export const leftStatus = 499
+
+/** Statuses for pages that fail although their own status was sent. */
+export const failedStatuses = { 'cut-body': 502, 'hanging-body': 504, 'redirect-loop': 508 } as const

@@ -18,6 +18,7 @@ import {
 } from '../semantics/message.ts'
 import { FileSender } from './file-sender.ts'
 import type { HttpLimits } from './http-limits.ts'
+import { RedirectLoops } from './redirect-loops.ts'
 
 /** Limits what each client may do in a second. */
 export type ClientRates = Pick<RateLimiter, 'take' | 'setRate'>
@@ -70,6 +71,7 @@ export interface ServerContext extends Budgets {
   readonly onFailure?: OnFailure | undefined
   readonly requestLog?: RequestLog | undefined
   readonly files: FileSender
+  readonly redirects: RedirectLoops
   /** The server stops: each response is the last of its connection. */
   isClosing: boolean
 }
@@ -81,7 +83,8 @@ export function createServerContext(
   >,
   budgets: Budgets = ownBudgets(parts.limits),
 ): ServerContext {
-  return { ...parts, ...budgets, files: new FileSender(budgets.fileSenders), isClosing: false }
+  const files = new FileSender(budgets.fileSenders)
+  return { ...parts, ...budgets, files, redirects: new RedirectLoops(), isClosing: false }
 }
 
 function ownBudgets(limits: HttpLimits): Budgets {

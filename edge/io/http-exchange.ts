@@ -8,15 +8,16 @@ import { randomUUID } from 'node:crypto'
 import { probePath } from '../../base/api/edge.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { BodyPart, FileRun } from '../../base/file-part.ts'
+import { isEndlessType, pageFailures } from '../../base/pages/page-failure.ts'
 import { errorPage, requestIdLength, withRequestId } from '../error-page.ts'
 import { isProbeResponse } from '../pipeline/page-probes.ts'
-import { leftStatus } from '../request-log.ts'
+import { failedStatuses, leftStatus } from '../request-log.ts'
 import { noBody } from '../semantics/body.ts'
 import { CancellableRequest, type Cancellation, Canceller } from '../semantics/cancellation.ts'
 import { areValid } from '../semantics/header-validation.ts'
 import { memoized } from '../semantics/memoized.ts'
 import type { Field, IngressRequest, IngressResponse, RequestTrace } from '../semantics/message.ts'
-import { emptyTrace, isNamed, preparedPart } from '../semantics/message.ts'
+import { emptyTrace, fieldValue, isNamed, preparedPart } from '../semantics/message.ts'
 import { type Client, forwardedClient, type ServerContext } from './client-limits.ts'
 
 export type ReceivedRequest = Required<
@@ -107,7 +108,7 @@ export class Exchange {
   /** The body of the response, until the client leaves. Call at most once. */
   chunks(response: IngressResponse): Chunks {
     this.#answeredAt = this.#context.clock.now()
-    this.#chunks = new Chunks(response)
+    this.#chunks = new Chunks(response, this.#context.clock.now)
     if (this.reason !== undefined) this.#chunks.stop(this.reason)
     return this.#chunks
   }
@@ -117,7 +118,8 @@ export class Exchange {
     this.#chunks?.stop()
     if (this.#isCounted) this.#context.responses.release(this.#host)
     if (this.#final === undefined || isProbeResponse(this.#final)) return
-    if (this.#final.status >= 500 && this.#isCounted)
+    this.#noteFailedPage(this.#final)
+    if ((this.#trace.failedStatus ?? this.#final.status) >= 500 && this.#isCounted)
       this.#reportFailure(this.#trace.origin ?? (this.#final.status === 502 ? '' : undefined))
     const { target } = this.#request
     const queryAt = target.indexOf('?')
@@ -132,6 +134,29 @@ export class Exchange {
       this.#trace,
     )
     if (path !== probePath && this.#isLogged()) this.#log(this.#final)
+  }
+
+  #noteFailedPage(response: IngressResponse): void {
+    if (this.#otherStatus !== undefined || response.status >= 500) return
+    const isLoop = this.#context.redirects.closesLoop(this.#request, response, this.#client, this.begunAt)
+    const failure = isLoop ? 'redirect-loop' : this.#failureOfBody(response)
+    if (failure === undefined) return
+    this.#otherStatus = this.#trace.failedStatus = failedStatuses[failure]
+    const cause = failure === 'cut-body' ? ` ${this.#trace.failure}` : ''
+    this.#trace.failure = `Status ${response.status} was sent, but the page ${pageFailures[failure]}.${cause}`
+  }
+
+  #failureOfBody({ sizeBytes, fields }: IngressResponse): 'cut-body' | 'hanging-body' | undefined {
+    const chunks = this.#chunks
+    if (chunks === undefined || (!chunks.isCut && chunks.stalledMs < hangingMs)) return undefined
+    const type = sizeBytes === undefined ? fieldValue(fields, 'content-type') : undefined
+    if (isEndlessType(type)) return undefined
+    // An origin may give up on a client that holds it up.
+    if (chunks.isCut) return chunks.heldUpMs < hangingMs ? 'cut-body' : undefined
+    // APIs stream JSON, text and gRPC with long pauses, and the response to an upload may wait for the client.
+    const { method, target } = this.#request
+    const mayPause = method !== 'GET' || (target !== '/' && !/^text\/html/i.test(type ?? 'text/html'))
+    return mayPause ? undefined : 'hanging-body'
   }
 
   #reportFailure(origin: string | undefined): void {
@@ -301,6 +326,16 @@ async function* once(bytes: Uint8Array): AsyncGenerator<BodyPart> {
 
 /** The body of a response, whose size is compared with the announced one. */
 export class Chunks {
+  /** Whether the source has failed, or had the wrong size, while the client still wanted the body. */
+  isCut = false
+  /** How long the source had been silent when the client left. */
+  stalledMs = 0
+  /** Total time for which the source had to wait for the client. */
+  heldUpMs = 0
+  readonly #now: () => number
+  /** When the present wait began, for the source or for the client. */
+  #turnAt: number
+  #awaitsSource = false
   readonly #source: AsyncIterator<BodyPart>
   readonly #sizeBytes: number | undefined
   #totalBytes = 0
@@ -308,7 +343,9 @@ export class Chunks {
   #state: 'open' | 'ended' | { error: Error } = 'open'
   #reject: ((error: Error) => void) | undefined
 
-  constructor({ body, sizeBytes }: IngressResponse) {
+  constructor({ body, sizeBytes }: IngressResponse, now: () => number) {
+    this.#now = now
+    this.#turnAt = now()
     this.#source = (body instanceof Uint8Array ? once(body) : (body ?? noBody))[Symbol.asyncIterator]()
     this.#sizeBytes = sizeBytes
   }
@@ -319,6 +356,26 @@ export class Chunks {
 
   /** Undefined at the end. Rejects with BodySizeError, with what the source throws, or with the reason of `stop`. */
   async next(): Promise<BodyPart | undefined> {
+    this.heldUpMs += this.#passTurn()
+    try {
+      return await this.#nextPart()
+    } catch (error) {
+      this.isCut = typeof this.#state !== 'object'
+      throw error
+    } finally {
+      this.#passTurn()
+    }
+  }
+
+  /** Returns the duration of the wait that ends. */
+  #passTurn(): number {
+    const beganAt = this.#turnAt
+    this.#turnAt = this.#now()
+    this.#awaitsSource = !this.#awaitsSource
+    return this.#turnAt - beganAt
+  }
+
+  async #nextPart(): Promise<BodyPart | undefined> {
     for (;;) {
       // Of files, only what was sent counts: the source continues after it.
       this.#totalBytes += this.#files?.sentBytes ?? 0
@@ -339,6 +396,7 @@ export class Chunks {
   /** The response is no longer needed: a pending `next` rejects at once, whatever the source does. */
   stop(reason?: Error): void {
     if (this.#state !== 'open') return
+    if (this.#awaitsSource) this.stalledMs = this.#now() - this.#turnAt
     this.#state = { error: reason ?? clientLeft() }
     this.#reject?.(this.#state.error)
     this.#source.return?.().catch(() => {})

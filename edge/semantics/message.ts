@@ -87,6 +87,8 @@ export interface RequestTrace {
   wasQueued: boolean
   /** Set if the client left before the response: 'failed' if it had waited long for no fault of its own. */
   departure: 'early' | 'failed' | undefined
+  /** Status for statistics and the log if a page has failed in spite of the status that was sent. */
+  failedStatus: number | undefined
 }
 
 export function emptyTrace(): RequestTrace {
@@ -97,6 +99,7 @@ export function emptyTrace(): RequestTrace {
     failure: undefined,
     wasQueued: false,
     departure: undefined,
+    failedStatus: undefined,
   }
 }
 
