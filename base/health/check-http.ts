@@ -5,7 +5,7 @@ import { type CheckResult, failing, healthy } from './check-results.ts'
 
 export const checkUserAgent = 'inxt-health-check'
 /** The expected text must be within this many bytes of the body. */
-const searchedBytesMax = 64 * 1024
+export const searchedBytesMax = 64 * 1024
 /** What servers answer for a host that they do not serve. */
 const otherHostStatuses = [400, 403, 404, 421]
 
@@ -13,7 +13,7 @@ export interface CheckedResponse {
   readonly status: number
   readonly location: string | undefined
   /** Read only if the check expects a text. */
-  readonly body: AsyncIterable<Uint8Array>
+  readonly body: Iterable<Uint8Array> | AsyncIterable<Uint8Array>
 }
 
 export const timedOut = (timeoutS: number): CheckResult => ({
@@ -21,11 +21,18 @@ export const timedOut = (timeoutS: number): CheckResult => ({
   isTimeout: true,
 })
 
-/** Returns the HTTPS address to which a response redirects, unless the check expects that status. */
-export function secureRedirectOf({ status, location }: CheckedResponse, check: Check): URL | undefined {
+/**
+ * Returns the HTTPS address to which a response redirects, unless the check expects that status. A relative address
+ * counts only with `base`.
+ */
+export function secureRedirectOf(
+  { status, location }: CheckedResponse,
+  check: Check,
+  base?: string,
+): URL | undefined {
   const isRedirect = [301, 302, 303, 307, 308].includes(status)
   if (!isRedirect || (check.status !== undefined && hasStatus(check.status, status))) return undefined
-  const url = URL.parse(location ?? '')
+  const url = location ? URL.parse(location, base) : null
   return url?.protocol === 'https:' ? url : undefined
 }
 
@@ -44,7 +51,7 @@ export async function judgeResponse(
   return failing(`its response for ${address} lacks the text ${JSON.stringify(check.text)}`)
 }
 
-async function contains(body: AsyncIterable<Uint8Array>, text: string): Promise<boolean> {
+async function contains(body: CheckedResponse['body'], text: string): Promise<boolean> {
   const wanted = Buffer.from(text)
   let tail = Buffer.alloc(0)
   let left = searchedBytesMax

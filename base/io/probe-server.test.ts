@@ -61,13 +61,15 @@ test('a redirect to the own HTTPS address is followed at the same server', async
   const securePort = await listen(t, secure)
   const redirect: RequestListener = ({ url }, response) => {
     const to = url === '/away' ? 'login.test' : host
-    response.writeHead(301, { location: `https://${to}:${securePort}${url}` }).end()
+    const path = url === '/moved' ? '/heating/off' : url
+    response.writeHead(301, { location: `https://${to}:${securePort}${path}` }).end()
   }
   const port = await listen(t, createServer(redirect))
   assert.equal(await resultAt(port, 'http:/up'), 'healthy')
   assert.match(await resultAt(port, 'http:/broken'), /^failing after a redirect to HTTPS, it answered 502/)
   assert.equal(await resultAt(port, 'http:/broken status=301'), 'healthy')
   assert.equal(await resultAt(port, 'http:/away'), 'healthy')
+  assert.equal(await resultAt(port, 'http:/moved'), 'healthy')
   assert.match(await resultAt(securePort, 'https:/up verify=yes'), /^failing self-signed/)
 })
 

@@ -61,7 +61,9 @@ async function probeHttp(server: Server, check: Check): Promise<CheckResult> {
     })
     const response = { status: body.statusCode!, location: body.headers.location, body }
     const url = protocol === 'http' ? secureRedirectOf(response, check) : undefined
-    if (url?.hostname !== name) return judgeResponse(response, check, `${protocol}://${host}${path}`)
+    // Another path comes from the application, and the owner has not named it.
+    const isMove = url?.hostname === name && url.pathname + url.search === path
+    if (!isMove) return judgeResponse(response, check, `${protocol}://${host}${path}`)
     redirect = url
     return healthy
   })
@@ -69,7 +71,7 @@ async function probeHttp(server: Server, check: Check): Promise<CheckResult> {
   if (server.port === 443 && result.state === 'failing')
     return { ...result, reason: `${result.reason}. For HTTPS, begin the check with https` }
   if (redirect === undefined) return result
-  const secure = { ...check, protocol: 'https', path: redirect.pathname + redirect.search } as const
+  const secure = { ...check, protocol: 'https' } as const
   const second = await probeHttp({ ...server, port: Number(redirect.port || 443) }, secure)
   return second.state === 'healthy'
     ? second

@@ -59,24 +59,19 @@ function setUp(
 }
 
 const whole = '/* http://a.test/:splat 200!'
-const api = '/api/* http://a.test/v1/:splat 200'
+const api = '/api/* http://a.test/:splat 200'
+const folder = '/api/* http://a.test/v1/:splat 200'
 
-test('the default check asks for the folder of the rule, and fails only for an outage', async () => {
+test('the default check fails only for an outage', async () => {
   const failed = async (rule: string): Promise<number[]> => {
     const statuses = [200, 401, 404, 405, 500, 501, 502, 503]
     const results = await Promise.all(statuses.map(status => setUp(rule, undefined, () => status).probe()))
     return statuses.filter((_, i) => results[i] !== 'healthy')
   }
   assert.deepEqual(
-    [await failed(whole), await failed(api)],
-    [
-      [500, 502, 503],
-      [502, 503],
-    ],
+    [await failed(whole), await failed(api), await failed(folder)],
+    [[500, 502, 503], [502, 503], []],
   )
-  const { asked, probe } = setUp(api, undefined, () => 200)
-  await probe()
-  assert.deepEqual(asked, ['http://a.test HEAD /v1/'])
 })
 
 test('the default check can be switched off, and an open network has none', () => {
@@ -128,10 +123,25 @@ test('an upgraded edge sends no default check, and names the setting', async () 
   assert.match(await setUp(whole, { healthPath: '/up' }, () => 502, 'withheld').probe(), /^failing /)
 })
 
-test('a folder that looks like an action is not asked', async () => {
-  const { asked, probe } = setUp('/tick http://a.test/cron/ 200', undefined, () => 200)
-  await probe()
-  assert.deepEqual(asked, ['http://a.test HEAD /'])
+test('the default check requests only a start page, also after a redirect', async () => {
+  const paths = {
+    [folder]: '/',
+    '/tick http://a.test/heating/off/ 200': '/',
+    '/*.php http://a.test/scripts/:splat 200': '/',
+    '/* http://a.test/blog/:splat 200!': '/blog/',
+    '/ http://a.test/home.php 200!': '/home.php',
+  }
+  for (const [rule, path] of Object.entries(paths)) {
+    const { asked, probe } = setUp(rule, undefined, () => '/heating/off')
+    assert.deepEqual([await probe(), asked], ['healthy', [`http://a.test HEAD ${path}`]], rule)
+  }
+})
+
+test('a relative redirect of the start page to itself is a loop, if visitors get it', async () => {
+  for (const origin of [undefined, {}, { host: 'origin' }])
+    assert.match(await setUp(whole, origin, () => '/').probe(), /^failing .* visitors get a loop$/)
+  assert.equal(await setUp(api, undefined, () => '/').probe(), 'healthy')
+  assert.equal(await setUp(whole, { check: 'http:/ status=301' }, () => '/').probe(), 'healthy')
 })
 
 test('the cache learns that a single server fails, and that it is back', async () => {

@@ -15,7 +15,7 @@ import {
 import type { Origin } from '../../edge/proxy/origin-messages.ts'
 import { openServer, type ServerSources } from '../../edge/proxy/origin-server.ts'
 import { ServerState } from '../../edge/proxy/server-states.ts'
-import { checkedFolder } from '../../edge/sites/checked-folder.ts'
+import { startPageOf } from '../../edge/sites/checked-folder.ts'
 import type { OriginSettings } from '../../edge/sites/proxy-settings.ts'
 import { applicationIn, type Redirect, tunnelIn } from '../../edge/sites/redirects.ts'
 import type { SiteRules } from '../../edge/sites/rule-files.ts'
@@ -70,9 +70,11 @@ export function originTargets({ redirects, proxy }: SiteRules, site: CheckedSite
 }
 
 function defaultCheckOf(rules: readonly Redirect[]): OriginCheck {
-  const [path = '/'] = rules.map(checkedFolder).sort((a, b) => a.length - b.length)
+  const [path] = rules.flatMap(rule => startPageOf(rule) ?? []).sort((a, b) => a.length - b.length)
   const isWholeSite = path === '/' && rules.some(rule => rule.keepsPath && rule.pattern.before.length === 0)
-  return { ...defaultOriginCheck, path, isUnvisited: !isWholeSite }
+  const reachesRoot = rules.some(({ to: [first] }) => /^(\/[^/]*)?$/.test(first?.text ?? ''))
+  const isForeign = path === undefined && !reachesRoot
+  return { ...defaultOriginCheck, path: path ?? '/', isUnvisited: !isWholeSite, isForeign }
 }
 
 function shownUrl(url: string): string {

@@ -3,11 +3,18 @@
 
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import type { Check } from '../../base/health/check-definition.ts'
-import { checkUserAgent, judgeResponse, secureRedirectOf, timedOut } from '../../base/health/check-http.ts'
+import {
+  checkUserAgent,
+  judgeResponse,
+  searchedBytesMax,
+  secureRedirectOf,
+  timedOut,
+} from '../../base/health/check-http.ts'
 import { type CheckResult, failing, healthy, notChecked } from '../../base/health/check-results.ts'
 import type { Clock } from '../../base/io/clock.ts'
-import { discard } from '../semantics/body.ts'
+import { headerOf, type PageTransport, visitPage } from '../../base/pages/visit-page.ts'
 import { type Field, fieldValue } from '../semantics/message.ts'
+import { pageResponseOf } from '../semantics/page-response.ts'
 import type { Origin, OriginFailure } from './origin-messages.ts'
 
 export interface OriginCheck extends Check {
@@ -16,6 +23,8 @@ export interface OriginCheck extends Check {
   readonly isDefault?: boolean
   /** Whether visitors never request the path of a default check, so that a 500 says nothing about their pages. */
   readonly isUnvisited?: boolean
+  /** Whether the site uses only other folders of the server. Another program may answer, so any response passes. */
+  readonly isForeign?: boolean
 }
 
 export interface CheckedVisit {
@@ -46,10 +55,8 @@ export async function checkOrigin(
   after: Clock['after'],
 ): Promise<CheckResult> {
   const { path = '/', timeoutS, isDefault } = check
-  const late = new AbortController()
-  const cancel = after(1000 * timeoutS, () => late.abort())
-  let body: AsyncIterable<Uint8Array> | undefined
-  try {
+  let unanswered: OriginFailure | undefined
+  const send: PageTransport = async ({ signal }) => {
     const outcome = await origin.request({
       method: isDefault ? 'HEAD' : 'GET',
       path,
@@ -57,29 +64,46 @@ export async function checkOrigin(
       body: undefined,
       upgrade: undefined,
       client: '',
-      signal: late.signal,
+      signal,
     })
-    if ('failure' in outcome) return resultOfFailure(outcome, check)
-    body = outcome.body
-    const response = { status: outcome.status, location: fieldValue(outcome.fields, 'location'), body }
-    const redirect = secureRedirectOf(response, check)
-    // Any other redirect comes from the application, which therefore works.
-    const isMove = redirect !== undefined && redirect.pathname + redirect.search === path
-    const setsCookie = fieldValue(outcome.fields, 'set-cookie') !== undefined
-    const followed = isMove && !setsCookie && follow(origin, check, visit, after, redirect)
-    if (followed) return await followed
-    const address = `${fieldValue(visit.fields, 'host') ?? ''}${path}`
-    if (!isDefault) return await judgeResponse(response, check, address)
-    // A server that does not know HEAD answers with 501.
-    const isDown = outcome.status > 501 || (outcome.status === 500 && !check.isUnvisited)
-    return isDown ? failing(`it answered ${outcome.status} for ${address}`) : healthy
-  } catch {
-    return late.signal.aborted ? timedOut(timeoutS) : failing('its response broke off')
-  } finally {
-    cancel()
-    discard(body)
+    if (!('failure' in outcome)) return pageResponseOf(outcome)
+    unanswered = outcome
+    throw new Error(outcome.what)
   }
+  const host = fieldValue(visit.fields, 'host') ?? ''
+  const limits = {
+    totalMs: 1000 * timeoutS,
+    after,
+    bytesMax: check.text === undefined ? 0 : searchedBytesMax,
+  }
+  const { failure, status, headers, body } = await visitPage(send, { host, path, isSecure: true }, limits)
+  if (unanswered !== undefined) return resultOfFailure(unanswered, check)
+  if (status === null) return failure === 'timeout' ? timedOut(timeoutS) : brokenOff
+  if (check.isForeign) return healthy
+  const response = { status, location: headerOf(headers, 'location'), body: [body] }
+  const visited = visitedHost(visit.fields, check)
+  const redirect = secureRedirectOf(response, check, visited && `https://${visited}${path}`)
+  // Any other redirect comes from the application, which therefore works.
+  const isMove = redirect !== undefined && redirect.pathname + redirect.search === path
+  if (isMove && !('set-cookie' in headers)) {
+    const followed = await follow(origin, check, visit, after, redirect, URL.canParse(response.location!))
+    if (followed !== undefined) return followed
+  }
+  if (isDefault) {
+    // A server that does not know HEAD answers with 501.
+    const isDown = failure === 'server-error' && status !== 501 && !(status === 500 && check.isUnvisited)
+    return isDown ? failing(`it answered ${status} for ${host}${path}`) : healthy
+  }
+  const result = await judgeResponse(response, check, `${host}${path}`)
+  if (result.state === 'healthy') return result
+  return failure === 'hanging-body' ? timedOut(timeoutS) : failure === 'cut-body' ? brokenOff : result
 }
+
+const brokenOff = failing('its response broke off')
+
+/** An origin that gets its own name as Host may still know the address of the site. */
+const visitedHost = (fields: readonly Field[], { isUnvisited }: OriginCheck): string | undefined =>
+  fieldValue(fields, 'host') ?? (isUnvisited ? undefined : fieldValue(fields, 'x-forwarded-host'))
 
 /** Returns undefined unless the redirect leads to the site or the server itself. */
 function follow(
@@ -88,15 +112,13 @@ function follow(
   { fields, ownHosts, openSecure }: CheckedVisit,
   after: Clock['after'],
   url: URL,
+  isAbsolute: boolean,
 ): CheckResult | Promise<CheckResult> | undefined {
   const host = fieldValue(fields, 'host')
   if (ownHosts === undefined) return undefined
-  // An origin that gets its own name as Host may still know the address of the site.
-  const visited = host ?? (check.isUnvisited ? undefined : fieldValue(fields, 'x-forwarded-host'))
-  if (visited === url.host) {
-    const hint = origin.name.startsWith('http:') ? ': give the origin its https:// address' : ''
-    const reason = `it redirects ${url.href} to itself, so visitors get a loop${hint}`
-    return failing(reason)
+  if (visitedHost(fields, check) === url.host) {
+    const hint = isAbsolute && origin.name.startsWith('http:') ? ': give the origin its https:// address' : ''
+    return failing(`it redirects ${url.href} to itself, so visitors get a loop${hint}`)
   }
   if (host !== undefined && ownHosts.includes(url.host)) {
     const others = ownHosts.filter(one => one !== host)
@@ -123,7 +145,7 @@ function resultOfFailure(outcome: OriginFailure, check: OriginCheck): CheckResul
   // A server for gRPC alone answers, but not in HTTP/1.1.
   if (failure === 'malformed' && check.isDefault) return healthy
   return {
-    ...failing(connectCode === 'ECONNREFUSED' ? 'its port is closed' : what),
+    ...failing(what),
     isTimeout: failure === 'silent' || outcome.isTimeout === true,
     isOfHost: isOfHost === true,
     mayBeOtherHost: isOfHost === true || failure === 'broken',

@@ -1,11 +1,12 @@
-// The path at which an edge asks an origin whether it answers.
+// The path at which an edge asks an origin whether it answers. Any path but a start page might run an action.
 
-import { isAction } from '../../base/smoke-test-paths.ts'
 import type { Redirect } from './redirects.ts'
 
-/** Returns the folder that a rule sends visitors to, because the origin may serve nothing else. */
-export function checkedFolder({ to: [first] }: Redirect): string {
-  const start = first?.name === undefined ? (first?.text ?? '') : ''
-  const folder = /^\/([^?]*\/)?/.exec(start)?.[0] ?? '/'
-  return isAction(folder) ? '/' : folder
+/** Returns the path to which a rule sends the start page of the site, or undefined if it does not apply there. */
+export function startPageOf({ pattern: { before, star, after }, query, to }: Redirect): string | undefined {
+  const matchesStart = before.length + after.length + query.length === 0 && !star?.prefix && !star?.suffix
+  return matchesStart ? to.map(({ text }) => text).join('') || '/' : undefined
 }
+
+/** Returns the start page of the site if the rule leads there, and otherwise that of the origin. */
+export const checkedFolder = (rule: Redirect): string => startPageOf(rule) ?? '/'
