@@ -5,7 +5,7 @@ import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { cp, mkdir, rm, symlink, writeFile } from 'node:fs/promises'
-import { hostname } from 'node:os'
+import { hostname, release as kernelVersion } from 'node:os'
 import { join } from 'node:path'
 import { checkOutEarlier } from '../earlier-checkout.ts'
 import { invitationFor, runInxt, startPrivateEdge } from '../harness/launcher.ts'
@@ -104,8 +104,11 @@ function packNetwork(): void {
       rmSync(file)
       continue
     }
-    if (path.endsWith('.json'))
-      writeFileSync(file, readFileSync(file, 'utf8').replaceAll(folder, sample.folderMark))
+    if (path.endsWith('.json')) {
+      const text = readFileSync(file, 'utf8').replaceAll(folder, sample.folderMark)
+      // Under the same kernel, the next release would refuse to start without the sandboxes of this machine.
+      writeFileSync(file, text.replaceAll(JSON.stringify(kernelVersion()), '"@KERNEL@"'))
+    }
     for (const text of [work, projectRoot, `@${hostname()}`])
       assert.ok(!readFileSync(file).includes(text), `${path} contains ${text}`)
   }
