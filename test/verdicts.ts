@@ -263,7 +263,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
       ),
     )
     assert.equal(await reasonFor('proxied'), 'fails or is stale for the site')
-    assert.match(await publisher.doctor('proxied'), /\/api\/orders fails at /)
+    assert.match(await publisher.doctor('proxied'), /\/api\/\* fails at /)
     await untilNamed(site.name, true)
     await careless.start(originSettings())
     await assertNeverNamed('proxied')

@@ -9,6 +9,7 @@ import { zoneEnds } from '../health/warnings.ts'
 import { type CheckSuffix, Watch } from '../health/watch.ts'
 import { probeOtherEdges, type Reachability } from '../reachability/io/check-other-edges.ts'
 import { createStatus } from '../status.ts'
+import { createHostFinder } from '../targets/check-origins.ts'
 import type { Countries } from '../usage/io/country-database.ts'
 import type { CoreParts } from './join-network.ts'
 import type { EarlyServices } from './open-early-services.ts'
@@ -39,7 +40,7 @@ export async function openReports(
   const isPrivate = chain.builtIn !== undefined
   const reachability = await probeOtherEdges(context, {
     admittedTo: early.admission.admittedTo,
-    labelOfDomain: naming.domains.labelOf,
+    hostsOf: createHostFinder(naming.domains, context.settings['edge.suffix']),
     network,
     reputation,
     content,

@@ -86,7 +86,10 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
 }
 
 /** A server usually knows the owner's domain, and may not know the host below the suffix, so that comes last. */
-function createHostFinder(domains: OriginParts['domains'], suffix: string): (label: string) => string[] {
+export function createHostFinder(
+  domains: OriginParts['domains'],
+  suffix: string,
+): (label: string) => string[] {
   let byLabel: Map<string | undefined, (readonly [string, string | undefined])[]> | undefined
   domains.onLabelsChange(() => {
     byLabel = undefined

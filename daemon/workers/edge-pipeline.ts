@@ -11,10 +11,10 @@ import { openWorkerApplications } from '../../services/hosting/io/worker-applica
 import { openWorkerLog } from '../../services/request-log/io/worker-log.ts'
 import { openThreadCountries } from '../usage/io/country-database.ts'
 import { accessRates } from './access-rates.ts'
-import { sampleFailures } from './failed-requests.ts'
 import { HostTable } from './host-table.ts'
 import { tenuresOfHosts } from './host-tenures.ts'
 import { openWorkerOrigins } from './origins.ts'
+import { watchAnswers } from './real-answers.ts'
 import { isForMainThread } from './route-requests.ts'
 import { pathBytesPerWorker } from './thread-count.ts'
 import { openTraffic } from './traffic.ts'
@@ -64,8 +64,9 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     const loading = label !== undefined && hosts.recordOf(label) === undefined ? pending(label) : undefined
     return loading?.then(() => own(request)) ?? own(request)
   }
+  const { onFailure, watchPull } = watchAnswers(context, suffix, hosts)
   const own = createIngress({
-    ...origins,
+    pull: origins.pull && watchPull(origins.pull),
     suffixes: [suffix],
     ownHosts: [],
     routes: {},
@@ -106,6 +107,6 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     ingress,
     requestLog,
     onResponse: openTraffic(context, suffix, hosts),
-    onFailure: sampleFailures(context, suffix, hosts),
+    onFailure,
   }
 }

@@ -14,7 +14,7 @@ import type { HttpSources } from '../http/http-sources.ts'
 import { TrafficDetails } from '../usage/traffic-details.ts'
 import { storeTraffic } from '../usage/traffic-usage.ts'
 import { countCountries } from '../usage/visitor-countries.ts'
-import { receiveFailures } from './failed-requests.ts'
+import { receiveAnswers } from './real-answers.ts'
 import { SharedHosts } from './share-hosts.ts'
 import { shareTraffic } from './traffic.ts'
 import { shareDecisions } from './version-decisions.ts'
@@ -114,10 +114,8 @@ export function receiveTraffic(
   const { settings, usage, trafficDetails } = context
   const { services, tenures, workers } = sources.edge
   const { countryOfClient, hashVisitor, siteOfHost, watch, reachability } = sources.traffic
-  const { suspects, quiet } = reachability.connect(ingress)
-  receiveFailures(workers.group, failure => {
-    if (!MirrorTable.isMirrored(failure.label)) suspects.add(failure)
-  })
+  const { answers, quiet } = reachability.connect(ingress)
+  receiveAnswers(workers.group, answers)
   const isOwnHost = (site: string, host: string): boolean =>
     host.endsWith(`.${site}.${settings['edge.suffix']}`) || siteOfHost(host) === site
   const store = storeTraffic({
@@ -137,7 +135,7 @@ export function receiveTraffic(
     if (MirrorTable.isMirrored(report.site))
       return sources.sites.mirrors?.countTraffic(report.site, report.sums.bytes)
     const { requests, hits, blocked, serverErrors } = report.sums
-    if (requests > hits + blocked + serverErrors) suspects.addSuccess(report.site)
+    if (requests > hits + blocked + serverErrors) answers.addSuccess(report.site)
     store(report)
   })
   return () => Promise.all([collect(), workers.meters.collect()])

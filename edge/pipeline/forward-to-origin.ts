@@ -197,7 +197,13 @@ function upgradeFields({ fields }: OriginAnswer): Field[] {
 }
 
 /** The body is in memory, so all requests waiting for the same resource can share it. */
-export function originFailed({ failure, what, isStopped }: OriginFailure): IngressResponse {
+export function originFailed(outcome: OriginFailure): IngressResponse {
+  const { failure, isOfHost } = outcome
+  const isOriginUnreachable = failure === 'refused' || (failure === 'down' && !isOfHost)
+  return { ...failurePage(outcome), isOriginUnreachable }
+}
+
+function failurePage({ failure, what, isStopped }: OriginFailure): IngressResponse {
   if (failure === 'refused') return originRefused(what)
   if (isStopped)
     return errorPage({

@@ -17,7 +17,6 @@ import {
   type Answer,
   type Field,
   fieldValue,
-  type IngressRequest,
   type IngressResponse,
   withChanges,
 } from '../semantics/message.ts'
@@ -84,7 +83,7 @@ export function answerByFunction(
     const protectsFiles = typeof set === 'object' && set.dependsOnPaths
     const visit = protectsFiles || context.rules?.redirects.origins.length ? visitOf(context) : undefined
     return Promise.resolve(
-      andThen(originRequest({ ...context, request: withOriginTags(uncached(request)) }, sentAs), sent =>
+      andThen(originRequest({ ...context, request: withOriginTags(request) }, sentAs), sent =>
         service.request(
           site,
           route,
@@ -101,13 +100,6 @@ export function answerByFunction(
       },
     )
   }
-}
-
-/** A function may cache by URL, and a visitor could have put an error or a success there. */
-function uncached(request: IngressRequest): IngressRequest {
-  if (request.checkNonce === undefined) return request
-  const separator = request.target.includes('?') ? '&' : '?'
-  return withChanges(request, { target: `${request.target}${separator}inxt-probe=${request.checkNonce}` })
 }
 
 function visitOf(context: RequestContext): Visit {

@@ -41,8 +41,6 @@ export interface IngressRequest {
   readonly isForFiles?: boolean
   /** An edge tests the page itself, or only whether its origin answers. No cache answers, and no queue delays it. */
   readonly check?: 'page' | 'origin' | undefined
-  /** Random text that makes the URL of a check new to a function. */
-  readonly checkNonce?: string | undefined
   /** Progress of a visitor whose request a function passes on. The site's rules still protect the file that answers. */
   readonly admission?:
     | {
@@ -208,6 +206,8 @@ export interface IngressResponse {
   readonly prepared?: PreparedFields | undefined
   /** Why the edge refused or failed the request. The server gives such a response a request id. */
   readonly failure?: string | undefined
+  /** Set if the edge has no connection to the origin or may not make one, whatever the request. */
+  readonly isOriginUnreachable?: boolean
   /** Set on the refusal of a banned client, which rate limits do not count. */
   readonly isBanPage?: boolean | undefined
   /** With status 101 only, for an HTTP/1.1 request with Upgrade: takes over the connection. */

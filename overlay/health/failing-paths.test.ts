@@ -3,19 +3,17 @@ import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import { seededRandom } from '../../base/random.ts'
-import { type CheckOutcome, FailingPaths, findProbers, questionLimits } from './failing-paths.ts'
-import { checksFor, type PathCheck, shownPath, type VisitorFailure } from './path-checks.ts'
+import {
+  type CheckOutcome,
+  FailingPaths,
+  findProbers,
+  type PathCheck,
+  questionLimits,
+} from './failing-paths.ts'
+import { type FailedSite, RealAnswers } from './real-answers.ts'
 
-const visit: VisitorFailure = {
-  label: 'shop',
-  host: 'shop.inxt',
-  method: 'GET',
-  target: '/api/orders',
-  hasCredentials: false,
-  client: '192.0.2.1',
-  origin: undefined,
-}
-const orders: PathCheck = { label: 'shop', host: 'shop.inxt', target: '/api/orders', kind: 'page' }
+const shop: FailedSite = { label: 'shop', host: 'shop.inxt' }
+const orders: PathCheck = { ...shop, target: '/api/orders', kind: 'page' }
 
 type Answers = (edge: string, check: PathCheck) => CheckOutcome | 'hangs'
 const failsOnlyHere: Answers = edge => (edge === 'here' ? 'fails' : 'works')
@@ -27,12 +25,16 @@ function createEdge(answers: Answers, restored: PathCheck[] = [], others = ['a',
   const delay = (ms: number) => new Promise<void>(resolve => timers.push({ at: now + ms, resolve }))
   const checkAt = async (at: string, check: PathCheck): Promise<CheckOutcome> => {
     edge.requests++
-    const outcome = edge.answers(at, check)
+    const outcome = check.target === '/' ? 'works' : edge.answers(at, check)
     return outcome === 'hangs' ? delay(8000).then(() => 'fails') : outcome
   }
   const [byEdge, bySite] = [new RateLimiter(questionLimits.byEdge), new RateLimiter(questionLimits.bySite)]
+  const visits = new RealAnswers(() => now)
   const paths = new FailingPaths(
     {
+      answers: visits,
+      checksOf: async ({ label, host }) =>
+        ['/', orders.target].map(target => ({ ...orders, label, host, target })),
       othersFor: () => others,
       checkHere: check => checkAt('here', check),
       checkAt: async (at, check) =>
@@ -48,12 +50,13 @@ function createEdge(answers: Answers, restored: PathCheck[] = [], others = ['a',
   const edge = {
     answers,
     paths,
+    visits,
     requests: 0,
     changes: [] as boolean[],
-    async pass(seconds: number, failures: () => Partial<VisitorFailure>[] = () => [{}]): Promise<void> {
+    async pass(seconds: number, failures: () => FailedSite[] = () => [shop]): Promise<void> {
       for (let i = 0; i < seconds; i++) {
         now += 1000
-        for (const failure of failures()) paths.suspects.add({ ...visit, ...failure })
+        for (const failure of failures()) visits.addFailure(failure)
         void paths.turn()
         for (const { at, resolve } of timers) if (at <= now) resolve()
         timers = timers.filter(({ at }) => at > now)
@@ -84,7 +87,6 @@ test('an edge leaves a site whose path fails or hangs only there, and returns wi
 test('an edge that reaches no origin leaves sixty sites within a minute', async () => {
   const edge = createEdge(failsOnlyHere, [], ['a'])
   const visits = Array.from({ length: 60 }, (_, i) => ({
-    client: `192.0.2.${i}`,
     label: `site-${i}`,
     host: `site-${i}.inxt`,
   }))
@@ -106,39 +108,36 @@ test('neither a visitor nor one dishonest edge makes it leave', async () => {
   }
   for (const [name, answers] of Object.entries(rows)) {
     const edge = createEdge(answers)
-    await edge.pass(3600, () =>
-      Array.from({ length: 3 }, () => ({ target: `/${random.next()}`.slice(0, 9) })),
-    )
+    await edge.pass(3600)
     assert.deepEqual(edge.changes, [], name)
-    assert.ok(edge.requests < 2 * 3600, `${name}: ${edge.requests} requests`)
+    assert.ok(edge.requests < 3600 / 2, `${name}: ${edge.requests} requests`)
   }
 })
 
 test("status 503 is an origin's rate limit while other requests succeed", async () => {
   const edge = createEdge(at => (at === 'here' ? 'unavailable' : 'works'))
   await edge.pass(300, () => {
-    edge.paths.suspects.addSuccess('shop')
-    return [{}]
+    edge.visits.addSuccess('shop')
+    return [shop]
   })
   assert.deepEqual(edge.changes, [])
 })
 
-test('a flood of paths that fail everywhere does not hide a real failure', async () => {
-  for (const client of ['192.0.2.1', '198.51.100.1'])
-    for (const decoy of ['fails', 'hangs'] as const) {
-      let count = 0
-      const edge = createEdge((at, check) =>
-        check.target === orders.target ? failsOnlyHere(at, check) : decoy,
-      )
-      const flood = () =>
-        Array.from({ length: 30 }, () => {
-          const label = count % 2 ? 'shop' : `site-${count % 500}`
-          return { client, label, host: `${label}.inxt`, target: `/${count++}` }
-        })
-      await edge.pass(60, flood)
-      await edge.pass(50, () => [{}, ...flood()])
-      assert.deepEqual(edge.paths.failing(), [orders], `${client} ${decoy}`)
-    }
+test('a flood of errors at other sites does not hide a real failure', async () => {
+  for (const decoy of ['fails', 'hangs'] as const) {
+    const edge = createEdge((at, check) => (check.label === shop.label ? failsOnlyHere(at, check) : decoy))
+    const flood = Array.from({ length: 60 }, (_, i) => ({ label: `site-${i}`, host: `site-${i}.inxt` }))
+    await edge.pass(60, () => flood)
+    await edge.pass(50, () => [shop, ...flood])
+    assert.deepEqual(edge.paths.failing(), [orders], decoy)
+  }
+})
+
+test('any number of failing requests causes one round of checks in 15 s, and none after the last', async () => {
+  const edge = createEdge(() => 'works')
+  await edge.pass(150, () => Array(100).fill(shop))
+  await edge.pass(600, () => [])
+  assert.equal(edge.requests, 2 * 10)
 })
 
 test('a short outage and a single edge cause no request', async () => {
@@ -161,42 +160,6 @@ test('a restored verdict lasts until the path works, or fails everywhere', async
     await edge.pass(withinS + 5, () => [])
     assert.deepEqual(edge.paths.failing(), [])
   }
-})
-
-test('only GET and HEAD are repeated, and nothing that may be a credential', () => {
-  const rows: [Partial<VisitorFailure>, string[]][] = [
-    [{ target: '/find?q=shoes' }, ['page /find', 'page /find?q=shoes']],
-    [{ target: '/find?q=shoes', hasCredentials: true }, ['page /find']],
-    [{ target: '/login?Token=1' }, ['page /login']],
-    [{ target: '/login?t=0123456789abcdef0123' }, ['page /login']],
-    [{ target: '/find?u=ann%40example.org' }, ['page /find']],
-    [{ target: '/login/Zk3_9fQ-x7LmB2vT0aHw8c/now' }, ['page /login/000_000-00000000000000/now']],
-    [
-      { target: '/a/3f2c9e1b-7d4a-4c0e-9b1f-5a6d8e7c2b90', origin: '' },
-      ['origin', 'page'].map(kind => `${kind} /a/00000000-0000-0000-0000-000000000000`),
-    ],
-    [{ target: '/leave/ann@example.org' }, ['page /leave/000@0000000.000']],
-    [{ target: '/news/ten-tips-for-the-year-2026' }, ['page /news/ten-tips-for-the-year-2026']],
-    [
-      { target: '/CustomerServicePortal2/gr%C3%BC%C3%9Fe-aus-bern' },
-      ['page /CustomerServicePortal2/gr%C3%BC%C3%9Fe-aus-bern'],
-    ],
-    [{ method: 'POST', target: '/pay?to=1', origin: 'https://example.org' }, ['origin /pay', 'page /']],
-    [{ method: 'DELETE', target: '/api/orders?id=1' }, ['page /api/orders', 'page /']],
-    [{ target: '/items/7/delete' }, ['page /']],
-    [{ target: '/wp-cron.php?a=1', origin: '' }, ['origin /wp-cron.php', 'page /']],
-    [{ target: '/count', origin: 'app:web' }, ['origin /count']],
-    [{ target: 'http://other.inxt/', origin: '' }, []],
-    [{ target: '/\x1b[2J' }, []],
-  ]
-  for (const [failure, expected] of rows) {
-    const checks = [...checksFor({ ...visit, ...failure }).values()]
-    assert.deepEqual(
-      checks.map(({ kind, target }) => `${kind} ${target}`),
-      expected,
-    )
-  }
-  assert.equal(shownPath({ ...orders, target: '/reset/0123456789abcdef0123/now?a=1' }), '/reset/*/now')
 })
 
 test('on an open network, a majority must say that a path works', async () => {

@@ -1,18 +1,33 @@
-// Finds the sites that have a path which fails at this edge and works at others.
+// Finds the sites that fail at this edge and work at others.
 //
 // Probes run no code of a site, so the errors that real visitors get raise the suspicion. These prove nothing: a
-// visitor can choose a path that fails everywhere, or by chance. The edge therefore makes the request itself, here and
-// at other edges (docs/decisions/0090-an-edge-compares-its-failures.md).
+// visitor can choose a path that fails everywhere, or by chance. The edge therefore compares checks that no visitor has
+// chosen, here and at other edges (docs/decisions/0090-an-edge-compares-its-failures.md).
 
+import * as v from 'valibot'
 import { type Random, shuffle } from '../../base/random.ts'
-import type { PathCheck } from './path-checks.ts'
-import { SuspectPaths } from './suspect-paths.ts'
+import type { Infer } from '../../base/schema.ts'
+import type { FailedSite, RealAnswers } from './real-answers.ts'
 import { failingSitesMax } from './verdicts.ts'
+
+export const targetLengthMax = 1024
+
+export const pathCheckSchema = v.object({
+  label: v.pipe(v.string(), v.maxLength(63)),
+  host: v.pipe(v.string(), v.regex(/^[a-z0-9.-]{1,253}$/)),
+  target: v.pipe(v.string(), v.maxLength(targetLengthMax), v.regex(/^\/[\x21\x22\x24-\x7e]*$/)),
+  /** `page` requests the target. `origin` only tests whether the origin of the target answers. */
+  kind: v.picklist(['page', 'origin']),
+})
+export type PathCheck = Infer<typeof pathCheckSchema>
 
 /** `unavailable` is status 503, which rate limits use too. `unclear` says nothing about the edge. */
 export type CheckOutcome = 'works' | 'fails' | 'unavailable' | 'unclear'
 
 export interface FailingPathsOptions<Edge> {
+  readonly answers: RealAnswers
+  /** Returns the checks of one round. */
+  readonly checksOf: (site: FailedSite) => Promise<readonly PathCheck[]>
   /** Returns the other edges that should serve a site. */
   readonly othersFor: (label: string) => readonly Edge[]
   readonly checkHere: (check: PathCheck) => Promise<CheckOutcome>
@@ -74,7 +89,6 @@ export async function findProbers<Edge>(
 }
 
 export class FailingPaths<Edge> {
-  readonly suspects: SuspectPaths
   readonly #options: FailingPathsOptions<Edge>
   readonly #failures = new Map<string, Failure>()
   /** Sites whose series of requests is running. */
@@ -84,7 +98,6 @@ export class FailingPaths<Edge> {
   /** `restored` are the failures of the last run. They count until their checks pass. */
   constructor(options: FailingPathsOptions<Edge>, restored: readonly PathCheck[] = []) {
     this.#options = options
-    this.suspects = new SuspectPaths(options.now, options.random)
     for (const check of restored) this.#add(check, 0)
   }
 
@@ -98,20 +111,26 @@ export class FailingPaths<Edge> {
     const now = this.#options.now()
     const due = [...this.#failures.values()].filter(({ dueAt }) => dueAt <= now)
     const reviews = due.sort((a, b) => a.dueAt - b.dueAt).slice(0, 4 * startsPerTurn)
-    const suspects = this.suspects.take(
+    const suspects = this.#options.answers.takeDue(
       Math.min(startsPerTurn, runningMax - this.#running),
       label => !this.#failures.has(label) && !this.#sampled.has(label),
     )
-    const compare = (check: PathCheck): Promise<void> => {
+    const round = (site: FailedSite): Promise<void> => {
       this.#running++
-      return this.#compare(check).finally(() => this.#running--)
+      return this.#round(site).finally(() => this.#running--)
     }
-    await Promise.all([...reviews.map(failure => this.#review(failure)), ...suspects.map(compare)])
+    await Promise.all([...reviews.map(failure => this.#review(failure)), ...suspects.map(round)])
+  }
+
+  async #round(site: FailedSite): Promise<void> {
+    if (this.#options.othersFor(site.label).length === 0) return
+    const checks = await this.#options.checksOf(site)
+    await Promise.all(checks.map(check => this.#compare(check)))
   }
 
   async #compare(check: PathCheck): Promise<void> {
     const { label } = check
-    if (this.#options.othersFor(label).length === 0 || !(await this.#failsHere(check))) return
+    if (!(await this.#failsHere(check))) return
     const { probers } = await this.#askOthers(check)
     if (probers === undefined || this.#sampled.has(label) || this.#failures.has(label)) return
     this.#sampled.add(label)
@@ -124,7 +143,9 @@ export class FailingPaths<Edge> {
   /** A visitor can exhaust an origin's rate limit for this edge, but then some requests still succeed. */
   async #failsHere(check: PathCheck): Promise<boolean> {
     const outcome = await this.#options.checkHere(check)
-    return outcome === 'fails' || (outcome === 'unavailable' && !this.suspects.hasSucceeded(check.label))
+    return (
+      outcome === 'fails' || (outcome === 'unavailable' && !this.#options.answers.hasSucceeded(check.label))
+    )
   }
 
   async #askOthers(check: PathCheck): Promise<{ probers: Edge[] | undefined; failsThere: boolean }> {

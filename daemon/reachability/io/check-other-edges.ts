@@ -13,16 +13,15 @@ import { ProbeClient, type ProbeTarget } from '../../../client/checks/probe-clie
 import { publicPorts } from '../../../config/public-ports.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
 import type { Prober } from '../../../overlay/health/edge-probes.ts'
-import type { FailingPaths } from '../../../overlay/health/failing-paths.ts'
+import type { FailingPaths, PathCheck } from '../../../overlay/health/failing-paths.ts'
 import {
   type FaultReport,
   FaultReports,
   type FaultReportsOptions,
   faultReportSchema,
 } from '../../../overlay/health/fault-reports.ts'
-import { type PathCheck, shownPath } from '../../../overlay/health/path-checks.ts'
 import type { QuietSites } from '../../../overlay/health/quiet-sites.ts'
-import type { SuspectPaths } from '../../../overlay/health/suspect-paths.ts'
+import { RealAnswers } from '../../../overlay/health/real-answers.ts'
 import { type Faults, noFaults } from '../../../overlay/health/verdicts.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
@@ -49,7 +48,7 @@ export interface Reachability {
   /** Returns the path for which this edge has left a site. */
   failingPath(label: string): string | undefined
   /** Starts the comparison of failed paths, which needs the pipeline. The results take the answers to visitors. */
-  connect(ingress: Handler): { readonly suspects: SuspectPaths; readonly quiet: QuietSites }
+  connect(ingress: Handler): { readonly answers: RealAnswers; readonly quiet: QuietSites }
 }
 
 interface Parts extends ComparisonParts {
@@ -65,11 +64,8 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
   const ownClient = ownClientOf(context)
   const { restored, save } = await openSavedVerdicts(context)
   let paths: FailingPaths<LiveEdge> | undefined
-  const failing = (): readonly PathCheck[] => paths?.failing() ?? restored.paths
-  const failingPath: Reachability['failingPath'] = label => {
-    const check = failing().find(one => one.label === label)
-    return check && shownPath(check)
-  }
+  const failing = (): readonly PathCheck[] => paths?.failing() ?? restored.checks
+  const failingPath: Reachability['failingPath'] = label => failing().find(one => one.label === label)?.target
   const reports = openReports(context, parts, {
     name: 'faults',
     addressOf: ({ address }) => address,
@@ -108,7 +104,7 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
     ipv6Reports.turn().catch(onError)
     const ipv6Verdicts = ipv6Reports.verdicts()
     const withoutIpv6 = new Set(ipv6Verdicts.keys())
-    save({ paths: [...failing()], ipv4: reports.save(verdicts), ipv6: ipv6Reports.save(ipv6Verdicts) })
+    save({ checks: [...failing()], ipv4: reports.save(verdicts), ipv6: ipv6Reports.save(ipv6Verdicts) })
     reputation.setVerdicts(verdicts, withoutIpv6)
     const cause = `other edges get errors or no answers at ${settings['edge.ipv6']}`
     if (network.withdrawals.of(self)?.lacksIpv6)
@@ -131,8 +127,9 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
   await turn()
   stack.defer(startInterval(turnMs, turn, onError))
   const connect: Reachability['connect'] = ingress => {
-    paths = comparePaths(context, parts, ingress, restored.paths)
-    return { suspects: paths.suspects, quiet }
+    const answers = new RealAnswers(realClock.now)
+    paths = comparePaths(context, parts, ingress, answers, restored.checks)
+    return { answers, quiet }
   }
   return { own: () => own.closed, failingPath, connect }
 }

@@ -1,35 +1,30 @@
-// Makes one check of overlay/health/path-checks.ts through this edge's pipeline. No HTTP server sees the request, so it
-// is not part of a site's traffic.
+// Makes one check of ../site-checks.ts through this edge's pipeline. No HTTP server sees the request, so it is not part
+// of a site's traffic.
 
-import { randomUUID } from 'node:crypto'
-import { Fault } from '../../../base/fault.ts'
 import { type Clock, realClock } from '../../../base/io/clock.ts'
-import { discard, noBody } from '../../../edge/semantics/body.ts'
-import { type Handler, hasField, type IngressResponse } from '../../../edge/semantics/message.ts'
-import type { CheckOutcome } from '../../../overlay/health/failing-paths.ts'
-import type { PathCheck } from '../../../overlay/health/path-checks.ts'
+import { maintenanceField } from '../../../base/pages/page-failure.ts'
+import { type PageTransport, visitPage } from '../../../base/pages/visit-page.ts'
+import { noBody } from '../../../edge/semantics/body.ts'
+import { type Handler, hasField } from '../../../edge/semantics/message.ts'
+import { pageResponseOf } from '../../../edge/semantics/page-response.ts'
+import type { CheckOutcome, PathCheck } from '../../../overlay/health/failing-paths.ts'
 
 export const checkTimeoutMs = 8000
 /** Timer lag at which this edge is too busy to call a response late. */
 const busyMs = 1000
+/** Nobody has this address (RFC 5737). The rules of a site must see the same one at all edges that are compared. */
+const client = '192.0.2.1'
 
-/** Rules of the site see the address `client`. It must be the same at all edges that are compared. */
 export async function checkPath(
   ingress: Handler,
   { host, target, kind }: PathCheck,
-  client: string,
   clock: Clock = realClock,
 ): Promise<CheckOutcome> {
-  const ended = new AbortController()
-  const timeout = Promise.withResolvers<CheckOutcome>()
-  const dueAt = clock.now() + checkTimeoutMs
-  const cancel = clock.after(checkTimeoutMs, () =>
-    timeout.resolve(clock.now() - dueAt < busyMs ? 'fails' : 'unclear'),
-  )
-  const request = async (): Promise<CheckOutcome> => {
+  let isAtOwnLimit = false
+  const send: PageTransport = async ({ path, signal }) => {
     const response = await ingress({
       method: kind === 'origin' ? 'HEAD' : 'GET',
-      target,
+      target: path,
       version: '1.1',
       secure: true,
       fields: [
@@ -39,28 +34,24 @@ export async function checkPath(
       body: noBody,
       client,
       receivedAt: Date.now(),
-      signal: ended.signal,
+      signal,
       check: kind,
-      checkNonce: randomUUID(),
       isForFiles: kind === 'origin',
     })
-    discard(response.body)
-    return outcomeOf(response, kind)
+    // A visitor can exhaust this edge's limits for functions.
+    isAtOwnLimit = response.failure !== undefined && hasField(response.fields, 'retry-after')
+    return pageResponseOf(response)
   }
-  try {
-    return await Promise.race([request(), timeout.promise])
-  } finally {
-    cancel()
-    ended.abort(new Fault('net/unreachable', 'the check has ended'))
-  }
-}
-
-function outcomeOf({ status, fields, failure }: IngressResponse, kind: PathCheck['kind']): CheckOutcome {
-  if (status === 429 || hasField(fields, 'x-inxt-maintenance')) return 'unclear'
-  // This edge's own limits for functions, which a visitor can exhaust.
-  if (status === 503 && failure !== undefined && hasField(fields, 'retry-after')) return 'unclear'
+  const dueAt = clock.now() + checkTimeoutMs
+  const page = { host, path: target, isSecure: true }
+  const { failure, status, headers } = await visitPage(send, page, {
+    totalMs: checkTimeoutMs,
+    after: clock.after,
+  })
+  if (status === 429 || maintenanceField in headers || isAtOwnLimit || clock.now() - dueAt >= busyMs)
+    return 'unclear'
   if (status === 503) return 'unavailable'
-  // The folder at an origin need not be a page that works, and the origin need not know HEAD.
-  if (kind === 'origin') return status === 502 || status === 504 ? 'fails' : 'works'
-  return status >= 500 ? 'fails' : 'works'
+  // The path at an origin need not be a page that works, and the origin need not know HEAD.
+  if (kind === 'origin' && status !== null) return status === 502 || status === 504 ? 'fails' : 'works'
+  return failure === undefined ? 'works' : 'fails'
 }

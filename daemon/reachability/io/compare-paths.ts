@@ -1,28 +1,35 @@
 // Runs overlay/health/failing-paths.ts: checks paths here, asks other edges over the channel, and answers them.
 
 import * as v from 'valibot'
-import { Fault, withoutFault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay, realClock } from '../../../base/io/clock.ts'
+import { fileLimits } from '../../../base/io/file.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { RateLimiter } from '../../../base/limits/rate-limiter.ts'
 import type { Infer } from '../../../base/schema.ts'
+import { parseNamedPaths, smokeTestFile } from '../../../base/smoke-test-paths.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
-import { resolveHost } from '../../../edge/sites/host-names.ts'
-import { type CheckOutcome, FailingPaths, questionLimits } from '../../../overlay/health/failing-paths.ts'
+import { createRuleCache } from '../../../edge/sites/rule-files.ts'
 import {
+  type CheckOutcome,
+  FailingPaths,
   type PathCheck,
   pathCheckSchema,
-  shownPath,
+  questionLimits,
   targetLengthMax,
-} from '../../../overlay/health/path-checks.ts'
+} from '../../../overlay/health/failing-paths.ts'
+import type { RealAnswers } from '../../../overlay/health/real-answers.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
-import type { ContentPart } from '../../content/content.ts'
+import { siteFiles } from '../../../services/site-files.ts'
+import { type ContentPart, contentFor } from '../../content/content.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
 import type { AdmittedTo } from '../../selection/admitted-edges.ts'
+import { OwnChecks } from '../own-checks.ts'
+import { SiteChecks } from '../site-checks.ts'
 import { checkPath, checkTimeoutMs } from './check-path.ts'
 
 const turnMs = 1000
@@ -31,9 +38,9 @@ const promptMs = 5000
 
 export interface ComparisonParts {
   readonly network: Network
-  readonly content: Pick<ContentPart, 'versions'>
+  readonly content: ContentPart
   readonly admittedTo: AdmittedTo
-  readonly labelOfDomain: (host: string) => string | undefined
+  readonly hostsOf: (label: string) => readonly string[]
   readonly isPrivate: boolean
 }
 
@@ -52,26 +59,36 @@ export function comparePaths(
   context: EdgeContext,
   parts: ComparisonParts,
   ingress: Handler,
+  answers: RealAnswers,
   restored: readonly PathCheck[],
 ): FailingPaths<LiveEdge> {
-  const { settings, log, stack } = context
+  const { log, stack } = context
   const { network, admittedTo } = parts
   const stopped = new AbortController()
+  const checks = new OwnChecks({
+    answers,
+    hostsOf: parts.hostsOf,
+    load: checksOfLiveVersions(context, parts),
+    request: check => checkPath(ingress, check),
+    random: realRandom,
+  })
   const paths = new FailingPaths<LiveEdge>(
     {
+      answers,
+      checksOf: site => checks.choose(site),
       othersFor: label =>
         (admittedTo(label) ?? network.liveEdges()).filter(
           ({ peer }) => peer !== network.overlay.peer && !network.withdrawals.hasLeft(peer, label),
         ),
       async checkHere(check) {
         if (stopped.signal.aborted) return 'unclear'
-        // A domain that has left its site has no failing path any more.
-        return isOfSite(context, parts, check) ? checkPath(ingress, check, settings['edge.address']) : 'works'
+        // A verdict ends when its check is no longer part of the site.
+        return (await checks.outcomeOf(check)) ?? 'works'
       },
-      checkAt: openQuestions(context, parts, ingress),
+      checkAt: openQuestions(context, parts, checks),
       isPrivate: parts.isPrivate,
       onChange(check, isFailing) {
-        const fields = { site: check.label, host: check.host, path: shownPath(check), check: check.kind }
+        const fields = { site: check.label, host: check.host, path: check.target, check: check.kind }
         if (isFailing)
           log.warn(fields, 'a path fails here and works at other edges, so this edge leaves the site')
         else log.info(fields, 'a path no longer fails only here, so this edge returns to the site')
@@ -88,16 +105,29 @@ export function comparePaths(
   return paths
 }
 
-/** False for previews and tunnels, and for the edge's own hosts, which another edge must not reach through a check. */
-function isOfSite({ settings }: EdgeContext, parts: ComparisonParts, { label, host }: PathCheck): boolean {
-  const target = resolveHost(host, [settings['edge.suffix']], parts.labelOfDomain)
-  return target.kind === 'site' && target.label === label && parts.network.name(label) !== undefined
+function checksOfLiveVersions(context: EdgeContext, { content, network }: ComparisonParts) {
+  const rules = createRuleCache(contentFor(context, content))
+  const files = siteFiles((cid, root, signal) => content.blocks.get(cid, { root, signal }))
+  return async (label: string, host: string): Promise<SiteChecks | 'unreadable' | undefined> => {
+    const name = network.name(label)
+    const root = name && (content.versions.find(label)?.root ?? network.rootOf(name))
+    if (root === undefined) return undefined
+    const signal = AbortSignal.timeout(promptMs)
+    try {
+      const found = await files.read(root, smokeTestFile, { bytesMax: fileLimits.text, filesMax: 1 }, signal)
+      const { paths } = parseNamedPaths(Buffer.from(found.get(smokeTestFile) ?? []).toString())
+      return new SiteChecks(label, host, await rules.load(root, signal), paths)
+    } catch (error) {
+      if (!isFault(error) && !signal.aborted) throw error
+      return 'unreadable'
+    }
+  }
 }
 
 function openQuestions(
   context: EdgeContext,
   parts: ComparisonParts,
-  ingress: Handler,
+  checks: OwnChecks,
 ): (edge: LiveEdge, check: PathCheck) => Promise<CheckOutcome> {
   const { network, content } = parts
   const rootOf = (label: string): string | undefined => content.versions.find(label)?.root
@@ -107,13 +137,12 @@ function openQuestions(
     const { label, root = rootOf(label) } = question
     const host = `${label}.${context.settings['edge.suffix']}`
     const { check = { label, host, target: '/', kind: 'page' } } = question
-    const asker = network.registered().find(({ peer }) => peer === from)
+    const isRegistered = network.registered().some(({ peer }) => peer === from)
     // Results for different versions of the site cannot be compared.
-    if (asker === undefined || !isOfSite(context, parts, check) || root !== rootOf(check.label))
-      return 'unclear'
+    if (!isRegistered || root !== rootOf(check.label)) return 'unclear'
     const startedAt = realClock.now()
     if (!bySite.take(`${from} ${check.label}`, startedAt)) return 'unclear'
-    const outcome = await checkPath(ingress, check, asker.address)
+    const outcome = (await checks.outcomeOf(check)) ?? 'unclear'
     return outcome === 'works' && realClock.now() - startedAt > promptMs ? 'unclear' : outcome
   }
   const ask = openJsonRequests(network.overlay.channel, context.log, {

@@ -4,18 +4,21 @@ import { join } from 'node:path'
 import * as v from 'valibot'
 import { openStateFile } from '../../../base/io/state-file.ts'
 import type { Infer } from '../../../base/schema.ts'
+import { pathCheckSchema } from '../../../overlay/health/failing-paths.ts'
 import { savedReportsSchema } from '../../../overlay/health/fault-reports.ts'
-import { pathCheckSchema } from '../../../overlay/health/path-checks.ts'
 import type { StorageContext } from '../../edge-context.ts'
 
 const schema = v.object({
-  paths: v.array(pathCheckSchema),
+  checks: v.optional(v.array(pathCheckSchema), []),
   ipv4: savedReportsSchema,
   ipv6: savedReportsSchema,
 })
 type SavedVerdicts = Infer<typeof schema>
 
 const noReports = { own: [], verdicts: [] }
+
+/** Release 0.6.0 requires `paths`, and has saved the URLs of visitors there. They are never read. */
+const textOf = (state: SavedVerdicts): string => JSON.stringify({ paths: [], ...state })
 
 export async function openSavedVerdicts({
   folder,
@@ -24,21 +27,21 @@ export async function openSavedVerdicts({
   damage,
 }: Pick<StorageContext, 'folder' | 'log' | 'stack' | 'damage'>) {
   let text = ''
-  const parse = (json: unknown): SavedVerdicts[] | undefined => (v.is(schema, json) ? [json] : undefined)
+  const parse = (json: unknown): SavedVerdicts[] | undefined =>
+    v.is(schema, json) ? [v.parse(schema, json)] : undefined
   const file = await openStateFile(
     join(folder, 'verdicts.json'),
     { parse, text: () => text, mode: 0o600, damage },
     log,
   )
-  const { paths, ipv4, ipv6 } = file.restored[0] ?? { paths: [], ipv4: noReports, ipv6: noReports }
-  const restored: SavedVerdicts = { paths, ipv4, ipv6 }
-  text = JSON.stringify(restored)
+  const restored = file.restored[0] ?? { checks: [], ipv4: noReports, ipv6: noReports }
+  text = textOf(restored)
   stack.defer(() => file.close())
   return {
     restored,
     save(state: SavedVerdicts): void {
       const before = text
-      text = JSON.stringify(state)
+      text = textOf(state)
       if (text !== before) file.write()
     },
   }
