@@ -1,19 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../../base/fault.ts'
-import { delay } from '../../../base/io/clock.ts'
 import { unwritten } from '../../../base/io/file.ts'
 import { type TestEdge, TestNetwork } from './testing-network.ts'
 
 test('an edge is sure of its chain unless two silent edges may have confirmed a block', async t => {
-  await using network = await TestNetwork.found()
-  const a = network.edges[0]!
-  const [b, c] = [await network.addEdge(a), await network.addEdge(a)]
-  const endsAt = performance.now() + 60_000
-  while (network.edges.some(({ copy, replica }) => copy.tip.hash !== a.copy.tip.hash || replica.obstacle())) {
-    assert.ok(performance.now() < endsAt, 'the copies are equal')
-    await delay(10)
-  }
+  await using network = await TestNetwork.withEdges(3)
+  const [a, b, c] = network.edges as [TestEdge, TestEdge, TestEdge]
   const cutOff = (edge?: TestEdge): void => {
     network.isCut = (from, to) => from === edge || to === edge
   }

@@ -38,11 +38,10 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
   }
 
   beforeEach(async () => {
-    network = await TestNetwork.found()
+    network = await TestNetwork.withEdges(3)
     a = network.edges[0]!
-    b = await network.addEdge(a)
-    c = await network.addEdge(a)
-    await level()
+    b = network.edges[1]!
+    c = network.edges[2]!
   })
   afterEach(() => network[Symbol.asyncDispose]())
 

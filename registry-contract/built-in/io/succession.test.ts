@@ -35,10 +35,9 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
   }
 
   beforeEach(async () => {
-    network = await TestNetwork.found()
+    network = await TestNetwork.withEdges(2)
     a = network.edges[0]!
-    b = await network.addEdge(a)
-    await level(a, b)
+    b = network.edges[1]!
   })
   afterEach(() => network[Symbol.asyncDispose]())
 

@@ -1,10 +1,13 @@
 // A private network in one process, for tests: real ledgers and replicas, whose messages a test can block.
+//
+// A process creates each kind of network once and keeps its files in memory. Every test starts its edges on a copy.
 
 import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
-import { cp, mkdtemp, rm } from 'node:fs/promises'
+import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
+import { eventually } from '../../../base/io/eventually.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import type { Rpc, RpcAnswer } from '../../io/json-rpc.ts'
 import { createEdgeTransactions } from '../../io/wallet/edge-transactions.ts'
@@ -37,10 +40,31 @@ const times = {
 let accountCount = 0
 export const newPrivateKey = (): string => `0x${(++accountCount).toString(16).padStart(64, '0')}`
 
+interface EdgeKeys {
+  readonly key: KeyObject
+  readonly privateKey: string
+}
+
+function newEdgeKeys(): EdgeKeys {
+  return { key: generateKeyPairSync('ed25519').privateKey, privateKey: newPrivateKey() }
+}
+
+interface SavedEdge extends EdgeKeys {
+  /** Contents by file name. */
+  readonly files: ReadonlyMap<string, Buffer>
+}
+
+interface SavedNetwork extends Pick<TestNetwork, 'addresses' | 'invitations'> {
+  readonly edges: readonly SavedEdge[]
+}
+
+/** By number of edges and changes of the team. */
+const savedNetworks = new Map<string, Promise<SavedNetwork>>()
+
 export class TestEdge implements ChainPeer {
-  readonly key: KeyObject = generateKeyPairSync('ed25519').privateKey
-  readonly peerKey = peerKeyOf(this.key)
-  readonly privateKey = newPrivateKey()
+  readonly key: KeyObject
+  readonly peerKey: string
+  readonly privateKey: string
   readonly httpPort = 80
   readonly logged: string[] = []
   readonly times = { ...times }
@@ -55,7 +79,10 @@ export class TestEdge implements ChainPeer {
   copy!: ChainCopy
   replica!: Replica
 
-  constructor(network: TestNetwork, number: number) {
+  constructor(network: TestNetwork, number: number, { key, privateKey } = newEdgeKeys()) {
+    this.key = key
+    this.peerKey = peerKeyOf(key)
+    this.privateKey = privateKey
     this.#network = network
     this.address = `192.0.2.${number}`
     this.folder = join(network.folder, `${number}`)
@@ -166,26 +193,47 @@ export class TestEdge implements ChainPeer {
   }
 }
 
+const newFolder = (): Promise<string> => mkdtemp(join(tmpdir(), 'inxt-built-in-'))
+
 export class TestNetwork implements AsyncDisposable {
   readonly folder: string
   readonly edges: TestEdge[] = []
   /** Created together with the chain. */
-  readonly invitations: Record<Role, NewInvitation> = {
-    edge: newInvitation('edge', 1, 10),
-    publisher: newInvitation('publisher', 1, 10),
-  }
+  readonly invitations: Record<Role, NewInvitation>
   addresses!: Addresses
   isCut: (from: TestEdge, to: TestEdge) => boolean = () => false
 
-  private constructor(folder: string) {
+  private constructor(folder: string, invitations: TestNetwork['invitations']) {
     this.folder = folder
+    this.invitations = invitations
   }
 
+  /** Starts a network of one edge. Networks with the same changes have the same keys and the same block 0. */
   static async found(changes: readonly TeamChange[] = []): Promise<TestNetwork> {
-    const network = new TestNetwork(await mkdtemp(join(tmpdir(), 'inxt-built-in-')))
+    return TestNetwork.#start(await TestNetwork.#saved(1, changes))
+  }
+
+  /** Starts a network whose first edge is the sequencer, and waits until every edge can make changes. */
+  static async withEdges(count: number): Promise<TestNetwork> {
+    const network = await TestNetwork.#start(await TestNetwork.#saved(count, []))
+    await network.#level()
+    return network
+  }
+
+  static #saved(count: number, changes: readonly TeamChange[]): Promise<SavedNetwork> {
+    const kind = JSON.stringify([count, changes])
+    const saved =
+      savedNetworks.get(kind) ?? (count === 1 ? TestNetwork.#create(changes) : TestNetwork.#grow(count))
+    savedNetworks.set(kind, saved)
+    return saved
+  }
+
+  static async #create(changes: readonly TeamChange[]): Promise<SavedNetwork> {
+    const roles = { edge: newInvitation('edge', 1, 10), publisher: newInvitation('publisher', 1, 10) }
+    await using network = new TestNetwork(await newFolder(), roles)
     const first = new TestEdge(network, 1)
     const { folder, key, privateKey, place } = first
-    const invitations = Object.values(network.invitations)
+    const invitations = Object.values(roles)
     const newChain = {
       folder,
       suffix: 'cdn.test',
@@ -199,8 +247,45 @@ export class TestNetwork implements AsyncDisposable {
     // A thread would load the EVM again for each network.
     network.addresses = await createChain(newChain)
     network.edges.push(first)
-    await first.start()
+    return await network.#save()
+  }
+
+  static async #grow(count: number): Promise<SavedNetwork> {
+    await using network = await TestNetwork.withEdges(count - 1)
+    await network.addEdge(network.edges[0]!)
+    await network.#level()
+    return await network.#save()
+  }
+
+  static async #start({ addresses, invitations, edges }: SavedNetwork): Promise<TestNetwork> {
+    const network = new TestNetwork(await newFolder(), { ...invitations })
+    network.addresses = structuredClone(addresses)
+    for (const [index, saved] of edges.entries()) {
+      const edge = new TestEdge(network, index + 1, saved)
+      await mkdir(edge.folder, { mode: 0o700 })
+      for (const [name, content] of saved.files) await writeFile(join(edge.folder, name), content)
+      network.edges.push(edge)
+    }
+    for (const edge of network.edges) await edge.start()
     return network
+  }
+
+  async #save(): Promise<SavedNetwork> {
+    await Promise.all(this.edges.map(edge => edge.stop()))
+    const edges: SavedEdge[] = []
+    for (const { key, privateKey, folder } of this.edges) {
+      const files = new Map<string, Buffer>()
+      for (const name of await readdir(folder)) files.set(name, await readFile(join(folder, name)))
+      edges.push({ key, privateKey, files })
+    }
+    return { addresses: this.addresses, invitations: this.invitations, edges }
+  }
+
+  #level(): Promise<void> {
+    const first = this.edges[0]!
+    return eventually('the copies are equal', () =>
+      this.edges.every(({ copy, replica }) => copy.tip.hash === first.copy.tip.hash && !replica.obstacle()),
+    )
   }
 
   /** `staleKey` is the peer key of an edge that the new one replaces. */
