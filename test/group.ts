@@ -6,10 +6,11 @@ import { join } from 'node:path'
 import { stopTracking } from './async-context.ts'
 import { lastFailed, root } from './groups.ts'
 import { enterPrivateNetwork, processesInPrivateNetwork } from './private-network.ts'
+import { cpuPrefix } from './report.ts'
 
 enterPrivateNetwork()
 
-const { describe } = await import('node:test')
+const { after, before, describe } = await import('node:test')
 
 // Stripping types and compiling takes a quarter of the time, and most of that of the threads and scripts that tests
 // start. `inxt` of this checkout chooses the same folder.
@@ -22,7 +23,7 @@ output?.setBlocking?.(true)
 
 // A failed test can leave a devnet or a server running. No process may outlive its group.
 process.once('exit', () => {
-  console.log(`  ${cpuSeconds()} s of CPU time: ${filesText}`)
+  console.log(`  ${Math.round(cpuMs() / 1000)} s of CPU time: ${filesText}`)
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8')
   for (const pid of new Set([
     ...children.split(' ').filter(Boolean).map(Number),
@@ -39,11 +40,11 @@ process.once('exit', () => {
 })
 
 /** Returns the CPU time of this process and of its children that have ended. */
-function cpuSeconds(): number {
+function cpuMs(): number {
   // The name in the second field can contain spaces. The fields are counted in hundredths of a second (proc(5)).
   const fields = readFileSync('/proc/self/stat', 'utf8').split(') ')[1]!.split(' ')
   const ticks = fields.slice(11, 15).reduce((sum, field) => sum + Number(field), 0)
-  return Math.round(ticks / 100)
+  return 10 * ticks
 }
 
 const files = process.argv.slice(2)
@@ -53,9 +54,12 @@ const failed = new Set(lastFailed())
 let loading = files.length
 const loaded = Promise.withResolvers<void>()
 for (const file of files.sort((a, b) => Number(failed.has(b)) - Number(failed.has(a))))
-  describe(file, async () => {
+  describe(file, async suite => {
+    let cpuBeforeMs = 0
+    before(() => (cpuBeforeMs = cpuMs()))
     try {
       await import(join(root, file))
+      after(() => suite.diagnostic(`${cpuPrefix}${cpuMs() - cpuBeforeMs}`))
     } finally {
       loading--
       if (loading === 0) {

@@ -8,7 +8,7 @@ import { inspect, styleText } from 'node:util'
 type TestEvent =
   | { readonly type: 'test:pass'; readonly data: EventData.TestPass }
   | { readonly type: 'test:fail'; readonly data: EventData.TestFail }
-  | { readonly type: 'test:stdout' | 'test:stderr'; readonly data: { readonly message: string } }
+  | { readonly type: 'test:stdout' | 'test:stderr' | 'test:diagnostic'; readonly data: { readonly message: string } }
 
 interface FileResult {
   readonly path: string
@@ -16,6 +16,7 @@ interface FileResult {
   failed: number
   skipped: number
   durationMs: number
+  cpuMs?: number
 }
 
 interface TimedTest {
@@ -27,6 +28,8 @@ interface TimedTest {
 export interface Totals {
   readonly isGood: boolean
   readonly failedFiles: readonly string[]
+  /** CPU time of each file's tests and of the programs that they started, without that of its imports. */
+  readonly cpuMs: Readonly<Record<string, number>>
 }
 
 export interface Report {
@@ -38,6 +41,9 @@ export interface Report {
   end(forbidsSkips: boolean): Totals
 }
 
+/** Start of the diagnostic in which test/group.ts reports the CPU time of a file, in milliseconds. */
+export const cpuPrefix = 'CPU time: '
+
 const slowestMax = 10
 
 export function createReport(write: (text: string) => void, shortPath: (file: string) => string): Report {
@@ -47,14 +53,14 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
   const skippedByReason = new Map<string, string[]>()
   const endedFiles = new Set<string>()
   const counts = { passed: 0, failed: 0, skipped: 0 }
+  const cpuMs: Record<string, number> = {}
 
   const endFile = (process: string): void => {
     const file = current.get(process)
     current.delete(process)
     if (file === undefined) return
-    const isSkipped = file.passed === 0 && file.skipped > 0
-    const mark = file.failed > 0 ? styleText('red', '✖') : isSkipped ? '-' : styleText('green', '✔')
-    write(`${mark} ${file.path}  ${styleText('dim', `${countsText(file)}, ${msText(file.durationMs)}`)}\n`)
+    if (file.cpuMs !== undefined) cpuMs[file.path] = file.cpuMs
+    write(fileLine(file))
   }
   const fileOf = (process: string, path: string): FileResult => {
     const file = current.get(process)
@@ -99,6 +105,10 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
     add(process, { type, data }) {
       if (type === 'test:pass' || type === 'test:fail') addResult(process, data)
       else if (type === 'test:stdout' || type === 'test:stderr') write(data.message)
+      else if (type === 'test:diagnostic' && data.message.startsWith(cpuPrefix)) {
+        const file = current.get(process)
+        if (file !== undefined) file.cpuMs = Number(data.message.slice(cpuPrefix.length))
+      }
     },
     endProcess(process, files) {
       endFile(process)
@@ -113,7 +123,7 @@ export function createReport(write: (text: string) => void, shortPath: (file: st
       const { passed, failed, skipped } = counts
       write(`\n${passed} passed, ${failed} failed${skipped > 0 ? `, ${skipped} skipped` : ''}\n`)
       const isGood = failed === 0 && failures.files.size === 0 && passed > 0 && !(forbidsSkips && skipped > 0)
-      return { isGood, failedFiles: [...failures.files] }
+      return { isGood, failedFiles: [...failures.files], cpuMs }
     },
   }
 }
@@ -164,6 +174,13 @@ function isProcess({ details, nesting }: EventData.TestPass | EventData.TestFail
 
 function msText(ms: number): string {
   return ms < 1000 ? `${Math.round(ms)} ms` : `${(ms / 1000).toFixed(1)} s`
+}
+
+function fileLine(file: FileResult): string {
+  const isSkipped = file.passed === 0 && file.skipped > 0
+  const mark = file.failed > 0 ? styleText('red', '✖') : isSkipped ? '-' : styleText('green', '✔')
+  const cpu = file.cpuMs ? `, ${msText(file.cpuMs)} of CPU time` : ''
+  return `${mark} ${file.path}  ${styleText('dim', `${countsText(file)}, ${msText(file.durationMs)}${cpu}`)}\n`
 }
 
 function countsText({ passed, failed, skipped }: FileResult): string {
