@@ -5,7 +5,7 @@ import { enableCompileCache, flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { stopTracking } from './async-context.ts'
 import { lastFailed, root } from './groups.ts'
-import { enterPrivateNetwork, processesInPrivateNetwork } from './private-network.ts'
+import { endProcesses, enterPrivateNetwork, processesInPrivateNetwork } from './private-network.ts'
 import { cpuPrefix } from './report.ts'
 
 enterPrivateNetwork()
@@ -25,18 +25,7 @@ output?.setBlocking?.(true)
 process.once('exit', () => {
   console.log(`  ${Math.round(cpuMs() / 1000)} s of CPU time: ${filesText}`)
   const children = readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8')
-  for (const pid of new Set([
-    ...children.split(' ').filter(Boolean).map(Number),
-    ...processesInPrivateNetwork(),
-  ])) {
-    try {
-      process.kill(pid, 'SIGTERM')
-      // A test may have stopped the process.
-      process.kill(pid, 'SIGCONT')
-    } catch {
-      // The process has ended already.
-    }
-  }
+  endProcesses(new Set([...children.split(' ').filter(Boolean).map(Number), ...processesInPrivateNetwork()]))
 })
 
 /** Returns the CPU time of this process and of its children that have ended. */

@@ -1,5 +1,5 @@
 // `npm run test:tools`: installs the missing programs of the system tests. `npm run test:system` runs it first.
-// `--debian NAME` and `--conda NAME` add the packages of a long suite.
+// `--debian NAME` and `--conda NAME` add the packages of a long suite. `--only PROGRAM` leaves out the other programs.
 //
 // Debian starts and enables the server of a package when it installs it. Tests start their own servers, so here none
 // is started, and those that the installation has enabled are disabled again.
@@ -10,15 +10,15 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { useTemporaryHome } from './temporary-home.ts'
-import { condaFolder, hasProgram, missingPackages } from './tools.ts'
+import { condaFolder, hasProgram, missingPackages, type Tool } from './tools.ts'
 
 /** The scripts of a package start its server with one of these. */
 const starters = ['invoke-rc.d', 'deb-systemd-invoke', 'service', 'systemctl']
 const systemPath = '/usr/sbin:/usr/bin:/sbin:/bin'
 
 const names = { type: 'string', multiple: true, default: [] as string[] } as const
-const { values: further } = parseArgs({ options: { debian: names, conda: names } })
-const missing = missingPackages()
+const { values: further } = parseArgs({ options: { debian: names, conda: names, only: names } })
+const missing = missingPackages(further.only.length > 0 ? (further.only as Tool[]) : undefined)
 const wanted = [...new Set([...missing.debian, ...further.debian.filter(name => !isInDebian(name))])]
 const conda = [...new Set([...missing.conda, ...further.conda.filter(name => !isInConda(name))])]
 if (conda.length > 0) installFromConda()

@@ -15,13 +15,14 @@ const isOwner = process.env['INXT_NETWORK_OWNER'] === `${process.pid}`
 
 /**
  * Starts this program again in new namespaces, with the same process id. Call it before the program does anything else.
- * It returns in the restarted program, and at once where namespaces cannot be made.
+ * It returns in the restarted program, and with false where namespaces cannot be made.
  */
-export function enterPrivateNetwork(): void {
-  if (isOwner || process.getuid?.() !== 0 || spawnSync('env', [...unshare, 'true']).status !== 0) return
+export function enterPrivateNetwork(): boolean {
+  if (isOwner) return true
+  if (process.getuid?.() !== 0 || spawnSync('env', [...unshare, 'true']).status !== 0) return false
   const program = [process.execPath, ...process.execArgv, ...process.argv.slice(1)]
   const env = { ...process.env, INXT_NETWORK_OWNER: `${process.pid}` }
-  process.execve!('/usr/bin/env', ['env', ...unshare, ...program], env)
+  return process.execve!('/usr/bin/env', ['env', ...unshare, ...program], env)
 }
 
 /** Whether the only interfaces are loopback and those of test beds. */
@@ -42,6 +43,18 @@ export function processesInPrivateNetwork(): number[] {
   const own = networkOf(process.pid)
   const pids = readdirSync('/proc').map(Number).filter(Number.isInteger)
   return pids.filter(pid => pid !== process.pid && networkOf(pid) === own)
+}
+
+export function endProcesses(pids: Iterable<number>): void {
+  for (const pid of pids) {
+    try {
+      process.kill(pid, 'SIGTERM')
+      // A test may have stopped the process.
+      process.kill(pid, 'SIGCONT')
+    } catch {
+      // The process has ended already.
+    }
+  }
 }
 
 function networkOf(pid: number): string | undefined {

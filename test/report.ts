@@ -8,7 +8,10 @@ import { inspect, styleText } from 'node:util'
 type TestEvent =
   | { readonly type: 'test:pass'; readonly data: EventData.TestPass }
   | { readonly type: 'test:fail'; readonly data: EventData.TestFail }
-  | { readonly type: 'test:stdout' | 'test:stderr' | 'test:diagnostic'; readonly data: { readonly message: string } }
+  | {
+      readonly type: 'test:stdout' | 'test:stderr' | 'test:diagnostic'
+      readonly data: { readonly message: string }
+    }
 
 interface FileResult {
   readonly path: string

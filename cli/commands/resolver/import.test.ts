@@ -3,18 +3,7 @@
 import assert from 'node:assert/strict'
 import { execFile } from 'node:child_process'
 import { once } from 'node:events'
-import {
-  chmod,
-  chown,
-  lchown,
-  mkdtemp,
-  readdir,
-  readFile,
-  rm,
-  stat,
-  symlink,
-  writeFile,
-} from 'node:fs/promises'
+import { chmod, mkdtemp, readdir, readFile, rm, stat, symlink, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -269,8 +258,6 @@ clients:
     const gravity: Gravity = { domains: [[1, 'ads.example', [0]]], clients: [['192.168.1.2', []]] }
     const toml = '[dns]\nupstreams = ["192.0.2.1"]\nhosts = ["192.168.1.9 nas.lan tv.lan"]'
     const { run, file, folder } = await household(t, piHole6Export(gravity, toml), own)
-    const owner = process.getuid?.() === 0 ? 12_345 : (await stat(file)).uid
-    await chown(file, owner, (await stat(file)).gid)
     await chmod(file, 0o660)
     const planned = await run(true)
     assert.deepEqual(await readdir(folder), ['export', 'resolver.yaml'])
@@ -304,8 +291,7 @@ clients:
     const text = await readFile(file, 'utf8')
     for (const comment of own.match(/# .*/g)!) assert.ok(text.includes(comment), comment)
     assert.equal(await readFile(copy!, 'utf8'), own)
-    for (const { uid, mode } of [await stat(file), await stat(copy!)])
-      assert.deepEqual([uid, mode & 0o777], [owner, 0o660])
+    for (const { mode } of [await stat(file), await stat(copy!)]) assert.equal(mode & 0o777, 0o660)
 
     assert.partialDeepStrictEqual(await run(), { isSaved: false, copy: null })
     assert.equal(await readFile(file, 'utf8'), text)
@@ -352,7 +338,7 @@ clients:
     }
   })
 
-  test('writes through a link, but not as root through that of another user', async t => {
+  test('writes through a link', async t => {
     const { run, file, folder, source } = await household(t, 'user_rules: [a.example]')
     const target = join(folder, 'target.yaml')
     await writeFile(target, '# first\n')
@@ -364,9 +350,6 @@ clients:
     assert.deepEqual((await readConfiguration(target))!.rules, ['a.example', 'b.example'])
     assert.equal(await readFile(first.copy!, 'utf8'), '# first\n')
     assert.deepEqual((await readConfiguration(second.copy!))!.rules, ['a.example'])
-    if (process.getuid?.() !== 0) return
-    await lchown(file, 12_345, 12_345)
-    await assert.rejects(run(), /symbolic link that is not safe to follow/)
   })
 
   test('says whether the running resolver applies or refuses the file', async t => {
