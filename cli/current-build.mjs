@@ -8,6 +8,7 @@
 import { readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 
+// Test inputs: none
 const root = dirname(import.meta.dirname)
 const launcher = join('cli', 'inxt.mjs')
 const recordFile = join(root, 'dist', 'build.json')

@@ -15,6 +15,7 @@ const { dirname, join } = require('node:path')
 const { fileURLToPath } = require('node:url')
 
 const majorMin = 24
+// Test inputs: cli/main.ts deploy/build.ts
 /** In an installed package; beside the built files, where the devnet starts its edges from. */
 const built = ['../dist/cli/main.js', './main.js']
 const sources = './main.ts'

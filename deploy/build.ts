@@ -18,6 +18,7 @@ import { bundledPackages, licenceTexts } from './bundled-packages.ts'
 import { packageSbom } from './sbom.ts'
 
 const startedAt = Date.now()
+// Test inputs: dashboard/page client/encryption/io examples/sites native deploy/tsconfig.json
 const root = join(import.meta.dirname, '..')
 // The first `npx inxt` in a checkout links the checkout into npm's cache, and npm then calls `prepare` again.
 if (process.env['npm_command'] === 'exec' && isBuildCurrent()) process.exit()

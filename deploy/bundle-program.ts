@@ -6,6 +6,7 @@ import { build, type CodeSplittingGroup, type OutputAsset, type OutputChunk, typ
 import { commitOf } from '../base/io/version.ts'
 import { commandChunks } from './command-chunks.ts'
 
+// Test inputs: cli/main.ts client/inxt.ts
 const root = join(import.meta.dirname, '..')
 const inCheckout = (path: string): string => relative(root, path).replaceAll(sep, '/')
 /** The command, the library and the dashboard share most of their code. */

@@ -31,6 +31,7 @@ const otherUses = {
   resolver: [entry, 'cli/commands/resolver/resolver.ts'],
 }
 
+// Test inputs: cli/main.ts
 const pathOf = (source: string): string => join(import.meta.dirname, '..', source)
 
 export function commandChunks(): CodeSplittingGroup {

@@ -13,6 +13,7 @@ import { existsSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { basename, dirname, join } from 'node:path'
 
+// Test inputs: native
 const folder = import.meta.dirname ?? dirname(new URL(import.meta.url).pathname)
 const isSanitized = process.argv.includes('--sanitize')
 const wanted = process.argv.slice(2).find(word => !word.startsWith('--'))

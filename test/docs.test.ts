@@ -18,6 +18,7 @@ import { limitsPage } from './manual/limits-page.ts'
 import { rightsPage } from './manual/rights-page.ts'
 import { settingsPage } from './manual/settings-page.ts'
 
+// Test inputs: . README.md CHANGELOG.md CONTRIBUTING.md SECURITY.md
 const root = join(import.meta.dirname, '..')
 const pages = execFileSync('git', ['ls-files', '--cached', '--others', '--exclude-standard', '*.md'], {
   cwd: root,

@@ -4,11 +4,12 @@
 // Most end-to-end files have a process of their own, and several run at once, because they wait for networks to form.
 
 import { globSync, readFileSync } from 'node:fs'
-import { basename, join } from 'node:path'
+import { basename, dirname, join } from 'node:path'
 
 export const root = join(import.meta.dirname, '..')
 /** The next run starts with the files that failed in the last one. */
 export const failedFile = join(root, 'node_modules', '.cache', 'inxt', 'failed-tests.json')
+export const cpuTimesFile = join(dirname(failedFile), 'cpu-times.json')
 
 export type Kind = 'unit' | 'e2e'
 
@@ -143,9 +144,18 @@ export function testFiles(paths: readonly string[] = []): string[] {
 }
 
 export function lastFailed(): readonly string[] {
+  return readResults(failedFile) ?? []
+}
+
+/** Returns the CPU time of each file's last run, in milliseconds. */
+export function lastCpuTimes(): Readonly<Record<string, number>> {
+  return readResults(cpuTimesFile) ?? {}
+}
+
+function readResults<Results>(file: string): Results | undefined {
   try {
-    return JSON.parse(readFileSync(failedFile, 'utf8')) as string[]
+    return JSON.parse(readFileSync(file, 'utf8'))
   } catch {
-    return []
+    return undefined
   }
 }

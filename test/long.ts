@@ -11,6 +11,7 @@ import { execFileSync, spawnSync } from 'node:child_process'
 import { closeSync, existsSync, openSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { parseArgs } from 'node:util'
+import { changedSince } from './changed/changed-files.ts'
 import { root } from './groups.ts'
 import { lastResult, remember, resultsFolder } from './long/results.ts'
 import { runSuite } from './long/run-suite.ts'
@@ -47,10 +48,8 @@ function git(...words: string[]): string {
   return execFileSync('git', words, { encoding: 'utf8', stdio: 'pipe' })
 }
 
-/** Uncommitted and new files count too. */
 function coveringChangesSince(commit: string, names: readonly string[]): string[] {
-  const modified = git('diff', '--name-only', '--no-renames', '-z', '--end-of-options', commit, '--')
-  const changed = (modified + git('ls-files', '--others', '--exclude-standard', '-z')).split('\0')
+  const changed = changedSince(root, commit)
   const read = (path: string) => (existsSync(path) ? readFileSync(path, 'utf8') : undefined)
   return names.filter(name => coversChange(suites[name]!, changed, read))
 }

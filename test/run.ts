@@ -4,6 +4,7 @@
 //   npm run test:system                the others, except those of long suites; installs their programs first
 //   npm run test:system -- --shard 2/4 the second quarter of them, for CI on several machines
 //   npm test -- overlay edge/cache     folders or files, of both sorts
+//   npm test -- --changed [COMMIT]     those that a change since the commit can affect; the default is HEAD
 //   npm test -- -t "a lost frame"      tests whose name contains or matches the text
 //   npm test -- unit | e2e             only those beside the sources, or only those of the running program
 //   npm run test:watch -- overlay      runs a file again when it or one of its imports changes
@@ -16,11 +17,15 @@ import { dirname, join, relative } from 'node:path'
 import { run } from 'node:test'
 import { parseArgs } from 'node:util'
 import { delay } from '../base/io/clock.ts'
+import { affectedTests, readDependents } from './changed/affected.ts'
+import { changedSince } from './changed/changed-files.ts'
 import {
+  cpuTimesFile,
   failedFile,
   isSystemTest,
   type Kind,
   kindOf,
+  lastCpuTimes,
   processesOf,
   root,
   shardOf,
@@ -41,10 +46,17 @@ const idleShareMin = 0.15
 const processesPerCoreMax = 3
 const runMs = 45 * 60_000
 
+/** parseArgs has no option whose value may be left out. */
+const args = process.argv.slice(2).map((arg, i, all) => {
+  const hasValue = /^[^-]/.test(all[i + 1] ?? '')
+  return arg === '--changed' && !hasValue ? '--changed=HEAD' : arg
+})
 const { values, positionals } = parseArgs({
+  args,
   allowPositionals: true,
   options: {
     name: { type: 'string', short: 't', multiple: true },
+    changed: { type: 'string' },
     system: { type: 'boolean', default: false },
     shard: { type: 'string', default: '1/1' },
     watch: { type: 'boolean' },
@@ -53,21 +65,35 @@ const { values, positionals } = parseArgs({
 })
 const kinds = positionals.filter((word): word is Kind => word === 'unit' || word === 'e2e')
 const paths = positionals.filter(word => !kinds.includes(word as Kind))
-const files = testFiles(paths)
+const candidates = testFiles(paths)
   .filter(file => kinds.length === 0 || kinds.includes(kindOf(file)))
   .filter(file => paths.length > 0 || !isInLongSuite(file))
   .filter(file => isSystemTest(file) === values.system || (paths.length > 0 && !values.system))
+const files = values.changed === undefined ? candidates : affectedSince(values.changed)
 
 process.env['PATH'] = searchPath
 useTemporaryHome()
 
-if (files.length === 0) {
+if (candidates.length === 0) {
   console.error(
     `No test file is at ${paths.join(', ')}. Name a folder or a file, for example: npm test -- overlay`,
   )
   process.exitCode = 1
-} else if (values.watch || values.coverage) process.exitCode = runByNode()
-else process.exitCode = await runGroups()
+} else if (files.length > 0)
+  process.exitCode = values.watch || values.coverage ? runByNode() : await runGroups()
+
+function affectedSince(commit: string): string[] {
+  try {
+    const affected = affectedTests(candidates, changedSince(root, commit), readDependents(root))
+    console.log(
+      `The changes since ${commit} can affect ${affected.length} of ${candidates.length} test files.`,
+    )
+    return affected
+  } catch (error) {
+    console.error(`--changed ${commit}: ${(error as Error).message}`)
+    process.exit(2)
+  }
+}
 
 /** Node's own command line has watch mode and coverage, both for one process a file. */
 function runByNode(): number {
@@ -98,6 +124,7 @@ async function runGroups(): Promise<number> {
   const totals = await runProcesses(processes, signal)
   mkdirSync(dirname(failedFile), { recursive: true })
   writeFileSync(failedFile, JSON.stringify(totals.failedFiles))
+  if (!values.name) writeFileSync(cpuTimesFile, JSON.stringify({ ...lastCpuTimes(), ...totals.cpuMs }))
   if (signal.aborted) console.log(`The run was stopped after ${runMs / 60_000} minutes.`)
   return totals.isGood && !signal.aborted ? 0 : 1
 }

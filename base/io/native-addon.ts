@@ -7,6 +7,7 @@ import { basename, dirname, join } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { wantedAddOn } from './environment-variables.ts'
 
+// Test inputs: native
 /** Candidate paths: from a checkout, then from `dist/` of an installed package. */
 const folders = ['../../native', '../../../native'].map(path => fileURLToPath(new URL(path, import.meta.url)))
 

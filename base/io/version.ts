@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs'
 import { basename, join } from 'node:path'
 import packageJson from '../../package.json' with { type: 'json' }
 
+// Test inputs: package.json
 const folder = join(import.meta.dirname, '..', '..')
 /** A checkout has its build in dist/. */
 const root = basename(folder) === 'dist' ? join(folder, '..') : folder

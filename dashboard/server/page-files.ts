@@ -10,6 +10,7 @@ import { bytesResponse, type Field, type IngressResponse } from '../../edge/sema
 /** Files by URL path. */
 export type PageFiles = ReadonlyMap<string, Uint8Array>
 
+// Test inputs: dashboard/page
 /** `npm install` builds the page; an installed package contains it. */
 const folders = ['../../dist/dashboard', '../../dashboard'].map(path => join(import.meta.dirname, path))
 

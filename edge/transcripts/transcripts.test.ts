@@ -27,6 +27,7 @@ const exchange: Exchange = 'test.exchange'
 const workers = startTestWorkers(1, asked => createTestIngress()(asked))
 after(() => workers[Symbol.asyncDispose]())
 
+// Test inputs: edge/transcripts
 const files = readdirSync(import.meta.dirname).filter(name => name.endsWith('.txt'))
 
 for (const file of files) {

@@ -75,6 +75,7 @@ export async function installPackage(folder: string): Promise<string> {
   const unset = Object.keys(process.env).flatMap(name => (/^npm_/i.test(name) ? ['-u', name] : []))
   const npm = async (...words: string[]): Promise<void> => {
     const { code, stderr } = await ran(...withRegistries('env', [...unset, 'npm', ...words]), {
+      // Test inputs: none
       cwd: projectRoot,
     })
     assert.equal(code, 0, stderr)

@@ -62,6 +62,7 @@ describe('launcher', () => {
 
   test('a server stops when the shell ends through which npx started it', async t => {
     const program = inxtPath
+    // Test inputs: none
     const words = [process.execPath, program, 'serve', 'files', import.meta.dirname, '--http', '127.0.0.1:0']
     // With a second command, the shell does not become the first one.
     const env = { ...process.env, npm_lifecycle_event: 'npx' }

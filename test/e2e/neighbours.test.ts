@@ -13,6 +13,7 @@ test('edges serve ordinary visitors in constant memory, also beside clients that
   skip: namespaceMissing(),
 }, async () => {
   const words = ['--minutes', '2.1', '--quiet', '0.95', '--rate', '0.1', '--json']
+  // Test inputs: test/chaos/neighbours/run.ts
   const args = ['test/chaos/neighbours/run.ts', ...words]
   const { stdout, stderr } = await ran(process.execPath, args, { timeoutMs: 580_000 })
   assert.notEqual(stdout, '', stderr)

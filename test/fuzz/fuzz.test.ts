@@ -34,6 +34,7 @@ function planted(bytes: Uint8Array): void {
 
 test('an error behind four bytes is found step by step, reported once, and shortened', () => {
   const target = { name: 'planted', seeds: [new Uint8Array(20)], mutators: octetMutators, run: planted }
+  // Test inputs: none
   const { findings } = cut(target, 300_000, url => url === import.meta.url)
   assert.equal(findings.length, 1)
   assert.match(findings[0]!.what, /^RangeError: a bug at test\/fuzz\/fuzz\.test\.ts:\d+/)

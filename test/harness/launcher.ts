@@ -83,6 +83,7 @@ export async function startDevnet({ flags, hasExamples, ...launch }: DevnetOptio
   // Early releases lack the option.
   const words = ['devnet', ...flags, ...(program === inxtPath && !hasExamples ? ['--no-examples'] : [])]
   const folder = flags[flags.indexOf('--data') + 1]!
+  // Test inputs: none
   const options: Launch = { cwd: projectRoot, stopSignal: 'SIGINT', ...launch }
   const started = await startServing(words, /Ctrl-C/, options).catch(async error => {
     // A killed devnet leaves its chain running.

@@ -7,6 +7,7 @@ import { readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
 
+// Test inputs: none
 export const projectRoot = join(import.meta.dirname, '..', '..')
 export const inxtPath = join(projectRoot, 'cli', 'inxt.mjs')
 

@@ -1,6 +1,7 @@
 // Which long suites a command line and a list of changed files call for.
 
 import { posix } from 'node:path'
+import { importsOf } from '../changed/inputs.ts'
 import type { Suite } from './suites.ts'
 
 type Suites = Readonly<Record<string, Suite>>
@@ -56,9 +57,6 @@ export function coversChange(
 function testFilesImportedBy(programs: readonly string[], read: (path: string) => string | undefined) {
   const found = new Set(programs)
   for (const file of found)
-    for (const [, specifier] of (read(file) ?? '').matchAll(/\b(?:from |import |import\()'(\.[^']+)'/g)) {
-      const path = posix.join(posix.dirname(file), specifier!)
-      if (path.startsWith('test/')) found.add(path)
-    }
+    for (const path of importsOf(file, read(file) ?? '')) if (path.startsWith('test/')) found.add(path)
   return found
 }

@@ -15,6 +15,7 @@ export type RecordedFile =
   | 'outputs.json'
   | 'data.tar.gz'
 
+// Test inputs: test/releases
 export const folderOfRelease = (version: string): string => join(import.meta.dirname, version)
 
 /** Returns the versions whose recordings have the file, of which there is at least one. */

@@ -21,6 +21,7 @@ import { printWarning } from '../../terminal.ts'
  * image, because Valkey cannot load the snapshots of Redis 7.4 or later.
  */
 const engines = ['redis-tools', 'valkey-tools']
+// Test inputs: deploy/apparmor
 /** Candidate paths: from a checkout, then from the built program. */
 const shippedProfiles = ['../../../deploy/apparmor/inxt-edge', '../../../../deploy/apparmor/inxt-edge']
 

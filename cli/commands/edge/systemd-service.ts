@@ -134,6 +134,7 @@ export function unitText(
 
 export function shippedUnit(name: string): Promise<string> {
   const paths = shippedFolders.map(folder =>
+    // Test inputs: deploy/systemd
     fileURLToPath(new URL(`${folder}${name}.service`, import.meta.url)),
   )
   return readTextFile(paths.find(existsSync)!)

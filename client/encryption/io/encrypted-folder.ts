@@ -102,6 +102,7 @@ async function* readChunks(file: ScannedFile, chunkBytes: number): AsyncGenerato
 /** An installed package contains the scripts without types. */
 async function readScript(name: string): Promise<string> {
   try {
+    // Test inputs: client/encryption/io
     return await readFile(join(import.meta.dirname, `${name}.js`), 'utf8')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
