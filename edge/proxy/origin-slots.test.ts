@@ -172,6 +172,38 @@ describe('one busy client keeps its throughput', () => {
   })
 })
 
+describe('a burst of 30 requests', () => {
+  const burst = (traffic: Traffic, path: string, client = office): Promise<number> =>
+    Promise.all(Array.from({ length: 30 }, (_, i) => traffic.visit({ client, path: `${path}/${i}` }))).then(
+      waits => Math.max(...waits),
+    )
+
+  const queries = { even: () => 3000, uneven: (random: () => number) => 100 + 2900 * random() }
+  for (const [kind, queryMs] of Object.entries(queries))
+    test(`of ${kind} queries runs at once at an origin with room, each time and beside other clients`, async () => {
+      const pageMs: Setup['pageMs'] = (path, random) =>
+        path.startsWith('/query') ? queryMs(random) : 5 + 400 * random()
+      const traffic = new Traffic({ workers: 1000, pageMs, threads: 2 })
+      traffic.keepOpen(1, () => ({ client: visitor, path: '/mine' }))
+      for (const pauseMs of [0, 2000, 2000, 2000, 40_000]) {
+        await traffic.run(traffic.pass(pauseMs))
+        await traffic.run(burst(traffic, '/file'))
+        const both = [burst(traffic, '/query'), burst(traffic, '/query', '192.0.2.3')]
+        assertAtMost(Math.max(...(await traffic.run(Promise.all(both)))), 1.05 * 3000)
+      }
+    })
+
+  test('waits at the edge once it has delayed a visitor', async () => {
+    const traffic = new Traffic({ workers: 5, pageMs: 500, threads: 2 })
+    const scrape = async (): Promise<never> => {
+      for (;;) await burst(traffic, '/search', scraper)
+    }
+    void scrape()
+    await longestWait(traffic, 500)
+    assertAtMost(await longestWait(traffic, 500), 3)
+  })
+})
+
 describe('an office behind one address', () => {
   const page = { client: office, path: '/page' }
 

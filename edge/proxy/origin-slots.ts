@@ -2,7 +2,8 @@
 //
 // An origin serves its own queue in order, so whoever fills that queue makes everybody wait. The edge therefore keeps
 // the queue itself. A client may always have a few unanswered requests, and more while the origin's window has room.
-// A limit that the owner has stated replaces both rules, and counts each request until its response has ended.
+// A *burst*, such as the queries of a dashboard, skips the window unless other clients have had to wait.
+// A limit that the owner has stated replaces these rules, and counts each request until its response has ended.
 //
 // A request is *held* if it stays unanswered although it cannot be in a queue. Such a long poll leaves the window.
 // Clients with slow pages or short polls share a second window.
@@ -33,6 +34,11 @@ const ownDelayMsMax = 100
 const browserRequests = 6
 /** A client with this many open requests is guaranteed only one slot. */
 const greedyFrom = 32
+/**
+ * A burst begins when a client exceeds `browserRequests`. Its requests wait for a moment, in which a scraper shows
+ * itself by opening more than `greedyFrom`. If another client's response is slow behind a burst, bursts pause.
+ */
+const burst = { lastsMs: 1000, waitMs: 100, harmsFromMs: 1000, pauseMs: 600_000 }
 /** The origin may still work on an aborted request, so each adds to its client's backlog for a while. */
 const abort = { weight: 4, countsMs: 3000 }
 /** Longer than the pages of an overloaded small site take, and shorter than a long poll. */
@@ -44,9 +50,18 @@ const silenceMsMax = 30_000
 const alikeFrom = 8
 
 /** The counts of a client or a shape. Each has the key of its owner plus one of these numbers. */
-const count = { unanswered: 0, backlog: 1, held: 2, shapes: 3, slow: 4, modestWaiting: 5 } as const
+const count = {
+  unanswered: 0,
+  backlog: 1,
+  held: 2,
+  shapes: 3,
+  slow: 4,
+  modestWaiting: 5,
+  burst: 6,
+  delayed: 7,
+} as const
 /** Distance between the key of a client and that of its second lane, for requests that pass its backlog. */
-const lanesApart = 6
+const lanesApart = 8
 
 /** Returns the path without what differs between the requests of one kind: numbers, ids and values of the query. */
 const shapeOf = (path: string): string =>
@@ -81,6 +96,10 @@ export class OriginSlot {
   isModest: boolean | undefined = undefined
   /** Whether it counts in the window of slow clients. */
   isOfSlowClient = false
+  /** Whether it skips the window as part of a burst. */
+  isOfBurst = false
+  /** Whether it was its client's only request, and the origin had a burst. */
+  isBehindBurst = false
   isCounted = false
   isHeld = false
   /** Whether the origin should finish the request even if the client leaves, so that its cost is known. */
@@ -128,6 +147,7 @@ export class OriginSlots {
     }
     const slot = new OriginSlot(this.#lastLane, request.path)
     const reserved = this.#queue.isAwaited ? Infinity : 0
+    if (this.#openOf(slot) === browserRequests) this.#addFor(burst.lastsMs, slot.lane + count.burst, 1)
     if (this.#take(slot, reserved, now)) return slot
     // The pages of an office must not wait behind its long polls.
     if (this.#isUnlikeBacklog(slot)) {
@@ -209,6 +229,7 @@ export class OriginSlots {
         ? this.#hasRoom(slot, unanswered, backlog, load + reserved, now)
         : this.#isBelowLimit(slot, concurrency - load, reserved)
     if (!hasRoom) return false
+    slot.isBehindBurst = backlog + unanswered === 0 && this.#counts.get(this.#all + count.burst) > 0
     slot.isWatched = backlog > 0 || concurrency !== undefined
     slot.load = load + 1
     this.#count(slot, 1)
@@ -230,7 +251,7 @@ export class OriginSlots {
     const { lane, isAside } = slot
     const window = this.#windowOf(slot)
     slot.isOfBusyClient = unanswered >= browserRequests
-    if (unanswered === 0 && !(isAside && window.isSaturated)) return true
+    if (slot.isOfBurst || (unanswered === 0 && !(isAside && window.isSaturated))) return true
     const isGreedy = isAside || unanswered + backlog >= greedyFrom
     if (!isGreedy && unanswered === 1) return true
     const size = window.sizeAt(now)
@@ -254,8 +275,14 @@ export class OriginSlots {
         if (marked !== 0) counts.add(marked, amount)
       })
     addToBacklog(1)
+    if (this.#openOf(slot) <= greedyFrom) this.#options.after(burst.waitMs, () => this.#admitBurst(slot))
+    let isTaken = false
+    const take = (reserved: number): boolean => {
+      isTaken = this.#take(slot, reserved, this.#options.now())
+      if (isTaken) addToBacklog(-1)
+      return isTaken
+    }
     try {
-      const take = (reserved: number): boolean => this.#take(slot, reserved, this.#options.now())
       return (await this.#queue.wait(lane, take, cancellationOf(request), headMs))
         ? slot
         : `the request has waited ${Math.round(headMs / 1000)} s for its turn at the origin`
@@ -263,8 +290,20 @@ export class OriginSlots {
       this.noteAbort(slot)
       throw reason
     } finally {
-      addToBacklog(-1)
+      if (!isTaken) addToBacklog(-1)
     }
+  }
+
+  #admitBurst(slot: OriginSlot): void {
+    if (slot.isCounted || this.#counts.get(slot.lane + count.burst) === 0) return
+    // Uneven queries look like a queue to the window, so only the wait of another client counts.
+    if (this.#openOf(slot) > greedyFrom || this.#counts.get(this.#all + count.delayed) > 0) return
+    slot.isOfBurst = true
+    this.#queue.wake()
+  }
+
+  #openOf({ lane }: OriginSlot): number {
+    return this.#counts.get(lane + count.unanswered) + this.#counts.get(lane + count.backlog)
   }
 
   #isUnlikeBacklog({ lane, path }: OriginSlot): boolean {
@@ -281,6 +320,8 @@ export class OriginSlots {
     const isSlow = latencyMs >= slow.fromMs
     if (isSlow) this.#slowWindow.noteResponse(sentAt, now)
     if (this.#options.concurrency !== undefined) return
+    if (slot.isBehindBurst && latencyMs >= burst.harmsFromMs && this.#openOf(slot) === 1)
+      this.#addFor(burst.pauseMs, this.#all + count.delayed, 1)
     const window = this.#windowOf(slot)
     const { baseMs } = window
     // A page that was only slow because of a queue stays in its window.
@@ -325,6 +366,7 @@ export class OriginSlots {
     slot.isCounted = amount > 0
     this.#counts.add(this.#loadKey(slot), amount)
     this.#counts.add(slot.lane, amount)
+    if (slot.isOfBurst) this.#counts.add(this.#all + count.burst, amount)
     if (amount < 0) this.#queue.wake(slot.lane)
   }
 

@@ -171,6 +171,24 @@ describe('a small origin', () => {
     assert.ok((await scraped('edge')) <= behindNginx)
   })
 
+  test('the 30 slow queries of one client reach an idle origin together', async t => {
+    const load = async (proxy: keyof typeof addresses, round: number): Promise<number> => {
+      const dashboard = through(proxy, 'dashboard', '127.201.0.2')
+      const startedAt = performance.now()
+      await differentPages(30, i => dashboard(`/query/${round}/${i}`))
+      return performance.now() - startedAt
+    }
+    for (const round of [1, 2, 3]) {
+      const nginxMs = await load('nginx', round)
+      servers.queries.openMax = 0
+      const edgeMs = await load('edge', round)
+      t.diagnostic(
+        `nginx ${Math.round(nginxMs)} ms, edge ${Math.round(edgeMs)} ms, ratio ${(edgeMs / nginxMs).toFixed(2)}`,
+      )
+      assert.equal(servers.queries.openMax, 30)
+    }
+  })
+
   test('while the origin hangs, every visitor gets the expired copy', async t => {
     t.after(() => void (servers.shop.state = 'up'))
     for (const proxy of ['nginx', 'edge'] as const) {

@@ -5,6 +5,7 @@ import { once } from 'node:events'
 import { rename, writeFile } from 'node:fs/promises'
 import { connect, createServer, type Socket } from 'node:net'
 import { join } from 'node:path'
+import { delay } from '../../base/io/clock.ts'
 import { sloppyResponses } from '../../edge/http1/testing-responses.ts'
 import { must, python } from '../applications/origins.ts'
 import { inxtPath, until } from '../harness/processes.ts'
@@ -13,6 +14,7 @@ export const nginxAddress = '127.0.0.80'
 const resolverAddress = '127.0.0.53'
 export const oneWayMs = 40
 export const ttlS = 2
+const queryMs = 3000
 
 /** Origins by the label of their site. */
 export const origins = {
@@ -21,6 +23,7 @@ export const origins = {
   sloppy: 'http://127.0.0.1:9003',
   moving: 'http://app.hoster.example:9004',
   shop: 'http://127.0.0.1:9005',
+  dashboard: 'http://127.0.0.1:9006',
 }
 
 /** What an experienced operator sets for two workers. The other sites would lose their bursts and slow pages. */
@@ -79,6 +82,15 @@ export async function startServers(folder: string, stack: AsyncDisposableStack) 
   serve('127.0.0.1', 9003, socket =>
     socket.once('data', head => socket.end(Object.values(sloppyResponses)[Number(/\d+/.exec(`${head}`))]!)),
   )
+  const queries = { open: 0, openMax: 0 }
+  serve('127.0.0.1', 9006, socket =>
+    socket.on('data', async () => {
+      queries.openMax = Math.max(queries.openMax, ++queries.open)
+      await delay(queryMs)
+      queries.open--
+      socket.write('HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nrows')
+    }),
+  )
   for (const address of ['127.0.0.20', '127.0.0.21'])
     serve(address, 9004, socket =>
       socket.on('data', () => socket.write(`HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\n${address}`)),
@@ -92,7 +104,7 @@ export async function startServers(folder: string, stack: AsyncDisposableStack) 
     await once(nginx, 'exit')
     await startNginx()
   }
-  return { resolver, moveTo, shop, restartNginx }
+  return { resolver, moveTo, shop, queries, restartNginx }
 }
 
 function passLate(from: Socket, to: Socket): void {
