@@ -1,7 +1,7 @@
 // Last step of a reverse proxy: forwards the request to the origin (RFC 9110 §7.6, §9.2.2).
 //
-// A repeatable request without body is sent again once if the connection broke before a response began, which mostly
-// happens when the origin closes an idle connection. After a failed connection the origin is not contacted for a
+// A repeatable request without body is sent again once if a reused connection broke before a response began, as in
+// nginx: the origin has probably closed it as idle. After a failed connection the origin is not contacted for a
 // back-off time that doubles; clients get an error at once instead of waiting one after the other.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
@@ -19,6 +19,8 @@ import {
   type OriginRequest,
   pathOf,
   requestFields,
+  shieldField,
+  wasSent,
 } from '../proxy/origin-messages.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { CancellableRequest, cancellationOf } from '../semantics/cancellation.ts'
@@ -72,7 +74,7 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
   }
   const send = (request: IngressRequest, sent: OriginRequest, beganAt: number, mayRepeat: boolean): Answer =>
     origin.request(sent).then(outcome => {
-      if (mayRepeat && 'failure' in outcome && outcome.failure === 'broken' && isRepeatable(sent)) {
+      if (mayRepeat && 'failure' in outcome && outcome.isWorthRetry && isRepeatable(sent)) {
         meter.count('origin.retries')
         return send(request, sent, beganAt, false)
       }
@@ -95,10 +97,12 @@ export function forwardToOrigin(options: ForwardOptions): Forward {
   }
 }
 
-function failed({ trace }: IngressRequest, failure: OriginFailure): IngressResponse {
+export function failed({ trace, isFromEdge }: IngressRequest, failure: OriginFailure): IngressResponse {
   const page = originFailed(failure)
   if (trace) trace.failure = page.failure
-  return page
+  // The other edge must not repeat a request that the origin may have acted on.
+  const isTold = isFromEdge && wasSent(failure.failure)
+  return isTold ? { ...page, fields: [...page.fields, [shieldField, failure.failure]] } : page
 }
 
 /** The request of a visitor as it is sent on. Synchronous if its head tells whether it has a body. */

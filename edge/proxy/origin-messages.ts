@@ -21,6 +21,9 @@ export interface Visit extends Pick<IngressRequest, 'client' | 'secure' | 'versi
 /** Carries `IngressResponse.failure` through a function, in base64. */
 export const failureField = 'x-inxt-failure'
 
+/** Names the version of the site in the requests to a shield and in its responses (shield.ts). */
+export const shieldField = 'x-inxt-shield'
+
 export interface OriginRequest {
   readonly method: string
   /** Absolute path with query, or '*'. */
@@ -72,6 +75,8 @@ export interface OriginFailure {
   readonly what: string
   /** Code of the system error if no TCP connection was made, such as `ECONNREFUSED`. */
   readonly connectCode?: string | undefined
+  /** For 'broken': the connection had been used before, or the next attempt can reach another machine. */
+  readonly isWorthRetry?: boolean
   /** Whether connecting or the TLS handshake took too long. */
   readonly isTimeout?: boolean
   /** Whether a secret that the site's settings name is missing or invalid. */
@@ -81,6 +86,10 @@ export interface OriginFailure {
   /** Whether the origin is an application that its owner has stopped. */
   readonly isStopped?: boolean
 }
+
+/** Whether the origin may have acted on a request that failed in this way. */
+export const wasSent = (failure: string | undefined): failure is OriginFailure['failure'] =>
+  failure === 'silent' || failure === 'broken' || failure === 'malformed'
 
 export interface Origin {
   /** Scheme, host and port. */
@@ -165,7 +174,10 @@ const trustedFields = [
   // CGI turns this one into the variable HTTP_PROXY.
   'proxy',
 ].join('|')
-const replacedFields = new RegExp(`^(host|expect|max-forwards|inxt-variant|${trustedFields})$`, 'i')
+const replacedFields = new RegExp(
+  `^(host|expect|max-forwards|inxt-variant|${shieldField}|${trustedFields})$`,
+  'i',
+)
 /** CGI, PHP and WSGI give "X_Real_IP" the same name as "X-Real-IP". PHP does so for "X.Real.IP" too. */
 export const spelling = memoized(name => name.toLowerCase().replace(/[^a-z0-9]/g, '-'))
 const isReplaced = memoized(name => replacedFields.test(spelling(name)))

@@ -21,7 +21,7 @@ import { withoutEdgeFields } from './edge-fields.ts'
 import { OriginCompression } from './origin-compression.ts'
 import type { PurgeKnowledge } from './other-edges.ts'
 import { forwardPublicly } from './public-urls.ts'
-import { markAsShielded } from './shield.ts'
+import { declineOtherVersion, markAsShielded } from './shield.ts'
 import { SiteOrigins, type SiteOriginsOptions } from './site-origins.ts'
 
 export interface OriginPullOptions extends SiteOriginsOptions {
@@ -54,6 +54,8 @@ export function pullByName(
     const { host } = required(context, 'authority')
     if (isByHash(host)) return notForwarded('the site was requested by its CID')
     if (atEdge !== undefined && context.rules?.proxy !== undefined) return atEdge(context)
+    const declined = context.request.isFromEdge ? declineOtherVersion(context) : undefined
+    if (declined !== undefined) return declined
     return andThen(pull(context, target), response =>
       context.request.isFromEdge
         ? markAsShielded(context, response)

@@ -1,18 +1,23 @@
 // Sends the requests that fill the cache to the shield of an origin: the one edge that fetches from it for all.
 //
-// The shield gets the visitor's request, and applies the site's rules itself. It marks its response with the version of
-// the site. Without that mark, and after any failure, this edge contacts the origin directly.
+// The shield gets the visitor's request, and applies the site's rules itself. Request and response name the version of
+// the site. If the shield declines, dies or cannot connect, this edge contacts the origin directly. A request that the
+// origin has failed to answer is not sent again.
 
-import { originRequest, responseFrom } from '../pipeline/forward-to-origin.ts'
+import { failed, originRequest, responseFrom } from '../pipeline/forward-to-origin.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
-import { fieldValue, type IngressResponse, isNamed, withChanges } from '../semantics/message.ts'
-import type { Origin } from './origin-messages.ts'
+import {
+  emptyResponse,
+  fieldValue,
+  type IngressResponse,
+  isNamed,
+  withChanges,
+} from '../semantics/message.ts'
+import { type Origin, shieldField, wasSent } from './origin-messages.ts'
 
 /** Returns undefined if this edge is the shield, or if there is none. */
 export type FindShield = () => Promise<Origin | undefined>
-
-const markField = 'x-inxt-shield'
 
 export function throughShield(find: FindShield, name: string): IngressStep {
   return async (context, next) => {
@@ -20,11 +25,16 @@ export function throughShield(find: FindShield, name: string): IngressStep {
     const shield = isShared && !request.isFromEdge ? await find() : undefined
     if (shield === undefined) return next(context)
     const visit = { ...context, request: withChanges(request, { target: request.proxied!.publicTarget }) }
-    const outcome = await shield.request(await originRequest(visit, { name, passesHost: true }))
-    if ('failure' in outcome) return next(context)
-    if (fieldValue(outcome.fields, markField) !== required(context, 'site').root) {
+    const { root } = required(context, 'site')
+    const sent = await originRequest(visit, { name, passesHost: true })
+    const outcome = await shield.request(withChanges(sent, { fields: [...sent.fields, [shieldField, root]] }))
+    if ('failure' in outcome) return outcome.failure === 'silent' ? failed(request, outcome) : next(context)
+    const mark = fieldValue(outcome.fields, shieldField)
+    if (mark !== root) {
       discard(outcome.body)
-      return next(context)
+      return wasSent(mark)
+        ? failed(request, { failure: mark, what: 'it did not answer the shield' })
+        : next(context)
     }
     if (request.trace) request.trace.origin = shield.name
     const response = responseFrom(request, outcome, shield.name)
@@ -33,9 +43,17 @@ export function throughShield(find: FindShield, name: string): IngressStep {
   }
 }
 
-/** The edge's own error pages get no mark, because the other edge may well reach the origin. */
+/** Declines before the origin is contacted, because the other edge could not use the response. */
+export function declineOtherVersion(context: RequestContext): IngressResponse | undefined {
+  const wanted = fieldValue(context.request.fields, shieldField)
+  return wanted === undefined || wanted === required(context, 'site').root
+    ? undefined
+    : emptyResponse(409, [])
+}
+
+/** The edge's own error pages get no version, because the other edge may well reach the origin. */
 export function markAsShielded(context: RequestContext, response: IngressResponse): IngressResponse {
   if (response.status >= 500 && response.source === undefined) return response
-  const fields = response.fields.filter(([name]) => !isNamed(name, markField))
-  return { ...response, fields: [...fields, [markField, required(context, 'site').root]], isRelayed: true }
+  const fields = response.fields.filter(([name]) => !isNamed(name, shieldField))
+  return { ...response, fields: [...fields, [shieldField, required(context, 'site').root]], isRelayed: true }
 }

@@ -71,6 +71,8 @@ export class Http2Origin {
       else if (--connection.streams === 0)
         connection.idleTimer = setTimeout(() => this.#retire(connection), unusedMs).unref()
     }
+    const withRetry = (failure: OriginFailure): OriginFailure =>
+      open !== undefined && failure.failure === 'broken' ? { ...failure, isWorthRetry: true } : failure
     let session: ClientHttp2Session | undefined
     let exchange: Exchange
     try {
@@ -81,13 +83,13 @@ export class Http2Origin {
     } catch (error) {
       leave()
       request.signal.throwIfAborted()
-      return failureOf(error as Error, session !== undefined)
+      return withRetry(failureOf(error as Error, session !== undefined))
     }
     void exchange.ended.then(leave)
     const outcome = await exchange.outcome
     // The connection may be dead without either side having said so.
     if ('failure' in outcome && outcome.failure === 'silent') this.#retire(connection)
-    return outcome
+    return 'failure' in outcome ? withRetry(outcome) : outcome
   }
 
   close(): void {

@@ -323,20 +323,20 @@ describe('an origin behind the edge', () => {
     await assert.rejects(requestPage(port))
   })
 
-  test('is asked again if it closes the connection, but only for repeatable requests', async () => {
-    let connections = 0
-    const origin = createServer(socket => {
-      connections++
-      const first = connections % 2 === 1
-      socket.once('data', () =>
-        first ? socket.destroy() : socket.end('HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok'),
-      )
+  test('is asked again if it closes a reused connection, but only for repeatable requests', async () => {
+    const seen: string[] = []
+    const used = new Set<unknown>()
+    const { port } = await serving(({ url, socket }, to) => {
+      seen.push(url!)
+      if (used.has(socket) || url === '/crash' || url === '/post') socket.destroy()
+      else to.end('ok')
+      used.add(socket)
     })
-    const { port } = await proxyTo(await listening(origin))
-    assert.equal((await requestPage(port)).status, 200)
-    assert.equal(connections, 2)
-    assert.equal((await requestPage(port, { method: 'POST', body: 'x' })).status, 502)
-    assert.equal(connections, 3)
+    const statuses = []
+    for (const path of ['/crash', '/first', '/second', '/post'])
+      statuses.push((await requestPage(port, { path, method: path === '/post' ? 'POST' : 'GET' })).status)
+    assert.deepEqual(statuses, [502, 200, 200, 502])
+    assert.deepEqual(seen, ['/crash', '/first', '/second', '/second', '/post'])
   })
 
   test('that does not answer is abandoned, and one that is down is not asked for a while', async () => {

@@ -138,7 +138,7 @@ export class OriginConnection implements Line {
     const wasDropped = this.#mayBeStale && failure.failure === 'broken'
     if (wasDropped) this.#pool.closedAfter(performance.now() - this.releasedAt)
     this.#pool.removed(this, wasDropped && exchange !== undefined)
-    exchange?.fail(failure)
+    exchange?.fail(wasDropped ? { ...failure, isWorthRetry: true } : failure)
   }
 
   #setTimer(ms: number): void {

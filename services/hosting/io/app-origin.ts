@@ -77,7 +77,8 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
         continue
       }
       options.onRequests(name, machine.peer, 1)
-      return outcome
+      const isBroken = 'failure' in outcome && outcome.failure === 'broken'
+      return isBroken && machines.length > 1 ? { ...outcome, isWorthRetry: true } : outcome
     }
     return undefined
   }
