@@ -7,7 +7,7 @@ import { type Field, fieldValue } from '../semantics/message.ts'
 import type { ByteRange } from '../semantics/parse-range.ts'
 import { freshnessOf, type Heuristic } from './response-age.ts'
 import { withDate } from './revalidation.ts'
-import { storable } from './storable.ts'
+import { hasStatedLifetime, storable } from './storable.ts'
 
 interface PartialExchange {
   readonly request: { readonly method: string; readonly fields: readonly Field[] }
@@ -20,16 +20,17 @@ interface PartialExchange {
   readonly times: { readonly requestedAt: number; readonly receivedAt: number }
 }
 
-/** Size of the complete resource in bytes; undefined if unknown or if the complete response would not be cacheable. */
-export function wholeBytesOf(
+/** Describes the complete resource. Returns undefined if its size is unknown, or if it would not be cacheable. */
+export function wholeOf(
   { request, response, times }: PartialExchange,
   { heuristic, sharesCookies }: { readonly heuristic: Heuristic; readonly sharesCookies: boolean },
-): number | undefined {
+): { readonly bytes: number; readonly hasLifetime: boolean } | undefined {
   const total = totalBytesOf(response)
   if (total === undefined) return undefined
   const whole = { status: 200, fields: withDate(response.fields, times.receivedAt) }
   const freshness = freshnessOf(whole, times, heuristic)
-  return storable({ request, response: whole, freshness, sharesCookies }) ? total : undefined
+  if (!storable({ request, response: whole, freshness, sharesCookies })) return undefined
+  return { bytes: total, hasLifetime: hasStatedLifetime(freshness) }
 }
 
 function totalBytesOf({ status, fields, sizeBytes }: PartialExchange['response']): number | undefined {

@@ -8,6 +8,7 @@
 
 import { within } from '../../base/concurrency/within.ts'
 import type { Share } from '../../base/limits/fair-share.ts'
+import { standInAddress } from '../../base/pages/own-requests.ts'
 import { passesOf } from '../proxy/origin-messages.ts'
 import { isInBacklog } from '../proxy/origin-slots.ts'
 import type { SlotScope } from '../proxy/slot-queue.ts'
@@ -101,7 +102,9 @@ export class RequestCoalescer {
 
   /** `seen` is the stored response that the caller could not use. Rejects with the reason of the request's signal. */
   fetch(key: string, request: IngressRequest, fetchOrigin: FetchFromOrigin, seen?: Stored): Promise<Outcome> {
-    if (seen === undefined || !this.fallback.replacesDelay(seen, request))
+    // The copy of the public page must not replace a slow one that is known to be personal.
+    const isPersonal = hasCredentials(request.fields) && this.#hints.obstacle(key, request) === 'private'
+    if (seen === undefined || isPersonal || !this.fallback.replacesDelay(seen, request))
       return this.#fetch(key, request, fetchOrigin, seen)
     const stale = this.fallback.atOnce(key, request)
     if (stale === undefined) return this.#fetchOrStale(key, request, fetchOrigin, seen)
@@ -132,7 +135,7 @@ export class RequestCoalescer {
     cancellation.unwatch(watcher)
     if (!isForwarded) canceller.cancel(new Error('A stale response was served.'))
     outcome.then(
-      late => this.#dropUnread(key, late),
+      dropUnread,
       error => error === (canceller.reason ?? cancellation.reason) || this.#options.onBug(error),
     )
     return standIn(stale)
@@ -197,7 +200,10 @@ export class RequestCoalescer {
     }
   }
 
-  /** Replaces `seen` in the background, unless another request does or did. Resolves when the body has arrived. */
+  /**
+   * Replaces `seen` in the background, unless another request does or did. No visitor waits, so the origin gets no
+   * visitor's address. Resolves when the body has arrived.
+   */
   async refresh(
     key: string,
     request: IngressRequest,
@@ -209,22 +215,16 @@ export class RequestCoalescer {
     if (flight instanceof JoinedFlight) return flight.leave()
     if (this.#newerThan(seen, key, request) !== undefined) return flight.end()
     const isShared = !this.isUnshared(key, request)
-    const outcome = await this.#run(flight, request, fetchOrigin, new Canceller(), isShared)
+    const asEdge: FetchFromOrigin = (changes, ...rest) =>
+      fetchOrigin({ ...changes, client: standInAddress }, ...rest)
+    const outcome = await this.#run(flight, request, asEdge, new Canceller(), isShared)
     const isUseful =
       outcome.kind === 'stored' &&
       (await outcome.kept) !== false &&
       this.#suitsWaiter(outcome.stored, request)
     // The next range request must not try again.
-    if (!isUseful) this.#hints.note(key, request, 'paused')
-    this.#dropUnread(key, outcome)
-  }
-
-  /** Ends a fetch in the background. */
-  #dropUnread(key: string, outcome: Outcome): void {
-    if (outcome.kind === 'stored') return
-    discard(outcome.response.body)
-    // The resource is no longer cacheable.
-    if (outcome.response.status < 500 && outcome.sharing !== undefined) this.#options.store.invalidate(key)
+    if (!isUseful && !this.isUnshared(key, request)) this.#hints.note(key, request, 'paused')
+    dropUnread(outcome)
   }
 
   /**
@@ -414,12 +414,12 @@ export class RequestCoalescer {
     response: IngressResponse,
     requestedAt: number,
   ): Outcome {
-    const { heuristic, sharesCookies, meter, store, now } = this.#options
+    const { heuristic, sharesCookies, store, now } = this.#options
     const receivedAt = now()
     const { status } = response
     const fields = withDate(response.fields, receivedAt)
     const times = { requestedAt, receivedAt }
-    if (old !== undefined && !isError(status)) this.fallback.originAnswered()
+    if (old !== undefined && !isError(status)) this.fallback.originAnswered(flight.key)
     if (status === 304 && old !== undefined) {
       discard(response.body)
       const cookies = sharesCookies ? [] : fields.filter(isCookie)
@@ -428,14 +428,11 @@ export class RequestCoalescer {
       const freshness = freshnessOf(stored, times, heuristic)
       const renewed = { ...stored, freshness }
       if (storable({ request, response: stored, freshness, sharesCookies })) flight.renew(renewed)
-      else store.invalidate(flight.key)
       return { kind: 'stored', stored: renewed, status, cookies }
     }
-    // The stale response may have been purged while the origin was failing.
-    const stale = old && isError(status) ? store.find(flight.key, request.fields) : undefined
-    if (stale !== undefined && this.fallback.replacesError(stale, request)) {
+    const stale = old && isError(status) ? this.fallback.insteadOfError(flight.key, request) : undefined
+    if (stale !== undefined) {
       discard(response.body)
-      meter.count('cache.staleOnError')
       return standIn(stale, status)
     }
     // This is an error page of the edge.
@@ -456,6 +453,7 @@ export class RequestCoalescer {
     const variant = variantOf(names, request.fields)
     const head = { status, fields, freshness, names, variant, publicTarget: request.proxied?.publicTarget }
     const arriving = storeArriving(this.#options, flight, response, head)
+    if (arriving === 'too long' && old !== undefined) store.invalidate(flight.key)
     if (typeof arriving === 'string')
       return { kind: 'passed', response, sharing: arriving === 'no memory' ? undefined : 'paused' }
     return { kind: 'stored', ...arriving, status, cookies: [] }
@@ -468,6 +466,10 @@ const standIn = (stored: Stored, status = 504): StoredOutcome => ({
   status,
   cookies: [],
 })
+
+function dropUnread(outcome: Outcome): void {
+  if (outcome.kind === 'passed') discard(outcome.response.body)
+}
 
 /** RFC 5861 §4 */
 export function isError(status: number): boolean {

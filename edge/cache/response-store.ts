@@ -14,7 +14,7 @@ import {
   type StoreParts,
 } from './store/flights.ts'
 import { entry, state, variable } from './store/layout.ts'
-import { matches, type Stored } from './stored-response.ts'
+import { type Head, matches, type Stored } from './stored-response.ts'
 
 /** No URL has a line break. */
 const sliceMark = '\n#'
@@ -56,6 +56,31 @@ export class Store {
   /** Whether any variant is stored. */
   has(key: string): boolean {
     return this.#variants(key).length > 0
+  }
+
+  /** Returns the heads of all variants and slices, also of those whose body is still arriving. */
+  copiesOf(key: string): Head[] {
+    const { entries, heads } = this.#parts
+    const { table } = entries
+    const { url } = this.#addressOf(key)
+    return table.transact(() => {
+      const copies = []
+      for (let row = table.first(url); row !== noRow; row = table.next(row))
+        if (table.get(row + entry.site) === this.#site && table.get(row + entry.headBytes) > 0)
+          copies.push(heads.at(row))
+      return copies
+    })
+  }
+
+  /** Whether the previous run may have left a response that is not loaded yet. */
+  hasUnloadedRecords(key: string): boolean {
+    const { saved } = this.#parts
+    return saved.isRestoring && saved.isPending(this.#addressOf(key).url)
+  }
+
+  /** Resolves when no response that has left the cache can come back from the disk. */
+  flush(): Promise<void> {
+    return this.#parts.saved.flush()
   }
 
   hasSlices(): boolean {

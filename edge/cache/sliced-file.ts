@@ -156,7 +156,7 @@ export class SlicedFile {
       const { status, fields } = outcome.kind === 'stored' ? outcome.stored : outcome.response
       if (status !== 200 || versionOf(fields) !== version) {
         if (outcome.kind === 'passed') discard(outcome.response.body)
-        if (status < 500) store.invalidate(this.#key)
+        if (status === 200) store.invalidate(this.#key)
         throw new Fault('net/unreachable', 'The origin failed, or its file changed during the response.')
       }
       yield* outcome.kind === 'stored'
@@ -175,7 +175,7 @@ export class SlicedFile {
   }
 
   #fetchSlice(index: number): FetchFromOrigin {
-    const { sliceBytes } = this.#cache
+    const { sliceBytes, store } = this.#cache
     const wanted = { start: index * sliceBytes, end: (index + 1) * sliceBytes }
     return async (changes, isShared) => {
       const fields: Field[] = [...changes.fields!, ['Range', formatRange([wanted])]]
@@ -188,6 +188,8 @@ export class SlicedFile {
         if (response.sizeBytes === sizeBytes) return { ...response, status: 200 }
         return { ...response, status: 200, sizeBytes, body: exactly(chunksOf(body), sizeBytes) }
       }
+      // The file has changed, because it had this range.
+      if (status < 300 || status === 416) store.invalidate(this.#key)
       // Any other response would be stored as if it were the slice.
       discard(body)
       return emptyResponse(409, [['Cache-Control', 'no-store']])

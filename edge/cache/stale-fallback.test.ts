@@ -38,7 +38,7 @@ async function hangingOrigin(
 }
 
 test('visitors of a hanging origin get the stale copy, and the one fetch goes on', async () => {
-  const { get, send, addThread, pending, version, textAfter, bugs } = await hangingOrigin()
+  const { get, send, addThread, pending, version, textAfter, pass, bugs } = await hangingOrigin()
   const leaving = new AbortController()
   const first = send('/a', { signal: leaving.signal }).then(readResponse)
   const joined = addThread().get('/a', ['Cache-Control', 'max-age=0'])
@@ -46,10 +46,11 @@ test('visitors of a hanging origin get the stale copy, and the one fetch goes on
   assert.deepEqual([await textAfter(100, first), await textAfter(0, joined)], ['old', 'old'])
   leaving.abort()
   assert.deepEqual([await textAfter(0, get('/a')), pending.length], ['old', 1])
-  assert.deepEqual([await textAfter(0, get('/b')), pending.length], ['old', 2])
+  assert.deepEqual([await textAfter(0, get('/b')), pending.length], ['waits', 2], 'only /a is slow')
   pending[0]!(version('new'))
   await eventually('the copy is refreshed', async () => (await get('/a')).text === 'new')
-  assert.equal(await textAfter(0, get('/b')), 'waits', 'the origin is back')
+  pass(70_000)
+  assert.equal(await textAfter(0, get('/a')), 'waits', 'the page is quick again')
   assert.deepEqual(bugs, [])
 })
 
@@ -87,7 +88,25 @@ test('a copy that is purged while a range is forwarded does not replace its erro
   await eventually('the range is forwarded', () => pending.length === 1)
   state.storeOf('shop').purge('all')
   pending[0]!({ ...respond('failed'), status: 503 })
-  assert.equal(await textAfter(0, visit), 'waits')
+  assert.deepEqual([await textAfter(0, visit), pending.length], ['failed', 1])
+})
+
+test('the copy replaces the error for a range without a second request', async () => {
+  const options = { bodyBytesMax: fileBytesMin, bytesMax: 32 * fileBytesMin }
+  const { get, pending, textAfter } = await hangingOrigin('max-age=60', options, fileBytesMin)
+  const visit = get('/a', ['Range', 'bytes=1-2'])
+  await eventually('the range is forwarded', () => pending.length === 1)
+  pending[0]!({ ...respond('failed'), status: 503 })
+  assert.deepEqual([await textAfter(0, visit), pending.length], ['ld', 1])
+})
+
+test('a late private page of a signed-in visitor ends the use of the copy only for such visitors', async () => {
+  const { get, pending, textAfter } = await hangingOrigin()
+  assert.equal(await textAfter(1500, get('/a', ['Cookie', 'session=1'])), 'old')
+  pending[0]!(respond('yours', ['Cache-Control', 'private']))
+  await nextTurn()
+  assert.equal(await textAfter(2000, get('/a', ['Cookie', 'session=1'])), 'waits')
+  assert.equal(await textAfter(1500, get('/a')), 'old')
 })
 
 test('while the origin fails its health check, nobody waits', async () => {

@@ -1,7 +1,7 @@
 // Serves a stale response while the origin hangs or is unhealthy, like Varnish's grace.
 //
-// A visitor waits briefly for the origin. After one such wait has timed out, or while the origin fails its health
-// check, nobody waits: stale responses are served at once, and refreshed in the background.
+// A visitor waits briefly for the origin. After such a wait for the same URL has timed out, or while the origin fails
+// its health check, nobody waits: the stale response is served at once, and refreshed in the background.
 
 import { within } from '../../base/concurrency/within.ts'
 import type { Clock } from '../../base/io/clock.ts'
@@ -27,9 +27,8 @@ export interface FallbackOptions {
 
 /** A visitor should have a response within 2 s, including the time to connect. */
 const patienceMs = 1500
-/** An origin counts as hanging for this long, unless it answers a revalidation earlier. */
+/** A URL counts as hanging for this long, unless the origin answers its revalidation earlier. */
 const hangingMs = 60_000
-const hangingNote = 'hanging'
 
 export class StaleFallback {
   readonly #options: FallbackOptions
@@ -47,10 +46,10 @@ export class StaleFallback {
     return mayReplaceDelay(head.freshness, request.fields) && this.replacesError(head, request)
   }
 
-  /** Returns the stale response at once, if the origin is known to hang or fail. */
+  /** Returns the stale response at once, if the URL is known to hang, or the origin to fail. */
   atOnce(key: string, request: IngressRequest): Stored | undefined {
     const { hints, now, isUnhealthy } = this.#options
-    return hints.get(hangingNote) > now() || isUnhealthy?.() ? this.#find(key, request) : undefined
+    return hints.get(this.#noteName(key)) > now() || isUnhealthy?.() ? this.#find(key, request) : undefined
   }
 
   /** Returns the stale response if `pending` takes too long, and undefined as soon as that settles. */
@@ -66,12 +65,25 @@ export class StaleFallback {
     )
     if (await within(this.#options, patienceMs, settled)) return undefined
     const stored = this.#find(key, request)
-    if (stored !== undefined) hints.set(hangingNote, now() + hangingMs)
+    if (stored !== undefined) hints.set(this.#noteName(key), now() + hangingMs)
     return stored
   }
 
-  originAnswered(): void {
-    this.#options.hints.set(hangingNote, 0)
+  /** Returns the stale response if it may replace an error. It may have been purged while the origin was failing. */
+  insteadOfError(key: string, request: IngressRequest): Stored | undefined {
+    const { store, meter } = this.#options
+    const stored = store.find(key, request.fields)
+    if (stored === undefined || !this.replacesError(stored, request)) return undefined
+    meter.count('cache.staleOnError')
+    return stored
+  }
+
+  originAnswered(key: string): void {
+    this.#options.hints.set(this.#noteName(key), 0)
+  }
+
+  #noteName(key: string): string {
+    return `hanging ${this.#options.store.hashOf(key)}`
   }
 
   /** Looks the response up again, because the one that the caller has seen may have been purged since. */

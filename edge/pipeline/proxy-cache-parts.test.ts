@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { FairShare } from '../../base/limits/fair-share.ts'
+import { standInAddress } from '../../base/pages/own-requests.ts'
 import { type Answer, bytes, createTestCache, respond } from '../cache/testing-cache.ts'
 import { type Field, fieldValue } from '../semantics/message.ts'
 
@@ -38,6 +39,18 @@ describe('range requests without a stored response', () => {
     const whole = forwarded.filter(({ fields }) => fieldValue(fields, 'range') === undefined)
     assert.deepEqual([forwarded.length, whole.length, counts()['cache.stored']], [3, 1, 1])
     assert.equal(fieldValue(whole[0]!.fields, 'if-range'), undefined)
+  })
+
+  test('do not fetch a file without a lifetime before a second visitor has got it', async () => {
+    const { send, forwarded } = createTestCache(digits(['ETag', '"1"']))
+    for (const client of ['192.0.2.1', '192.0.2.1', '192.0.2.2']) {
+      await send('/', { client, fields: [['Range', 'bytes=2-3']] })
+      await turns()
+    }
+    assert.deepEqual(
+      forwarded.map(({ client }) => client),
+      ['192.0.2.1', '192.0.2.1', '192.0.2.2', standInAddress],
+    )
   })
 
   test('fetch it also from an origin that ignores ranges', async () => {

@@ -5,9 +5,10 @@
 // conditions of the cache instead of the client's.
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
+import { controlOf } from '../cache/cdn-cache-control.ts'
 import { useOf, wantsOnlyCached } from '../cache/fresh-or-stale.ts'
 import { invalidated, isSafe } from '../cache/invalidation.ts'
-import { wholeBytesOf } from '../cache/partial-responses.ts'
+import { wholeOf } from '../cache/partial-responses.ts'
 import {
   type CoalescerOptions,
   type FetchFromOrigin,
@@ -24,12 +25,14 @@ import {
 } from '../cache/response-from-cache.ts'
 import { requiresOrigin, sameRepresentation, updatedFields, withDate } from '../cache/revalidation.ts'
 import { type SliceCache, SlicedFile } from '../cache/sliced-file.ts'
-import { isCookie } from '../cache/storable.ts'
+import { forbidsStoring, isCookie } from '../cache/storable.ts'
 import { fileBytesMin } from '../cache/store/body-files.ts'
 import { BodyGoneFault } from '../cache/store/stored-body.ts'
 import type { Readable, Stored } from '../cache/stored-response.ts'
+import { type PageKeys, WithdrawnPages } from '../cache/withdrawn-pages.ts'
 import { errorPage } from '../error-page.ts'
 import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-messages.ts'
+import { clientOf } from '../proxy/site-slots.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard, noBody } from '../semantics/body.ts'
 import { Canceller, cancellationOf } from '../semantics/cancellation.ts'
@@ -53,18 +56,22 @@ type Next = (context: RequestContext) => Answer
 const restoreMs = { beforeOrigin: 250, besideOrigin: 5000 }
 
 export function proxyCache(options: CacheOptions): IngressStep {
-  const cache = { ...options, coalescer: new RequestCoalescer(options) }
+  const cache = {
+    ...options,
+    coalescer: new RequestCoalescer(options),
+    withdrawn: new WithdrawnPages(options),
+  }
   return (context, next) => new CacheRequest(cache, context, next).answer()
 }
 
-type Cache = CacheOptions & SliceCache
+type Cache = CacheOptions & SliceCache & { readonly withdrawn: WithdrawnPages }
 
 /** One request on its way through the cache. */
 class CacheRequest {
   readonly #cache: Cache
   readonly #context: RequestContext
   readonly #request: IngressRequest
-  readonly #next: Next
+  readonly #nextStep: Next
   readonly #address: CacheAddress
   readonly #key: string
 
@@ -72,7 +79,7 @@ class CacheRequest {
     this.#cache = cache
     this.#context = context
     this.#request = context.request
-    this.#next = next
+    this.#nextStep = next
     this.#address = addressOf(context, cache.origin)
     this.#key = `${this.#address.origins} ${this.#address.path}`
   }
@@ -83,8 +90,8 @@ class CacheRequest {
     // The body of such a GET may change the response but is not part of the key. Requests in a loop are not cached
     // either.
     const odd = hasField(fields, 'upgrade') || announcesContent(this.#request) === true
-    if (odd || proxied?.bypassesCache || loops(fields, this.#cache.name) || requiresOrigin(fields))
-      return this.#bypass('bypass')
+    if (odd || loops(fields, this.#cache.name)) return this.#bypass('bypass', this.#nextStep)
+    if (proxied?.bypassesCache || requiresOrigin(fields)) return this.#bypass('bypass')
     const restored = this.#cache.store.whenRestored(this.#key, restoreMs.beforeOrigin)
     return restored === undefined ? this.#read() : restored.then(() => this.#readWhileRestoring())
   }
@@ -107,10 +114,29 @@ class CacheRequest {
     return this.#read()
   }
 
+  /** Forwards a GET or HEAD, whose response may end the stored copies. */
+  #forward(context: RequestContext): Answer {
+    const { store, withdrawn } = this.#cache
+    const { otherOrigins, path } = this.#address
+    const keys: PageKeys = [this.#key, `${otherOrigins} ${path}`]
+    const before = withdrawn.withdrawnAt(this.#key)
+    // The shield may not know of the withdrawal, and would hand back its own copy.
+    const avoidsShield = before > 0 && store.copiesOf(this.#key).length === 0
+    return andThen(
+      this.#nextStep(avoidsShield ? { ...context, isShared: false } : context),
+      response =>
+        withdrawn.examine(keys, context.request, response, before)?.then(() => response) ?? response,
+    )
+  }
+
+  get #next(): Next {
+    return context => this.#forward(context)
+  }
+
   get #fetchOrigin(): FetchFromOrigin {
     return (changes, isShared = false, cancellation) => {
       const request = withChanges(this.#request, changes, cancellation)
-      return Promise.resolve(this.#next({ ...this.#context, request, isShared }))
+      return Promise.resolve(this.#forward({ ...this.#context, request, isShared }))
     }
   }
 
@@ -151,7 +177,7 @@ class CacheRequest {
     // The request is forwarded unchanged: it has no condition, and no body unless HTTP/2 hides one.
     const evaluate = coalescer.beginAlone(this.#key, this.#request)
     const answer =
-      this.#request.body === noBody ? this.#next(this.#context) : this.#fetchOrigin({ body: noBody })
+      this.#request.body === noBody ? this.#forward(this.#context) : this.#fetchOrigin({ body: noBody })
     return andThen(answer, response => this.#fromOutcome(evaluate(response), fwd))
   }
 
@@ -171,18 +197,33 @@ class CacheRequest {
     const requestedAt = now()
     const isShared = !coalescer.isUnshared(this.#key, request)
     const response = await this.#unlessLate(stale, context =>
-      this.#bypass('partial', { ...context, isShared }),
+      this.#bypass('partial', () => this.#forward({ ...context, isShared })),
     )
-    if (response === undefined || (stale !== undefined && isError(response.status))) {
-      discard(response?.body)
-      return this.#fetchWhole(stale)
+    if (response === undefined) return this.#fetchWhole(stale)
+    const standIn = isError(response.status)
+      ? coalescer.fallback.insteadOfError(this.#key, request)
+      : undefined
+    if (standIn !== undefined) {
+      discard(response.body)
+      return this.#fromStored(standIn, { fwd: 'stale', fwdStatus: response.status, stored: true })
     }
-    const bytes = wholeBytesOf({ request, response, times: { requestedAt, receivedAt: now() } }, this.#cache)
-    if (bytes === undefined) return response
+    const whole = wholeOf({ request, response, times: { requestedAt, receivedAt: now() } }, this.#cache)
+    if (whole === undefined || !(whole.hasLifetime || this.#isReusable())) return response
     const continued = this.#slices().continue(response)
     if (continued === undefined)
-      void coalescer.complete(this.#key, request, bytes, this.#fetchOrigin).catch(onBug)
+      void coalescer.complete(this.#key, request, whole.bytes, this.#fetchOrigin).catch(onBug)
     return continued ?? response
+  }
+
+  /** A file without a stated lifetime may be a one-time download, until it is stored or a second visitor gets it. */
+  #isReusable(): boolean {
+    const { store, hints } = this.#cache
+    if (store.copiesOf(this.#key).length > 0) return true
+    const name = `ranges ${store.hashOf(this.#key)}`
+    const visitor = store.hashOf(clientOf(this.#request.client))
+    const first = hints.get(name)
+    if (first === 0) hints.set(name, visitor)
+    return first !== 0 && first !== visitor
   }
 
   #slices(): SlicedFile {
@@ -215,6 +256,7 @@ class CacheRequest {
     if (
       stored?.status === 200 &&
       status === 200 &&
+      !forbidsStoring(controlOf(fields)) &&
       store.find(this.#key, request.fields)?.version === stored.version
     ) {
       if (sameRepresentation(stored.fields, stored.body.sizeBytes, fields, sizeBytes)) {
@@ -252,17 +294,17 @@ class CacheRequest {
   }
 
   async #otherMethod(): Promise<IngressResponse> {
-    const { origins, path } = this.#address
-    const response = await this.#bypass('method')
+    const { origins, otherOrigins, path } = this.#address
+    const response = await this.#bypass('method', this.#nextStep)
     if (isSafe(this.#request.method)) return response
     for (const gone of invalidated(origins.split(' '), path, response))
-      this.#cache.store.invalidate(`${origins} ${gone}`)
+      for (const one of [origins, otherOrigins]) this.#cache.store.invalidate(`${one} ${gone}`)
     return response
   }
 
-  #bypass(fwd: Fwd, context = this.#context): Answer {
+  #bypass(fwd: Fwd, forward = this.#next): Answer {
     this.#cache.meter.count('cache.bypassed')
-    return andThen(this.#next(context), response => this.#withStatus(response, fwd))
+    return andThen(forward(this.#context), response => this.#withStatus(response, fwd))
   }
 
   #fromStored(stored: Readable, how: CacheOutcome): Answer {
@@ -287,6 +329,8 @@ type Fwd = Extract<CacheOutcome, { fwd: string }>['fwd']
 interface CacheAddress {
   /** The origin as the client named it and as the edge names it, and the alias of the path, separated by spaces. */
   readonly origins: string
+  /** The same for the other of HTTP and HTTPS, at its usual port. */
+  readonly otherOrigins: string
   readonly path: string
 }
 
@@ -300,7 +344,8 @@ function addressOf(context: RequestContext, origin: Pick<Origin, 'name'>): Cache
   const usual = port === undefined || port === (context.request.secure ? 443 : 80)
   const alias = context.request.proxied?.alias ?? ''
   const origins = `${scheme}://${host}${usual ? '' : `:${port}`} ${origin.name} ${alias}`
-  return { origins, path: pathOf(context.request.target) ?? '*' }
+  const otherOrigins = `${context.request.secure ? 'http' : 'https'}://${host} ${origin.name} ${alias}`
+  return { origins, otherOrigins, path: pathOf(context.request.target) ?? '*' }
 }
 
 function isConditional(request: IngressRequest): boolean {

@@ -58,6 +58,16 @@ export class SavedIndex {
     return this.#until(url, () => !this.#isExpected(url), limitMs)
   }
 
+  /** Whether the URL may have a record that is not loaded yet. */
+  isPending(url: number): boolean {
+    const table = this.#table
+    return table.transact(() => {
+      for (let row = table.first(url); row !== noRow; row = table.next(row))
+        if (table.get(row + record.isPending) === 1) return true
+      return this.phase === 'listing'
+    })
+  }
+
   /** Resolves when no response that has left the cache by now can come back from the disk. */
   async flush(): Promise<void> {
     const table = this.#table
@@ -127,11 +137,8 @@ export class SavedIndex {
     return table.transact(() => {
       if (!this.isRestoring || this.verdict === 'refused') return false
       const isPatient = this.#clock.now() < table.get(variable.patientUntil)
-      if (this.phase === 'listing') return isPatient
-      if (this.verdict === 'open' && !isPatient) return false
-      for (let row = table.first(url); row !== noRow; row = table.next(row))
-        if (table.get(row + record.isPending) === 1) return true
-      return false
+      if (!isPatient && (this.phase === 'listing' || this.verdict === 'open')) return false
+      return this.isPending(url)
     })
   }
 

@@ -8,7 +8,14 @@ import { eventually } from '../../../base/io/eventually.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { purgeMatcher } from '../../cache/purge.ts'
-import { type Answer, bytes, clientOf, readResponse, testOptions } from '../../cache/testing-cache.ts'
+import {
+  type Answer,
+  bytes,
+  clientOf,
+  readResponse,
+  respond,
+  testOptions,
+} from '../../cache/testing-cache.ts'
 import { proxyCache } from '../../pipeline/proxy-cache.ts'
 import { allocateOriginMemory, OriginState } from '../../proxy/origin-state.ts'
 import { fieldValue } from '../../semantics/message.ts'
@@ -163,6 +170,17 @@ test('a record that is not loaded yet is removed by an unsafe request, a purge, 
       assert.deepEqual(edge.records(), [])
     }
     await fill(data, '/a', '/b', '/c')
+  }
+})
+
+test('the record of a page is gone before a visitor gets its 404, loaded or not', async t => {
+  for (const verdict of ['trusted', 'open']) {
+    const data = dataFolder(t)
+    await fill(data, '/a', '/b')
+    await using edge = await start(data, () => ({ ...respond('gone'), status: 404 }), { verdict })
+    if (verdict === 'trusted') await edge.untilRestored()
+    assert.equal((await edge.get('/a', ['If-Match', '"1"'])).status, 404)
+    assert.equal(edge.records().length, 1, verdict)
   }
 })
 

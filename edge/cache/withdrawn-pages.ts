@@ -1,0 +1,114 @@
+// Ends the stored copies of a page that the origin has removed, moved, forbidden or made private (RFC 9111 §4.3.3).
+// Every response to GET and HEAD is examined, also if the cache does not store it.
+//
+// 404 and 410 speak for all visitors. Other answers may be meant for one visitor, who must not be able to keep a page
+// out of the cache.
+
+import { within } from '../../base/concurrency/within.ts'
+import { fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
+import { controlOf } from './cdn-cache-control.ts'
+import { variantOf } from './match-vary.ts'
+import { freshForMs, freshnessOf, type Heuristic } from './response-age.ts'
+import { withDate } from './revalidation.ts'
+import type { FallbackOptions } from './stale-fallback.ts'
+import { forbidsStoring, hasCredentials, storable } from './storable.ts'
+import { type Head, matches, variantNames } from './stored-response.ts'
+
+interface Options extends Pick<FallbackOptions, 'store' | 'hints' | 'now' | 'after'> {
+  readonly heuristic: Heuristic
+  readonly sharesCookies: boolean
+}
+
+/** The keys of one page: for the scheme of the request, and for the other one. */
+export type PageKeys = readonly [own: string, otherScheme: string]
+
+const isRemoval = (status: number): boolean => status === 404 || status === 410
+const isRedirect = (status: number): boolean => status > 300 && status <= 308 && status !== 304
+const isRefusal = (status: number): boolean =>
+  status === 401 || status === 403 || status === 451 || isRedirect(status)
+const isSuccess = (status: number): boolean => (status >= 200 && status < 300) || status === 304
+
+/** Answers other than 404 and 410 end a fresh copy at most once in this time. */
+const repeatMs = 60_000
+/** Longest wait of a response for the deletion of saved records. */
+const flushMs = 1000
+
+export class WithdrawnPages {
+  readonly #options: Options
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** Returns when the page was last withdrawn, or 0. */
+  withdrawnAt(key: string): number {
+    return this.#options.hints.get(this.#noteName(key))
+  }
+
+  /**
+   * Call it before the response is stored. `before` is the result of `withdrawnAt` when the request was sent. Returns a
+   * promise if a copy has ended, which resolves when a crash can no longer bring it back.
+   */
+  examine(
+    [key, otherKey]: PageKeys,
+    request: IngressRequest,
+    response: IngressResponse,
+    before: number,
+  ): Promise<void> | undefined {
+    const { store } = this.#options
+    const { status, fields } = response
+    if (!isSuccess(status) && !isRefusal(status) && !isRemoval(status)) return undefined
+    // This response was overtaken by the one that withdrew the page.
+    if (isSuccess(status) && this.withdrawnAt(key) > before) store.invalidate(key)
+    const isToHttps =
+      !request.secure && isRedirect(status) && /^https:/i.test(fieldValue(fields, 'location') ?? '')
+    const ended = (isToHttps ? [key] : [key, otherKey]).filter(one => this.#withdraw(one, request, response))
+    return ended.length > 0 ? within(this.#options, flushMs, store.flush()) : undefined
+  }
+
+  /** Returns whether a copy has ended. */
+  #withdraw(key: string, request: IngressRequest, response: IngressResponse): boolean {
+    const { store, hints, now } = this.#options
+    const { status } = response
+    const isPersonal = hasCredentials(request.fields) || request.proxied?.bypassesCache === true
+    if (isSuccess(status) && isPersonal) return false
+    const copies = store.copiesOf(key)
+    const isSaved = store.hasUnloadedRecords(key)
+    if (isSuccess(status) && ((copies.length === 0 && !isSaved) || !this.#isUnstorable(request, response)))
+      return false
+    const endsFresh = isRemoval(status) || (!isPersonal && now() - this.withdrawnAt(key) >= repeatMs)
+    const isEnded = (copy: Head): boolean => {
+      if (copy.status === status && !isSuccess(status)) return false
+      if (isRemoval(status)) return true
+      if (!endsFresh && freshForMs(copy.freshness, now()) > 0) return false
+      if (request.proxied?.bypassesCache) return false
+      return matches(copy, request.fields) || !(isPersonal || isForOtherVariant(copy, request, response))
+    }
+    const hasEnded = (isSaved && endsFresh) || copies.some(isEnded)
+    if (hasEnded || endsFresh) hints.set(this.#noteName(key), now())
+    if (hasEnded) store.invalidate(key)
+    return hasEnded
+  }
+
+  /** Only a complete response to GET has all fields. What the request forbids says nothing about the page. */
+  #isUnstorable({ method }: IngressRequest, { status, fields }: IngressResponse): boolean {
+    const { now, heuristic, sharesCookies } = this.#options
+    if (method !== 'GET' || status === 206 || status === 304) return forbidsStoring(controlOf(fields))
+    const receivedAt = now()
+    const response = { status, fields: withDate(fields, receivedAt) }
+    const freshness = freshnessOf(response, { requestedAt: receivedAt, receivedAt }, heuristic)
+    return !storable({ request: { method, fields: [] }, response, freshness, sharesCookies })
+  }
+
+  #noteName(key: string): string {
+    return `withdrawn ${this.#options.store.hashOf(key)}`
+  }
+}
+
+/** Whether the response was chosen by a field in which the copy differs, like a redirect by language. */
+function isForOtherVariant(copy: Head, request: IngressRequest, { fields }: IngressResponse): boolean {
+  const values = copy.variant.split('\n')
+  return variantNames(fields, request.fields)
+    .filter(name => name !== 'accept-encoding' && copy.names.includes(name))
+    .some(name => !values.includes(variantOf([name], request.fields)))
+}
