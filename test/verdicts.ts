@@ -238,11 +238,13 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
 
   test('an edge that cannot use the origin of an API leaves that site only, also after a restart', async t => {
     let refused = ''
-    const origin = createServer(({ socket }, response) =>
-      socket.remoteAddress === refused
-        ? socket.destroy()
-        : response.setHeader('Cache-Control', 'no-store').end(),
-    )
+    const ownRequests = new Set<string>()
+    const origin = createServer(({ socket, method, url, headers }, response) => {
+      if (headers['user-agent'] === 'inxt-probe')
+        ownRequests.add(`${method} ${url} for ${headers['x-forwarded-for']}`)
+      if (socket.remoteAddress === refused) socket.destroy()
+      else response.setHeader('Cache-Control', 'no-store').end()
+    })
     await once(origin.listen(0, network.bed.hub), 'listening')
     t.after(() => origin.close().closeAllConnections())
     const rule = `/api/* http://${network.bed.hub}:${(origin.address() as AddressInfo).port}/:splat 200`
@@ -269,6 +271,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     await assertNeverNamed('proxied')
     refused = ''
     t.diagnostic(await untilNamed('proxied', true))
+    assert.deepEqual([...ownRequests], ['HEAD / for 192.0.2.1'])
   })
 
   test('an edge without gossip names the others, and fetches new versions over TCP', async t => {

@@ -37,12 +37,20 @@ export function standingsOf(
   verdicts: ReadonlyMap<PeerId, Faults>,
   scoreOf: (edge: PeerId) => number,
   withoutIpv6: ReadonlySet<PeerId> = new Set(),
+  excluded: ReadonlySet<PeerId> = new Set(),
 ): Standings {
   const failingFor = new Map<string, Set<PeerId>>()
   for (const [peer, { sites }] of verdicts)
     for (const label of sites) failingFor.set(label, (failingFor.get(label) ?? new Set<PeerId>()).add(peer))
   const shares = edges.map(edge => [edge, shareOf(scoreOf(edge))] as const)
-  return { failingFor, withoutIpv6, shares: new Map(shares.filter(([, share]) => share < 1)) }
+  const withErrors = new Set([...verdicts].flatMap(([peer, { failing }]) => (failing.length > 0 ? peer : [])))
+  return {
+    failingFor,
+    withErrors,
+    excluded,
+    withoutIpv6,
+    shares: new Map(shares.filter(([, share]) => share < 1)),
+  }
 }
 
 export interface Assessment {

@@ -94,8 +94,11 @@ export function openReputation(
     return { ...report, ...results.published(about, report.wrong, edges, now) }
   }
   const peersNow = (): PeerId[] => network.members().map(({ peer }) => peer)
-  const applyExclusions = (): void => network.exclude('reputation', assessment.excluded())
   const { refresh, ...verdicts } = followVerdicts(network, assessment)
+  const applyExclusions = (): void => {
+    network.exclude('reputation', assessment.excluded())
+    refresh()
+  }
   let recordedPorts = portsIn([])
 
   const update = async (): Promise<void> => {
@@ -115,7 +118,6 @@ export function openReputation(
         'other edges received wrong data from this edge, so DNS does not list it: check disk and memory',
       )
     applyExclusions()
-    refresh()
     recordedPorts = portsIn(received)
     for (const peer of knownPeers()) await reports.update(peer, reportOf(peer, edges, now))
   }
@@ -173,6 +175,7 @@ function followVerdicts(network: Network, assessment: Assessment) {
       verdicts,
       scoreOf,
       withoutIpv6,
+      assessment.excluded(),
     )
     if (!isDeepStrictEqual(next, standings)) standings = next
   }

@@ -10,7 +10,7 @@ import type { LiveEdge } from '../live-edges.ts'
 import { type ClientLocation, type Distances, expectedMs } from './client-locations.ts'
 import type { ClientMap } from './open-client-map.ts'
 import { createAdmittedRanker } from './rank-admitted-edges.ts'
-import { type ClientKey, EdgeRanker, type EdgeRanking, unplaced } from './rank-edges.ts'
+import { type ClientKey, EdgeRanker, type EdgeRanking, fallbackCount, unplaced } from './rank-edges.ts'
 
 export interface EdgeChooser {
   /** Returns the best `countMax` edges. With `hasIpv6`, only edges with an IPv6 address count. */
@@ -93,7 +93,10 @@ export function createEdgeChooser(options: ChooserOptions): EdgeChooser {
       if (isMapped || plan.sharesOf(key) !== undefined) {
         const { source, pick } = ranker.choose(line, key, hasIpv6)
         const assigned = pick(turn, countMax).filter(edge => edges.includes(edge))
-        if ((source === 'map' || source === 'plan') && assigned.length > 0) return counted(key, assigned)
+        // The plan knows no verdicts on sites, so it may lose one of its two edges here.
+        const neededCount = source === 'map' ? 1 : Math.min(countMax, fallbackCount)
+        if ((source === 'map' || source === 'plan') && assigned.length >= neededCount)
+          return counted(key, assigned)
       }
       return counted(key, admitted(edges, key, hasIpv6).pick(turn, countMax))
     },

@@ -9,16 +9,31 @@ import { NamedEdges } from './named-edges.ts'
 import { policyFilter } from './policy-filter.ts'
 import { regionCount } from './rank-edges.ts'
 
-const edges = [...'abc'].map(peer => ({ peer, address: peer, ipv6: peer === 'a' ? '::1' : '' }) as LiveEdge)
+const edgesOf = (peers: string) =>
+  [...peers].map(peer => ({ peer, address: peer, ipv6: peer === 'a' ? '::1' : '' }) as LiveEdge)
+const three = edgesOf('abc')
 const countries = new Map(Object.entries({ a: 'DE', b: 'US', c: 'US' }))
 const letters = (some: readonly LiveEdge[]): string => some.map(({ peer }) => peer).join('')
 
 /** Lists of edges, one letter per edge (except `policy`). */
 type Situation = Partial<
-  Record<'broken' | 'stale' | 'slow' | 'unpaid' | 'denied' | 'signed' | 'policy' | 'preferred', string>
+  Record<
+    | 'broken'
+    | 'erring'
+    | 'lying'
+    | 'stale'
+    | 'slow'
+    | 'unpaid'
+    | 'denied'
+    | 'signed'
+    | 'policy'
+    | 'preferred',
+    string
+  >
 >
 
-function open({ broken, stale, slow, unpaid, denied, policy, preferred }: Situation): NamedEdges {
+function open(situation: Situation, edges = three): NamedEdges {
+  const { broken, erring, lying, stale, slow, unpaid, denied, policy, preferred } = situation
   const sites = (text: string | undefined, peer: string): string[] => (text?.includes(peer) ? ['shop'] : [])
   const withdrawals = new Withdrawals()
   const healthy = { hasWrongClock: false, hasFullDisk: false, deniedRoots: [] }
@@ -31,11 +46,17 @@ function open({ broken, stale, slow, unpaid, denied, policy, preferred }: Situat
   const verdicts = new Map(
     edges.map(({ peer }) => [
       peer,
-      { ...noFaults, sites: sites(stale, peer), isSlow: slow?.includes(peer) === true },
+      {
+        ...noFaults,
+        failing: erring?.includes(peer) ? (['HTTP'] as const) : [],
+        sites: sites(stale, peer),
+        isSlow: slow?.includes(peer) === true,
+      },
     ]),
   )
-  const standings = standingsOf([...'abc'], verdicts, peer => scoreWith(0.95, verdicts.get(peer)!))
-  const live = edges.filter(({ peer }) => !broken?.includes(peer))
+  const live = edges.filter(({ peer }) => ![broken, erring, lying].some(some => some?.includes(peer)))
+  const scoreOf = (peer: string): number => scoreWith(0.95, verdicts.get(peer)!)
+  const standings = standingsOf([...letters(live)], verdicts, scoreOf, new Set(), new Set(lying))
   const rules = policy === undefined ? undefined : parseEdgePolicy(policy)
   return new NamedEdges({
     liveEdges: () => live,
@@ -84,6 +105,7 @@ test('a slow edge is in a fifth of the answers, unless no better one can replace
   const rows: [Situation, hasIpv6: boolean, share: number][] = [
     [{ slow: 'a' }, false, 0.2],
     [{ slow: 'a' }, true, 1],
+    [{ slow: 'ab' }, false, 1],
     [{ slow: 'abc' }, false, 1],
     [{ slow: 'a', policy: 'allow DE' }, false, 1],
   ]
@@ -94,7 +116,33 @@ test('a slow edge is in a fifth of the answers, unless no better one can replace
   }
 })
 
+test('verdicts leave two addresses, but one edge may always leave, and some are never named', () => {
+  const rows: [all: string, Situation, answers: string[]][] = [
+    ['abcdefgh', { lying: 'cg', broken: 'e', slow: 'abdf' }, ['abdfh']],
+    ['abcdef', { slow: 'abc' }, ['abcdef', 'def']],
+    ['ab', { slow: 'a' }, ['ab']],
+    ['ab', { broken: 'a' }, ['b']],
+    ['ab', { stale: 'a' }, ['b']],
+    ['abcd', { erring: 'a', stale: 'b', broken: 'c' }, ['dc']],
+    ['abc', { erring: 'a', stale: 'b' }, ['cb']],
+    ['abc', { erring: 'ab' }, ['ca']],
+    ['abcd', { lying: 'a', erring: 'bc' }, ['db']],
+    ['abc', { lying: 'ab' }, ['c']],
+    ['abc', { lying: 'a', stale: 'b' }, ['c']],
+    ['abc', { denied: 'a', unpaid: 'b' }, ['c']],
+    ['abc', { stale: 'bc', policy: 'allow DE' }, ['a']],
+    ['abc', { stale: 'bc', policy: 'prefer DE' }, ['a']],
+    ['abc', { stale: 'bc', signed: 'a' }, ['a']],
+  ]
+  for (const [all, situation, expected] of rows) {
+    const named = open(situation, edgesOf(all))
+    const only = situation.signed === undefined ? undefined : new Set(situation.signed)
+    const answers = Array.from({ length: 100 }, () => letters(named.forAnswer('shop', only, false)))
+    assert.deepEqual([...new Set(answers)], expected, JSON.stringify(situation))
+  }
+})
+
 test('a client without a location gets the edges of one region, and at least two', () => {
-  const count = (...rtts: number[]): number => regionCount([edges], peer => rtts['abc'.indexOf(peer)])
+  const count = (...rtts: number[]): number => regionCount([three], peer => rtts['abc'.indexOf(peer)])
   assert.deepEqual([count(0, 9, 100), count(0, 100, 100), count(0, 9, 30), count(0)], [2, 2, 3, 3])
 })

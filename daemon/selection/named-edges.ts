@@ -2,6 +2,9 @@
 //
 // Lists are made once and kept until the network or a verdict changes. While all edges are healthy, a query for a site
 // without rules costs a few look-ups.
+//
+// Verdicts can be wrong about many edges at once, so they leave an answer two addresses
+// (docs/decisions/0067-one-verdict-from-probes.md).
 
 import { LRUCache } from 'lru-cache'
 import { memoize, memoizePair } from '../../base/memoize.ts'
@@ -12,10 +15,16 @@ import type { Network } from '../live-network.ts'
 import type { PolicyFilter } from './policy-filter.ts'
 
 type Edges = readonly LiveEdge[]
+/** Returns the edges of a group that the owner admits. */
+type Admit = (group: Edges) => Edges
 
 export interface Standings {
   /** Edges that fail for a site, by its label. */
   readonly failingFor: ReadonlyMap<string, ReadonlySet<PeerId>>
+  /** Edges that accept connections, and then fail their probes. */
+  readonly withErrors: ReadonlySet<PeerId>
+  /** Edges that have sent wrong data. */
+  readonly excluded: ReadonlySet<PeerId>
   /** Edges whose IPv6 address fails its probes. */
   readonly withoutIpv6: ReadonlySet<PeerId>
   /** Part of its usual answers that an edge gets, in tenths. Only edges with less than 1 are listed. */
@@ -33,9 +42,15 @@ export interface NamedEdgesOptions
   readonly admission: () => PolicyFilter
 }
 
+interface Lists {
+  readonly working: Edges
+  /** `working` itself, unless it needs a spare. */
+  readonly answered: Edges
+}
+
 type Known = {
   readonly policy: EdgePolicy | undefined
-  readonly byAddresses: WeakMap<object, Edges>
+  readonly byAddresses: WeakMap<object, Lists>
 }
 
 const sitesMax = 1000
@@ -61,31 +76,66 @@ export class NamedEdges {
 
   /** Returns `liveEdges()` itself if all of them qualify. `only` has the IPv4 addresses that a zone admits. */
   of(label: string, only?: ReadonlySet<string>): Edges {
-    const { liveEdges, withdrawals, standings, policyOf, preferred } = this.#options
-    const policy = policyOf(label)
-    const isUsual = policy === undefined && !withdrawals.concerns(label) && !standings().failingFor.has(label)
-    if (isUsual && only === undefined && preferred().length === 0) return liveEdges()
-    const sites = this.#sites()
-    const key = isUsual ? '' : label
-    let known = sites.get(key)
-    if (known === undefined || known.policy !== policy)
-      sites.set(key, (known = { policy, byAddresses: new WeakMap() }))
-    let edges = known.byAddresses.get(only ?? anyAddress)
-    if (edges === undefined)
-      known.byAddresses.set(only ?? anyAddress, (edges = this.#find(label, policy, only)))
-    return edges
+    const { liveEdges, preferred } = this.#options
+    const isOpen = this.#isUsual(label) && only === undefined && preferred().length === 0
+    return isOpen ? liveEdges() : this.#listsOf(label, only).working
   }
 
   /** Resolvers shuffle addresses, so an edge gets a smaller share only by being absent from some answers. */
   forAnswer(label: string, only: ReadonlySet<string> | undefined, hasIpv6: boolean): Edges {
-    const edges = hasIpv6 ? this.#workingOverIpv6(this.of(label, only)) : this.of(label, only)
+    const working = this.of(label, only)
+    const mayNeedSpare = working.length === 1 && this.#options.members().length > 2
+    const answered = mayNeedSpare ? this.#listsOf(label, only).answered : working
+    const edges = hasIpv6 ? this.#workingOverIpv6(answered) : answered
     const { shares } = this.#options.standings()
     if (shares.size === 0) return edges
     let lists = this.#thinned().get(edges)
     if (lists === undefined) this.#thinned().set(edges, (lists = thinnedLists(edges, shares)))
     // An irrational step keeps the levels even for clients that see every second answer.
     const list = lists[Math.floor(((this.#answers++ * Math.SQRT2) % 1) * levels)]!
-    return hasIpv6 && list.every(({ ipv6 }) => ipv6 === '') ? edges : list
+    const lacksTwo = hasIpv6 && list.findIndex(isOverIpv6) === list.findLastIndex(isOverIpv6)
+    return lacksTwo ? edges : list
+  }
+
+  #isUsual(label: string): boolean {
+    const { withdrawals, standings, policyOf } = this.#options
+    return policyOf(label) === undefined && !withdrawals.concerns(label) && !standings().failingFor.has(label)
+  }
+
+  #listsOf(label: string, only: ReadonlySet<string> | undefined): Lists {
+    const policy = this.#options.policyOf(label)
+    const sites = this.#sites()
+    const key = this.#isUsual(label) ? '' : label
+    let known = sites.get(key)
+    if (known === undefined || known.policy !== policy)
+      sites.set(key, (known = { policy, byAddresses: new WeakMap() }))
+    let lists = known.byAddresses.get(only ?? anyAddress)
+    if (lists === undefined) {
+      const admit: Admit = group => {
+        const signed = group.filter(({ address }) => only?.has(address) ?? true)
+        return policy === undefined ? signed : this.#options.admission()(policy, signed)
+      }
+      const working = this.#find(label, admit)
+      const answered = working.length === 1 ? this.#withSpare(label, working, admit) : working
+      known.byAddresses.set(only ?? anyAddress, (lists = { working, answered }))
+    }
+    return lists
+  }
+
+  /** Adds the least harmful of the edges that were left out. One alone may always leave, as in Envoy. */
+  #withSpare(label: string, working: Edges, admit: Admit): Edges {
+    const { members, withdrawals, standings } = this.#options
+    const { failingFor, withErrors, excluded } = standings()
+    const mayBeNamed = ({ peer }: LiveEdge): boolean => {
+      const { hasWrongClock, hasOldChain } = withdrawals.of(peer) ?? {}
+      return !(excluded.has(peer) || hasWrongClock || hasOldChain || withdrawals.hasLeft(peer, label))
+    }
+    const leftOut = admit(members().filter(mayBeNamed)).filter(({ peer }) => peer !== working[0]!.peer)
+    if (leftOut.length < 2) return working
+    // After a closed port, a browser tries the next address. After an error, it does not.
+    const harmOf = ({ peer }: LiveEdge): number =>
+      withErrors.has(peer) ? 2 : failingFor.get(label)?.has(peer) ? 1 : 0
+    return [...working, leftOut.sort((a, b) => harmOf(a) - harmOf(b))[0]!]
   }
 
   /** Never removes the last IPv6 address: with two edges, the one with a broken route also reports the other. */
@@ -101,12 +151,8 @@ export class NamedEdges {
   }
 
   /** Takes the first of these groups in which the owner admits an edge, so that a site never loses its last one. */
-  #find(label: string, policy: EdgePolicy | undefined, only: ReadonlySet<string> | undefined): Edges {
-    const { liveEdges, members, registered, withdrawals, standings, admission, preferred } = this.#options
-    const admit = (group: Edges): Edges => {
-      const signed = group.filter(({ address }) => only?.has(address) ?? true)
-      return policy === undefined ? signed : admission()(policy, signed)
-    }
+  #find(label: string, admit: Admit): Edges {
+    const { liveEdges, members, registered, withdrawals, standings, preferred } = this.#options
     // SERVFAIL would take the site down if this edge is its only delegated name server.
     const others = preferred().length > 0 ? admit(preferred()) : []
     if (others.length > 0) return others
@@ -132,13 +178,16 @@ export class NamedEdges {
   }
 }
 
-/** Shares count relative to the best edge of the list, which is therefore in every result. */
+const isOverIpv6 = ({ ipv6 }: LiveEdge): boolean => ipv6 !== ''
+
+/** Shares count relative to the median, so every result has half of the edges, and at least two. */
 function thinnedLists(edges: Edges, shares: Standings['shares']): Edges[] {
   const shareOf = ({ peer }: LiveEdge): number => shares.get(peer) ?? 1
-  const best = Math.max(...edges.map(shareOf))
+  const keptMin = Math.max(2, Math.ceil(edges.length / 2))
+  const median = edges.map(shareOf).sort((a, b) => b - a)[keptMin - 1] ?? 0
   let last = edges
   return Array.from({ length: levels }, (_, level) => {
-    const kept = last.filter(edge => shareOf(edge) / best > level / levels)
+    const kept = last.filter(edge => shareOf(edge) > (median * level) / levels)
     return kept.length === last.length ? last : (last = kept)
   })
 }

@@ -120,6 +120,14 @@ describe('what clients get', () => {
     assert.deepEqual(clients.nearestOf(edges.slice(3), client, 2, true), [], 'none has an IPv6 address')
   })
 
+  test('a verdict removes one of the two edges of a plan: the answer still has two', async () => {
+    const clients = await open()
+    const shares = edges.slice(0, 2).map(({ peer }) => ({ edge: peer, share: 0.5 }))
+    clients.plan.shares = new Map([[clients.keyOf(client), shares]])
+    assert.deepEqual(clients.nearestOf(edges.slice(0, 4), client, 2, false), edges.slice(0, 2))
+    assert.equal(clients.nearestOf(edges.slice(1), client, 2, false).length, 2)
+  })
+
   test('however often they are asked for, edges are compared once a second', async () => {
     const admittedBy = createAdmission(
       () => edges,

@@ -44,6 +44,14 @@ test('an overloaded edge loses clients to its neighbours until its load is right
   for (const load of loads.slice(10)) assert.ok(load > 0.7 && load < 0.9, text)
 })
 
+test("an overloaded edge that knows no other edge's load has no plan", () => {
+  const plan = new LoadPlan<string, string>('rest')
+  const full = { load: 3, traffic: 10, price: { min: 0, max: 0.1, multiplierMs: 50, penaltyMs: 100 } }
+  plan.count('client', ['near', 'next'])
+  plan.update(new Map([['near', full]]), costMs, 1)
+  assert.equal(plan.sharesOf('client'), undefined)
+})
+
 test('equally near edges share the clients of an overloaded one', () => {
   const plan = new LoadPlan<string, string>('rest')
   const full = { load: 3, traffic: 10, price: { min: 0, max: 0.1, multiplierMs: 50, penaltyMs: 100 } }

@@ -100,6 +100,8 @@ export class LoadPlan<Edge, Client> {
     this.#traffic = new Map([...named].map(([edge, { value }]) => [edge, value / seconds]))
     const edges = [...loads.keys()]
     const states = [...loads.values()]
+    // An overloaded edge may get no other edge's load in time, and would then name only itself.
+    if (edges.length < addresses) return
     if (answers.size === 0 || states.every(({ price }) => price === undefined)) return
     const groups = [...answers].map(([client, { value }]) => ({
       demand: value / seconds,

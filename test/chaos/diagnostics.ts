@@ -3,6 +3,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { edgeApi } from '../../base/api/edge.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { type Published, type TestedEdge, viewOf } from './network.ts'
 
@@ -32,6 +33,24 @@ export async function describeFailure(
     counts.map(([name, count]) => `${name} ${count}`).join(', '),
     words.trim(),
   ].join('\n    ')
+}
+
+/** Edges with these reasons must not be named, even if only one other is left. */
+const barringReasons = [
+  'not alive',
+  'excluded for its reputation',
+  'cannot serve all of the site',
+  'behind the chain',
+]
+
+/** Returns a failure, with the reason for each edge, if the name server names one of more than two possible edges. */
+export async function describeSingleAddress(server: TestedEdge, name: string): Promise<string[]> {
+  // The explanation has an answer of its own, so both belong to the same moment. The edge may have been killed since.
+  const why = await callEdge(server, edgeApi.why, { query: { name } }).catch(withoutFault)
+  if (why?.addresses.length !== 1) return []
+  if (why.candidates.filter(({ reason }) => !barringReasons.includes(reason)).length <= 2) return []
+  const edges = why.candidates.map(({ address, reason, share }) => `${address} ${reason}, share ${share}`)
+  return [`edge ${server.number} names one address for ${name}: ${edges.join('; ')}`]
 }
 
 async function holdersKnownTo(edge: TestedEdge, root: string, edges: readonly TestedEdge[]): Promise<string> {

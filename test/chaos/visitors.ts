@@ -4,12 +4,14 @@
 // or byte, a cut body and a silence are failures, unless the answering edge was killed or frozen meanwhile, which no
 // network can hide from a connected client. A kept connection that ends before the response is opened once more, as
 // browsers do.
+//
+// An answer with one address is a failure too, if verdicts have removed the others.
 
 import { delay } from '../../base/io/clock.ts'
 import { integerBelow, type Random } from '../../base/random.ts'
 import { type Connections, isPlain, manners } from '../harness/connections.ts'
 import { resolveAt } from '../harness/visitor.ts'
-import { describeFailure } from './diagnostics.ts'
+import { describeFailure, describeSingleAddress } from './diagnostics.ts'
 import { type Published, suffix, type TestedNetwork } from './network.ts'
 import { type Outcome, type Seen, send, type Target, type Wanted } from './request.ts'
 
@@ -165,14 +167,16 @@ function isExcused({ kind }: Outcome, excuse: string | undefined): boolean {
 /** The addresses of a host in the order of the DNS answer, or the reason why there are none. */
 type Resolve = (host: string) => Promise<readonly string[] | string>
 
-function createResolver({ network, random }: VisitorOptions): Resolve {
+function createResolver({ network, random, figures }: VisitorOptions): Resolve {
   const { edges } = network
   const known = new Map<string, { targets: readonly string[]; untilAt: number }>()
   let turn = integerBelow(random, edges.length)
   const lookUp: Resolve = async name => {
     for (let tries = 0; tries < 2 * edges.length; tries++) {
-      const { address: server, dnsPort: port } = edges[turn]!
+      const asked = edges[turn]!
+      const { address: server, dnsPort: port } = asked
       const { addresses, rcode } = await resolveAt(server, name, port, queryMs)
+      if (addresses.length === 1) figures.failures.push(...(await describeSingleAddress(asked, name)))
       if (rcode === undefined) turn = (turn + 1) % edges.length
       else return addresses.length > 0 ? addresses : `${server} names no target, rcode ${rcode}`
     }
