@@ -67,8 +67,7 @@ describe('an edge under Docker Compose', () => {
 
   test('creates a network, whose functions and stores run, and see the visitor', async () => {
     outputOf(await startRelease(earlier.version))
-    // Commands of release 0.5.0 need the folder.
-    await publishNotes(folder, await first.run(`${inxt} network invite publisher --data /var/lib/inxt`))
+    await publishNotes(folder, await first.run(`${inxt} network invite publisher`))
     await keepsNotes(first)
     assert.equal(await visitNotes(first.address, '/note?visitor'), visitor)
     assert.deepEqual((await resolveAt(first.address, notesHost, 53, 10_000)).addresses, [first.address])

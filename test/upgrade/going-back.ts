@@ -10,6 +10,9 @@ import { Servers, serverAt, suffix } from './servers.ts'
 import { domain, page, publishSignedDomain } from './signed-domain.ts'
 import { beginStage } from './visitors.ts'
 
+/** Release 0.5.0, the last one without devices. */
+export const releaseWithoutDevices = '5d75ee93'
+
 const address = serverAt(1)
 const create = `network create --domain ${suffix} --authority none`
 
