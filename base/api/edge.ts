@@ -93,6 +93,7 @@ export const problemKinds = [
   'ipv6',
   'file',
   'partner',
+  'engine',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 

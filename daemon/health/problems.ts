@@ -118,6 +118,12 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the sandbox works again',
     isWarning: true,
   },
+  engine: {
+    effect: 'the data is kept, but only an edge with the engine can serve it',
+    hint: 'Install the package redis-tools or valkey-tools on this server.',
+    end: 'all stores have their engine again',
+    isWarning: true,
+  },
   errors: {
     effect: 'visitors get error pages',
     hint: 'Read the logs of the site, and check its origin or application.',

@@ -20,7 +20,7 @@ for (const version of releasesWith('data.tar.gz'))
     const visit = () => sample.visitNetwork(network.recorded('release.json').previewUrl, sample.staticPaths)
 
     before(async () => {
-      network = await openReleasedNetwork(version, 'off', stack)
+      network = await openReleasedNetwork(version, { engine: 'off' }, stack)
     })
     after(() => stack.disposeAsync())
 

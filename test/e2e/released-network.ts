@@ -23,10 +23,10 @@ export const needsEngine = (line: string): boolean => line.startsWith('kv ')
 
 export type ReleasedNetwork = Awaited<ReturnType<typeof openReleasedNetwork>>
 
-/** `engine` is the setting `redis.engine`. */
+/** `engine` is the setting `redis.engine`, and `path` the PATH of the edge. */
 export async function openReleasedNetwork(
   version: string,
-  engine: 'auto' | 'off',
+  { engine, path = process.env['PATH'] }: { readonly engine: 'auto' | 'off'; readonly path?: string },
   stack: AsyncDisposableStack,
 ) {
   const folder = await temporaryFolder('released', stack)
@@ -48,7 +48,11 @@ export async function openReleasedNetwork(
     }
     return JSON.parse(outputOf(await commands.run([...sample.argsOf(line), '--json'], env), line))
   }
-  const launch = { inside, home: join(folder, 'server'), stopSignal: 'SIGTERM' } as const
+  const launch = {
+    inside: [...inside, `PATH=${path}`],
+    home: join(folder, 'server'),
+    stopSignal: 'SIGTERM',
+  } as const
   const edge = stack.use(await resumePrivateEdge(join(folder, 'edge'), launch))
 
   /** Runs some of the recorded commands again, and returns what their output has lost. */

@@ -18,7 +18,6 @@ import {
 } from '../../../base/io/file.ts'
 import { flushTree } from '../../../base/io/flush-files.ts'
 import { lockOwner } from '../../../base/io/folder-lock.ts'
-import { isInContainer } from '../../../base/io/in-container.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network-profile.ts'
@@ -50,8 +49,9 @@ import {
 import { installSandbox } from './install-engine.ts'
 import { newerAtPartners } from './newer-at-partners.ts'
 import { disableUnits } from './remove-service.ts'
+import { confirmMissingEngine, findMissingEngine, installedFormat } from './restored-stores.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
-import { readSettingsFile, writeSettings } from './settings-file.ts'
+import { readSettingsFile, usualConfig, writeSettings } from './settings-file.ts'
 import { prepareService, type ServicePaths, startService } from './systemd-service.ts'
 
 interface RestoreOptions {
@@ -81,6 +81,8 @@ interface Restored {
   readonly lost: readonly string[]
   /** Command that reinstalls the old server's backup schedule, if that is off. */
   readonly scheduleCommand: string | undefined
+  /** Names the stores that this machine cannot serve, and the package that they need. */
+  readonly missingEngine: string | undefined
 }
 
 export async function edgeRestore(
@@ -120,6 +122,8 @@ export async function edgeRestore(
   if (restored.volumes.length > 0) line(`  The volumes of ${restored.volumes.join(', ')} are back.`)
   for (const path of restored.dropIns) line(`  ${printableText(path)} is back.`)
   for (const part of restored.without) line(`  The backup did not contain ${printableText(part)}.`)
+  if (restored.missingEngine !== undefined)
+    line('  Some key-value stores wait for their engine: see the warning above.')
   for (const text of partnerNotes) line(`  ${printableText(text)}`)
   if (schedule !== undefined) line(`  The ${schedule.period} backups to ${schedule.folder} continue.`)
   if (command !== undefined)
@@ -167,8 +171,9 @@ async function confirmCopy(options: RestoreOptions & { json: boolean }): Promise
   const isRunning = (await lockOwner(data)) !== undefined
   if (original !== undefined) {
     const { config = usualConfig(data) } = options
-    const own = (await readSettingsFile(config)).settings['edge.address']
-    await requireOriginalGone(data, original, isRunning ? own : undefined)
+    const { settings } = await readSettingsFile(config)
+    await requireOriginalGone(data, original, isRunning ? settings['edge.address'] : undefined)
+    await confirmMissingEngine(await findMissingEngine(data, settings))
     await writeRestoreMark(data, undefined)
   }
   if (options.json) return printJson({ data, isStarted: isRunning })
@@ -214,12 +219,6 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
 
 const stageName = '.restore'
 
-/** The user of the container image cannot write to /etc. */
-function usualConfig(data: string): string {
-  const isImage = isInContainer() && process.getuid?.() !== 0 && !existsSync(service.config)
-  return data === service.data && !isImage ? service.config : join(data, 'edge.json')
-}
-
 function isServiceFolder(data: string): boolean {
   return data === service.data && existsSync('/run/systemd/system') && process.getuid?.() === 0
 }
@@ -253,6 +252,11 @@ async function unpack(
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
   const original = { ...publicEdgeAddress(settings), wasRunning: false }
   await requireOriginalGone(join(stage, 'data'), original)
+  const missingEngine = await findMissingEngine(join(stage, 'data'), settings, async () => {
+    if (isServiceFolder(data)) await installSandbox(settings)
+    return installedFormat()
+  })
+  await confirmMissingEngine(missingEngine)
   if (manifest.volumes.length > 0) {
     if (isServiceFolder(data)) await installHostingPackages()
     await requireVolumeTools()
@@ -278,7 +282,19 @@ async function unpack(
   const { createdAt, without, lost } = manifest
   const volumes = manifest.volumes.map(({ tenure }) => labelOfTenure(tenure))
   const otherEdges = (await otherEdgesIn(data).catch(withoutFault)) ?? []
-  return { data, config, createdAt, changes, volumes, otherEdges, without, lost, dropIns, scheduleCommand }
+  return {
+    data,
+    config,
+    createdAt,
+    changes,
+    volumes,
+    otherEdges,
+    without,
+    lost,
+    dropIns,
+    scheduleCommand,
+    missingEngine,
+  }
 }
 
 async function otherEdgesIn(data: string): Promise<string[]> {

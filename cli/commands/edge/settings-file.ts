@@ -1,8 +1,11 @@
 // Reads and writes the settings file of an edge.
 
 import { spawnSync } from 'node:child_process'
+import { existsSync } from 'node:fs'
 import { chmod, chown, stat } from 'node:fs/promises'
+import { join } from 'node:path'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
+import { isInContainer } from '../../../base/io/in-container.ts'
 import { hasKey } from '../../../base/text/endpoint-url.ts'
 import { parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { service } from '../../../client/server/usual-paths.ts'
@@ -17,6 +20,12 @@ export interface SettingsFile {
   readonly exists: boolean
   readonly text: string
   readonly settings: Settings
+}
+
+/** The user of the container image cannot write to /etc. */
+export function usualConfig(data: string): string {
+  const isImage = isInContainer() && process.getuid?.() !== 0 && !existsSync(service.config)
+  return data === service.data && !isImage ? service.config : join(data, 'edge.json')
 }
 
 /** A missing file is read as one without settings. Faults: config/invalid, config/unreadable. */

@@ -3,23 +3,28 @@
 import { existsSync } from 'node:fs'
 import { lstat } from 'node:fs/promises'
 import { resolve } from 'node:path'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { isSystemError, unlessMissing, unreadable, unwritten } from '../../../base/io/file.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
+import { settingsFrom } from '../../../config/merge-settings.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
+import { confirmMissingEngine, findMissingEngine, installedFormat } from '../edge/restored-stores.ts'
+import { readSettingsFile, usualConfig } from '../edge/settings-file.ts'
 import { requireStopped } from './require-stopped.ts'
 import { restoreSavedData } from './saved-data.ts'
 import { readNote, upgradePaths } from './upgrade-note.ts'
 
 export async function goBack(
   file: string | undefined,
-  options: { data: string; json: boolean },
+  options: { data: string; config?: string; json: boolean },
 ): Promise<void> {
   if (file !== undefined)
     throw new Fault('input/invalid', `--before-upgrade conflicts with the file ${file}.`)
   const data = resolve(options.data)
   const paths = upgradePaths(data)
+  // Outside its service, the user of the edge may not be allowed to start a sandbox.
+  const format = await installedFormat()
   await becomeOwnerOf(paths.folder)
   if (!existsSync(paths.saved) && !existsSync(paths.restoring))
     throw new Fault('input/invalid', `${data} has no data from before an upgrade`, {
@@ -29,6 +34,10 @@ export async function goBack(
   await using stack = new AsyncDisposableStack()
   requireStopped(data)
   stack.defer(await lockEdgeFolder(data))
+  // The settings may be what the failed release has broken.
+  const current = await readSettingsFile(options.config ?? usualConfig(data)).catch(withoutFault)
+  const settings = current?.settings ?? settingsFrom([])
+  await confirmMissingEngine(await findMissingEngine(paths.saved, settings, async () => format))
   const { release, createdAt } = (await readNote(data))?.saved ?? {}
   const newerData = await restoreSavedData(data).catch(error => {
     throw isSystemError(error) ? unwritten(error.path ?? data, error) : error

@@ -1,6 +1,7 @@
 // The engines of an edge: the embedded one, and Valkey or Redis if it can run in a sandbox (`redis.engine`).
 
 import { Fault } from '../../../base/fault.ts'
+import type { Settings } from '../../../config/all-settings.ts'
 import type { Host } from '../../host.ts'
 import { EmbeddedEngine } from '../embedded/embedded-engine.ts'
 import type { EmbeddedOptions } from '../embedded/serve-commands.ts'
@@ -59,7 +60,7 @@ export function openEngines(
       release()
       options.onEnd(why)
     }
-    return startRedis(host, program, account, { ...options, onEnd })
+    return startRedis(settings, program, account, { ...options, onEnd })
   }
   return {
     format: async () => (await installed())?.format ?? embeddedFormat,
@@ -83,7 +84,7 @@ export function openEngines(
 }
 
 async function startRedis(
-  { settings }: EngineHost,
+  settings: Settings,
   program: EngineProgram,
   account: StoreAccount,
   { space, ...options }: EngineOptions,
@@ -112,26 +113,14 @@ export function installedEngine(host: EngineHost): () => ReturnType<typeof findW
 }
 
 async function findWorking(
-  host: EngineHost,
+  { settings, log }: EngineHost,
   level: 'warn' | 'debug',
-): Promise<{ program: EngineProgram; format: number } | undefined> {
-  const { settings, log } = host
-  const wanted = settings['redis.engine']
-  if (wanted === 'off') return undefined
+): Promise<WorkingEngine | undefined> {
+  if (settings['redis.engine'] === 'off') return undefined
   try {
-    const program = await findEngine(wanted)
-    if (program === undefined)
-      throw new Error(wanted === 'auto' ? 'none is installed' : `${wanted} is not an executable`)
-    const account = fixedAccount(settings['functions.storeBytesMax'])
-    const probe = await startRedis(host, program, account, {
-      space: 'trial',
-      content: [],
-      onChange() {},
-      onEnd() {},
-    })
-    probe.close()
-    log.info({ program: program.path }, 'the stores of sites can use an engine')
-    return { program, format: probe.format }
+    const engine = await workingEngine(settings)
+    log.info({ program: engine.program.path }, 'the stores of sites can use an engine')
+    return engine
   } catch (error) {
     const what = (error as Error).message
     log[level](
@@ -140,4 +129,29 @@ async function findWorking(
     )
     return undefined
   }
+}
+
+interface WorkingEngine {
+  readonly program: EngineProgram
+  readonly format: number
+  /** Resolves when the process of the self-test and its folder are gone. */
+  readonly cleanedUp: Promise<unknown>
+}
+
+/** Starts the engine of `redis.engine` once, to learn its format. Rejects if it is missing or fails. */
+export async function workingEngine(settings: Settings): Promise<WorkingEngine> {
+  const wanted = settings['redis.engine']
+  const program = await findEngine(wanted)
+  if (program === undefined)
+    throw new Error(wanted === 'auto' ? 'none is installed' : `${wanted} is not an executable`)
+  const account = fixedAccount(settings['functions.storeBytesMax'])
+  const { promise: cleanedUp, resolve } = Promise.withResolvers<string>()
+  const probe = await startRedis(settings, program, account, {
+    space: 'trial',
+    content: [],
+    onChange() {},
+    onEnd: resolve,
+  })
+  probe.close()
+  return { program, format: probe.format, cleanedUp }
 }

@@ -15,17 +15,18 @@ import { recoveryText, storeApi } from '../api.ts'
 import { inParts, recordOf } from '../embedded/value-records.ts'
 import { createInternalKeys, type InternalKeys } from '../internal-stores.ts'
 import { withLargeValues } from '../large-values.ts'
+import { missingEngine } from '../leader/missing-engine.ts'
 import { regainStores } from '../leader/regain-stores.ts'
 import { isWritten } from '../leader/replica.ts'
 import { SiteStores } from '../leader/site-stores.ts'
 import { membersWanted, type StoreContext, witnessesMax } from '../leader/store-context.ts'
-import type { StoreLogs } from '../leader/store-log.ts'
+import { embeddedFormat, type StoreLogs } from '../leader/store-log.ts'
 import type { Reply } from '../redis-protocol.ts'
 import type { ReplicatedValues } from '../replicated-values.ts'
 import { createSiteEdges } from '../site-edges.ts'
 import { createSiteKeys, type KeyValues } from '../site-keys.ts'
 import { StoreAccounts } from '../store-accounts.ts'
-import { internalKinds, labelOfSpace, spaceOf } from '../value-spaces.ts'
+import { describeSpace, internalKinds, labelOfSpace, spaceOf } from '../value-spaces.ts'
 import { DatabaseEngines } from './database-engines.ts'
 import { openEngines } from './open-engines.ts'
 import { readOwnServers } from './own-servers.ts'
@@ -87,6 +88,9 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   host.every(reviewMs, 'repairing damaged stores', () =>
     regainStores(context, stores, host.damage, () => allSpaces(host)),
   )
+  host.every(reviewMs, 'checking the engine of stores', async () =>
+    host.setProblem('engine', await storesWithoutEngine(context, servers)),
+  )
   const onPeers = (): void => {
     const before = seen.size
     for (const { peer } of peers.members()) seen.add(peer)
@@ -115,6 +119,25 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
         isWritten(() => logs.of(space).setPointer(undefined))
     },
   }
+}
+
+/** Finds the copies that this edge cannot lead. Asking for the format also finds an engine that was installed since. */
+async function storesWithoutEngine(
+  { self, logs, engines, edgesOf, nameOf }: StoreContext,
+  ownServers: ReadonlyMap<string, unknown>,
+): Promise<Parameters<Host['setProblem']>[1]> {
+  const stores = logs.spaces().flatMap(space => {
+    const format = logs.of(space).snapshot?.format ?? embeddedFormat
+    if (format === embeddedFormat || ownServers.has(labelOfSpace(space))) return []
+    return edgesOf(space).admitted.includes(self) ? { space, format } : []
+  })
+  if (stores.length === 0) return []
+  const own = await engines.format()
+  return stores.flatMap(({ space, format }) => {
+    const missing = missingEngine(format, own, nameOf(self))
+    if (missing === undefined) return []
+    return { ...missing, subject: labelOfSpace(space), cause: `${describeSpace(space)} ${missing.cause}` }
+  })
 }
 
 function* allSpaces({ registry, tenures }: Host): Generator<string> {

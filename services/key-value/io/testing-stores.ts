@@ -93,6 +93,7 @@ export async function openTestStores(
         date,
         stack: own,
         isClockRight: () => true,
+        setProblem() {},
         every: (_ms: number, _what: string, task: () => Promise<void>) => tasks.push(task),
         tenures: { keyOf: (label: string) => label, ownerOf: () => 'owner', isCurrent: () => true },
         sites: { ownerOf: () => 'owner', registeredEdgesOf: () => all, onZoneReplaced() {} },

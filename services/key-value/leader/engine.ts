@@ -39,8 +39,8 @@ export interface Engines {
 }
 
 /** Redis and Valkey share the RDB versions up to this one, and have numbered theirs independently since. */
-const sharedFormatMax = 11
-const valkeyFormatMin = 80
+export const sharedFormatMax = 11
+export const valkeyFormatMin = 80
 
 /** Whether an edge whose engine writes the format `own` can lead a store. */
 export function canRead(own: number, format: number): boolean {

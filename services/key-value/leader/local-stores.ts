@@ -190,6 +190,7 @@ export class LocalStores {
       position,
       isComplete: isComplete(log),
       isVoter: state.isVoter,
+      format: log.snapshot?.format,
       epoch: state.vote.epoch,
       holdsLease: own?.holdsLease,
     }

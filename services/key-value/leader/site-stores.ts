@@ -221,10 +221,12 @@ export class SiteStores {
       return known
     }
     let why = ''
+    let hint: string | undefined
     const lastAt = clock.now() + waitMsMax
     for (let tries = 0, endAt = clock.now() + waitMs; clock.now() < Math.min(endAt, lastAt); tries++) {
       const startedAt = clock.now()
       why = 'this edge does not serve the site'
+      hint = undefined
       if (edgesOf(space).admitted.includes(self)) {
         why = 'this edge cannot reach a majority of the edges that store the site'
         const before = this.#context.logs.of(space).pointer
@@ -233,23 +235,27 @@ export class SiteStores {
         const damage = tries > 0 ? damageOf(space, survey) : undefined
         if (damage !== undefined) return remember(damage, failureMs)
         const obstacle = this.#context.logs.isSalvaging() ? salvaging : survey.obstacle(space)
+        const { missingEngine } = survey
         if (obstacle !== undefined) why = obstacle
-        else if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted))
+        else if (missingEngine !== undefined) {
+          why = `${describeSpace(space)} ${missingEngine.cause}`
+          hint = missingEngine.hint
+        } else if (!survey.replies.has(self) || survey.hasMajority(edgesOf(space).admitted))
           endAt = clock.now() + waitMs
         const { isGranted } = (await this.#repair(space, survey).catch(withoutFault)) ?? {}
         if (isGranted) continue
       }
       await pause(clock, startedAt + retryMs * (1 + random.next()) - clock.now())
     }
-    return remember(this.#failure(space, why), failureMs)
+    return remember(this.#failure(space, why, hint), failureMs)
   }
 
   /** A function learns only a status, so the log has the cause. */
-  #failure(space: string, what: string): Fault {
-    this.#context.log.warn({ site: space, what }, 'a store did not answer')
+  #failure(space: string, what: string, hint = '`inxt status` shows which edges are down or full.'): Fault {
+    this.#context.log.warn({ site: space, what, hint }, 'a store did not answer')
     return new Fault('net/unreachable', what, {
       meaning: 'The store of the site cannot be used now. It resumes automatically once the cause is fixed.',
-      hint: '`inxt status` shows which edges are down or full.',
+      hint,
     })
   }
 

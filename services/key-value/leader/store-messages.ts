@@ -114,6 +114,8 @@ export const storeReply = v.object({
       position,
       isComplete: v.boolean(),
       isVoter: v.boolean(),
+      /** Format of the last snapshot. Release 0.6.0 does not send it. */
+      format: v.optional(wholeNumber),
       /** Epoch of the last vote. */
       epoch: v.optional(epoch),
       holdsLease: v.optional(v.boolean()),

@@ -3,6 +3,7 @@
 import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { isAtLeast } from '../../lease.ts'
+import { type MissingEngine, missingEngine } from './missing-engine.ts'
 import { type StoreContext, witnessesMax } from './store-context.ts'
 import { compareIds, isNewer, type Pointer } from './store-log.ts'
 import type { StoreReply } from './store-messages.ts'
@@ -134,6 +135,27 @@ export class Survey {
     if (full.length === 0) return undefined
     const names = full.map(this.#context.nameOf).join(' and ')
     return `${names} cannot write the store: the disk is full, or functions.diskBytesMax is reached`
+  }
+
+  /** Names the missing engine, if every member that could win an election now lacks it. */
+  get missingEngine(): MissingEngine | undefined {
+    const members = this.newest?.members ?? []
+    const voters = members.flatMap(peer => {
+      const { copy, engine } = this.replies.get(peer) ?? {}
+      return copy?.isVoter ? { peer, engine, ...copy } : []
+    })
+    if (voters.some(({ holdsLease }) => holdsLease)) return undefined
+    // Nobody votes for a shorter log, so a member with an engine is of no use while it is behind.
+    const candidates = voters.filter(
+      one => 2 * voters.filter(other => isAtLeast(one.position, other.position)).length > members.length,
+    )
+    const formats = voters.flatMap(({ format }) => format ?? [])
+    const needs = candidates.map(({ peer, engine, format = formats[0] }) =>
+      engine === undefined || format === undefined
+        ? undefined
+        : missingEngine(format, engine, this.#context.nameOf(peer)),
+    )
+    return needs.includes(undefined) ? undefined : needs[0]
   }
 
   /** Says what keeps the store from getting a leader, if only people can change that. */

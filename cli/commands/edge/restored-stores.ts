@@ -1,0 +1,54 @@
+// Tells the operator before a restore that this machine lacks the engine of the stores in the data.
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { printableText } from '../../../base/text/printable-text.ts'
+import type { Settings } from '../../../config/all-settings.ts'
+import { settingsFrom } from '../../../config/merge-settings.ts'
+import { workingEngine } from '../../../services/key-value/io/open-engines.ts'
+import { storeFormatsIn } from '../../../services/key-value/io/store-formats.ts'
+import { canRead } from '../../../services/key-value/leader/engine.ts'
+import { missingEngine } from '../../../services/key-value/leader/missing-engine.ts'
+import { storesFile } from '../../../services/key-value/leader/regain-stores.ts'
+import { embeddedFormat } from '../../../services/key-value/leader/store-log.ts'
+import { describeSpace } from '../../../services/key-value/value-spaces.ts'
+import { requireConsent } from '../../cost-confirmation.ts'
+import { isAttended } from '../../standard-streams.ts'
+import { printWarning } from '../../terminal.ts'
+
+/** Returns the format of the engine in PATH. */
+export function installedFormat(): Promise<number> {
+  return workingEngine(settingsFrom([])).then(
+    ({ format, cleanedUp }) => cleanedUp.then(() => format),
+    () => embeddedFormat,
+  )
+}
+
+/** Returns a text for people if the edge could not load a store in `data`. `findFormat` is called only if needed. */
+export async function findMissingEngine(
+  data: string,
+  { 'redis.engine': wanted }: Settings,
+  findFormat = installedFormat,
+): Promise<string | undefined> {
+  const stores = storeFormatsIn(join(data, storesFile)).filter(({ format }) => format !== embeddedFormat)
+  // A path comes from the archive, so this command must not run it.
+  const isNamedProgram = wanted !== 'auto' && wanted !== 'off' && existsSync(wanted)
+  if (stores.length === 0 || isNamedProgram) return undefined
+  const own = wanted === 'auto' ? await findFormat() : embeddedFormat
+  const [newest, ...others] = stores
+    .filter(({ format }) => !canRead(own, format))
+    .sort((a, b) => b.format - a.format)
+  if (newest === undefined) return undefined
+  const { cause, hint } = missingEngine(newest.format, own, 'this machine')!
+  const more = others.length === 0 ? '' : ` (and ${others.length} more)`
+  const setting = wanted === 'auto' ? '' : ` (redis.engine is ${wanted})`
+  const what = `${describeSpace(newest.space)}${more} ${cause}${setting}`
+  return printableText(`${what}. Its data is kept, but this edge cannot serve it. ${hint}`)
+}
+
+/** Only a person is asked: in an emergency, a script must still bring DNS and the sites back. Fault input/declined. */
+export async function confirmMissingEngine(text: string | undefined): Promise<void> {
+  if (text === undefined) return
+  printWarning(text)
+  if (isAttended()) await requireConsent(false)
+}
