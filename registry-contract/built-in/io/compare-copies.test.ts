@@ -39,6 +39,7 @@ test('an edge is sure of its chain unless two silent edges may have confirmed a 
 
   t.mock.method(c.ledger, 'adopt', () => Promise.reject(unwritten('blocks', { code: 'ENOSPC' })))
   await change('2')
+  const endsAt = performance.now() + 60_000
   while ((await compare(c, 500)) !== 'behind')
     assert.ok(performance.now() < endsAt, 'a full disk stays behind')
 })
