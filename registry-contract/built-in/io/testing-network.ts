@@ -6,6 +6,7 @@ import { generateKeyPairSync, type KeyObject, sign } from 'node:crypto'
 import { cp, mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
@@ -13,10 +14,10 @@ import type { Rpc, RpcAnswer } from '../../io/json-rpc.ts'
 import { createEdgeTransactions } from '../../io/wallet/edge-transactions.ts'
 import { createWallet, type Wallet } from '../../io/wallet/wallet.ts'
 import type { TeamChange } from '../../names/team-change.ts'
-import type { ChainPeer } from '../blocks.ts'
+import { type ChainPeer, noHash } from '../blocks.ts'
 import { edgeUrls } from '../edge-urls.ts'
 import type { Role } from '../invitation.ts'
-import { peerKeyOf } from '../signatures.ts'
+import { openEnvelope, peerKeyOf } from '../signatures.ts'
 import type { ServerAddress } from '../whereabouts.ts'
 import { ChainCopy } from './chain-copy.ts'
 import { createChain } from './create-chain.ts'
@@ -36,6 +37,8 @@ const times = {
   patienceMs: 10_000,
   goneMs: 600_000,
 }
+
+const confirmation = v.object({ hash: v.string() })
 
 let accountCount = 0
 export const newPrivateKey = (): string => `0x${(++accountCount).toString(16).padStart(64, '0')}`
@@ -73,6 +76,8 @@ export class TestEdge implements ChainPeer {
   #stopped = new AbortController()
   address: string
   isRunning = false
+  /** Whether the edge has heard enough others since its start to confirm blocks. */
+  hasCaughtUp = false
   /** Edges listed by the parent zone or the overlay. */
   possibleEdges: readonly TestEdge[] = []
   ledger!: Ledger
@@ -123,6 +128,7 @@ export class TestEdge implements ChainPeer {
     const roleFile = join(this.folder, 'role.json')
     const bootstrap = this.#network.edges
     this.#stopped = new AbortController()
+    this.hasCaughtUp = false
     const ledger = (this.ledger = await this.openLedger())
     const copy = await ChainCopy.open({ ledger, roleFile, self: this.peerKey, bootstrap, log, onBlocks() {} })
     this.copy = copy
@@ -182,6 +188,7 @@ export class TestEdge implements ChainPeer {
     }
     return {
       sync: async (to, request, { signal }) => {
+        this.hasCaughtUp ||= openEnvelope(request, 'sync-request', confirmation).hash !== noHash
         const response = await reach(to)
           .replica.answerSync(request, signal, read => read())
           .finally(() => reach(to))
@@ -213,7 +220,7 @@ export class TestNetwork implements AsyncDisposable {
     return TestNetwork.#start(await TestNetwork.#saved(1, changes))
   }
 
-  /** Starts a network whose first edge is the sequencer, and waits until every edge can make changes. */
+  /** Starts a network whose first edge is the sequencer, and waits until every other one can confirm its blocks. */
   static async withEdges(count: number): Promise<TestNetwork> {
     const network = await TestNetwork.#start(await TestNetwork.#saved(count, []))
     await network.#level()
@@ -283,8 +290,10 @@ export class TestNetwork implements AsyncDisposable {
 
   #level(): Promise<void> {
     const first = this.edges[0]!
+    const isLevel = ({ copy, replica }: TestEdge) =>
+      copy.tip.hash === first.copy.tip.hash && !replica.obstacle()
     return eventually('the copies are equal', () =>
-      this.edges.every(({ copy, replica }) => copy.tip.hash === first.copy.tip.hash && !replica.obstacle()),
+      this.edges.every(edge => isLevel(edge) && (edge === first || edge.hasCaughtUp)),
     )
   }
 
