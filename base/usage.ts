@@ -44,8 +44,8 @@ export const usageUnits = {
 /**
  * Retention of traffic details, which are stored separately. Their units are `hour 13`, `hour-errors 13`, `status 404`,
  * `result hit`, `referrer example.org`, `path /about`, and `missing /old` for a path with status 404. For smoke tests,
- * `worked HOST/about` counts successful GETs without a query, and `shared HOST/about` marks a page with several
- * visitors.
+ * `public HOST/about` counts the GETs of a page that several anonymous visitors have got, and `seen HOST/about` those
+ * of any other file or start page.
  */
 export const detailDaysMax = 31
 

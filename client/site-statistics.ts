@@ -61,7 +61,7 @@ export interface TrafficDetails {
   /** Requests by cache result as in the request log, such as `file`, `hit` and `miss`, or else `blocked`. */
   readonly cacheResults: readonly RequestsBy[]
   readonly countries: readonly RequestsBy[]
-  /** Frequent paths only. */
+  /** Frequent paths only. Both lists of paths are empty without the right to read logs. */
   readonly paths: readonly RequestsBy[]
   /** Paths that returned 404. */
   readonly missingPaths: readonly RequestsBy[]
@@ -166,6 +166,7 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     usage: figures.usage.filter(({ day }) => dates.includes(day)),
   }))
   const all = valid.flatMap(({ usage }) => usage)
+  const hidesPaths = answers.some(({ figures }) => figures.hidesPaths)
   const sketches = Map.groupBy(
     answers.flatMap(({ figures }) => figures.visitors ?? []),
     ({ day }) => day,
@@ -186,9 +187,16 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     referrers: referrersOf(all),
     edges: valid.map(({ address, usage }) => ({ address, ...trafficOf(usage) })),
     missingEdges,
-    notes: valid.flatMap(({ address, usage }) => noteOn(address, usage) ?? []),
+    notes: [
+      ...valid.flatMap(({ address, usage }) => noteOn(address, usage) ?? []),
+      ...(hidesPaths
+        ? ['Paths may be private links, so they are shown only with the right to read logs.']
+        : []),
+    ],
     services: servicesOf(all),
-    ...(request.details && { details: detailsOf(all) }),
+    ...(request.details && {
+      details: { ...detailsOf(all), ...(hidesPaths && { paths: [], missingPaths: [] }) },
+    }),
   }
 }
 

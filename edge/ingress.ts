@@ -36,6 +36,7 @@ import { handleFaults } from './pipeline/handle-faults.ts'
 import { isolateAccess, isolateOrigins } from './pipeline/isolated-previews.ts'
 import { originForOtherMethods } from './pipeline/origin-for-other-methods.ts'
 import { currentAccessRules, earlierFiles, versionHosts } from './pipeline/other-versions.ts'
+import { ownRequests } from './pipeline/own-requests.ts'
 import { pageProbes } from './pipeline/page-probes.ts'
 import { preconditions } from './pipeline/preconditions.ts'
 import { previewLinks } from './pipeline/preview-links.ts'
@@ -160,6 +161,7 @@ export function createIngress(options: IngressOptions): Handler {
       finishResponse(options.edgeName),
       handleFaults(),
       validateRequest(),
+      ownRequests(),
       acmeChallenge(options.challenges ?? (async () => undefined)),
       pageProbes(),
       edgeHost({ has: host => hosts.has(host) || (hasAddresses && isIpAddress(host)) }, ownChain),

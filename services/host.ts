@@ -20,7 +20,7 @@ import type { UsageLog } from '../base/usage.ts'
 import type { Settings } from '../config/all-settings.ts'
 import type { ObjectLists } from '../content/io/object-lists.ts'
 import type { DagOptions } from '../content/ipfs/io/ipfs-client.ts'
-import type { Routes, SiteFunctions } from '../edge/dependencies.ts'
+import type { Routes, SiteFunctions, Sites } from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
 import type { FindTunnelledService } from '../edge/pipeline/tunnelled-service.ts'
 import type { Origin } from '../edge/proxy/origin-messages.ts'
@@ -114,6 +114,7 @@ export interface Host extends BaseHost {
   readonly siteRules: {
     /** Whether the content of a site may be reached only through its rules. */
     isRestricted(label: string): boolean
+    readonly of: Required<Sites>['rulesOf']
     /** Called for a new password rule, whose secret may be newer than the cached ones. */
     onPassword: (label: string) => Promise<unknown>
   }

@@ -89,5 +89,6 @@ test('a page that breaks off at once is broken, and its edge is not silent', asy
   assert.deepEqual(await requestPage(edge, 'shop.inxt'), {
     status: 502,
     about: 'the response began with status 200, and broke off',
+    failure: 'cut-body',
   })
 })

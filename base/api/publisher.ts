@@ -152,7 +152,8 @@ export const publisherApi = defineRoutes({
     method: 'POST',
     path: '/inxt/uploads/trial/<root>/page',
     summary:
-      'Requests a page of this version or of the live one, without access rules. ' +
+      'Requests a page of this version or of the live one. Only the start page and the paths in `_smoke-test` ' +
+      'pass access rules; any other page behind one has status 403. ' +
       'The grant must be for a smoke test, and must name its holder.',
     caller: 'publisher',
     action: 'publish',
@@ -161,7 +162,7 @@ export const publisherApi = defineRoutes({
     body: v.object({ version: v.picklist(['live', 'new']), host: pageHost, path: pagePath }),
     response: v.object({
       ...triedPage.entries,
-      location: about(v.optional(v.string()), 'The target of a redirect.'),
+      location: about(v.optional(v.string()), 'The target of a redirect. Only release 0.6.0 sends it.'),
     }),
   },
   migrateVersion: {
@@ -236,6 +237,10 @@ export const publisherApi = defineRoutes({
           unit: v.string(),
           amount: nonNegative,
         }),
+      ),
+      hidesPaths: about(
+        v.optional(v.boolean()),
+        'Set if the details have no paths, because the signer may not read the request log.',
       ),
       visitors: about(
         v.optional(

@@ -11,17 +11,23 @@ export const testedSitesMax = 100
 export const pageHost = v.pipe(v.string(), v.regex(/^[a-z0-9_.-]{1,253}$/))
 export const pagePath = v.pipe(v.string(), v.check(isPlainPath, 'must be a path'))
 
+const pages = v.pipe(
+  v.array(
+    v.object({ host: pageHost, path: pagePath, requests: nonNegative, hasSeveralVisitors: v.boolean() }),
+  ),
+  v.maxLength(visitedPagesMax),
+)
+
 const siteVisits = v.object({
   host: about(pageHost, 'The host of the site under the suffix.'),
   named: about(v.pipe(v.array(pagePath), v.maxLength(namedPathsMax)), 'The paths in `_smoke-test`.'),
   visited: about(
-    v.pipe(
-      v.array(
-        v.object({ host: pageHost, path: pagePath, requests: nonNegative, hasSeveralVisitors: v.boolean() }),
-      ),
-      v.maxLength(visitedPagesMax),
-    ),
-    'What a GET without a query got with success today or yesterday (UTC).',
+    pages,
+    'Pages that several anonymous visitors got today or yesterday (UTC), and that no access rule covers.',
+  ),
+  seen: about(
+    v.optional(pages),
+    'Other files and start pages that visitors got. Release 0.6.0 omits it, and lists private pages in `visited`.',
   ),
 })
 
@@ -34,7 +40,7 @@ export const smokeTestApi = defineRoutes({
     path: '/inxt/visits/<name>',
     summary:
       'Returns the pages that a smoke test may request. It also accepts a grant for a smoke test or for values. ' +
-      'The grant must name its holder.',
+      'The grant must name its holder. One for statistics gets visited pages only with the right to logs.',
     caller: 'publisher',
     action: 'statistics',
     response: siteVisits,
@@ -48,6 +54,4 @@ export const smokeTestApi = defineRoutes({
   },
 })
 
-/** Orders pages by importance. One client, such as a scanner, cannot outrank a page with several visitors. */
-export const byImportance = (a: VisitedPage, b: VisitedPage): number =>
-  Number(b.hasSeveralVisitors) - Number(a.hasSeveralVisitors) || b.requests - a.requests
+export const byRequests = (a: VisitedPage, b: VisitedPage): number => b.requests - a.requests

@@ -7,7 +7,7 @@ import type { HttpRequestOptions, HttpResponse } from './http-client.ts'
 type Receiver = Pick<HttpRequestOptions, 'bytesMax' | 'onHead' | 'onChunk'>
 
 /** A response that announces more has an empty body. */
-const bytesMax = 16 * 1024 * 1024
+const bytesMax = 1024 * 1024
 
 /** `request` must pass on these options, and the signal of the visit. Resolves when the head has arrived. */
 export function receivePage(request: (receiver: Receiver) => Promise<HttpResponse>): Promise<PageResponse> {

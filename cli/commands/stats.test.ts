@@ -42,7 +42,11 @@ const usage: UsageRouteOptions['usage'] = {
 }
 
 const honest: Routes = createUsageRoute(
-  { usage, trafficDetails: { days: () => [], read: () => [], *readInSteps() {} } },
+  {
+    access: accessFor(() => [owner]),
+    usage,
+    trafficDetails: { days: () => [], read: () => [], *readInSteps() {} },
+  },
   createGrantCheck(
     {
       access: accessFor(label => (label === 'mysite' ? [owner] : undefined)),

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
@@ -8,7 +8,7 @@ import { test } from 'node:test'
 import { readSavedVisits } from './saved-visits.ts'
 
 for (const release of ['0.4.0', '0.5.0'])
-  test(`the sites and the busy paths are read from a data folder of release ${release}`, async () => {
+  test(`the sites, and none of their paths, are read from a data folder of release ${release}`, async () => {
     await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-saved-visits-'))
     const archive = join(import.meta.dirname, '../../test/releases', release, 'data.tar.gz')
     execFileSync('tar', ['-xzf', archive, '-C', folder.path])
@@ -20,13 +20,7 @@ for (const release of ['0.4.0', '0.5.0'])
     {
       using database = new DatabaseSync(join(data, 'traffic.sqlite'))
       const add = database.prepare("INSERT INTO usage1 VALUES (?, 'shop_00', 'traffic', ?, ?)")
-      add.run('2999-01-01', 'path /old', 900)
-      add.run('2999-01-02', 'path /prices', 5)
-      add.run('2999-01-03', 'path /news', 7)
-      add.run('2999-01-03', 'path /logout', 9)
-      add.run('2999-01-03', 'missing /gone', 9)
+      add.run('2999-01-03', 'path /heating/off', 7)
     }
-    assert.deepEqual(await pages(), ['shop.cdn.test /news,/prices'])
-    await writeFile(join(data, 'traffic.sqlite'), 'damaged')
     assert.deepEqual(await pages(), ['shop.cdn.test '])
   })

@@ -6,6 +6,8 @@ import { probePaddingBytes, probePath } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { createHttpClient, type HttpRequestOptions, type HttpResponse } from '../../base/io/http-client.ts'
 import { visitedAt } from '../../base/io/own-edge.ts'
+import { receivePage } from '../../base/io/page-response.ts'
+import { type PageTransport, visitPage } from '../../base/pages/visit-page.ts'
 
 export interface ProbeTarget {
   readonly address: string
@@ -17,7 +19,8 @@ export interface ProbeTarget {
 }
 
 export type PortState = 'open' | 'closed' | 'failing'
-export type Reply = (HttpResponse & { readonly excessMs: number }) | 'closed' | 'failing'
+export type ProbeResponse = Omit<HttpResponse, 'receivedBytes'>
+export type Reply = (ProbeResponse & { readonly excessMs: number }) | 'closed' | 'failing'
 /** `invalid`: refused, expired, self-signed or for another host. `untrusted`: of an unknown issuer. */
 export type CertificateState = 'valid' | 'untrusted' | 'invalid' | 'unknown'
 
@@ -129,25 +132,30 @@ export class ProbeClient {
     })
   }
 
-  #send(stream: Socket, host: string, path: string, request: Request): Promise<Reply> {
+  /** A server error is a reply, because callers judge it by its sender. */
+  async #send(stream: Socket, host: string, path: string, request: Request): Promise<Reply> {
     const startedAt = realClock.now() - this.#handshakesMs[0]!
     const expectedMs = (1 + roundTrips) * Math.min(...this.#handshakesMs)
-    const limits = { bytesMax: 2 * probePaddingBytes, totalMs: timeoutMs }
     const headers = { ...request.headers, host: host.includes(':') ? `[${host}]` : host }
-    return client.request(`http://probe${path}`, { ...request, stream, headers, ...limits }).then(
-      response => ({ ...response, excessMs: realClock.now() - startedAt - expectedMs }),
-      () => 'failing',
-    )
+    const send: PageTransport = ({ signal }) =>
+      receivePage(receiver =>
+        client.request(`http://probe${path}`, { ...request, ...receiver, stream, headers, signal }),
+      )
+    const limits = { bytesMax: 2 * probePaddingBytes, totalMs: timeoutMs, after: realClock.after }
+    const visit = await visitPage(send, { host, path, isSecure: 'encrypted' in stream }, limits)
+    const { failure, status, body } = visit
+    if (status === null || (failure !== undefined && failure !== 'server-error')) return 'failing'
+    return { status, headers: visit.headers, body, excessMs: realClock.now() - startedAt - expectedMs }
   }
 }
 
-const isRedirect = ({ status, headers }: HttpResponse): boolean =>
+const isRedirect = ({ status, headers }: ProbeResponse): boolean =>
   status < 400 && headers.location?.startsWith('https://') === true
 
-export const isFromEdge = ({ status, headers }: HttpResponse): boolean =>
+export const isFromEdge = ({ status, headers }: ProbeResponse): boolean =>
   status < 500 && 'x-inxt-edge' in headers
 
 /** Whether the edge limits this prober's rate, or a redirect to HTTPS could not be followed. */
-export function isDeferred(response: HttpResponse): boolean {
+export function isDeferred(response: ProbeResponse): boolean {
   return response.status === 429 ? isFromEdge(response) : isRedirect(response)
 }

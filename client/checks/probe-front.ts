@@ -2,8 +2,13 @@
 
 import { randomInt } from 'node:crypto'
 import { probeField } from '../../base/api/edge.ts'
-import type { HttpResponse } from '../../base/io/http-client.ts'
-import { type CertificateState, isDeferred, type ProbeClient, type Reply } from './probe-client.ts'
+import {
+  type CertificateState,
+  isDeferred,
+  type ProbeClient,
+  type ProbeResponse,
+  type Reply,
+} from './probe-client.ts'
 
 /** `stored` is the response to an earlier probe, and `guarded` a proxy's refusal of unauthenticated clients. */
 type PageState = 'current' | 'stale' | 'failing' | 'stored' | 'guarded'
@@ -13,7 +18,7 @@ const codings = ['gzip, deflate, br, zstd', 'gzip, deflate', undefined]
 const ranks: Record<CertificateState, number> = { invalid: 0, unknown: 1, untrusted: 1, valid: 2 }
 
 /** The edge's own routes send none of these fields, and one entry in Via. */
-export function isProxied({ headers }: HttpResponse): boolean {
+export function isProxied({ headers }: ProbeResponse): boolean {
   return ['server', 'age', 'x-cache'].some(name => name in headers) || headers.via?.includes(',') !== false
 }
 

@@ -7,7 +7,7 @@ import { visitedAt } from '../../base/io/own-edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import type { NetworkEdge } from '../network-profile.ts'
-import { originHint, type PageAnswer, requestPage } from '../smoke-test/request-page.ts'
+import { originHint, outcomeText, type PageAnswer, requestPage, works } from '../smoke-test/request-page.ts'
 import { doctorHint, startHint } from './edges.ts'
 import { frontFaultText } from './front-fault.ts'
 import { unknown, visitorsFail } from './verdict.ts'
@@ -20,7 +20,7 @@ export interface Visit {
   /** The common name and organisation of the certificate's issuer. */
   readonly issuer?: string
   /** Absent if the handshake failed. */
-  readonly page?: PageAnswer & { readonly isLate: boolean }
+  readonly page?: PageAnswer
   /** Whether a cache in front of the edge keeps an earlier version. */
   readonly isStale?: boolean
 }
@@ -36,23 +36,21 @@ const lastShare = 1 / 6
 export async function visitHost(host: string, edge: NetworkEdge, totalMs = pageMs): Promise<Visit> {
   const { address } = edge
   const request = async (stream?: TLSSocket) => {
-    const startedAt = performance.now()
     const unused = stream ? [stream] : []
     const connect = async (): Promise<TLSSocket> => {
       const next = unused.pop() ?? (await shakeHands(host, address, edge.httpsPort))
       if ('why' in next) throw new Error(next.why)
       return next
     }
-    const limits = { totalMs, connectMs, ...(stream && { connect }) }
+    const options = { totalMs, connectMs, connect, overHttps: true, followsTo: [] }
     const visited = visitedAt(address, edge.httpPort)
     const place = { address: visited.host, httpPort: visited.port, isFromOutside: true }
-    const page = await requestPage({ ...edge, ...place, peerKey: undefined }, host, '/', '', limits)
-    return { ...page, isLate: page.status === null && performance.now() - startedAt > 0.9 * totalMs }
+    return requestPage({ ...edge, ...place, peerKey: undefined }, host, '/', '', options)
   }
   if (edge.httpsPort === 0) return { host, edge, page: await request() }
   const opened = await shakeHands(host, address, edge.httpsPort)
   if ('why' in opened) {
-    if (!opened.isConnected) return { host, edge, page: { status: null, about: opened.why, isLate: false } }
+    if (!opened.isConnected) return { host, edge, page: { status: null, about: opened.why } }
     const what = `HTTPS fails for ${host} at ${edge.address}, which has no certificate for it (${opened.why})`
     return { host, edge, certificate: visitorsFail('certificate', what, orderHint) }
   }
@@ -154,7 +152,7 @@ export function checkPages(visits: readonly Visit[], needsPage: (host: string) =
   )
   return [...groups.values()].flatMap(alike => {
     const { host } = alike[0]!
-    const worksElsewhere = visits.some(one => one.host === host && (one.page?.status ?? 500) < 500)
+    const worksElsewhere = visits.some(one => one.host === host && one.page !== undefined && works(one.page))
     return checkPage(alike, needsPage(host), worksElsewhere)
   })
 }
@@ -170,6 +168,8 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
     const hint = 'Its operator must empty that cache, and make it obey Cache-Control.'
     return [visitorsFail(name, frontFaultText('stale', address, host), hint)]
   }
+  if (page.failure === 'redirect-loop' || page.failure === 'hanging-body')
+    return [visitorsFail(name, `${host} ${outcomeText(page)} at ${address}`, siteHint)]
   if (isLate) {
     const hint = 'Its application may be starting. Run this command again.'
     return [unknown('readers', name, `${host} sends no page at ${address} within ${pageMs / 1000} s`, hint)]
@@ -189,6 +189,8 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
   return [visitorsFail(name, what, originHint(page) ?? pageHint(status, edge.address, worksElsewhere))]
 }
 
+const siteHint = 'Check the origin, function or application of the site. `inxt logs SITE` shows its errors.'
+
 /** Statuses sent by a site's access rules. */
 const keepsOut = [401, 403, 429]
 
@@ -197,5 +199,5 @@ function pageHint(status: number, address: string, worksElsewhere: boolean): str
   if (status === 451)
     return "Status 451: the page is on the operator's deny list, unless a rule of the site sends this status."
   if (status >= 500 && worksElsewhere) return `Other edges serve the page. ${doctorHint(address)}`
-  return 'Check the origin, function or application of the site. `inxt logs SITE` shows its errors.'
+  return siteHint
 }

@@ -11,7 +11,7 @@ import { liveVersion } from '../publish/follow-source.ts'
 import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
 import { type SiteRequest, siteOf } from '../site-request.ts'
-import { originHint, pageMs, requestPage } from '../smoke-test/request-page.ts'
+import { originHint, outcomeText, pageMs, requestPage, works } from '../smoke-test/request-page.ts'
 import { liveEdges } from '../status.ts'
 import { type OriginChange, type OriginSettings, RuleFiles } from './origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from './proxy-site.ts'
@@ -82,12 +82,9 @@ async function warnOfFailure(
     return onWarning?.(
       `The origin was not tested, because ${hostname} has no certificate yet. Open ${url} later.`,
     )
-  const { status, about } = page
-  const hint = originHint({ status, about })
-  if (status === null || status >= 500)
-    onWarning?.(
-      printableLines(`The start page answers ${status ?? 'nothing:'} ${about}${hint ? ` ${hint}` : ''}`),
-    )
+  if (works(page)) return
+  const hint = originHint(page)
+  onWarning?.(printableLines(`The start page ${outcomeText(page)} ${page.about}${hint ? ` ${hint}` : ''}`))
 }
 
 /** The live version may have pages, or access rules without which the origin would be open to all. */

@@ -1,4 +1,4 @@
-// Requests pages of a new version as a visitor does.
+// Requests the start page of a new version as a visitor does.
 
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import type { CheckResult } from '../check-result.ts'
@@ -11,8 +11,6 @@ import type { Publication, PublishRequest } from './publish.ts'
 
 export interface RequestedPages {
   readonly startPage?: PageAnswer
-  /** Response to an unauthenticated request for one of the guarded files. */
-  readonly guardedPage?: PageAnswer & { readonly path: string }
   /** Warning that the version has functions, and no edge runs them. */
   readonly noRuntime?: CheckResult
 }
@@ -29,16 +27,9 @@ export async function requestPages(
   const edge = network.edges.find(({ address }) => address === holder)
   if (edge === undefined || url === undefined) return {}
   const { hostname, search } = new URL(url)
-  const request = (path: string) => requestPage(edge, hostname, path, search.slice(1))
-  const startPage = await request('/')
+  const startPage = await requestPage(edge, hostname, '/', search.slice(1))
   const noRuntime = serverCode && (await findNoRuntime(network.edges, edge))
-  const pages = { startPage, ...(noRuntime && { noRuntime }) }
-  const path = serverCode?.guardedPath
-  if (path === undefined) return pages
-  return {
-    ...pages,
-    guardedPage: { path, ...(path === '/' ? startPage : await request(path)) },
-  }
+  return { startPage, ...(noRuntime && { noRuntime }) }
 }
 
 /** Asks one edge first, so that a dead one delays no publication in a network that runs functions. */

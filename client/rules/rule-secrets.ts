@@ -42,11 +42,10 @@ export async function deleteSecrets(
   request: SiteRequest,
   removed: SiteRule | undefined,
   others: readonly SiteRule[],
-  deletesPassword = true,
 ): Promise<void> {
   const needed = others.flatMap(secretsOf)
   const [password, ...cookieKeys] = secretsOf(removed)
-  const own = deletesPassword && password?.startsWith(secretPrefix) ? [password, ...cookieKeys] : cookieKeys
+  const own = password?.startsWith(secretPrefix) ? [password, ...cookieKeys] : cookieKeys
   for (const key of own.filter(one => !needed.includes(one)))
     await deleteSecret({ ...request, key }).catch(error => {
       if (!isFault(error)) throw error

@@ -8,6 +8,8 @@ import { judgeSignIn } from './sign-in-test.ts'
 
 const auth: SiteRule = { action: 'auth', url: 'https://sso.example/auth', when: { paths: ['/staff/*'] } }
 
+const redirect: SiteRule = { action: 'redirect', to: '/' }
+
 /** Returns the steps that were taken, the warnings and the error. */
 async function attempt(
   kind: 'add' | 'remove',
@@ -22,9 +24,15 @@ async function attempt(
   }
   const site: SmokeTarget = {
     edges: [{ address: '192.0.2.1', httpPort: 80 }],
-    pages: [{ host: 'shop', path: '/' }],
+    pages: [
+      { host: 'shop', path: '/' },
+      { host: 'shop', path: '/news', isLearned: true },
+    ],
     clock: { now: () => 0, after },
-    visit: async (_, { path }) => ({ status: statusOf(path, told.at(-1) === 'change'), about: '' }),
+    visit: async (_, { path }) => ({
+      status: statusOf(path, /^(change|redo)$/.test(`${told.at(-1)}`)),
+      about: '',
+    }),
   }
   const step = {
     rule,
@@ -33,22 +41,31 @@ async function attempt(
       if (failure) throw failure
     },
     undo: async () => told.push('undo'),
+    redo: async () => void told.push('redo'),
     onWarning: (text: string) => told.push(text),
   }
-  await (kind === 'add' ? addIfWorking(site, 'shop', step) : removeIfWorking(site, step)).catch(
+  await (kind === 'add' ? addIfWorking(site, step) : removeIfWorking(site, step)).catch(
     ({ code, message }: Fault) => told.push(`${code}: ${message}`),
   )
   return told.join(' ')
 }
 
-test('a new rule is also tested on a path of its own that nobody has visited', async () => {
-  const answering = (status: number) => (path: string, isChanged: boolean) =>
-    path === '/' ? 200 : isChanged ? status : 404
-  assert.match(
-    await attempt('add', auth, answering(502)),
-    /^change undo publish\/broken.*shop\/staff\/ answers 502/s,
-  )
-  for (const status of [302, 401, 403]) assert.equal(await attempt('add', auth, answering(status)), 'change')
+test('a rule that protects is never removed, and requests neither its own path nor a learned one', async () => {
+  const maintenance: SiteRule = { action: 'maintenance' }
+  for (const rule of [auth, { action: 'block', when: auth.when } as const, maintenance]) {
+    const paths = new Set<string>()
+    const told = await attempt('add', rule, (path, isChanged) => (paths.add(path) && isChanged ? 502 : 200))
+    assert.match(told, /^change a page that worked before has failed.*The rule stays, because it protects/s)
+    assert.deepEqual([...paths], ['/'])
+  }
+  for (const status of [302, 401, 403])
+    assert.equal(await attempt('add', auth, (_, isChanged) => (isChanged ? status : 200)), 'change')
+})
+
+test('a rule is put back if the pages fail without it too', async () => {
+  let hasFailed = false
+  const told = await attempt('add', redirect, (_, isChanged) => ((hasFailed ||= isChanged) ? 502 : 200))
+  assert.match(told, /^change undo redo 2 pages that worked before have failed.*So it was put back/s)
 })
 
 test('a change that an edge has missed is tested all the same', async () => {
@@ -58,14 +75,21 @@ test('a change that an edge has missed is tested all the same', async () => {
     'change rule/unconfirmed: one edge is down',
   )
   assert.match(
-    await attempt('add', auth, (_, isChanged) => (isChanged ? 502 : 200), unconfirmed),
+    await attempt('add', redirect, (_, isChanged) => (isChanged ? 502 : 200), unconfirmed),
     /^change undo/,
   )
 })
 
 test('a removal is undone if it breaks a page, but not if it only uncovers a broken one', async () => {
   const allow: SiteRule = { action: 'allow', when: { paths: ['/'] } }
-  assert.match(await attempt('remove', allow, (_, isChanged) => (isChanged ? 502 : 200)), /^change undo/)
+  assert.match(
+    await attempt('remove', allow, (_, isChanged) => (isChanged ? 502 : 200)),
+    /removal of the rule stays/,
+  )
+  assert.match(
+    await attempt('remove', redirect, (_, isChanged) => (isChanged ? 502 : 200)),
+    /^change undo pub/,
+  )
   assert.match(
     await attempt('remove', { action: 'block' }, (_, isChanged) => (isChanged ? 502 : 403)),
     /^change Visitors reach the site again, but shop\/ answers 502/,

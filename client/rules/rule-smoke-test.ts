@@ -1,8 +1,7 @@
 // Applies the smoke test (client/smoke-test/) to the addition and the removal of a rule.
 
-import { keepsOut, ruleTraits, type SiteRule } from '../../base/api/rules.ts'
-import { type Fault, isFault } from '../../base/fault.ts'
-import { isSafeToRequest } from '../../base/smoke-test-paths.ts'
+import { isProtective, keepsOut, ruleTraits, type SiteRule } from '../../base/api/rules.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import type { Page } from '../smoke-test/choose-pages.ts'
 import {
   type Change,
@@ -16,16 +15,16 @@ import {
 } from '../smoke-test/smoke-test.ts'
 import { hasCountries } from './old-countries.ts'
 
-export interface RuleStep<Result> extends Pick<Change<Result>, 'change' | 'undoCommand' | 'onWarning'> {
+export interface RuleStep<Result>
+  extends Pick<Change<Result>, 'change' | 'undo' | 'redo' | 'undoCommand' | 'onWarning'> {
   readonly rule: SiteRule
-  readonly undo: () => Promise<unknown>
 }
 
 /** A block or a maintenance page is often urgent, and the site slow. */
 const urgentMs = 3000
 const signInStatuses = [302, 303, 307]
 
-/** Returns a page that the rule covers, if its only conditions are hosts and paths. */
+/** Returns a page to ask a sign-in service about. The page itself is not requested, since it may be an action. */
 export function pageOfRule({ when }: SiteRule, siteHost: string): Page {
   const pattern = when?.paths?.[0] ?? '/'
   const path = pattern.replace(/\/\*$/, '/').replaceAll(/\*|:[a-z]\w*/gi, 'page')
@@ -36,22 +35,17 @@ export function pageOfRule({ when }: SiteRule, siteHost: string): Page {
 /** A limit causes no server error unless it needs the country database, and a test would use up its rate. */
 export const canBreakPages = (rule: SiteRule): boolean => rule.action !== 'limit' || hasCountries(rule)
 
-/** Also tests a page of the rule, which nobody may have visited. Faults: publish/broken, and those of `change`. */
-export async function addIfWorking<Result>(
-  site: SmokeTarget,
-  siteHost: string,
-  step: RuleStep<Result>,
-): Promise<Result> {
-  const own = pageOfRule(step.rule, siteHost)
-  const isOwn = ({ host, path }: Page): boolean => host === own.host && path === own.path
-  const pages = isSafeToRequest(own.path) ? [own, ...site.pages.filter(page => !isOwn(page))] : site.pages
-  const { isUrgent } = ruleTraits[step.rule.action]
-  const before = await visitPages({
-    ...site,
-    pages,
-    ...(isUrgent && { budgetMs: urgentMs, pageMs: urgentMs }),
-  })
-  return change(site, 'the rule', before, step)
+const refuseUndo = (reason: string) => () => Promise.reject(new Fault('rule/weakens', reason))
+
+/** A rule that protects the site stays in any case. Faults: publish/broken, and those of `change`. */
+export async function addIfWorking<Result>(site: SmokeTarget, step: RuleStep<Result>): Promise<Result> {
+  const { rule } = step
+  // Edges of release 0.6.0 would let the test pass the new rule from an address that it admits.
+  const target = keepsOut(rule) ? { ...site, pages: site.pages.filter(page => !page.isLearned) } : site
+  const { isUrgent } = ruleTraits[rule.action]
+  const before = await visitPages({ ...target, ...(isUrgent && { budgetMs: urgentMs, pageMs: urgentMs }) })
+  const undo = keepsOut(rule) || isProtective(rule) ? refuseUndo('it protects the site') : step.undo
+  return change(target, 'the rule', before, { ...step, undo })
 }
 
 /** A page that the rule has hidden did not work before, so its failure is a warning. Faults as `addIfWorking`. */
@@ -62,7 +56,8 @@ export async function removeIfWorking<Result>(site: SmokeTarget, step: RuleStep<
       : keepsOut(step.rule) && (isGuarded(page) || signInStatuses.includes(page.status ?? 0))
   const found = await visitPages(site)
   const open = found.filter(page => !isHidden(page))
-  const result = await change(site, 'the removal of the rule', open, step)
+  const undo = step.rule.action === 'allow' ? refuseUndo('the rule let visitors skip others') : step.undo
+  const result = await change(site, 'the removal of the rule', open, { ...step, undo })
   const hidden = found.filter(isHidden).map(({ host, path }) => ({ host, path, status: 200, about: '' }))
   const [failing] = (await comparePages(site, hidden.slice(0, 1))).broken
   if (failing !== undefined)
@@ -83,7 +78,9 @@ async function change<Result>(
     ...step,
     what,
     before,
+    warnsIfKept: true,
     change: () => step.change().catch(keepUnconfirmed),
+    redo: () => step.redo().catch(keepUnconfirmed),
   })
   if (isFault(result)) throw result
   return result

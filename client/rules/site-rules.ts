@@ -104,8 +104,8 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
 
 /**
  * Adds a rule, and returns when every edge enforces it. The same rule is not added twice, but gets the new password.
- * `ask` must agree to an allow rule. A rule that breaks a page is removed again. Faults: input/invalid, access/denied,
- * rule/*, publish/broken, secret/refused, net/unreachable.
+ * `ask` must agree to an allow rule. A rule that breaks a page is removed again, unless it protects the site.
+ * Faults: input/invalid, access/denied, rule/*, publish/broken, secret/refused, net/unreachable.
  */
 export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
   const { onWarning } = request
@@ -154,38 +154,32 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
     for (const text of ruleWarnings(rule, { host, isTeam: await keepsPrivate(chain), others }))
       onWarning?.(text)
     await warnOfOldCountries(request, [rule])
-    const id = same?.id ?? newRuleId()
-    const added = same ?? (await edges.sign({ id, at: Date.now(), summary, rule }))
+    const sign = () => edges.sign({ id: newRuleId(), at: Date.now(), summary, rule })
+    let added = same ?? (await sign())
     const change = () => edges.send(added, onWarning)
-    const undo = async (): Promise<void> => {
-      await edges.send(await signRemoval(edges, added), onWarning)
-      for (const one of sharing)
-        onWarning?.(`Rule ${one.id} keeps the new password, because nobody can read the former one.`)
-      if (rule.action === 'password')
-        await deleteSecrets(
-          request,
-          rule,
-          rulesBeside(id, (await edges.read()).changes),
-          request.password !== undefined,
-        )
+    const undo = async () => edges.send(await signRemoval(edges, added), onWarning)
+    const redo = async () => {
+      // A removed id never returns (decision 0071).
+      added = await sign()
+      return change()
     }
-    const undoCommand = `inxt rule remove ${name} ${id}`
+    const undoCommand = `inxt rule remove ${name} ${added.id}`
     const confirmed =
       same !== undefined || request.skipTrial || !canBreakPages(rule)
         ? await change()
-        : await addIfWorking(await edges.smokeTarget(), host, { rule, change, undo, undoCommand, onWarning })
+        : await addIfWorking(await edges.smokeTarget(), { rule, change, undo, redo, undoCommand, onWarning })
     if (onWarning !== undefined) {
       const live = request.network.edges.filter(({ address }) => confirmed.includes(address))
       const { contenthash } = edges.rights.record
       for (const text of await findLockouts(rule, { chain, edges: live, name, contenthash })) onWarning(text)
     }
-    return { id, summary, description: ruleText(rule), edges: confirmed }
+    return { id: added.id, summary, description: ruleText(rule), edges: confirmed }
   })
 }
 
 /**
  * Removes a rule at every edge. `id` may also be the action of the only such rule, such as `maintenance`. `ask` must
- * agree if the rule protects the site. If a page breaks, the rule returns with a new id. Faults as `addRule`.
+ * agree if the rule protects the site. If that breaks a page, the rule returns with a new id. Faults as `addRule`.
  */
 export function removeRule(request: RuleRequest & { readonly id: string }): Promise<ChangedRule> {
   return withRuleEdges(request, 'manage', async (edges, name) => {
@@ -197,11 +191,17 @@ export function removeRule(request: RuleRequest & { readonly id: string }): Prom
     if (rule && isProtective(rule) && isInForce(found, Date.now()))
       await confirmWeakening(request, [`${name} would lose this rule:`, description], yesHint)
     const change = async () => edges.send(rule ? await signRemoval(edges, found) : found, onWarning)
-    const undo = () => restoreRule(edges, found, onWarning)
+    let restored: RuleChange | undefined
+    const undo = async () => (restored = await restoreRule(edges, found, onWarning))
+    const redo = async () => {
+      if (restored === undefined) return change()
+      onWarning?.(`Rule ${restored.id} repairs no page, so it is removed too.`)
+      return edges.send(await signRemoval(edges, restored), onWarning)
+    }
     const confirmed =
       rule === undefined || !isInForce(found, Date.now()) || request.skipTrial
         ? await change()
-        : await removeIfWorking(await edges.smokeTarget(), { rule, change, undo, onWarning })
+        : await removeIfWorking(await edges.smokeTarget(), { rule, change, undo, redo, onWarning })
     await deleteSecrets(request, rule, rulesBeside(id, changes))
     return { id, summary, description, edges: confirmed }
   })
@@ -220,19 +220,21 @@ async function restoreRule(
   edges: RuleEdges,
   removed: RuleChange,
   onWarning: SiteRequest['onWarning'],
-): Promise<void> {
+): Promise<RuleChange | undefined> {
   const rule = removed.rule!
   const others = inForce((await edges.read()).changes)
   const isBack = others.some(one => one.id !== removed.id && isSameRule(one.rule, rule))
-  if (isBack || !isInForce(removed, Date.now())) return
+  if (isBack || !isInForce(removed, Date.now())) return undefined
   const id = newRuleId()
-  await edges.send(await edges.sign({ id, at: Date.now(), summary: removed.summary, rule }), onWarning)
+  const restored = await edges.sign({ id, at: Date.now(), summary: removed.summary, rule })
+  await edges.send(restored, onWarning)
   onWarning?.(`Rule ${removed.id} is in force again, with the id ${id}.`)
   const newer = others.filter(one => one.rule.action === 'redirect' && one.at > removed.at)
   if (rule.action === 'redirect' && newer.length > 0)
     onWarning?.(
       `Where they match too, these redirects now come before it: ${listed(newer.map(one => one.id))}`,
     )
+  return restored
 }
 
 const inForce = (changes: readonly RuleChange[]) =>

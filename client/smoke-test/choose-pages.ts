@@ -1,14 +1,18 @@
-// Chooses the pages of a smoke test: those that the owner has named, or the start page and the most requested ones.
+// Chooses the pages of a smoke test: those that the owner has named, or the start page and the busiest public ones.
 
-import { byImportance, type SiteVisits, smokeTestApi, type VisitedPage } from '../../base/api/smoke-test.ts'
+import { byRequests, type SiteVisits, smokeTestApi, type VisitedPage } from '../../base/api/smoke-test.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { isAsset, isSafeToRequest } from '../../base/smoke-test-paths.ts'
+import { isAsset } from '../../base/smoke-test-paths.ts'
 
 export interface Page {
   readonly host: string
   readonly path: string
+  /** Set if visitors have chosen the page, which therefore must not pass an access rule. */
+  readonly isLearned?: true
 }
+
+export type Visits = SiteVisits & { readonly seen: readonly VisitedPage[] }
 
 export interface VisitsRequest {
   /** The edges on the channel of the grant's holder. */
@@ -27,23 +31,29 @@ const stragglerMs = 1000
 const pagesMax = 10
 
 /** Sums what the edges have counted. Silent ones, and those up to release 0.5.0, add nothing. Throws no Fault. */
-export async function readVisits(request: VisitsRequest): Promise<SiteVisits> {
+export async function readVisits(request: VisitsRequest): Promise<Visits> {
   const { label, suffix, authorization } = request
   const host = `${label}.${suffix}`
-  if (authorization === undefined) return { host, named: [], visited: [] }
-  const answers = await askEdges(request, authorization)
-  const pages = new Map<string, VisitedPage>()
-  for (const page of answers.flatMap(answer => answer?.visited ?? [])) {
-    if (!isSafeToRequest(page.path)) continue
-    const known = pages.get(page.host + page.path)
-    pages.set(page.host + page.path, {
-      ...page,
-      requests: page.requests + (known?.requests ?? 0),
-      hasSeveralVisitors: page.hasSeveralVisitors || known?.hasSeveralVisitors === true,
-    })
+  if (authorization === undefined) return { host, named: [], visited: [], seen: [] }
+  const answers = (await askEdges(request, authorization)).flatMap(answer => (answer ? trusted(answer) : []))
+  const visited = answers.flatMap(answer => answer.visited)
+  const publicUrls = new Set(visited.map(urlOf))
+  const all = [...Map.groupBy([...visited, ...answers.flatMap(answer => answer.seen)], urlOf).values()]
+    .map(alike => ({ ...alike[0]!, requests: alike.reduce((sum, { requests }) => sum + requests, 0) }))
+    .sort(byRequests)
+  return {
+    host,
+    named: answers.find(answer => answer.named.length > 0)?.named ?? [],
+    visited: all.filter(page => publicUrls.has(urlOf(page))),
+    seen: all.filter(page => !publicUrls.has(urlOf(page))),
   }
-  const named = answers.find(answer => answer?.named.length)?.named ?? []
-  return { host, named, visited: [...pages.values()].sort(byImportance) }
+}
+
+export const urlOf = ({ host, path }: Page): string => host + path
+
+/** The `visited` pages of release 0.6.0 may be private, so they must not be requested. */
+function trusted({ visited, seen, ...site }: SiteVisits): Visits {
+  return seen === undefined ? { ...site, visited: [], seen: visited } : { ...site, visited, seen }
 }
 
 async function askEdges({ edges, label, signal }: VisitsRequest, authorization: string) {
@@ -55,7 +65,8 @@ async function askEdges({ edges, label, signal }: VisitsRequest, authorization: 
     try {
       const answer = await callEdge(edge, smokeTestApi.visitsOfSite, call)
       // An edge that has counted nothing must not cut off the one that has.
-      if (answer.visited.length > 0) timer ??= setTimeout(() => late.abort(), stragglerMs)
+      if (answer.visited.length > 0 || answer.seen?.length)
+        timer ??= setTimeout(() => late.abort(), stragglerMs)
       return answer
     } catch (error) {
       return ended.aborted ? undefined : withoutFault(error)
@@ -65,13 +76,15 @@ async function askEdges({ edges, label, signal }: VisitsRequest, authorization: 
 }
 
 /** A site with a domain of its own may only redirect at its host under the suffix, so the busiest host counts too. */
-export function choosePages({ host, named, visited }: SiteVisits): Page[] {
-  const busiest = visited[0]?.host ?? host
+export function choosePages({ host, named, visited, seen }: Visits): Page[] {
+  const busiest = (visited[0] ?? seen[0])?.host ?? host
   if (named.length > 0) return named.map(path => ({ host: busiest, path }))
   const pagesFirst = visited.toSorted((a, b) => Number(isAsset(a.path)) - Number(isAsset(b.path)))
-  const all = [{ host, path: '/' }, { host: busiest, path: '/' }, ...pagesFirst]
-  const distinct = new Map(all.map(({ host, path }) => [host + path, { host, path }]))
-  return [...distinct.values()].slice(0, pagesMax)
+  const starts = [...new Set([host, busiest])].map(host => ({ host, path: '/' }))
+  const others = pagesFirst
+    .filter(page => !starts.some(start => urlOf(start) === urlOf(page)))
+    .map(({ host, path }) => ({ host, path, ...(path !== '/' && { isLearned: true as const }) }))
+  return [...starts, ...others].slice(0, pagesMax)
 }
 
 /** Returns the pages of one site. Throws no Fault. */
@@ -91,7 +104,7 @@ export async function pagesOfEdge(edge: EdgeEndpoint): Promise<Page[] | undefine
 /** Returns the first page of every site before the second of any. */
 export function pagesOfSites(sites: readonly SiteVisits[]): Page[] {
   return sites
-    .flatMap(site => choosePages(site).map((page, rank) => ({ page, rank })))
+    .flatMap(site => choosePages(trusted(site)).map((page, rank) => ({ page, rank })))
     .sort((a, b) => a.rank - b.rank)
     .map(({ page }) => page)
 }

@@ -32,13 +32,13 @@ export async function planRemovedPages(
     // A key for deployments may lack the right to statistics.
     const root = isPrivate ? smokeTestRoot + formatCid(next.root) : statisticsRoot
     const terms = { name: label, root, untilAt: Date.now() + grantMs, holder: channel.holder }
-    const { visited } = await readVisits({
+    const { visited, seen } = await readVisits({
       edges: channel.wayTo(edges).edges,
       label,
       suffix: network.suffix,
       authorization: await signedGrant(wallet, terms),
     })
-    const pages = summed(await findRemovedPages(versionFiles(next.get, next.root), visited))
+    const pages = summed(await findRemovedPages(versionFiles(next.get, next.root), [...visited, ...seen]))
     if (pages.length > 0) await (onWarning ?? steps.note)(removedPagesText(pages))
     return pages
   } catch (error) {

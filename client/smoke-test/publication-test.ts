@@ -1,12 +1,12 @@
 // The smoke test of a publication or promotion: visit the live version, migrate, try the new version, make it live,
-// visit again, and return to the last version if a page has broken.
+// visit again, and return to the last version if that repairs a page.
 //
 // A version of plain files cannot fail, so it is only searched for removed pages, while it is uploaded.
 
 import type { CID } from 'multiformats/cid'
-import type { SiteVisits, VisitedPage } from '../../base/api/smoke-test.ts'
+import type { VisitedPage } from '../../base/api/smoke-test.ts'
 import { within } from '../../base/concurrency/within.ts'
-import { withoutFault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { counted } from '../../base/text/counted.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -23,7 +23,9 @@ import {
   requirePointed,
 } from '../publish/point-name.ts'
 import type { LiveVersion, Session, SessionOptions } from '../publish/publication-session.ts'
-import { choosePages, type Page, readVisits } from './choose-pages.ts'
+import { readProtection } from '../rules/keep-protection.ts'
+import { lostProtection, protectionOfFile } from '../rules/lost-protection.ts'
+import { choosePages, type Page, readVisits, urlOf, type Visits } from './choose-pages.ts'
 import {
   findRemovedPages,
   type RemovedPage,
@@ -31,20 +33,21 @@ import {
   summed,
   withoutAssets,
 } from './removed-pages.ts'
-import { originHint } from './request-page.ts'
+import { originHint, requestPage } from './request-page.ts'
 import {
   brokenFault,
   comparePages,
+  failingFault,
   type PageResult,
   type SmokeTarget,
   stateText,
+  visitAsVisitor,
   visitPages,
   withSmokeTest,
   workingPages,
 } from './smoke-test.ts'
 import { traitsOf, type VersionTraits, versionFiles } from './version-files.ts'
 import { VersionSmokeTest } from './version-smoke-test.ts'
-import { visitPage } from './visit-page.ts'
 
 export interface TestedVersion extends LiveVersion {
   /** Pages that had visitors during the last day, and have status 404 or 410 now. */
@@ -80,7 +83,7 @@ export class PublicationTest implements Disposable {
   readonly #smokeTest: VersionSmokeTest
   readonly #ended = new AbortController()
   readonly #traits: Promise<VersionTraits>
-  readonly #visits: Promise<SiteVisits>
+  readonly #visits: Promise<Visits>
   readonly #removed: Promise<VisitedPage[] | undefined>
   /** Pages that the edges have answered with 404 or 410 since the version is live. */
   #missing: readonly Page[] = []
@@ -95,7 +98,7 @@ export class PublicationTest implements Disposable {
     this.#traits = traitsOf(files)
     this.#visits = this.#readVisits()
     this.#removed = this.#visits
-      .then(({ visited }) => (next.isEncrypted ? [] : findRemovedPages(files, visited)))
+      .then(({ visited, seen }) => (next.isEncrypted ? [] : findRemovedPages(files, [...visited, ...seen])))
       .catch(withoutFault)
     // Their errors are thrown where they are awaited, which a failed upload prevents.
     void Promise.allSettled([this.#traits, this.#removed])
@@ -127,7 +130,7 @@ export class PublicationTest implements Disposable {
     return this.#next.name.contenthash === contenthashOf(this.#next.root)
   }
 
-  async #readVisits(): Promise<SiteVisits> {
+  async #readVisits(): Promise<Visits> {
     const access = (await this.#needsVisits()) ? await this.#smokeTest.access() : undefined
     return readVisits({
       edges: access?.edges ?? [],
@@ -150,12 +153,12 @@ export class PublicationTest implements Disposable {
     const smokeTest = this.#smokeTest
     const pages = choosePages({ ...(await this.#visits), named: (await this.#traits).named })
     const target: SmokeTarget = { edges: smokeTest.edges, pages }
-    // The test before going live also sees what a password or a maintenance page hides.
+    // The test before going live also sees the named pages that a password or a maintenance page hides.
     const ofLive: SmokeTarget = {
       ...target,
       async visit(edge, page) {
         const answer = await smokeTest.visit('live', edge, page)
-        return answer.status === null && !answer.isLate ? visitPage(edge, page) : answer
+        return answer.status === null && !answer.isLate ? visitAsVisitor(target, edge, page) : answer
       },
     }
     const before = await visitPages(target, ofLive)
@@ -171,7 +174,7 @@ export class PublicationTest implements Disposable {
       await deployment.prepare?.()
       const step = { title: 'the new version is tested', activity: 'testing the new version' }
       await this.#session.steps.step(step, async rename =>
-        rename(await this.#tryVersion(target, before, changes)),
+        rename(await this.#tryVersion(target, ofLive, before, changes)),
       )
     })
     const goLive = () => withLiveState(deployment.goLive)
@@ -191,17 +194,17 @@ export class PublicationTest implements Disposable {
         return serving
       },
     }
+    const switching = async <Live extends LiveVersion | undefined>(done: Promise<Live>): Promise<Live> => {
+      const live = await done
+      serving = this.#servingEdges(live)
+      return live
+    }
     return withSmokeTest(afterwards, {
       what,
       before,
-      change: async () => {
-        const live = await goLive()
-        serving = this.#servingEdges(live)
-        return live
-      },
-      undo: async () => {
-        serving = this.#servingEdges(await this.#undo())
-      },
+      change: () => switching(goLive()),
+      undo: () => switching(this.#undo()),
+      redo: () => switching(this.#confirmRedo().then(goLive)),
       undoCommand: `inxt rollback ${this.#next.name.label} 1`,
       onWarning: text => this.#warn(text),
       onPassed: ({ missing }) => {
@@ -213,6 +216,7 @@ export class PublicationTest implements Disposable {
   /** Migrates, and returns the title of the step. Fault publish/broken. */
   async #tryVersion(
     target: SmokeTarget,
+    ofLive: SmokeTarget,
     before: readonly PageResult[],
     changes: DataChanges,
   ): Promise<string> {
@@ -224,7 +228,10 @@ export class PublicationTest implements Disposable {
     if (worked.length === 0) return 'note: no page of the live version works, so the new one is not tested'
     const visit: SmokeTarget['visit'] = (edge, page) => smokeTest.visit('new', edge, page)
     const { broken, untested } = await comparePages({ ...target, visit, skipsSilent: true }, before)
-    if (broken.length > 0) throw this.#refusal(broken)
+    if (broken.length > 0) {
+      if (changes.isEmpty) await requireWorkingLive(ofLive, before, broken)
+      throw this.#refusal(broken)
+    }
     const tested = worked.length - untested.length
     if (tested > 0) return `the new version is tested with ${counted(tested, 'page')}`
     if (this.#isLiveAlready) {
@@ -254,39 +261,57 @@ export class PublicationTest implements Disposable {
     })
   }
 
-  /** Points the name back, unless somebody else has changed it since. Faults: publish/*, chain/*, wallet/*. */
+  /** Points the name back, unless it has changed since. Faults: rule/weakens, publish/*, chain/*, wallet/*. */
   async #undo(): Promise<LiveVersion | undefined> {
     const session = this.#session
     const { account } = session
     const { name, root } = this.#next
+    const last = cidOf(name.contenthash)
+    await this.#requireSameProtection(last)
     await requirePointed(account, name.label, root)
     // The consent to the cost of the publication does not cover a second transaction.
     await ownName(account, name.label, name.contenthash, session.confirm, createSteps())
     const present = { label: name.label, contenthash: contenthashOf(root), isClearedFirst: false }
-    const last = cidOf(name.contenthash)
     if (last !== undefined) return session.goLive(present, parseCid(last), { isUndo: true })
     // The name followed a source.
     await pointName(account, present, name.contenthash)
     return undefined
   }
 
+  /** Fault rule/weakens if the new version has an access rule that the last one lacks. */
+  async #requireSameProtection(last: string | undefined): Promise<void> {
+    const next = await readProtection(this.#next.get, this.#next.root)
+    if (next.rules.length === 0 && !next.httpsOnly) return
+    const earlier = last ? await readProtection(this.#session.blocks.get, parseCid(last)) : protectionOfFile()
+    const [lost] = lostProtection(next, earlier)
+    if (lost !== undefined) throw new Fault('rule/weakens', `the last version lacks its rule "${lost}"`)
+  }
+
+  /** Faults: publish/conflict, chain/*, wallet/*. */
+  async #confirmRedo(): Promise<void> {
+    const { account, confirm } = this.#session
+    const { name, root } = this.#next
+    await requirePointed(account, name.label, name.contenthash)
+    await ownName(account, name.label, root, confirm, createSteps())
+  }
+
   #servingEdges(live: LiveVersion | undefined): NetworkEdge[] {
     const { edges } = this.#smokeTest
-    const hasVersion = ({ address }: NetworkEdge): boolean =>
-      live?.edges.some(edge => edge.address === address) === true && !live.refusedBy.includes(address)
-    return edges.some(hasVersion) ? edges.filter(hasVersion) : edges
+    const serving = edges.filter(edge => live !== undefined && hasVersion(live, edge))
+    return serving.length > 0 ? serving : edges
   }
 
   async #withRemovedPages(live: LiveVersion): Promise<TestedVersion> {
     const byFiles = (await within(realClock, graceMs, this.#removed)) ?? []
-    const visited = this.#missing.length > 0 ? withoutAssets((await this.#visits).visited) : []
-    const byVisits = visited.filter(page =>
-      this.#missing.some(one => one.host + one.path === page.host + page.path),
-    )
-    // A rule of the site may redirect the page.
-    const edge = this.#servingEdges(live)[0]
+    const { visited = [], seen = [] } = this.#missing.length > 0 ? await this.#visits : {}
+    const missing = new Set(this.#missing.map(urlOf))
+    const byVisits = withoutAssets([...visited, ...seen]).filter(page => missing.has(urlOf(page)))
+    // A rule of the site may redirect the page. In this version, no function and no origin answers it.
+    const edge = this.#smokeTest.edges.find(one => hasVersion(live, one))
     const answers = edge
-      ? await Promise.all(byFiles.slice(0, confirmedMax).map(page => visitPage(edge, page)))
+      ? await Promise.all(
+          byFiles.slice(0, confirmedMax).map(({ host, path }) => requestPage(edge, host, path)),
+        )
       : []
     const isStillServed = (i: number): boolean => (answers[i]?.status ?? 404) < 400
     const removedPages = summed([...new Set([...byFiles.filter((_, i) => !isStillServed(i)), ...byVisits])])
@@ -298,4 +323,25 @@ export class PublicationTest implements Disposable {
     if (this.#options.onWarning) this.#options.onWarning(text)
     else void this.#session.steps.note(text)
   }
+}
+
+const hasVersion = ({ edges, refusedBy }: LiveVersion, { address }: NetworkEdge): boolean =>
+  edges.some(edge => edge.address === address) && !refusedBy.includes(address)
+
+/** Fault publish/broken if the pages that fail in the new version now fail in the live one too. */
+async function requireWorkingLive(
+  ofLive: SmokeTarget,
+  before: readonly PageResult[],
+  broken: readonly PageResult[],
+): Promise<void> {
+  const urls = new Set(broken.map(urlOf))
+  const live = await comparePages(
+    ofLive,
+    before.filter(page => urls.has(urlOf(page))),
+  )
+  if (live.broken.length < broken.length) return
+  throw failingFault(broken, {
+    meaning: 'The live version fails there too, so the new one could not be tested. It was not made live.',
+    hint: 'Run `inxt doctor`, and try again. To make the version live anyway, use --skip-trial.',
+  })
 }

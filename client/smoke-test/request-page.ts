@@ -1,38 +1,55 @@
 // Requests a page of a site from one edge, as a visitor would.
 
+import type { Duplex } from 'node:stream'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
+import { keepAliveClock } from '../../base/io/clock.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
-import { createHttpClient, DeadlineError, type HttpRequestOptions } from '../../base/io/http-client.ts'
+import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
 import { openTcp, startTls } from '../../base/io/https-proxy.ts'
 import { visitedAt } from '../../base/io/own-edge.ts'
+import { receivePage } from '../../base/io/page-response.ts'
+import {
+  isServerError,
+  maintenanceField,
+  type PageFailure,
+  pageFailures,
+} from '../../base/pages/page-failure.ts'
+import {
+  headerOf,
+  type PageRequest,
+  type PageResponse,
+  type PageVisit,
+  visitPage,
+} from '../../base/pages/visit-page.ts'
 import { sendAsSmokeTest } from '../../base/smoke-test-paths.ts'
 
 export interface PageAnswer {
-  /** Null if the edge did not answer. */
+  /** Null if the edge did not answer, or not in time. A body that breaks off counts as 502. */
   readonly status: number | null
   /** Page title, redirect target, cause of an error, or media type. */
   readonly about: string
+  readonly failure?: PageFailure
   /** Set if status 503 comes from a maintenance rule, and so is not a failure. */
   readonly isMaintenance?: true
-  /** Whether the time limit has passed without an answer. */
+  /** Whether the time limit has passed without a whole answer. */
   readonly isLate?: boolean
   readonly location?: string
-  /** Set for a redirect with a cookie, after which a browser may get another answer. */
-  readonly setsCookie?: true
-  /** Set if the redirects of the page never end. */
-  readonly isLoop?: true
 }
 
-interface PageOptions extends Pick<HttpRequestOptions, 'connectMs' | 'totalMs'> {
-  /** Opens the connection of one request, in place of the connection for commands. */
-  readonly connect?: () => Promise<NonNullable<HttpRequestOptions['stream']>>
+export interface PageOptions {
+  readonly connectMs?: number
+  readonly totalMs?: number | undefined
+  /** Begins at the edge's HTTPS port, if it has one, in place of the connection for commands. */
+  readonly overHttps?: boolean | undefined
+  /** Opens the connection of each request over HTTPS. */
+  readonly connect?: () => Promise<Duplex>
+  /** Follows redirects to the same page, to the start page and to these paths. By default, none is followed. */
+  readonly followsTo?: readonly string[]
 }
 
-/** The rest of a larger page is not read. */
-const bytesMax = 256 * 1024
 /** An edge needs up to `origin.connectMs` to report a silent origin. */
 export const pageMs = 15_000
-const connectMs = 10_000
+const defaultConnectMs = 10_000
 const entities: Record<string, string> = {
   '&amp;': '&',
   '&ndash;': '–',
@@ -44,67 +61,83 @@ const entities: Record<string, string> = {
 }
 
 /** `cookie` has the token of a preview. Never throws. */
-export function requestPage(
+export async function requestPage(
   edge: EdgeEndpoint,
   host: string,
   path = '/',
   cookie = '',
   options: PageOptions = {},
 ): Promise<PageAnswer> {
-  return sendAsSmokeTest(fields =>
-    requestOnce(edge, path, { ...fields, host, ...(cookie !== '' && { cookie }) }, options),
+  const { totalMs = pageMs, overHttps = false, followsTo } = options
+  const hasHttps = Boolean(edge.httpsPort)
+  const schemes = hasHttps ? (['http:', 'https:'] as const) : (['http:'] as const)
+  const visit = await visitPage(
+    request =>
+      sendAsSmokeTest(fields => send(edge, request, { ...fields, host, ...(cookie && { cookie }) }, options)),
+    { host, path, isSecure: overHttps && hasHttps },
+    { totalMs, after: keepAliveClock.after, follows: followsTo ? schemes : [], permittedPaths: followsTo },
   )
+  return answerOf(visit, totalMs)
 }
 
-async function requestOnce(
+async function send(
   edge: EdgeEndpoint,
-  path: string,
-  sent: Readonly<Record<string, string>> & { readonly host: string },
-  { connect, ...limits }: PageOptions,
-): Promise<PageAnswer> {
-  const { host } = sent
+  { host, path, isSecure, isRedirected, signal }: PageRequest,
+  headers: Readonly<Record<string, string>>,
+  { connectMs = defaultConnectMs, connect }: PageOptions,
+): Promise<PageResponse> {
   const client = createHttpClient({ connectionsMax: 1 })
-  const chunks: Buffer[] = []
-  const onChunk = (chunk: Buffer): void => void chunks.push(chunk)
-  try {
-    const connection = connect && { stream: await connect() }
-    const request = { headers: sent, bytesMax, onChunk, connectMs, totalMs: pageMs, ...limits, ...connection }
-    let response = await requestEdge(edge, path, request, client)
-    // Pinned TLS cannot reach a site through a TLS-terminating proxy, so the host needs a CA-signed certificate.
-    if (response.status === 421 && edge.peerKey !== undefined) {
-      const signal = AbortSignal.timeout(request.totalMs)
-      const visited = visitedAt(edge.address, edge.httpsPort || 443)
-      const socket = await openTcp(visited.host, visited.port, signal)
-      const stream = await startTls(socket, { servername: host }, signal)
-      response = await client.request(`http://${host}${path}`, { ...request, stream })
-    }
-    const { status, headers, body } = response
-    if (status === 503 && headers['x-inxt-maintenance'])
-      return { status, about: 'a rule shows the maintenance page', isMaintenance: true }
-    const text = (status === 200 ? Buffer.concat(chunks) : body)?.toString() ?? ''
-    const part = (pattern: RegExp): string | undefined => pattern.exec(text)?.[1]?.replace(/\s+/g, ' ').trim()
-    const cause = status >= 400 ? part(/<dd>([^<]{1,300})</) : undefined
-    const about =
-      headers.location ?? cause ?? part(/<title[^>]{0,200}>([^<]{1,100})</i) ?? headers['content-type']
-    const location = status >= 300 && status < 400 ? headers.location : undefined
-    return {
-      status,
-      about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity),
-      ...(location !== undefined && { location }),
-      ...(location !== undefined && headers['set-cookie'] !== undefined && { setsCookie: true as const }),
-    }
-  } catch (error) {
-    // An edge that has sent status 200 can report a failure only by closing the connection.
-    if (chunks.length > 0 && !(error instanceof DeadlineError))
-      return { status: 502, about: 'the response began with status 200, and broke off' }
-    return {
-      status: null,
-      about: (error as Error).message,
-      ...(error instanceof DeadlineError && { isLate: true }),
-    }
-  } finally {
-    client.close()
+  signal.addEventListener('abort', () => client.close())
+  const request = { headers, connectMs, signal } satisfies Partial<HttpRequestOptions>
+  const over = (stream: Duplex) =>
+    receivePage(receiver => client.request(`http://${host}${path}`, { ...request, ...receiver, stream }))
+  const openTls = async (rejectUnauthorized: boolean): Promise<Duplex> => {
+    const limit = AbortSignal.any([signal, AbortSignal.timeout(connectMs)])
+    const visited = visitedAt(edge.address, edge.httpsPort || 443)
+    const tls = { servername: host, ALPNProtocols: ['http/1.1'], rejectUnauthorized }
+    return openTcp(visited.host, visited.port, limit)
+      .then(socket => startTls(socket, tls, limit))
+      .catch(({ message }: Error) => Promise.reject(new Error(`HTTPS fails: ${message}`)))
   }
+  // Nothing secret is sent, and a private network may have an authority that this machine does not know.
+  if (isSecure) return over(await (connect?.() ?? openTls(false)))
+  // The connection for commands is encrypted, so it would hide what a redirect to HTTP leads to.
+  const way = isRedirected ? { ...edge, peerKey: undefined } : edge
+  const response = await receivePage(receiver => requestEdge(way, path, { ...request, ...receiver }, client))
+  // Pinned TLS cannot reach a site through a TLS-terminating proxy, so the host needs a CA-signed certificate.
+  return response.status === 421 && way.peerKey !== undefined ? over(await openTls(true)) : response
+}
+
+function answerOf({ failure, status, headers, body, error }: PageVisit, totalMs: number): PageAnswer {
+  if (failure === 'timeout' || failure === 'hanging-body')
+    return { status: null, about: `no complete response in ${totalMs} ms`, failure, isLate: true }
+  if (status === null) return { status, about: error?.message ?? '', failure: 'no-answer' }
+  if (failure === 'cut-body')
+    return { status: 502, about: `the response began with status ${status}, and broke off`, failure }
+  if (status === 503 && maintenanceField in headers)
+    return { status, about: 'a rule shows the maintenance page', isMaintenance: true }
+  const part = (pattern: RegExp): string | undefined =>
+    pattern.exec(`${body}`)?.[1]?.replace(/\s+/g, ' ').trim()
+  const cause = status >= 400 ? part(/<dd>([^<]{1,300})</) : undefined
+  const location = headerOf(headers, 'location')
+  const about =
+    location ?? cause ?? part(/<title[^>]{0,200}>([^<]{1,100})</i) ?? headerOf(headers, 'content-type')
+  return {
+    status,
+    about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity),
+    ...(failure && { failure }),
+    ...(location !== undefined && status >= 300 && status < 400 && { location }),
+  }
+}
+
+/** A block, a password prompt and a maintenance page are intended, so they count as working. */
+export const works = ({ status, failure, isMaintenance }: PageAnswer): boolean =>
+  failure === undefined && status !== null && !isServerError(status, isMaintenance === true)
+
+/** Completes a sentence that begins with the URL of the page. */
+export function outcomeText({ status, failure }: PageAnswer): string {
+  if (failure !== undefined && failure !== 'server-error') return pageFailures[failure]
+  return status === null ? pageFailures['no-answer'] : `answers ${status}`
 }
 
 /** Returns the remedy if the page says that the edge has refused the address, port or certificate of an origin. */

@@ -4,10 +4,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
-import { choosePages, readVisits } from './choose-pages.ts'
-import type { PageAnswer } from './request-page.ts'
+import { choosePages, pagesOfSites, readVisits } from './choose-pages.ts'
+import { type PageAnswer, requestPage } from './request-page.ts'
 import { comparePages, type SmokeTarget, visitPages, withSmokeTest } from './smoke-test.ts'
-import { followRedirects } from './visit-page.ts'
 
 type Answer = number | null | PageAnswer
 const host = 'shop.inxt'
@@ -59,19 +58,31 @@ test('only a page that worked and now fails every time is broken', async () => {
 })
 
 test('the error says what has become of the change and of the site', async () => {
-  const attempt = (afterUndo: number, failure?: Fault) =>
-    withSmokeTest(siteWith({ '/': [200, 200, 500, 500, 500, 500, afterUndo] }), {
-      what: 'the version',
-      change: async () => {},
-      undo: async () => failure && Promise.reject(failure),
-      undoCommand: 'inxt rollback shop',
-    })
+  const attempt = (afterUndo: number, failure?: Fault, afterRedo = afterUndo) =>
+    withSmokeTest(
+      siteWith({ '/': [200, 200, ...Array(4).fill(500), ...Array(4).fill(afterUndo), afterRedo] }),
+      {
+        what: 'the version',
+        change: async () => 'made',
+        undo: async () => failure && Promise.reject(failure),
+        redo: async () => 'made again',
+        undoCommand: 'inxt rollback shop',
+      },
+    )
   await assert.rejects(attempt(200), {
     code: 'publish/broken',
     message: 'the version breaks a page that worked before:\nshop.inxt/ answers 500',
     meaning: 'The version was undone. The live site works.',
   })
-  await assert.rejects(attempt(500), { meaning: /was undone\. The live site is broken now/ })
+  await assert.rejects(attempt(502), {
+    message: 'a page that worked before has failed:\nshop.inxt/ answers 500',
+    meaning:
+      /^Without the version, shop\.inxt\/ answers 502\. So it was put back\. The live site is broken now/,
+  })
+  assert.equal(await attempt(502, undefined, 200), 'made again')
+  await assert.rejects(attempt(500, new Fault('rule/weakens', 'it has a password')), {
+    meaning: 'The version stays, because it has a password.',
+  })
   await assert.rejects(attempt(500, new Fault('chain/unreachable', 'no endpoint answers')), {
     meaning: /could not be undone: no endpoint answers\. The live site is broken now/,
     hint: /inxt rollback shop/,
@@ -82,8 +93,8 @@ test('the error says what has become of the change and of the site', async () =>
   })
 })
 
-test('a visit has no credentials, bypasses caches, and follows only harmless redirects of the site', async () => {
-  const targets: Record<string, string> = { '/a': '/b', '/b': '/logout', '/c': 'https://example.org/' }
+test('a visit has no credentials, bypasses caches, and follows redirects only to its own pages', async () => {
+  const targets: Record<string, string> = { '/a': '/', '/': '/heating/off', '/c': 'https://example.org/' }
   const seen: string[] = []
   await using server = createServer(({ method, url, headers }, response) => {
     seen.push([method, url, headers['user-agent'], headers['if-match'], headers.cookie].join(' ').trim())
@@ -94,17 +105,19 @@ test('a visit has no credentials, bypasses caches, and follows only harmless red
   await visitPages({ edges, pages: ['/a', '/c'].map(path => ({ host, path })) })
   assert.deepEqual(
     [...new Set(seen)].sort(),
-    ['/a', '/b', '/c'].map(path => `GET ${path} inxt-smoke-test *`),
+    ['/', '/a', '/c'].map(path => `GET ${path} inxt-smoke-test *`),
   )
 })
 
 test('pages precede assets, and named paths replace both', () => {
   const paths = ['/app.js', ...Array.from({ length: 20 }, (_, i) => `/${i}`)]
   const visited = paths.map(path => ({ host: 'shop.example', path, requests: 5, hasSeveralVisitors: true }))
-  const chosen = choosePages({ host, named: [], visited }).map(page => page.host + page.path)
+  const chosen = choosePages({ host, named: [], visited, seen: [] }).map(page => page.host + page.path)
   assert.deepEqual(chosen.slice(0, 3), ['shop.inxt/', 'shop.example/', 'shop.example/0'])
   assert.equal(chosen.length, 10)
-  assert.deepEqual(choosePages({ host, named: ['/up'], visited }), [{ host: 'shop.example', path: '/up' }])
+  assert.deepEqual(choosePages({ host, named: ['/up'], visited, seen: [] }), [
+    { host: 'shop.example', path: '/up' },
+  ])
 })
 
 test('status 412 for the condition does not hide a broken page', async () => {
@@ -120,22 +133,27 @@ test('status 412 for the condition does not hide a broken page', async () => {
   assert.deepEqual(pathsOf((await comparePages(target, before)).broken), ['/'])
 })
 
-test('endless redirects to HTTPS break a page, unless a cookie may end them', async () => {
-  const redirect = { status: 301, about: '', location: `https://${host}/` }
-  const visit = (answer: PageAnswer) =>
-    followRedirects({ host, path: '/' }, async () => answer, { findsLoops: true })
-  assert.equal((await visit({ ...redirect, setsCookie: true })).isLoop, undefined)
-  assert.equal((await visit({ ...redirect, location: `http://${host}/` })).isLoop, undefined)
-  const steps = { what: 'the origin', change: async () => {}, undo: async () => {} }
-  await assert.rejects(withSmokeTest(siteWith({ '/': [200, 200, await visit(redirect), 429] }), steps), {
+test('a page that redirects to itself is broken', async () => {
+  await using server = createServer((_, response) => response.writeHead(302, { location: '/' }).end())
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const edge = { address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  const loop = await requestPage(edge, host, '/', '', { followsTo: [] })
+  const steps = { what: 'the origin', change: async () => {}, undo: async () => {}, redo: async () => {} }
+  await assert.rejects(withSmokeTest(siteWith({ '/': [200, 200, loop, loop, loop, loop, 200] }), steps), {
     message: /shop\.inxt\/ redirects in a loop/,
   })
+})
+
+test('the pages that an edge of release 0.6.0 lists are not requested', () => {
+  const visited = [{ host: 'shop.example', path: '/heating/off', requests: 7, hasSeveralVisitors: true }]
+  assert.deepEqual(pathsOf(pagesOfSites([{ host, named: [], visited }])), ['/', '/'])
+  assert.deepEqual(pathsOf(pagesOfSites([{ host, named: [], visited: [], seen: visited }])), ['/', '/'])
 })
 
 test('a silent edge does not hold back what the others have counted', async t => {
   const visited = [{ host, path: '/about', requests: 7, hasSeveralVisitors: true }]
   const servers = [
-    createServer((_, response) => response.end(JSON.stringify({ host, named: [], visited }))),
+    createServer((_, response) => response.end(JSON.stringify({ host, named: [], visited, seen: [] }))),
     createServer(),
   ]
   for (const server of servers) {

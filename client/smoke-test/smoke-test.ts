@@ -1,7 +1,7 @@
 // The smoke test of every change: finds out what visitors get, and after the change what has broken.
 //
 //   const pages = await pagesOfSite({ edges, label, suffix, authorization })   // or pagesOfEdge(edge)
-//   await withSmokeTest({ edges, pages }, { what: 'the rule', change, undo })
+//   await withSmokeTest({ edges, pages }, { what: 'the rule', change, undo, redo })
 
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -9,9 +9,8 @@ import { type Clock, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { brokenSiteText } from '../databases/data-changes.ts'
-import type { Page } from './choose-pages.ts'
-import { originHint, type PageAnswer } from './request-page.ts'
-import { visitPage } from './visit-page.ts'
+import { type Page, urlOf } from './choose-pages.ts'
+import { originHint, outcomeText, type PageAnswer, requestPage, works } from './request-page.ts'
 
 export interface SmokeTarget {
   /** The first edge is asked, and the others confirm a failure. All must have a change when it is judged. */
@@ -49,10 +48,7 @@ const defaultBudgetMs = 20_000
 /** Pauses before a failure is tried again. A process may be starting, or an edge backing off from an origin. */
 const pausesMs = [250, 750, 2000]
 const namedMax = 10
-
-/** A block, a password prompt and a maintenance page are intended, so they count as working. */
-const works = ({ status, isMaintenance, isLoop }: PageAnswer): boolean =>
-  status !== null && !isLoop && (status < 500 || isMaintenance === true)
+const workingSiteText = 'The live site works.'
 
 const isMissing = ({ status }: PageAnswer): boolean => status === 404 || status === 410
 
@@ -112,13 +108,19 @@ async function confirmed(target: SmokeTarget, page: Page): Promise<PageResult> {
   return result
 }
 
+/** Requests a page as a visitor does. A redirect is followed only to a page of the target. Never throws. */
+export function visitAsVisitor(
+  target: SmokeTarget,
+  edge: EdgeEndpoint,
+  { host, path }: Page,
+): Promise<PageAnswer> {
+  const { pages, overHttps, pageMs } = target
+  const followsTo = pages.filter(page => page.host === host).map(page => page.path)
+  return requestPage(edge, host, path, '', { overHttps, totalMs: pageMs, followsTo })
+}
+
 async function visitAt(target: SmokeTarget, turn: number, { host, path }: Page): Promise<PageResult> {
-  const {
-    edges,
-    overHttps,
-    pageMs,
-    visit = (edge, page) => visitPage(edge, page, overHttps, pageMs),
-  } = target
+  const { edges, visit = (edge, page) => visitAsVisitor(target, edge, page) } = target
   const edge = edges[turn % edges.length]
   const answer = edge ? await visit(edge, { host, path }) : { status: null, about: 'no edge answers' }
   return { ...answer, host, path }
@@ -142,11 +144,17 @@ export interface Change<Result> {
   readonly what: string
   /** Resolves when the edges of the target have the change. */
   readonly change: () => Promise<Result>
-  /** Resolves when the edges have the earlier state again. A Fault says why that is impossible. */
-  readonly undo: (result: Result) => Promise<unknown>
+  /**
+   * Resolves when the edges have the earlier state again. A Fault says why that is impossible, and has the code
+   * rule/weakens if the change protects the site.
+   */
+  readonly undo: () => Promise<unknown>
+  /** Makes the change again after `undo`. */
+  readonly redo: () => Promise<Result>
+  /** Whether failing pages cause only a warning if the change stays. */
+  readonly warnsIfKept?: boolean
   /** The command with which the user undoes the change if `undo` fails. */
   readonly undoCommand?: string
-  readonly skipTrial?: boolean | undefined
   /** Results of an earlier `visitPages`. */
   readonly before?: readonly PageResult[]
   readonly onWarning?: ((text: string) => void) | undefined
@@ -154,43 +162,76 @@ export interface Change<Result> {
   readonly onPassed?: (comparison: Comparison) => void
 }
 
-/** Makes a change, and undoes it if it breaks a page. Faults: publish/broken, and those of `change`. */
+/**
+ * Makes a change. If pages fail afterwards, it is undone, and made again unless one of them then works. Faults:
+ * publish/broken, and those of `change`.
+ */
 export async function withSmokeTest<Result>(target: SmokeTarget, steps: Change<Result>): Promise<Result> {
-  if (steps.skipTrial) return steps.change()
+  const { what, undoCommand, onWarning } = steps
   const before = steps.before ?? (await visitPages(target))
   const result = await steps.change()
   const comparison = await comparePages(target, before)
   const { broken, untested } = comparison
   if (broken.length === 0) {
-    if (untested.length > 0) steps.onWarning?.(untestedText(untested))
+    if (untested.length > 0) onWarning?.(untestedText(untested))
     steps.onPassed?.(comparison)
     return result
   }
-  const isBroken = (page: Page) => broken.some(({ host, path }) => host === page.host && path === page.path)
-  const checked = [...broken, ...workingPages(before).filter(page => !isBroken(page))]
-  const subject = steps.what.replace(/^./, letter => letter.toUpperCase())
-  try {
-    await steps.undo(result)
-  } catch (error) {
-    if (!isFault(error)) throw error
-    const isReplaced = error.code === 'publish/conflict'
+  const brokenUrls = new Set(broken.map(urlOf))
+  const checked = [...broken, ...workingPages(before).filter(page => !brokenUrls.has(urlOf(page)))]
+  const subject = what.replace(/^./, letter => letter.toUpperCase())
+  const remedy = broken.map(originHint).find(Boolean)
+  const keep = (kept: Result, meaning: string, hint = 'Run `inxt doctor`.'): Result => {
+    const fault = failingFault(broken, { meaning, hint: remedy ?? hint })
+    if (!steps.warnsIfKept && !meaning.endsWith(workingSiteText)) throw fault
+    onWarning?.([fault.message, meaning, fault.hint].join('\n'))
+    return kept
+  }
+
+  const refusal = await steps.undo().then(() => undefined, asFault)
+  if (refusal?.code === 'rule/weakens') {
+    const hint = `Run \`inxt doctor\`.${undoCommand ? ` To undo the change, run \`${undoCommand}\`.` : ''}`
+    return keep(result, `${subject} stays, because ${refusal.message}.`, hint)
+  }
+  if (refusal !== undefined) {
+    const isReplaced = refusal.code === 'publish/conflict'
+    const isPartial = refusal.code === 'publish/timeout'
     const outcome = isReplaced
       ? 'was not undone, because somebody has changed the site since'
-      : error.code === 'publish/timeout'
+      : isPartial
         ? 'may not be undone at every edge'
         : 'could not be undone'
-    const hasCommand = steps.undoCommand !== undefined && !isReplaced && error.code !== 'publish/timeout'
-    throw brokenFault(steps.what, broken, {
-      meaning: `${subject} ${outcome}: ${error.message.replace(/\.$/, '')}. ${await stateText(target, checked)}`,
-      hint: hasCommand ? `To undo it, run \`${steps.undoCommand}\`.` : error.hint,
+    throw failingFault(broken, {
+      meaning: `${subject} ${outcome}: ${sentenceOf(refusal)} ${await stateText(target, checked)}`,
+      hint: undoCommand && !isReplaced && !isPartial ? `To undo it, run \`${undoCommand}\`.` : refusal.hint,
     })
   }
-  const remedy = broken.map(originHint).find(Boolean) ?? 'Correct it, and try again.'
-  throw brokenFault(steps.what, broken, {
-    meaning: `${subject} was undone. ${await stateText(target, checked)}`,
-    hint: `${remedy} To keep it anyway, use --skip-trial.`,
+
+  const without = await withinBudget(target, broken, page => confirmed(target, page))
+  const repaired = new Set(without.filter(page => works(page) && page.status !== 429).map(urlOf))
+  if (repaired.size > 0)
+    throw brokenFault(
+      what,
+      broken.filter(page => repaired.has(urlOf(page))),
+      {
+        meaning: `${subject} was undone. ${await stateText(target, checked)}`,
+        hint: `${remedy ?? 'Correct it, and try again.'} To keep it anyway, use --skip-trial.`,
+      },
+    )
+  const seen = `Without ${what}, ${failureText(without[0]!)}.`
+  const again = await steps.redo().catch(error => {
+    if (!isFault(error)) throw error
+    throw failingFault(broken, {
+      meaning: `${seen} So it was to be put back, but that failed: ${sentenceOf(error)}`,
+      hint: 'Run `inxt doctor`, and then this command again.',
+    })
   })
+  return keep(again, `${seen} So it was put back. ${await stateText(target, checked)}`)
 }
+
+const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
+
+const sentenceOf = ({ message }: Fault): string => message.replace(/\.?$/, '.')
 
 /** Returns a sentence that says whether pages that were broken work at this moment. */
 export async function stateText(target: SmokeTarget, pages: readonly Page[]): Promise<string> {
@@ -200,28 +241,36 @@ export async function stateText(target: SmokeTarget, pages: readonly Page[]): Pr
   if (failing.length === 0)
     return results.some(({ status }) => status === 429)
       ? 'A rate limit hides whether the live site works.'
-      : 'The live site works.'
+      : workingSiteText
   if (failing.every(({ status, isLate }) => status === null && !isLate))
     return 'No edge answers, so it is not known whether the live site works.'
   return `${brokenSiteText}: ${failing.map(failureText).join(', ')}.`
 }
 
-/** The one error of a failed smoke test. `what` is the change, such as "the rule". */
-export function brokenFault(
-  what: string,
-  broken: readonly PageResult[],
-  advice: { readonly meaning: string; readonly hint: string | undefined },
-): Fault {
-  const lines = broken
+interface Advice {
+  readonly meaning: string
+  readonly hint: string | undefined
+}
+
+/** The error of a change that is known to be the cause. `what` is the change, such as "the rule". */
+export function brokenFault(what: string, broken: readonly PageResult[], advice: Advice): Fault {
+  const count = broken.length === 1 ? 'a page' : `${broken.length} pages`
+  return pagesFault(`${what} breaks ${count} that worked before:`, broken, advice)
+}
+
+/** The error for pages whose failure may have another cause. */
+export function failingFault(failing: readonly PageResult[], advice: Advice): Fault {
+  const count =
+    failing.length === 1 ? 'a page that worked before has' : `${failing.length} pages that worked before have`
+  return pagesFault(`${count} failed:`, failing, advice)
+}
+
+function pagesFault(title: string, pages: readonly PageResult[], advice: Advice): Fault {
+  const lines = pages
     .slice(0, namedMax)
     .map(page => `${failureText(page)}${page.about && `: ${printableText(page.about.slice(0, 500))}`}`)
-  if (broken.length > namedMax) lines.push(`and ${broken.length - namedMax} more`)
-  const count = broken.length === 1 ? 'a page' : `${broken.length} pages`
-  return new Fault(
-    'publish/broken',
-    [`${what} breaks ${count} that worked before:`, ...lines].join('\n'),
-    advice,
-  )
+  if (pages.length > namedMax) lines.push(`and ${pages.length - namedMax} more`)
+  return new Fault('publish/broken', [title, ...lines].join('\n'), advice)
 }
 
 export function untestedText(pages: readonly Page[]): string {
@@ -230,7 +279,4 @@ export function untestedText(pages: readonly Page[]): string {
   return `The smoke test could not check ${count}, such as ${host}${path}. Open the site to check it.`
 }
 
-export function failureText({ host, path, status, isLoop }: PageResult): string {
-  if (isLoop) return `${host}${path} redirects in a loop`
-  return `${host}${path} ${status === null ? 'does not answer' : `answers ${status}`}`
-}
+export const failureText = (page: PageResult): string => `${urlOf(page)} ${outcomeText(page)}`

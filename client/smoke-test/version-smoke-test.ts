@@ -17,7 +17,6 @@ import { signedGrant } from '../signed-grant.ts'
 import { edgeReports } from '../status.ts'
 import type { Page } from './choose-pages.ts'
 import type { PageAnswer } from './request-page.ts'
-import { followRedirects } from './visit-page.ts'
 
 type SmokeTestSession = Pick<Session, 'account' | 'monitor' | 'steps' | 'channel'>
 
@@ -70,32 +69,30 @@ export class VersionSmokeTest {
     return { authorization, edges: channel.wayTo(this.edges).edges }
   }
 
-  /** Access rules do not apply. Without an edge that can run the test, the status is null. Faults: wallet/*. */
-  visit(version: 'live' | 'new', first: { readonly address: string }, page: Page): Promise<PageAnswer> {
+  /**
+   * The start page and named paths pass access rules. Without an edge that can run the test, the status is null.
+   * Faults: wallet/*.
+   */
+  async visit(
+    version: 'live' | 'new',
+    first: { readonly address: string },
+    { host, path }: Page,
+  ): Promise<PageAnswer> {
     const isFirst = ({ address }: NetworkEdge): number => Number(address === first.address)
-    return followRedirects(page, async path => {
-      const authorization = (await this.access())?.authorization
-      for (const edge of this.edges.sort((a, b) => isFirst(b) - isFirst(a))) {
-        if (authorization === undefined || this.#refusing.has(edge)) continue
-        const call = {
-          ...this.#callTo(edge, authorization, pageMs),
-          body: { version, host: page.host, path },
-        }
-        try {
-          const {
-            status,
-            cause = '',
-            location,
-          } = await callEdge(await this.#wayTo(edge), publisherApi.tryPage, call)
-          return { status, about: cause, ...(location !== undefined && { location }) }
-        } catch (error) {
-          if (!isFault(error)) throw error
-          if (error.cause instanceof DeadlineError) return { status: null, about: '', isLate: true }
-          this.#refusing.add(edge)
-        }
+    const authorization = (await this.access())?.authorization
+    for (const edge of this.edges.sort((a, b) => isFirst(b) - isFirst(a))) {
+      if (authorization === undefined || this.#refusing.has(edge)) continue
+      const call = { ...this.#callTo(edge, authorization, pageMs), body: { version, host, path } }
+      try {
+        const { status, cause = '' } = await callEdge(await this.#wayTo(edge), publisherApi.tryPage, call)
+        return { status, about: cause }
+      } catch (error) {
+        if (!isFault(error)) throw error
+        if (error.cause instanceof DeadlineError) return { status: null, about: '', isLate: true }
+        this.#refusing.add(edge)
       }
-      return { status: null, about: 'no edge can run the smoke test' }
-    })
+    }
+    return { status: null, about: 'no edge can run the smoke test' }
   }
 
   /**

@@ -117,7 +117,12 @@ function smokeTestRoutes() {
     { countSignature() {} },
   )
   const { tryVersion, tryPage, migrateVersion } = publisherApi
-  const visits = { now: () => now, sites: { find: () => 'unknown' }, trafficDetails: { read: () => [] } }
+  const visits = {
+    access: accessFor(() => [owner]),
+    now: () => now,
+    sites: { find: () => 'unknown' },
+    trafficDetails: { read: () => [] },
+  }
   const routes = {
     ...serve(tryVersion, check, async () => ({ tried: { status: 200 } })),
     ...serve(tryPage, check, async () => ({ status: 200 })),

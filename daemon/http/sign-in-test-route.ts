@@ -3,6 +3,7 @@
 // Whoever may add the rule can make edges send this request anyway, so the test gives no new right.
 
 import { ruleApi, ruleLimits } from '../../base/api/rules.ts'
+import { standInAddress } from '../../base/pages/own-requests.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { forwardAuth } from '../../edge/pipeline/forward-auth.ts'
 import { type OriginPull, pullByName } from '../../edge/proxy/origin-pull.ts'
@@ -27,7 +28,7 @@ export function createSignInTestRoute(
   waitMs: number = ruleLimits.signInTestMs,
 ): Routes {
   const toService = pullByName(pull, { isByHash: () => false, suffixes: [] })
-  return serve(ruleApi.testSignIn, granted, async ({ params, body: { url, host, path }, client, signal }) => {
+  return serve(ruleApi.testSignIn, granted, async ({ params, body: { url, host, path }, signal }) => {
     checkRule({ action: 'auth', url })
     const timeout = AbortSignal.timeout(waitMs)
     const request: IngressRequest = {
@@ -41,7 +42,7 @@ export function createSignInTestRoute(
         ['User-Agent', 'inxt'],
       ],
       body: noBody,
-      client,
+      client: standInAddress,
       receivedAt: now(),
       signal: AbortSignal.any([signal, timeout]),
     }

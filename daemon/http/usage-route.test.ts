@@ -1,22 +1,31 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { publisherApi } from '../../base/api/publisher.ts'
+import { publisherApi, type UsageResponse } from '../../base/api/publisher.ts'
+import { Fault } from '../../base/fault.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { createUsageRoute } from './usage-route.ts'
 
-test('the statistics leave out the rows for smoke tests', async () => {
+test('the statistics have paths only for those who may read the logs, and no rows for smoke tests', async () => {
   const reader = (units: string[]) => ({
     days: () => ['2026-01-01'],
     readVisitors: () => undefined,
     read: () => units.map(unit => ({ service: 'traffic', site: 'shop', unit, amount: 2 })),
   })
-  const trafficDetails = reader(['path /a', 'worked shop.inxt/a', 'shared shop.inxt/a'])
+  const ofSmokeTests = ['worked', 'shared', 'public', 'seen'].map(kind => `${kind} shop.inxt/s/a`)
+  const trafficDetails = reader(['status 200', 'path /s/a', 'missing /s/b', ...ofSmokeTests])
   const granted = { caller: 'publisher', check: () => ({ grant: { name: 'shop' }, isValid: () => true }) }
-  const routes = createUsageRoute({ usage: reader(['requests']), trafficDetails } as never, granted as never)
-  const call = { params: { name: 'shop' }, query: 'days=1&details=yes' }
-  const { usage } = (await callRoute(routes, publisherApi.usage, call)) as { usage: { unit: string }[] }
-  assert.deepEqual(
-    usage.map(({ unit }) => unit),
-    ['requests', 'path /a'],
-  )
+  const unitsFor = async (right: string) => {
+    const require = async (_: string, action: string) =>
+      action === right ? () => true : Promise.reject(new Fault('access/denied', 'the key lacks the scope'))
+    const options = { access: { require }, usage: reader(['requests']), trafficDetails }
+    const routes = createUsageRoute(options as never, granted as never)
+    const call = { params: { name: 'shop' }, query: 'days=1&details=yes' }
+    const { usage, hidesPaths } = (await callRoute(routes, publisherApi.usage, call)) as UsageResponse
+    return [usage.map(({ unit }) => unit), hidesPaths]
+  }
+  assert.deepEqual(await unitsFor('logs'), [
+    ['requests', 'status 200', 'path /s/a', 'missing /s/b'],
+    undefined,
+  ])
+  assert.deepEqual(await unitsFor('statistics'), [['requests', 'status 200'], true])
 })

@@ -2,7 +2,7 @@
 
 import type { GrantAction } from '../../base/api/route.ts'
 import {
-  byImportance,
+  byRequests,
   type SiteVisits,
   smokeTestApi,
   testedSitesMax,
@@ -11,21 +11,28 @@ import {
 } from '../../base/api/smoke-test.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { inSlice } from '../../base/io/yield.ts'
-import { isSafeToRequest, parseNamedPaths, smokeTestFile } from '../../base/smoke-test-paths.ts'
+import { isPlainPath, parseNamedPaths, smokeTestFile } from '../../base/smoke-test-paths.ts'
 import type { UsageReader } from '../../base/usage.ts'
 import type { Content, Routes, Sites } from '../../edge/dependencies.ts'
+import { guardedPages, type IsGuarded } from '../../edge/rules/guarded-pages.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { findMissingPages } from '../../edge/sites/missing-pages.ts'
-import { decodeGrant, smokeTestRoot, valuesRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { proxyFileName } from '../../edge/sites/proxy-file.ts'
+import {
+  decodeGrant,
+  smokeTestRoot,
+  statisticsRoot,
+  valuesRoot,
+} from '../../registry-contract/signed/upload-grant.ts'
 import type { SeesDetails } from '../health/status-secret.ts'
 import type { GrantCheck } from './check-grant.ts'
-import type { UsageRouteOptions } from './usage-route.ts'
+import { maySeePaths, type UsageRouteOptions } from './usage-route.ts'
 
 export interface VisitsOptions extends UsageRouteOptions {
   readonly suffix: string
-  readonly sites: Pick<Sites, 'find' | 'labelOfDomain'>
+  readonly sites: Pick<Sites, 'find' | 'labelOfDomain' | 'rulesOf'>
   /** Returns the labels of the sites that this edge stores. */
   readonly storedSites: () => readonly string[]
   /** Reading any other version would fetch it from other edges. */
@@ -42,9 +49,11 @@ const fileBytesMax = 1024 * 1024
 export function createVisitsRoutes(options: VisitsOptions, granted: GrantCheck): Routes {
   const { sites, collectUsage } = options
   return {
-    ...serve(smokeTestApi.visitsOfSite, anyChanger(options, granted), async ({ params }) => {
+    ...serve(smokeTestApi.visitsOfSite, anyChanger(options, granted), async ({ params, caller }) => {
       await collectUsage?.()
-      return visitsOf(options, params.name)
+      const visits = await visitsOf(options, params.name)
+      const seesPaths = caller.grant.root !== statisticsRoot || (await maySeePaths(options, caller))
+      return seesPaths ? visits : { ...visits, visited: [], seen: [] }
     }),
     ...serve(smokeTestApi.visitsOfEdge, async request => {
       if (!options.hasLocalSecret(request))
@@ -92,27 +101,34 @@ async function visitsOf(options: VisitsOptions, label: string): Promise<SiteVisi
   const ownHost = `${label}.${options.suffix}`
   const pages = new Map<string, VisitedPage>()
   for (const { unit, amount } of lastDay(options.trafficDetails, options.now(), label)) {
-    const [, kind, host, path] = /^(worked|shared) ([a-z0-9_.-]{1,253})(\/.*)$/.exec(unit) ?? []
-    if (host === undefined || path === undefined || !isSafeToRequest(path)) continue
+    const [, kind, host, path] = /^(public|seen) ([a-z0-9_.-]{1,253})(\/.*)$/.exec(unit) ?? []
+    if (host === undefined || path === undefined || !isPlainPath(path)) continue
     // Previews, and domains that have left the site, count for it too.
     if (host !== ownHost && options.sites.labelOfDomain?.(host) !== label) continue
     const page = pages.get(host + path) ?? { host, path, requests: 0, hasSeveralVisitors: false }
-    const counted = kind === 'worked' ? { requests: page.requests + amount } : { hasSeveralVisitors: true }
-    pages.set(host + path, { ...page, ...counted })
+    const hasSeveralVisitors = page.hasSeveralVisitors || kind === 'public'
+    pages.set(host + path, { ...page, requests: page.requests + amount, hasSeveralVisitors })
   }
-  const visited = [...pages.values()].sort(byImportance).slice(0, visitedPagesMax)
-  const { named = [], missing = [] } = await readLiveVersion(options, label, visited)
-  return { host: ownHost, named, visited: visited.filter(page => !missing.includes(page)) }
+  const busiest = [...pages.values()].sort(byRequests).slice(0, visitedPagesMax)
+  const { named, present, isGuarded } = await readLiveVersion(options, label, busiest)
+  // A rule may be newer than the visits.
+  const { visited = [], seen = [] } = Object.groupBy(present, page =>
+    page.hasSeveralVisitors && !isGuarded(page) ? 'visited' : 'seen',
+  )
+  return { host: ownHost, named, visited, seen }
 }
 
-/** Returns the named paths, and the pages that an earlier publication has removed already. */
+/** Returns the named paths, and the pages that no earlier publication has removed. */
 async function readLiveVersion(
   { sites, files, isStored }: VisitsOptions,
   label: string,
-  visited: readonly VisitedPage[],
-): Promise<{ named?: string[]; missing?: VisitedPage[] }> {
+  pages: readonly VisitedPage[],
+): Promise<{ named: string[]; present: readonly VisitedPage[]; isGuarded: IsGuarded }> {
   const site = sites.find(label)
-  if (typeof site === 'string' || !isStored(site.root)) return {}
+  if (typeof site === 'string') return { named: [], present: [], isGuarded: () => true }
+  // The edge that gets the request applies the rules of the version.
+  const unread = { named: [], present: pages, isGuarded: guardedPages(sites.rulesOf?.(label), []) }
+  if (!isStored(site.root)) return unread
   const signal = AbortSignal.timeout(readMs)
   const resolve = (path: string) => files.resolve(site.root, path, signal)
   const read = async (path: string): Promise<Uint8Array | undefined> => {
@@ -125,9 +141,11 @@ async function readLiveVersion(
   }
   try {
     const { paths } = parseNamedPaths(Buffer.from((await read(smokeTestFile)) ?? []).toString())
-    return { named: paths, missing: await findMissingPages({ resolve, read }, visited) }
+    const missing = await findMissingPages({ resolve, read }, pages)
+    const isGuarded = guardedPages(sites.rulesOf?.(label), [await read(proxyFileName)])
+    return { named: paths, present: pages.filter(page => !missing.includes(page)), isGuarded }
   } catch (error) {
     if (!isFault(error) && !signal.aborted) throw error
-    return {}
+    return unread
   }
 }

@@ -57,7 +57,7 @@ export class FrequentKeys<Details extends object = object> {
   }
 
   /** Names the keys that have become frequent, and reports the new requests of all named ones. */
-  report(store: (key: string, count: Readonly<KeyCount>) => void): void {
+  report(store: (key: string, count: Readonly<KeyCount & Partial<Details>>) => void): void {
     const { requestsMin } = this.#space.rules
     const { namesPerDoubling } = this.#limits()
     for (const [, count] of this.#unnamed()) {

@@ -3,6 +3,7 @@
 import { crc32 } from 'node:zlib'
 import { isbot } from 'isbot'
 import { isIpAddress } from '../../base/ip-address.ts'
+import { isOwnAgent } from '../../base/pages/own-requests.ts'
 import { memoized } from '../../edge/semantics/memoized.ts'
 import { type Field, type IngressResponse, isNamed } from '../../edge/semantics/message.ts'
 
@@ -27,12 +28,10 @@ export const noPageViews = (): PageViews => ({
 
 /** The longest text that `memoized` remembers. */
 const charactersMax = 256
-/** Smoke tests, probes and health checks. */
-const ownAgent = /^inxt(-[a-z-]+)?$/
 
 /** Returns a checksum for a browser. With 30 bits, V8 does not allocate it. */
 const classifyAgent = memoized((agent): number | 'bot' | 'check' => {
-  if (ownAgent.test(agent)) return 'check'
+  if (isOwnAgent(agent)) return 'check'
   return agent === '' || isbot(agent) ? 'bot' : crc32(agent) >>> 2
 })
 

@@ -1,12 +1,14 @@
 // Sums the responses of a worker by host. The main thread stores the sums (traffic-usage.ts).
 
 import { probePath } from '../../base/api/edge.ts'
+import { isOwnAgent } from '../../base/pages/own-requests.ts'
 import { pathLengthMax, smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
 import { leftStatus } from '../../edge/request-log.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
 import {
+  type Field,
   fieldValue,
   hasField,
   type IngressResponse,
@@ -33,17 +35,22 @@ const noSums = () => ({
   failures: 0,
 })
 
+/** Different anonymous clients after which a page is public. A mail scanner and its user are two. */
+export const publicClientsMin = 3
+
 export interface PageVisits {
   requests: number
-  /** Undefined once there are several. */
-  onlyClient: string | undefined
+  /** At most `publicClientsMin` of them. */
+  readonly anonymousClients: string[]
+  /** Whether a published file has answered. */
+  isFile: boolean
 }
 
 /** Numbers of requests. Paths have no query. Each request is in one of `worked`, `missing` (status 404) and `path`. */
 export interface RequestDetails
   extends Readonly<Record<'results' | 'path' | 'missing' | 'clients', Map<string, number>>> {
   readonly statuses: Map<number, number>
-  /** Successful GETs without a query or Authorization. */
+  /** Successful GETs of visitors without a query. */
   readonly worked: Map<string, PageVisits>
   readonly pages: PageViews
   errors: number
@@ -119,9 +126,14 @@ export class TrafficCounter {
     details.statuses.set(status, (details.statuses.get(status) ?? 0) + 1)
     this.#add(details.results, result)
     this.#add(details.clients, client)
-    const hasWorked = isPage(response) && isRepeatable(path, request)
-    if (hasWorked) this.#addVisit(details.worked, path, client)
-    else this.#add(status === 404 ? details.missing : details.path, path.slice(0, pathLengthMax))
+    if (isPage(response) && isPlainVisit(path, request)) {
+      const visits = this.#visitsOf(details.worked, path)
+      visits.requests++
+      visits.isFile ||= result === 'file'
+      const clients = visits.anonymousClients
+      const isNew = clients.length < publicClientsMin && !clients.includes(client)
+      if (isNew && status === 200 && isAnonymous(request!.fields, trace)) clients.push(client)
+    } else this.#add(status === 404 ? details.missing : details.path, path.slice(0, pathLengthMax))
     // One large message would hold up both threads.
     if (sizeOf(details) >= detailsMax / 10) this.#finish(counts)
     else if (this.#detailCount > detailsMax || this.#hosts.size > hostsMax)
@@ -146,15 +158,13 @@ export class TrafficCounter {
     counts.set(before === undefined ? detachedString(key) : key, (before ?? 0) + 1)
   }
 
-  #addVisit(pages: RequestDetails['worked'], path: string, client: string): void {
-    const visits = pages.get(path)
+  #visitsOf(pages: RequestDetails['worked'], path: string): PageVisits {
+    let visits = pages.get(path)
     if (visits === undefined) {
       this.#detailCount++
-      pages.set(detachedString(path), { requests: 1, onlyClient: client })
-    } else {
-      visits.requests++
-      if (visits.onlyClient !== client) visits.onlyClient = undefined
+      pages.set(detachedString(path), (visits = { requests: 0, anonymousClients: [], isFile: false }))
     }
+    return visits
   }
 
   #countsOf(host: string): HostCounts | undefined {
@@ -204,11 +214,18 @@ function isPage({ status, sizeBytes, fields }: IngressResponse): boolean {
   return sizeBytes !== undefined || !fieldValue(fields, 'content-type')?.startsWith('text/event-stream')
 }
 
-/** Whether a smoke test could send the same request. Its own requests must not keep a page on its list. */
-function isRepeatable(path: string, request: Parameters<OnResponse>[5]): boolean {
+/** Our own requests must not keep a page on the list of smoke tests. */
+function isPlainVisit(path: string, request: Parameters<OnResponse>[5]): boolean {
   if (request?.method !== 'GET' || request.target.length !== path.length) return false
-  if (path.length > pathLengthMax || hasField(request.fields, 'authorization')) return false
-  return fieldValue(request.fields, 'user-agent') !== smokeTestAgent
+  return path.length <= pathLengthMax && !isOwnAgent(fieldValue(request.fields, 'user-agent') ?? '')
+}
+
+/** Edges ask for no client certificate, but a proxy in front of one may pass it on (RFC 9440). */
+const credentialFields = ['cookie', 'authorization', 'client-cert']
+
+/** The trace has a rule if the visitor has passed one. */
+function isAnonymous(fields: readonly Field[], trace: RequestTrace | undefined): boolean {
+  return trace?.rule === undefined && !credentialFields.some(name => hasField(fields, name))
 }
 
 /** A smoke test undoes what it finds broken, so its errors say nothing about the site. */

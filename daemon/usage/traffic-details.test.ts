@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { Usage } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
-import { emptyResponse, type Field } from '../../edge/semantics/message.ts'
+import { emptyResponse, emptyTrace, type Field } from '../../edge/semantics/message.ts'
 import { TrafficCounter } from './traffic-counter.ts'
 import { TrafficDetails } from './traffic-details.ts'
 
@@ -33,11 +33,12 @@ function counting() {
         counter.count(site, emptyResponse(status, [['Cache-Status', cacheStatus]]), 0, '192.0.2.1', path)
       counter.report()
     },
-    send(line: string, client: string, status = 200, fields: Field[] = []) {
+    send(line: string, client: string, status = 200, fields: Field[] = [], rule?: string) {
+      const trace = { ...emptyTrace(), rule }
       const [method, target] = line.split(' ') as [string, string]
       const response = emptyResponse(status, [])
       for (let i = 0; i < 2; i++)
-        counter.count('mysite', response, 0, client, target.split('?')[0]!, { method, target, fields })
+        counter.count('mysite', response, 0, client, target.split('?')[0]!, { method, target, fields }, trace)
       counter.report()
     },
     refer(host: string) {
@@ -82,24 +83,30 @@ test('counts by hour, status, cache result and path, and names no path of a sing
   assert.equal(collected()['path /reset/token'], undefined, 'each day begins anew')
 })
 
-test('a smoke test learns only of plain GETs that worked, and its User-Agent hides no request', () => {
+test('a page is public once three anonymous clients have got it with status 200', () => {
   const { send, collected } = counting()
-  for (const line of ['GET /a', 'GET /b', 'POST /order', 'GET /search?q=1', 'GET /logout'])
-    send(line, '192.0.2.1')
-  send('GET /b', '192.0.2.2')
-  send('GET /broken', '192.0.2.1', 500)
-  send('GET /private', '192.0.2.1', 200, [['Authorization', 'Basic YQ==']])
-  send('GET /a', '192.0.2.3', 200, [['User-Agent', 'inxt-smoke-test']])
+  const clients = ['192.0.2.1', '192.0.2.2', '192.0.2.3']
+  for (const client of clients) {
+    for (const line of ['GET /a', 'POST /order', 'GET /search?q=1']) send(line, client)
+    send('GET /one-client', clients[0]!)
+    send('GET /link', client === clients[2] ? clients[0]! : client)
+    for (const status of [204, 302, 304, 500]) send('GET /other-status', client, status)
+    for (const name of ['Authorization', 'Cookie', 'Client-Cert'])
+      send('GET /private', client, 200, [[name, 'x']])
+    for (const agent of ['inxt-smoke-test', 'inxt-probe'])
+      send('GET /own', client, 200, [['User-Agent', agent]])
+    send('GET /guarded', client, 200, [], 'a rule')
+    send('GET /', client, 200, [['Cookie', 'x']])
+  }
   const sums = collected()
   assert.deepEqual(
-    Object.entries(sums).filter(([unit]) => /^(worked|shared) /.test(unit)),
+    Object.entries(sums).filter(([unit]) => /^(public|seen) /.test(unit)),
     [
-      ['worked mysite/a', 2],
-      ['worked mysite/b', 4],
-      ['shared mysite/b', 1],
+      ['public mysite/a', 6],
+      ['seen mysite/', 6],
     ],
   )
-  assert.equal(sums['path /a'], 4)
+  assert.equal(sums['path /own'], 12)
 })
 
 test('a scan adds few rows, and does not hide a page that becomes popular after it', () => {

@@ -4,20 +4,20 @@
 // as one with a token, never reaches the disk.
 
 import { crc32 } from 'node:zlib'
-import { isSafeToRequest } from '../../base/smoke-test-paths.ts'
+import { isPlainPath } from '../../base/smoke-test-paths.ts'
 import type { UsageLog } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { FrequentKeys, type KeyRules, type KeySpace } from './frequent-keys.ts'
-import type { RequestDetails } from './traffic-counter.ts'
+import { publicClientsMin, type RequestDetails } from './traffic-counter.ts'
 
 const rules: KeyRules = { requestsMin: 2, namesPerDoubling: 20, unnamedMax: 500, sharedMax: 100_000 }
 /** A host is no secret, and most referrers of a small site send one visitor. */
 const referrerRules: KeyRules = { ...rules, requestsMin: 1 }
-const listKinds = ['path', 'missing', 'worked', 'referrer'] as const
+const plainKinds = ['path', 'missing', 'referrer'] as const
 const hourMs = 3_600_000
 
-/** `visitor` is a short hash of the first visitor's address. Pages with several visitors are preferred. */
-type Pages = FrequentKeys<{ visitor: number }>
+/** `clients` are short hashes of anonymous clients, and `isKnown` marks a file or a start page. */
+type Pages = FrequentKeys<{ clients: Set<number>; isKnown: boolean }>
 
 interface SiteCounts {
   readonly statuses: Map<number, number>
@@ -60,12 +60,16 @@ export class TrafficDetails {
       if (!this.#isOwnHost(site, referrer)) counts.referrer.add(referrer.replace(/^www\./, ''), count)
     for (const kind of ['path', 'missing'] as const)
       for (const [path, count] of details[kind]) counts[kind].add(path, count)
-    for (const [path, { requests, onlyClient }] of details.worked) {
+    for (const [path, { requests, anonymousClients, isFile }] of details.worked) {
       counts.path.add(path, requests)
-      const page = isSafeToRequest(path) ? counts.worked.add(host + path, requests) : undefined
-      if (page === undefined) continue
-      const visitor = onlyClient === undefined ? undefined : crc32(onlyClient) % 4096
-      if (visitor === undefined || visitor !== (page.visitor ??= visitor)) page.isPreferred = true
+      const isKnown = isFile || path === '/'
+      if (!isPlainPath(path) || !(isKnown || anonymousClients.length > 0)) continue
+      const page = counts.worked.add(host + path, requests)
+      if (page === undefined || page.isPreferred) continue
+      page.isKnown ||= isKnown
+      page.clients ??= new Set()
+      for (const client of anonymousClients) page.clients.add(crc32(client) % 4096)
+      page.isPreferred = page.clients.size >= publicClientsMin
     }
   }
 
@@ -97,7 +101,7 @@ export class TrafficDetails {
       if (counts.statuses.size > 0) this.#reportSite(site, counts, hours % 24)
       if (isNewDay) {
         this.#sites.delete(site)
-        for (const kind of listKinds) counts[kind].clear()
+        for (const kind of [...plainKinds, 'worked'] as const) counts[kind].clear()
       }
       yield
     }
@@ -116,10 +120,9 @@ export class TrafficDetails {
     for (const [result, requests] of counts.results) add(`result ${result}`, requests)
     counts.statuses.clear()
     counts.results.clear()
-    for (const kind of listKinds)
-      counts[kind].report((path, { requests, isPreferred }) => {
-        add(`${kind} ${path}`, requests)
-        if (isPreferred) add(`shared ${path}`, 1)
-      })
+    for (const kind of plainKinds) counts[kind].report((key, { requests }) => add(`${kind} ${key}`, requests))
+    counts.worked.report((page, { requests, isPreferred, isKnown }) => {
+      if (isPreferred || isKnown) add(`${isPreferred ? 'public' : 'seen'} ${page}`, requests)
+    })
   }
 }

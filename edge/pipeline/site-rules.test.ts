@@ -47,6 +47,25 @@ test('each condition selects requests, and exempts them', async t => {
   }
 })
 
+test('a smoke test passes a rule by its address only for the start page, and never as loopback', async t => {
+  const headers = { 'user-agent': 'inxt-smoke-test' }
+  const office = { addresses: ['127.0.0.0/8', '192.0.0.8'] }
+  const guarded: SiteRule[][] = [
+    [{ action: 'block', unless: office }],
+    [password, { action: 'allow', when: office }],
+  ]
+  for (const rules of guarded) {
+    const { expect, seen } = await start(t, rules)
+    await expect(['/', 200, { headers }], ['/heating/off', 403, { headers }], ['/heating/off', 200])
+    assert.deepEqual(
+      seen.map(one => `${one.url} ${one.headers['x-forwarded-for']}`),
+      ['/ 192.0.0.8', '/heating/off 127.0.0.1'],
+    )
+  }
+  const open = await start(t, [password, { action: 'allow', when: { paths: ['/health'] } }])
+  await open.expect(['/health', 200, { headers }])
+})
+
 test('a repeated parameter neither evades a block nor abuses an exception', async t => {
   const queries = [{ name: 'do', value: 'login' }]
   const twice = '/?do=login&do=admin'

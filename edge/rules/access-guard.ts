@@ -4,6 +4,7 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { assert, isFault } from '../../base/fault.ts'
+import { smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import type { SecretsOf } from '../dependencies.ts'
 import { forwardAuth } from '../pipeline/forward-auth.ts'
 import type { OriginPull } from '../proxy/origin-pull.ts'
@@ -16,7 +17,7 @@ import { effectTraits } from './packed-rules.ts'
 import { missingSecret, type PasswordRule, type Secrets } from './password-cookie.ts'
 import { passwordForm } from './password-form.ts'
 import { hasUserNames, isAccepted } from './passwords.ts'
-import type { RuleMatcher, Visit } from './rule-matcher.ts'
+import { guardAmong, type RuleMatcher, skips, type Visit } from './rule-matcher.ts'
 import {
   closed,
   forbidden,
@@ -89,10 +90,15 @@ export class AccessGuard {
     // Outside a team, `_proxy.json` does not hide published files.
     const hidesFiles = !set.isOfVersion || this.sources.isTeam()
     const logins = binding.filter(({ effect }) => effectTraits[effect.action].needsLogin)
+    const guard = guardAmong(matching)
+    // The traffic counter learns no page of a request with a rule.
+    if (guard !== undefined && context.request.trace?.rule === undefined) note(context, guard)
     return this.#logIn(context, set, logins, admitted =>
-      andThen(next(admitted), response =>
-        hidesFiles || response.isRelayed ? withoutSharing(response) : response,
-      ),
+      guard !== undefined && !mayPassRules(context)
+        ? forbidden()
+        : andThen(next(admitted), response =>
+            hidesFiles || response.isRelayed ? withoutSharing(response) : response,
+          ),
     )
   }
 
@@ -224,11 +230,9 @@ export class AccessGuard {
   }
 }
 
-function skips({ effect: allow }: RuleMatcher, { effect }: RuleMatcher): boolean {
-  const action = effect.action === 'ban' ? 'limit' : effect.action
-  return (
-    allow.action === 'allow' && (allow.skips?.some(one => one === action) ?? effectTraits[action].isSkippable)
-  )
+/** A smoke test may come from an address that a rule admits, with a page that it has learned before the rule. */
+function mayPassRules({ request: { target, fields, isFromFunction } }: RequestContext): boolean {
+  return target === '/' || isFromFunction === true || fieldValue(fields, 'user-agent') !== smokeTestAgent
 }
 
 /** Names the rule in the request log. */

@@ -61,6 +61,8 @@ export class RuleMatcher {
   readonly unless: Conditions
   readonly paths: RulePaths | undefined
   readonly keepsOut: boolean
+  /** Whether `when` names no visitors, but only pages. */
+  readonly isForEverybody: boolean
   readonly #visitorTests: readonly Test[]
   readonly #exemptions: readonly Test[]
   /** Previews and earlier versions have the pages of all hosts. A rule that only closes a host spares them. */
@@ -75,6 +77,7 @@ export class RuleMatcher {
     this.paths = (when.paths ?? unless.paths) && new RulePaths(when.paths, unless.paths)
     this.keepsOut = effectTraits[effect.action].keepsOut
     this.#visitorTests = visitorTests(when, effect.action === 'allow')
+    this.isForEverybody = this.#visitorTests.length === 0 && when.countries === undefined
     this.#exemptions = visitorTests(unless, effect.action !== 'allow')
     const conditions = [...Object.values(when), ...Object.values(unless)].filter(Boolean)
     this.#coversVersions = this.keepsOut && (effect.action !== 'block' || conditions.length > 1)
@@ -117,6 +120,18 @@ export class RuleMatcher {
     const destination = readingsOf(destinationOf(visit.context)?.segments ?? [])
     return paths.coversWithin(visit.readings) || paths.coversWithin(destination)
   }
+}
+
+export function skips({ effect: allow }: RuleMatcher, { effect }: RuleMatcher): boolean {
+  const action = effect.action === 'ban' ? 'limit' : effect.action
+  return (
+    allow.action === 'allow' && (allow.skips?.some(one => one === action) ?? effectTraits[action].isSkippable)
+  )
+}
+
+/** Takes the rules that match a request. Returns one that keeps visitors out, even if it admits this one. */
+export function guardAmong(matching: readonly RuleMatcher[]): RuleMatcher | undefined {
+  return matching.find(rule => rule.keepsOut && !matching.some(one => one.isForEverybody && skips(one, rule)))
 }
 
 const hasHost = (hosts: readonly string[], host: string): boolean =>

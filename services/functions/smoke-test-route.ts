@@ -10,19 +10,24 @@ import { migrationRuleOf } from '../../base/databases/operations.ts'
 import { pointBefore } from '../../base/databases/undone-migrations.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
-import {
-  isSafeToRequest,
-  parseNamedPaths,
-  redirectToFollow,
-  sendAsSmokeTest,
-  smokeTestFile,
-} from '../../base/smoke-test-paths.ts'
+import { standInAddress } from '../../base/pages/own-requests.ts'
+import { pageFailures } from '../../base/pages/page-failure.ts'
+import { type PageTransport, visitPage } from '../../base/pages/visit-page.ts'
+import { parseNamedPaths, sendAsSmokeTest, smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import { guardedPages } from '../../edge/rules/guarded-pages.ts'
 import { discard, noBody } from '../../edge/semantics/body.ts'
-import { type Field, fieldValue, type Handler, type IngressResponse } from '../../edge/semantics/message.ts'
+import {
+  emptyResponse,
+  type Field,
+  type Handler,
+  type IngressResponse,
+} from '../../edge/semantics/message.ts'
+import { pageResponseOf } from '../../edge/semantics/page-response.ts'
 import { parseTarget } from '../../edge/semantics/request-target.ts'
 import { serve } from '../../edge/serve-route.ts'
+import { proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import type { Host } from '../host.ts'
 import type { SiteFiles } from '../site-files.ts'
 import { applyMigrations, type MigrationTarget } from './apply-migrations.ts'
@@ -44,17 +49,19 @@ interface Page {
   readonly path: string
 }
 
-type PageOutcome = TriedPage & { readonly location?: string }
-
-/** A smoke test skips the access rules, so a redirect that may lead to a signed URL or a token stays hidden. */
-function outcomeOf(
-  { host, path }: Page,
-  { status, fields, failure }: Pick<IngressResponse, 'status' | 'fields' | 'failure'>,
-): PageOutcome {
-  const target = status >= 300 && status < 400 ? fieldValue(fields, 'location') : undefined
-  const location = redirectToFollow(`https://${host}${path}`, target)?.pathname
-  return { status, ...(status >= 500 && failure && { cause: failure }), ...(location && { location }) }
+interface TestedVersion {
+  readonly label: string
+  readonly root: string
+  /** Paths to which a redirect may lead, besides the start page. */
+  readonly named?: readonly string[]
 }
+
+type Response = Pick<IngressResponse, 'status' | 'fields' | 'body' | 'failure'>
+
+/** Longer than a command waits for a page. */
+const pageMs = 45_000
+/** The response of the route has only a status to tell a failure. */
+const failureStatuses = { 'cut-body': 502, 'hanging-body': 504, timeout: 504, 'redirect-loop': 508 }
 
 /** The result says no more than the error page that visitors would get. */
 function outcomeOfFault(error: unknown): TriedPage {
@@ -66,23 +73,23 @@ export function smokeTestRoute(
   host: Host,
   { files, functions, pipeline, targetOf, rereadSecrets }: SmokeTestSources,
 ): Routes {
-  const { settings, sites, tenures, date } = host
+  const { settings, sites, tenures, clock, date } = host
 
   const startPageOf = (label: string): Page => ({ host: `${label}.${settings['edge.suffix']}`, path: '/' })
 
+  /** Skips the access rules. */
   async function request(
-    label: string,
-    root: string,
+    { label, root }: TestedVersion,
     page: Page,
     headers: Readonly<Record<string, string>>,
     signal: AbortSignal,
-  ): Promise<PageOutcome> {
+  ): Promise<Response> {
     const fields: Field[] = [['Host', page.host], ...Object.entries(headers), ['X-Forwarded-Proto', 'https']]
-    const visit = { method: 'GET', fields, client: '127.0.0.1', signal }
+    const visit = { method: 'GET', fields, client: standInAddress, signal }
     const table = await functions.find({ label, root }, visit)
     const { segments, directory } = parseTarget('GET', page.path)
     const match = table?.match(segments, directory)
-    if (match === 'source') return { status: 404 }
+    if (match === 'source') return emptyResponse(404, [])
     if (typeof match !== 'object') {
       const file = await pipeline()!({
         ...visit,
@@ -94,25 +101,39 @@ export function smokeTestRoute(
         isForFiles: true,
         filesOf: { label, root, filesRoot: root },
       })
+      if (file.status !== 404 || !table?.answersRest) return file
       discard(file.body)
-      if (file.status !== 404 || !table?.answersRest) return outcomeOf(page, file)
     }
     const route = typeof match === 'object' ? match.route : '{}'
     const sent = { ...visit, path: page.path, body: undefined, upgrade: undefined }
-    const answer = await functions.request({ label, root }, route, sent, { isOnlyHere: true })
-    discard(answer.body)
-    return outcomeOf(page, answer)
+    return functions.request({ label, root }, route, sent, { isOnlyHere: true })
   }
 
-  function pageOf(label: string, root: string, page: Page, signal: AbortSignal): Promise<PageOutcome> {
-    return sendAsSmokeTest(headers => request(label, root, page, headers, signal)).catch(outcomeOfFault)
+  /** Throws the Faults of functions. */
+  async function pageOf(version: TestedVersion, page: Page, left?: AbortSignal): Promise<TriedPage> {
+    let last: Response | undefined
+    const send: PageTransport = async ({ signal, ...next }) => {
+      const ended = left ? AbortSignal.any([signal, left]) : signal
+      const response = await sendAsSmokeTest(async headers => {
+        if (last?.status === 412) discard(last.body)
+        return (last = await request(version, next, headers, ended))
+      })
+      return pageResponseOf(response)
+    }
+    const { failure, status, error } = await visitPage(
+      send,
+      { ...page, isSecure: true },
+      { totalMs: pageMs, after: clock.after, follows: ['https:'], permittedPaths: version.named },
+    )
+    if (failure === 'no-answer') throw error
+    if (failure === undefined || failure === 'server-error')
+      return { status: status!, ...(failure && last?.failure && { cause: last.failure }) }
+    return { status: failureStatuses[failure], cause: `it ${pageFailures[failure]}` }
   }
 
-  /** Tells no more than release 0.5.0 did, because the grant may lack a holder: no redirect, and no origin's error. */
+  /** Tells no more than release 0.5.0 did, because the grant may lack a holder: no origin's error. */
   function tryStartPage(label: string, root: string): Promise<TriedPage> {
-    const { signal } = new AbortController()
-    const answer = sendAsSmokeTest(headers => request(label, root, startPageOf(label), headers, signal))
-    return answer.then(({ status }) => ({ status }), outcomeOfFault)
+    return pageOf({ label, root }, startPageOf(label)).then(({ status }) => ({ status }), outcomeOfFault)
   }
 
   /** Promotions and keys without the scope `values` cannot check the migrations themselves. */
@@ -150,12 +171,22 @@ export function smokeTestRoute(
     if (status >= 500) sites.logs.add(tenures.keyOf(label), { at: date(), level: 'error', text })
   }
 
-  /** A smoke test skips the access rules, so it must not request a path such as /admin/reset that a visitor chose. */
-  async function requireTestable(root: string, path: string, signal: AbortSignal): Promise<void> {
-    if (isSafeToRequest(path)) return
-    const found = await files.read(root, smokeTestFile, { bytesMax: fileLimits.text, filesMax: 1 }, signal)
-    if (!parseNamedPaths(Buffer.from(found.get(smokeTestFile) ?? []).toString()).paths.includes(path))
-      throw new Fault('input/invalid', `a smoke test requests ${path} only if ${smokeTestFile} names it`)
+  async function readFile(root: string, path: string, bytesMax: number, signal: AbortSignal) {
+    return (await files.read(root, path, { bytesMax, filesMax: 1 }, signal)).get(path)
+  }
+
+  async function namedPaths(root: string, signal: AbortSignal): Promise<string[]> {
+    const bytes = await readFile(root, smokeTestFile, fileLimits.text, signal).catch(error =>
+      isFault(error, 'bytes/too-large') ? undefined : Promise.reject(error),
+    )
+    return parseNamedPaths(Buffer.from(bytes ?? []).toString()).paths
+  }
+
+  /** The rules of both versions count, because the new one uses the data and the origins of the live one. */
+  async function isGuarded(label: string, root: string, page: Page, signal: AbortSignal): Promise<boolean> {
+    const roots = new Set([root, sites.rootOf(label) ?? root])
+    const proxyFiles = [...roots].map(one => readFile(one, proxyFileName, proxyFileBytesMax, signal))
+    return guardedPages(host.siteRules.of(label), await Promise.all(proxyFiles))(page)
   }
 
   const pages = serve(publisherApi.tryPage, host.publishers, async call => {
@@ -166,13 +197,17 @@ export function smokeTestRoute(
     if (page.host !== startPageOf(label).host && sites.labelOf(page.host) !== label)
       throw new Fault('input/invalid', `${page.host} is not a host of ${label}`)
     const root = formatCid(parseCid(call.params.root))
-    await requireTestable(root, page.path, call.signal)
+    const named = await namedPaths(root, call.signal)
+    // Any other path is one that visitors chose, perhaps before a rule was added.
+    const mayPassRules = page.path === '/' || named.includes(page.path)
+    if (!mayPassRules && (await isGuarded(label, root, page, call.signal))) return { status: 403 }
+    const visit = (root: string) => pageOf({ label, root, named }, page, call.signal).catch(outcomeOfFault)
     if (version === 'live') {
       const live = sites.rootOf(label)
-      return live === undefined ? { status: 404 } : pageOf(label, live, page, call.signal)
+      return live === undefined ? { status: 404 } : visit(live)
     }
     await rereadSecrets(label)
-    const tried = await pageOf(label, root, page, call.signal)
+    const tried = await visit(root)
     logFailure(label, root, page.path, tried)
     return tried
   })

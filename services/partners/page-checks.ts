@@ -116,8 +116,7 @@ export class PageChecks {
     const theirs = await this.#wire.visit(address, request)
     if (theirs.status < 300 && expected !== undefined && hasSameContent(theirs, expected)) return undefined
     const ours = await this.#wire.visit(undefined, request)
-    if (theirs.status !== ours.status || theirs.status >= 500)
-      return `it answers with status ${theirs.status}`
+    if (theirs.status !== ours.status) return `it answers with status ${theirs.status}`
     if (theirs.location !== ours.location) return 'it redirects elsewhere'
     // Error pages have the id of their request.
     return theirs.status >= 300 || hasSameContent(theirs, ours) ? undefined : 'its content differs'

@@ -9,7 +9,7 @@ import { after, before, describe, test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import * as inxt from '../../client/inxt.ts'
-import { fetchSite } from '../harness/visitor.ts'
+import { fetchSite, loadPage } from '../harness/visitor.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 
 describe('the library', () => {
@@ -134,6 +134,16 @@ describe('the library', () => {
     assert.equal(await page(), 'second')
   })
 
+  /** Three anonymous visitors make a page public. Returns what each of them has got. */
+  function visitAsThree(name: string, path: string): Promise<string[]> {
+    const { address, httpPort: port } = team.edges[0]!
+    const host = `${name}.${team.suffix}:${port}`
+    const visits = ['127.0.0.71', '127.0.0.72', '127.0.0.73'].map(localAddress =>
+      loadPage({ address, port, host, path, localAddress }),
+    )
+    return Promise.all(visits.map(async page => `${(await page).body}`))
+  }
+
   test('a migration that breaks a visited page fails, and names its restore point', async () => {
     const name = 'till'
     const request = { network, site: name }
@@ -164,7 +174,7 @@ describe('the library', () => {
       assert.equal(await status(), 200)
     }
     await publish('sales')
-    assert.deepEqual([await status(), await status()], [200, 200])
+    assert.deepEqual(await visitAsThree(name, '/sales'), ['0', '0', '0'])
     files.push({ name: '2.sql', sql: 'ALTER TABLE sales RENAME TO orders' })
     await restoreAfter(publish('sales'))
     await writeWhole(at('till-migrations/3.sql'), 'DROP TABLE sales')
@@ -174,10 +184,17 @@ describe('the library', () => {
     assert.equal(await status(), 200, 'only the replaced code needed the old name')
   })
 
-  test('a site keeps its version if an origin or a password would break it, and a move names lost pages', async () => {
-    await using origin = createServer((_, response) =>
-      response.setHeader('cache-control', 'max-age=600').end('old'),
-    )
+  test('a version is undone only if that repairs a page and drops no rule, and a move names lost pages', async () => {
+    const requested: string[] = []
+    let isDown = false
+    await using origin = createServer(({ url = '' }, response) => {
+      // A version that leads to /late/ or /outage/ passes the test before it is live.
+      const isRepeated = requested.includes(url)
+      requested.push(url)
+      isDown ||= isRepeated && url.startsWith('/outage/')
+      if (isDown || (isRepeated && url.startsWith('/late/'))) response.writeHead(500).end()
+      else response.setHeader('cache-control', 'max-age=600').end('old')
+    })
     await once(origin.listen(0, '127.0.0.1'), 'listening')
     const { port } = origin.address() as AddressInfo
     const name = 'moved'
@@ -196,19 +213,33 @@ describe('the library', () => {
     const _redirects = `/* http://127.0.0.1:${port}/:splat 200`
     await publish({ 'index.html': 'static' })
     await publish({ _redirects })
-    for (const path of ['/pricing', '/about', '/team', '/app.css', '/logout'])
-      for (let i = 0; i < 3; i++) assert.equal(await visit(path), 'old')
+    for (const path of ['/pricing', '/about', '/team', '/app.css'])
+      assert.deepEqual(await visitAsThree(name, path), ['old', 'old', 'old'])
+    for (let i = 0; i < 3; i++) assert.equal(await visit('/heating/off'), 'old')
+    requested.length = 0
 
     await assert.rejects(publish({ _redirects: `/pricing http://127.0.0.2:${port}/ 200\n${_redirects}` }), {
       message: /breaks a page .*\nmoved\.\S+\/pricing answers 502/,
       meaning: 'It was not made live.',
     })
+    const leadingTo = (folder: string) => ({ _redirects: _redirects.replace(':splat', `${folder}/:splat`) })
+    await assert.rejects(publish(leadingTo('late')), {
+      message: /the new version breaks .*\/about answers 500/s,
+      meaning: 'The new version was undone. The live site works.',
+    })
+    await assert.rejects(publish(leadingTo('outage')), {
+      meaning: /^Without the new version, .* answers 500\. So it was put back\. The live site is broken now/,
+    })
+    assert.match(requested.at(-1)!, /^\/outage\//)
+    isDown = false
+    await inxt.publish(await folderWith({ _redirects }), name, { ...options, skipTrial: true })
     const access = [{ path: '/about', passwordSecret: 'UNSET' }]
     await assert.rejects(publish({ _redirects, '_proxy.json': JSON.stringify({ access }) }), {
       message: /\/about answers 503/,
-      meaning: 'The new version was undone. The live site works.',
+      meaning: /^The new version stays, because the last version lacks its rule/,
     })
-    assert.equal(await visit('/about'), 'old')
+    assert.notEqual(await visit('/about'), 'old')
+    assert.ok(!requested.some(url => url.includes('heating')))
 
     const files = { 'index.html': 'new', 'about.html': 'new', _redirects: '/team /about 301' }
     const removed = [{ host: `${name}.${team.suffix}`, path: '/pricing', requests: 3 }]

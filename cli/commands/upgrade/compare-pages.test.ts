@@ -91,9 +91,10 @@ test('a slow start of the earlier release does not excuse the new one', async ()
   )
 })
 
-test('a failure that outlasts the way back is named, and excused only for an origin', async () => {
-  assert.match(
-    await upgrade(({ host, restarts }) => (host === 'site1' && restarts > 0 ? 500 : 200)),
-    /^new earlier \| .*But site1\/ answers 500 there too/s,
-  )
+test('any failure that outlasts the way back is named, and does not undo the upgrade', async () => {
+  for (const status of [404, 500])
+    assert.match(
+      await upgrade(({ host, restarts }) => (host === 'site1' && restarts > 0 ? status : 200)),
+      new RegExp(`^new earlier new \\| success .*earlier release too.*site1/ answers ${status}$`),
+    )
 })

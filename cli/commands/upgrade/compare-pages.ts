@@ -35,9 +35,6 @@ const pauseMs = 2000
 
 const keyOf = ({ host, path }: Page): string => host + path
 const isAmong = (pages: readonly Page[], page: Page): boolean => pages.some(one => keyOf(one) === keyOf(page))
-/** Whether an origin may be the cause. Other failures that persist after a rollback may be damage by the upgrade. */
-export const mayBeOfOrigin = ({ status, isLate }: PageResult): boolean =>
-  isLate === true || [502, 503, 504].includes(status ?? 0)
 
 export class EdgePages {
   readonly #visits: readonly Visits[]
@@ -71,12 +68,11 @@ export class EdgePages {
   }
 
   /** Call it after a rollback. If all broken pages fail on the earlier release too, they are no longer tested. */
-  async excuseOrigins(): Promise<boolean> {
+  async excuseFailures(): Promise<boolean> {
     const broken = this.#broken()
-    if (broken.length === 0 || !broken.every(mayBeOfOrigin)) return false
+    if (broken.length === 0) return false
     const failing = await this.#findStillBroken('any works')
     if (failing.length < this.#visits.flatMap(({ broken }) => broken).length) return false
-    if (!failing.every(mayBeOfOrigin)) return false
     for (const visits of this.#visits) {
       visits.before = visits.before.filter(page => !isAmong(visits.broken, page))
       visits.broken = []

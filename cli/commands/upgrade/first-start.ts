@@ -208,7 +208,7 @@ export class Upgrade {
       settings,
       status,
       log,
-      targets: await visitsToEdge(ownEndpoint(settings), data, settings, { isInEdge: true }),
+      targets: await visitsToEdge(ownEndpoint(settings), data, settings),
     }
     const what = await findFailure(started, this.earlierSandbox)
     if (what === undefined) {

@@ -40,7 +40,7 @@ export async function switchRelease(steps: Switch, isRepeated = false): Promise<
       const second = await failureOf(select('earlier').then(restart))
       if (second !== undefined)
         throw fault(`Rolling back to the earlier release has failed too: ${second}`, repair)
-      if (!isRepeated && (await pages?.excuseOrigins())) return switchRelease(steps, true)
+      if (!isRepeated && (await pages?.excuseFailures())) return switchRelease(steps, true)
       const state = await pages?.stateText()
       const meaning = 'The earlier release runs again, with all data.'
       if (state === undefined) throw fault(meaning, logHint)

@@ -6,11 +6,16 @@ import type { Log } from '../../../base/io/log.ts'
 import { findProgram } from '../../../base/io/optional-packages.ts'
 import { type PollRules, poll } from '../../../base/io/poll.ts'
 import { wildcardFor } from '../../../base/text/wildcard-names.ts'
-import { comparePages, failureText, type SmokeTarget } from '../../../client/smoke-test/smoke-test.ts'
-import { visitPage } from '../../../client/smoke-test/visit-page.ts'
+import { requestPage } from '../../../client/smoke-test/request-page.ts'
+import {
+  comparePages,
+  failureText,
+  type PageResult,
+  type SmokeTarget,
+} from '../../../client/smoke-test/smoke-test.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { sandboxRegression } from './compare-health.ts'
-import { mayBeOfOrigin, startMs } from './compare-pages.ts'
+import { startMs } from './compare-pages.ts'
 
 interface StartedEdge {
   readonly targets: readonly SmokeTarget[]
@@ -62,15 +67,17 @@ async function findSilence(
   const hadHttps = (host: string): boolean =>
     host.includes('.') && !expired.includes(host) && !expired.includes(wildcardFor(host))
   const hosts = [...new Set(pages.map(({ host }) => host))].filter(host => !overHttps || hadHttps(host))
-  const edge = overHttps ? edges[0]! : { ...edges[0]!, httpsPort: 0 }
   const visits = hosts
     .slice(0, hostsMax)
-    .map(host => visitPage(edge, { host, path: probePath }, overHttps, answerMs))
+    .map(host => requestPage(edges[0]!, host, probePath, '', { overHttps, totalMs: answerMs }))
   const answers = await Promise.all(visits)
   if (answers.length === 0 || answers.some(({ status }) => status !== null && status !== 500))
     return undefined
   return `it does not answer over ${overHttps ? 'HTTPS' : 'HTTP'}. ${hosts[0]}: ${answers[0]!.about}`
 }
+
+const mayBeOfOrigin = ({ status, isLate }: PageResult): boolean =>
+  isLate === true || [502, 503, 504].includes(status ?? 0)
 
 /** Names the pages that fail, although they may have failed before the upgrade too. */
 export async function warnOfPages(edge: StartedEdge, wayBack: string): Promise<void> {

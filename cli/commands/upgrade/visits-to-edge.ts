@@ -16,10 +16,9 @@ export async function visitsToEdge(
   own: EdgeEndpoint,
   data: string,
   settings: Settings,
-  { isInEdge = false } = {},
 ): Promise<SmokeTarget[]> {
   const { 'edge.suffix': suffix, 'certificates.authority': authority, 'http.tlsPort': httpsPort } = settings
-  const ofSites = (await pagesOfEdge(own)) ?? pagesOfSites(await readSavedVisits(data, suffix, isInEdge))
+  const ofSites = (await pagesOfEdge(own)) ?? pagesOfSites(await readSavedVisits(data, suffix))
   // The page of the network itself tests an edge without sites.
   const pages = [{ host: suffix, path: '/' }, ...ofSites].slice(0, pagesMax)
   const hasHttps = authority !== 'none' && httpsPort !== 0

@@ -4,12 +4,12 @@
 import * as v from 'valibot'
 import { edgeApi, probePath } from '../../../base/api/edge.ts'
 import { realClock } from '../../../base/io/clock.ts'
-import type { HttpResponse } from '../../../base/io/http-client.ts'
 import {
   isDeferred,
   isFromEdge,
   type PortState,
   ProbeClient,
+  type ProbeResponse,
   type ProbeTarget,
   timeoutMs,
 } from '../../../client/checks/probe-client.ts'
@@ -232,7 +232,7 @@ export class EdgeProber implements Prober {
   }
 }
 
-function versionIn({ status, body }: HttpResponse): v.InferOutput<typeof versionSchema> | undefined {
+function versionIn({ status, body }: ProbeResponse): v.InferOutput<typeof versionSchema> | undefined {
   const parsed = v.safeParse(versionSchema, body?.toString())
   return status === 200 && parsed.success ? parsed.output : undefined
 }

@@ -4,9 +4,13 @@ import { connect, type Socket } from 'node:net'
 import { checkServerIdentity, connect as connectTls, type TLSSocket } from 'node:tls'
 import { Fault } from '../../../base/fault.ts'
 import { checkUserAgent } from '../../../base/health/check-http.ts'
+import { realClock } from '../../../base/io/clock.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { visitedAt } from '../../../base/io/own-edge.ts'
+import { receivePage } from '../../../base/io/page-response.ts'
 import { dialEdge, edgeOrigin } from '../../../base/io/pinned/dial.ts'
+import { pageFailures } from '../../../base/pages/page-failure.ts'
+import { headerOf, visitPage } from '../../../base/pages/visit-page.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 import type { BaseHost } from '../../host.ts'
 import type { PartnerWire } from '../partner-wire.ts'
@@ -68,15 +72,22 @@ export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWir
         if (isSecure) requireCertificate(socket as TLSSocket, name)
         const authority = port === (isSecure ? 443 : 80) ? name : `${name}:${port}`
         const wanted = range && { range: `bytes=${range[0]}-${range[1]}` }
-        const { status, headers, body } = await client.request(`http://${authority}${path}`, {
-          stream: socket,
-          headers: { host: authority, 'user-agent': checkUserAgent, ...wanted },
-          bytesMax: pageBytesMax,
-          totalMs: visitMs,
-        })
-        const size = headers['content-range']?.split('/')[1] ?? headers['content-length']
+        const sent = { stream: socket, headers: { host: authority, 'user-agent': checkUserAgent, ...wanted } }
+        const { failure, status, headers, body } = await visitPage(
+          ({ signal }) =>
+            receivePage(receiver =>
+              client.request(`http://${authority}${path}`, { ...sent, ...receiver, signal }),
+            ),
+          { host: name, path, isSecure },
+          { bytesMax: pageBytesMax, totalMs: visitMs, after: realClock.after },
+        )
+        if (status === null || failure !== undefined)
+          throw new Error(
+            failure === 'server-error' ? `it answers with status ${status}` : `it ${pageFailures[failure!]}`,
+          )
+        const size = headerOf(headers, 'content-range')?.split('/')[1] ?? headers['content-length']
         const sizeBytes = size === undefined ? undefined : Number(size)
-        return { status, location: headers.location, sizeBytes, body: body ?? new Uint8Array(0) }
+        return { status, location: headerOf(headers, 'location'), sizeBytes, body }
       } catch (cause) {
         return unreachable(endpoint.host, cause as Error)
       } finally {

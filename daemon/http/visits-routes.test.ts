@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { type SiteVisits, smokeTestApi } from '../../base/api/smoke-test.ts'
+import { Fault } from '../../base/fault.ts'
+import { packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
+import { encodeGrant, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { createVisitsRoutes } from './visits-routes.ts'
+
+const now = Date.UTC(2026, 0, 1)
+const rules = packRules([
+  packSiteRule('a', { action: 'password', secret: 'USERS', when: { paths: ['/staff/*'] } }),
+])
+const units = [
+  ...['public shop.inxt/news', 'public shop.inxt/staff/off', 'seen shop.inxt/a.pdf'],
+  // Rows of release 0.6.0.
+  ...['worked shop.inxt/heating/off', 'shared shop.inxt/heating/off'],
+]
+
+async function pathsFor(mayReadLogs: boolean): Promise<string[][]> {
+  const grant = {
+    name: 'shop',
+    root: statisticsRoot,
+    untilAt: now + 60_000,
+    signature: `0x${'1'.repeat(130)}`,
+  }
+  const options = {
+    now: () => now,
+    suffix: 'inxt',
+    access: {
+      require: async () =>
+        mayReadLogs ? () => true : Promise.reject(new Fault('access/denied', 'no scope')),
+    },
+    sites: { find: () => ({ root: 'root' }), rulesOf: () => rules },
+    isStored: () => false,
+    trafficDetails: { read: () => units.map(unit => ({ service: 'traffic', unit, amount: 3 })) },
+  }
+  const granted = { caller: 'publisher', check: () => ({ grant, isValid: () => true }) }
+  const routes = createVisitsRoutes(options as never, granted as never)
+  const call = { params: { name: 'shop' }, authorization: encodeGrant(grant as never) }
+  const { visited, seen = [] } = (await callRoute(routes, smokeTestApi.visitsOfSite, call)) as SiteVisits
+  return [visited, seen].map(pages => pages.map(({ path }) => path))
+}
+
+test('only public pages that no present rule covers are offered to a smoke test', async () => {
+  assert.deepEqual(await pathsFor(true), [['/news'], ['/staff/off', '/a.pdf']])
+})
+
+test('the right to statistics alone shows no visited page', async () => {
+  assert.deepEqual(await pathsFor(false), [[], []])
+})
