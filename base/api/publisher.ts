@@ -2,6 +2,7 @@
 
 import * as v from 'valibot'
 import { missingMigrations } from '../databases/missing-migrations.ts'
+import { messageLengthMax } from '../limits/version-message.ts'
 import { about, type Infer, nonNegative, wholeNumber } from '../schema.ts'
 import { sketchBytesMax } from '../visitor-sketch.ts'
 import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
@@ -16,7 +17,6 @@ const lastBlockBytes = 2 * 1024 * 1024
 
 /** Versions retained per name, including the live one. */
 export const keptVersionsMax = 10
-export const messageLengthMax = 200
 
 const line = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax), v.regex(/^\P{Cc}+$/u))
 

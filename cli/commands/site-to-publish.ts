@@ -1,9 +1,9 @@
 // What `inxt publish` publishes: finds the folder and the name, and builds the project.
 
 import { existsSync, statSync } from 'node:fs'
-import { messageLengthMax } from '../../base/api/publisher.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { messageLengthMax } from '../../base/limits/version-message.ts'
 import { smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { findNetwork } from '../../client/io/find-network.ts'
 import { environmentOf, prepareFolder } from '../../client/project/folder-request.ts'

@@ -3,8 +3,8 @@
 //
 // `make-live`, `statistics` and `claim-domain` are routes of release 0.2.0. The page runs operations instead.
 
-import { messageLengthMax } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
+import { messageLengthMax } from '../../base/limits/version-message.ts'
 import { requireForeign } from '../../client/domains/domain-lookup.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
