@@ -36,3 +36,14 @@ describe('the map of edges', () => {
     for (const [i, point] of second.entries()) assert.ok(distance(point, first[i]!) < 0.1)
   })
 })
+
+test('a dead edge keeps its place, and the others fill the map despite one slow round trip', () => {
+  const before = layOut(5, () => 1)
+  const [dead, ...live] = layOut(5, (i, k) => (i * k === 0 ? undefined : i + k === 3 ? 40 : 1), before)
+  assert.deepEqual(dead, before[0])
+  const extents = [0, 1].map(axis => {
+    const values = live.map(point => point[axis]!)
+    return Math.max(...values) - Math.min(...values)
+  })
+  assert.ok(Math.max(...extents) > 0.99, `${extents}`)
+})

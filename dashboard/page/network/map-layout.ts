@@ -26,7 +26,10 @@ export function layOut(
   const unit = Math.max(...known)
   for (let round = 0; round < rounds; round++)
     for (let i = 0; i < size; i++) points[i] = moved(i, points, distances[i]!, unit)
-  return fitted(points)
+  // An edge without round trips, such as a dead one, keeps its place and does not affect the scale.
+  const isLinked = distances.map(row => row.some(ms => ms !== undefined))
+  const fit = fitting(points.filter((_, i) => isLinked[i]))
+  return points.map((point, i) => (isLinked[i] ? fit(point) : point))
 }
 
 function circle(i: number, size: number): Point {
@@ -58,10 +61,11 @@ function moved(
   return sum === 0 ? [x, y] : [sumX / sum, sumY / sum]
 }
 
-function fitted(points: readonly Point[]): Point[] {
+/** Returns the mapping that fits these points into the unit square. */
+function fitting(points: readonly Point[]): (point: Point) => Point {
   const [left, right] = [Math.min(...points.map(([x]) => x)), Math.max(...points.map(([x]) => x))]
   const [top, bottom] = [Math.min(...points.map(([, y]) => y)), Math.max(...points.map(([, y]) => y))]
   const scale = 1 / Math.max(right - left, bottom - top, 1e-9)
   const [middleX, middleY] = [(left + right) / 2, (top + bottom) / 2]
-  return points.map(([x, y]) => [0.5 + (x - middleX) * scale, 0.5 + (y - middleY) * scale])
+  return ([x, y]) => [0.5 + (x - middleX) * scale, 0.5 + (y - middleY) * scale]
 }
