@@ -15,6 +15,7 @@ import { thisPlatform } from '../../base/io/platform.ts'
 import { devnetFolder } from '../../client/io/find-network.ts'
 import { rememberDevnet } from '../../client/io/network-list.ts'
 import { type Network, writeNetwork } from '../../client/network-profile.ts'
+import { edgeReports } from '../../client/status.ts'
 import { startDashboard } from '../../dashboard/server/start.ts'
 import { openLocalAuthority } from '../../edge/io/tls/local-authority.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
@@ -24,9 +25,11 @@ import { privateKeyOf } from '../../registry-contract/io/wallet/private-key.ts'
 import { containerProblem } from '../../services/hosting/privileged/container-podman.ts'
 import { type Chain, startChain } from '../devnet/chain.ts'
 import { deployRegistry, replacementLine } from '../devnet/contracts.ts'
-import { type RunningEdge, startEdge } from '../devnet/edges.ts'
-import { publishExamples } from '../devnet/examples.ts'
+import { EdgeProcesses } from '../devnet/edge-processes.ts'
+import { startEdge } from '../devnet/edges.ts'
+import { createStarter, publishExamples } from '../devnet/examples.ts'
 import { serveOnLocalhost } from '../devnet/localhost.ts'
+import { DevnetMonitor } from '../devnet/monitor.ts'
 import { endOrphan } from '../devnet/orphaned-chain.ts'
 import {
   type DevnetOptions,
@@ -39,9 +42,9 @@ import {
 import { hasAddress, requireFree } from '../devnet/ports.ts'
 import { registerEdges } from '../devnet/register-edges.ts'
 import { startDevnetResolver } from '../devnet/resolver.ts'
-import { printGuide, type RunningDevnet } from '../devnet/summary.ts'
+import { printEvent, printGuide, type RunningDevnet } from '../devnet/summary.ts'
 import { awaitMembership } from '../devnet/wait-ready.ts'
-import { createTerminal, type Terminal } from '../terminal.ts'
+import { createTerminal, faultLines, printNote, type Terminal } from '../terminal.ts'
 
 const suffix = 'inxt'
 const dashboardPort = 5390
@@ -55,13 +58,12 @@ export async function devnet(options: DevnetOptions): Promise<void> {
     process.on(signal, () => interruption.abort())
   await using stack = new AsyncDisposableStack()
   // After Ctrl-C, the running steps finish and no other step starts.
-  const start = new DevnetStart(plan, interruptible(terminal, interruption.signal), stack)
+  const start = new DevnetStart(plan, terminal, stack, interruption.signal)
   const running = await start.run().catch(error => {
     if (!interruption.signal.aborted) throw error
     return undefined
   })
   if (running !== undefined) {
-    watch(running.edges, terminal, interruption.signal)
     printGuide(terminal, plan, running)
     await interrupted
   }
@@ -100,10 +102,12 @@ class DevnetStart {
   readonly #plan: DevnetPlan
   readonly #terminal: Terminal
   readonly #stack: AsyncDisposableStack
+  readonly #signal: AbortSignal
 
-  constructor(plan: DevnetPlan, terminal: Terminal, stack: AsyncDisposableStack) {
+  constructor(plan: DevnetPlan, terminal: Terminal, stack: AsyncDisposableStack, signal: AbortSignal) {
     this.#plan = plan
-    this.#terminal = terminal
+    this.#terminal = interruptible(terminal, signal)
+    this.#signal = signal
     this.#stack = stack
   }
 
@@ -121,12 +125,13 @@ class DevnetStart {
     const { addressesFile } = plan
     await createAuthority(plan)
     const chain = await this.#openChain()
-    const edges = await this.#startEdges()
+    const processes = await this.#startEdges()
     const { dnsPort, httpPort, httpsPort, overlayPort } = plan
-    const networkEdges = edges.map(({ plan: { number, address }, pid }) => {
-      return { number, address, dnsPort, httpPort, httpsPort, overlayPort, pid }
-    })
-    const local = await serveOnLocalhost(plan.localhostPort, suffix, networkEdges)
+    const currentEdges = () =>
+      plan.members.map(({ number, address }) => {
+        return { number, address, dnsPort, httpPort, httpsPort, overlayPort, pid: processes.pidOf(number) }
+      })
+    const local = await serveOnLocalhost(plan.localhostPort, suffix, currentEdges())
     if (local !== undefined) this.#stack.use(local)
     const network: Network = {
       version: 1,
@@ -136,35 +141,67 @@ class DevnetStart {
       // Absolute, because commands may run in any folder.
       addressesFile: resolve(addressesFile),
       walletFile: resolve(plan.data, 'wallet.json'),
-      edges: networkEdges,
+      edges: currentEdges(),
       chainPid: chain.pid(),
       ...(local && { localhostPort: local.port }),
     }
-    await this.#terminal.step('every edge knows all others', () => awaitMembership(network.edges))
+    await this.#terminal.step('every edge knows all others', () =>
+      awaitMembership({
+        members: plan.members,
+        statuses: async () => (await edgeReports(network)).map(({ status }) => status),
+        hasExited: number => processes.stateOf(number) === 'stopped',
+        signal: this.#signal,
+      }),
+    )
+    const monitor = this.#stack.use(
+      new DevnetMonitor(network, processes, event => {
+        if (!this.#signal.aborted) printEvent(this.#terminal, event)
+      }),
+    )
     await writeWallet(network.walletFile, publisherAccount)
     await writeNetwork(plan.data, network)
+    // Scripts read the process ids from this file.
+    let written = Promise.resolve()
+    processes.on('ready', () => {
+      written = written
+        .then(() => writeNetwork(plan.data, { ...network, edges: currentEdges(), chainPid: chain.pid() }))
+        .catch(error => printNote(this.#terminal, faultLines(error)[0]!))
+    })
     if (plan.data === devnetFolder) await rememberDevnet(plan.data)
-    const sites = await publishExamples(network, this.#terminal, plan.examples !== false)
-    const resolver = await startDevnetResolver(plan, network, this.#stack)
-    return { network, edges, sites, resolver, dashboard: await this.#openDashboard(network) }
+    await publishExamples(network, this.#terminal, plan.examples !== false)
+    await createStarter(plan.starterFolder)
+    await this.#terminal.step('local resolver', async rename => {
+      const resolver = await startDevnetResolver(plan, network, this.#stack)
+      rename(
+        resolver
+          ? `local resolver at ${resolver.listeners.addresses[0]}`
+          : 'no local resolver: its port is taken',
+      )
+    })
+    return { network, dashboard: await this.#openDashboard(network, monitor) }
   }
 
-  /** Returns the address of the page, or undefined if its port is taken or the page is not built. */
-  async #openDashboard(network: Network): Promise<string | undefined> {
-    const plan = this.#plan
-    const at = { address: plan.resolverAddress, port: dashboardPort }
+  /** Returns the address of the page, or undefined if the page is not built. */
+  async #openDashboard(network: Network, devnet: DevnetMonitor): Promise<string | undefined> {
+    const { members, data, resolverAddress: address } = this.#plan
+    const servers = members.map(({ address, folder: data, configFile: config }) => {
+      const options = { data, config, preset: 'devnet', set: [] }
+      const check = async () => (await import('./edge/check-server.ts')).checkServer(options)
+      return { address, options, check }
+    })
+    const listen = (port: number) =>
+      startDashboard({ address, port }, async () => network, { data, servers, devnet })
     try {
-      const servers = plan.members.map(({ address, folder: data, configFile: config }) => {
-        const options = { data, config, preset: 'devnet', set: [] }
-        const check = async () => (await import('./edge/check-server.ts')).checkServer(options)
-        return { address, options, check }
+      const server = await listen(dashboardPort).catch(error => {
+        if (isFault(error, 'net/port-taken')) return listen(0)
+        throw error
       })
-      const server = await startDashboard(at, async () => network, { data: plan.data, servers })
       this.#stack.defer(() => server.close(0))
-      return `http://${at.address}:${server.port}/`
+      return `http://${address}:${server.port}/`
     } catch (error) {
-      if (isFault(error, 'net/port-taken') || isFault(error, 'state/broken')) return undefined
-      throw error
+      if (!isFault(error, 'state/broken')) throw error
+      printNote(this.#terminal, `${error.message}. ${error.hint}`)
+      return undefined
     }
   }
 
@@ -185,10 +222,15 @@ class DevnetStart {
     return chain
   }
 
-  async #startEdges(): Promise<RunningEdge[]> {
+  async #startEdges(): Promise<EdgeProcesses> {
     const plan = this.#plan
     const hosting = { run: (await containerProblem()) === undefined ? 'on' : 'off' }
-    return this.#terminal.bar(`${plan.edges} edges`, plan.edges, async advance => {
+    const processes = this.#stack.use(
+      new EdgeProcesses(plan.members, (member, stopping) =>
+        startEdge(member, { set: plan.set, signal: AbortSignal.any([stopping, this.#signal]) }),
+      ),
+    )
+    await this.#terminal.bar(`${plan.edges} edges`, plan.edges, async advance => {
       const starting = plan.members.map(async member => {
         await mkdir(member.folder, { recursive: true })
         await writeWallet(join(member.folder, 'operator.json'), member.number)
@@ -196,15 +238,14 @@ class DevnetStart {
           member.configFile,
           `${JSON.stringify({ ...settingsOf(plan, member.address), hosting }, null, 2)}\n`,
         )
-        const edge = await startEdge(member, { set: plan.set })
-        this.#stack.defer(() => edge.stop())
+        await processes.start(member.number)
         advance(1)
-        return edge
       })
-      // Each edge that starts must be on the stack before an error unwinds it.
+      // No edge may report progress after the step has failed.
       await Promise.allSettled(starting)
-      return Promise.all(starting)
+      await Promise.all(starting)
     })
+    return processes
   }
 }
 
@@ -236,14 +277,4 @@ function settingsOf(plan: DevnetPlan, address: string): object {
 async function writeWallet(file: string, account: number): Promise<void> {
   const privateKey = `0x${toHex(await privateKeyOf({ mnemonic: devnetMnemonic, account }))}`
   await writeFile(file, `${JSON.stringify({ privateKey })}\n`, { mode: 0o600 })
-}
-
-/** Reports edges that exit before the devnet stops. */
-function watch(edges: readonly RunningEdge[], terminal: Terminal, stopping: AbortSignal): void {
-  for (const { plan, ended } of edges) {
-    ended.then(reason => {
-      if (!stopping.aborted)
-        terminal.line(`  edge ${plan.number} (${plan.address}) exited (${reason}); the other edges continue`)
-    })
-  }
 }

@@ -4,9 +4,9 @@
 // closes because its parent ended.
 
 import { type ChildProcess, spawn } from 'node:child_process'
-import { once } from 'node:events'
+import { addAbortListener, once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { open } from 'node:fs/promises'
+import { open, stat } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { within } from '../../base/concurrency/within.ts'
@@ -23,6 +23,7 @@ export interface RunningEdge {
   /** Resolves with the reason: `SIGKILL`, `code 1`. */
   readonly ended: Promise<string>
   stop(): Promise<void>
+  kill(): Promise<void>
 }
 
 const entryPoint = join(import.meta.dirname, '..', 'inxt.mjs')
@@ -37,7 +38,8 @@ const entryPoint = join(import.meta.dirname, '..', 'inxt.mjs')
 const idleFlags = ['--max-semi-space-size=4', '--single-threaded-gc']
 /** With one arena for each of a dozen threads, glibc would retain 4 MiB more freed memory. */
 const allocatorEnv = { MALLOC_ARENA_MAX: '2' }
-const startDeadlineMs = 120_000
+/** How long a start may show no progress. A busy machine needs many times the usual seconds. */
+export const stalledMs = 120_000
 const stopDeadlineMs = 10_000
 
 let prepared: Promise<void> | undefined
@@ -65,6 +67,8 @@ export interface StartOptions {
   readonly inside?: readonly string[]
   /** Overrides the default flags, which suit mostly idle edges. */
   readonly nodeFlags?: readonly string[] | undefined
+  /** Kills an edge that is not ready yet. */
+  readonly signal?: AbortSignal
 }
 
 /** Resolves when the edge serves. Throws the Fault of the edge; its process has ended then. */
@@ -82,14 +86,19 @@ export async function startEdge(plan: EdgePlan, options: StartOptions = {}): Pro
   })
   await log.close()
   const ended = once(child, 'exit').then(([code, signal]) => (signal as string | null) ?? `code ${code}`)
-  try {
-    await awaitReady(child, plan, ended)
-  } catch (error) {
+  const kill = async (): Promise<void> => {
     child.kill('SIGKILL')
     await ended
+  }
+  try {
+    options.signal?.throwIfAborted()
+    using _ = options.signal && addAbortListener(options.signal, kill)
+    await awaitReady(child, plan, ended)
+  } catch (error) {
+    await kill()
     throw error
   }
-  return { plan, pid: child.pid!, ended, stop: () => stop(child, ended).then(() => awaitRuntime(plan)) }
+  return { plan, pid: child.pid!, ended, kill, stop: () => stop(child, ended).then(() => awaitRuntime(plan)) }
 }
 
 async function awaitReady(child: ChildProcess, plan: EdgePlan, ended: Promise<string>): Promise<void> {
@@ -97,15 +106,26 @@ async function awaitReady(child: ChildProcess, plan: EdgePlan, ended: Promise<st
     once(child, 'message').then(([message]) => message as IpcMessage),
     ended.then(reason => `ended with ${reason}`),
   ])
-  const message =
-    (await within(realClock, startDeadlineMs, outcome)) ?? `is not ready after ${startDeadlineMs / 1000} s`
+  let message: Awaited<typeof outcome> | undefined
+  // The edge makes progress while its log grows.
+  for (let bytes = await logBytes(plan); message === undefined; ) {
+    message = await within(realClock, stalledMs, outcome)
+    const before = bytes
+    bytes = await logBytes(plan)
+    if (bytes === before) message ??= `is not ready, and has logged nothing for ${stalledMs / 1000} s`
+  }
   if (typeof message === 'string') {
-    throw new Fault('net/unreachable', `edge ${plan.number} ${message}`, {
-      hint: `Its log has the reason: ${plan.logFile}`,
+    throw new Fault('edge/failed', `edge ${plan.number} ${message}`, {
+      meaning: 'The edge did not start.',
+      hint: `Read its log: ${plan.logFile}`,
     })
   }
   if ('fault' in message)
     throw new Fault(message.fault.code, `edge ${plan.number}: ${message.fault.what}`, message.fault)
+}
+
+async function logBytes({ logFile }: EdgePlan): Promise<number> {
+  return (await stat(logFile)).size
 }
 
 async function stop(child: ChildProcess, ended: Promise<string>): Promise<void> {

@@ -39,6 +39,8 @@ export interface DevnetPlan extends DevnetOptions {
   /** File to which the deployment writes the contract addresses. */
   readonly addressesFile: string
   readonly networkFile: string
+  /** Folder with a page for the user's first publication. */
+  readonly starterFolder: string
   /** Listen address of the local resolver, for DNS (same port as the edges) and for its page. */
   readonly resolverAddress: string
   /** Port at which sites are served as NAME.localhost. */
@@ -84,6 +86,7 @@ export function planDevnet(options: DevnetOptions): DevnetPlan {
     chainFolder: join(options.data, 'chain'),
     addressesFile: join(options.data, 'chain', `addresses-${devnetChainId}.json`),
     networkFile: join(options.data, 'network.json'),
+    starterFolder: join(options.data, 'mysite'),
     resolverAddress: options.network === 1 ? '127.0.0.1' : `127.0.${options.network}.254`,
     localhostPort: options.httpPort,
     resolverPort: options.dnsPort,

@@ -1,38 +1,31 @@
-// Output of a running devnet: a table of its edges, and commands to copy.
+// Output of a running devnet: a table of its edges, one link, three commands to paste, and then its events.
 
-import { join, relative } from 'node:path'
+import { existsSync } from 'node:fs'
+import { delimiter, join, relative } from 'node:path'
+import { thisPlatform } from '../../base/io/platform.ts'
+import { typedLine } from '../../base/io/shell.ts'
+import { devnetFolder } from '../../client/io/find-network.ts'
 import type { Network } from '../../client/network-profile.ts'
-import type { LocalResolver } from '../../local-resolver/io/local-resolver.ts'
+import type { DevnetEvent } from '../../dashboard/server/devnet-api.ts'
 import type { Terminal } from '../terminal.ts'
-import type { RunningEdge } from './edges.ts'
 import type { DevnetPlan } from './plan.ts'
 
 export interface RunningDevnet {
   readonly network: Network
-  readonly edges: readonly RunningEdge[]
-  readonly sites: readonly string[]
-  readonly resolver: LocalResolver | undefined
-  /** Address of the dashboard, if it is running. */
+  /** Address of the dashboard; undefined if its page is not built. */
   readonly dashboard: string | undefined
 }
 
 export function printGuide(
   terminal: Terminal,
   plan: DevnetPlan,
-  { network, sites, resolver, dashboard }: RunningDevnet,
+  { network, dashboard }: RunningDevnet,
 ): void {
-  const { edges, suffix } = network
-  const first = edges[0]!
-  const last = edges.at(-1)!
-  const host = `welcome.${suffix}`
-  // Commands use .inxt by default; any other folder needs --data.
-  const data = plan.data === '.inxt' ? '' : ` --data ${relative('.', plan.data) || '.'}`
-  const at = `${host}:${last.httpsPort}:${last.address}`
-  const authority = relative('.', join(plan.authorityFolder, 'local-authority.pem'))
-  terminal.line()
+  const { line, paint } = terminal
+  line()
   terminal.table(
     ['edge', 'DNS (UDP, TCP)', 'HTTP', 'HTTPS', 'overlay (UDP, TCP)', 'process'],
-    edges.map(edge => [
+    network.edges.map(edge => [
       `${edge.number}`,
       `${edge.address}:${edge.dnsPort}`,
       `${edge.address}:${edge.httpPort}`,
@@ -41,45 +34,44 @@ export function printGuide(
       `${edge.pid}`,
     ]),
   )
-  const tries: [what: string, command: string][] = [
-    ...(dashboard === undefined ? [] : [['dashboard', dashboard] as [string, string]]),
-    ...resolverTries(resolver, host),
-    ['query an edge', `dig @${first.address} -p ${first.dnsPort} ${host}`],
-    ['show the CID', `dig @${first.address} -p ${first.dnsPort} _dnslink.${host} TXT +short`],
-    [
-      'download the site',
-      `curl --resolve ${host}:${last.httpPort}:${last.address} http://${host}:${last.httpPort}/`,
-    ],
-    ['with TLS', `curl --cacert ${authority} --resolve ${at} https://${host}:${last.httpsPort}/`],
-    ['publish your own', `npx inxt publish ./folder mysite${data}`],
-    ['show the state', `npx inxt status${data}`],
-    ['pay the edges', `npx inxt account deposit 100${data}`],
-    ['kill an edge', `kill -9 ${edges[Math.min(2, edges.length - 1)]!.pid}`],
-  ]
-  terminal.line()
-  for (const [what, command] of tries) {
-    terminal.line(`  ${terminal.paint('dim', `${what}:`.padEnd(18))} ${terminal.paint('cyan', command)}`)
+  if (dashboard !== undefined) {
+    line(`\n  Open the network, kill an edge, and watch the site stay up:`)
+    line(`\n      ${paint(['bold', 'cyan'], `${dashboard}#network`)}`)
   }
-  terminal.line()
-  const hosts = sites.map(site => `${site}.${suffix}`)
-  const { localhostPort } = network
-  if (localhostPort !== undefined) {
-    const urls = sites.map(site => terminal.paint('cyan', `http://${site}.localhost:${localhostPort}/`))
-    terminal.line(`  In a browser: ${urls.join(' or ')}`)
-  }
-  terminal.line(
-    `  To open https://${host}:${first.httpsPort}/, add "${first.address} ${hosts.join(' ')}" to /etc/hosts`,
-  )
-  terminal.line(`  and import ${authority} as a certificate authority.`)
-  terminal.line(`  Ctrl-C stops everything. The next start continues with the state in ${plan.data}.`)
-  terminal.line()
+  line('\n  In a second terminal, in this folder, you can publish a site, list the edges, and kill one:\n')
+  for (const command of firstCommands(plan, network)) line(`      ${paint('cyan', command)}`)
+  line(`\n  Ctrl-C stops everything. The next start continues with the state in ${plan.data}.\n`)
 }
 
-/** The resolver proves names by the chain, and answers for the rest of the Internet too. */
-function resolverTries(resolver: LocalResolver | undefined, host: string): [what: string, command: string][] {
-  if (resolver === undefined) return []
-  const [, address, port] = /^(.*):(\d+)$/.exec(resolver.listeners.addresses[0]!)!
-  const page: [string, string][] =
-    resolver.listeners.page === undefined ? [] : [['resolver page', resolver.listeners.page]]
-  return [['resolve the site', `dig @${address} -p ${port} ${host}`], ...page]
+/** Returns commands that need no program but a shell and Node.js. */
+function firstCommands({ data, starterFolder }: DevnetPlan, { edges }: Network): string[] {
+  const inxt = commandName()
+  const option = data === devnetFolder ? '' : ` --data ${pathArgument(data)}`
+  const { pid } = edges.at(-1)!
+  return [
+    `${inxt} publish ${pathArgument(starterFolder)} mysite${option}`,
+    `${inxt} status${option}`,
+    thisPlatform.hasSignals ? `kill -9 ${pid}` : `taskkill /f /pid ${pid}`,
+  ]
+}
+
+/** npm extends the PATH only for the programs that it starts, so a second terminal needs npx. */
+function commandName(): string {
+  const { npm_lifecycle_event: script, PATH = '' } = process.env
+  if (script === 'start' || script === 'npx') return 'npx inxt'
+  const isInstalled = PATH.split(delimiter).some(folder => existsSync(join(folder, 'inxt')))
+  return isInstalled ? 'inxt' : `node ${pathArgument(process.argv[1]!)}`
+}
+
+function pathArgument(path: string): string {
+  const below = relative('.', path) || '.'
+  return typedLine([below.startsWith('..') ? path : below])
+}
+
+const colours = { good: 'green', warning: 'yellow', bad: 'red' } as const
+
+export function printEvent({ line, paint }: Terminal, { at, afterMs, text, tone }: DevnetEvent): void {
+  const time =
+    afterMs === undefined ? new Date(at).toTimeString().slice(0, 8) : `+${(afterMs / 1000).toFixed(1)} s`
+  line(`  ${paint('dim', time.padStart(8))}  ${tone === 'plain' ? text : paint(colours[tone], text)}`)
 }

@@ -49,6 +49,8 @@ export interface NetworkOverview {
   readonly edges: readonly EdgeOverview[]
   /** A private network has no payments. */
   readonly isPrivate?: boolean
+  /** Set if the server of the page is `inxt devnet`, which can kill and start the edges. */
+  readonly isDevnet?: boolean
 }
 
 /** Whether the edge answers, or is alive for others if it cannot be queried. */

@@ -30,6 +30,7 @@ import {
 } from '../../edge/semantics/message.ts'
 import { spendingCsv } from '../overviews/payment-sums.ts'
 import type { DashboardOptions } from './dashboard-options.ts'
+import { answerForDevnet } from './devnet-api.ts'
 import { NetworkAnswers } from './network-api.ts'
 import { fileFields, fileResponse, type PageFiles } from './page-files.ts'
 import { PaymentAnswers } from './payments-api.ts'
@@ -64,7 +65,10 @@ export function createDashboard(
     request: IngressRequest,
   ) => Promise<unknown>
   const reads: Readonly<Record<string, Read>> = {
-    '/network': (_, now) => network.edges(now),
+    '/network': async (_, now) => ({
+      ...(await network.edges(now)),
+      ...(options.devnet && { isDevnet: true }),
+    }),
     '/why': parameters => network.why(parameters),
     '/site': async ({ name = '' }, _, request) => network.site(name, await visitor.readerOf(request)),
     '/sites': ({ owner = '' }) => network.sitesOf(owner),
@@ -102,7 +106,8 @@ export function createDashboard(
         return bytesResponse(200, [type, ...fileFields], utf8(spendingCsv(spending)))
       }
     }
-    return visitor.answer(request, url)
+    const forDevnet = options.devnet && (await answerForDevnet(options.devnet, request, url))
+    return forDevnet ?? visitor.answer(request, url)
   }
 
   const handler: Handler = async request => {

@@ -3,6 +3,7 @@
 import type { CheckResult } from '../../client/check-result.ts'
 import type { EdgeOptions } from '../../client/server/edge-settings.ts'
 import type { WalletChoice } from '../../client/wallet/network-chain.ts'
+import type { DevnetControls } from './devnet-api.ts'
 
 /** An edge whose data folder is on this machine. */
 export interface OwnServer {
@@ -20,4 +21,6 @@ export interface DashboardOptions extends WalletChoice {
   readonly servers?: readonly OwnServer[]
   /** Set at https://SUFFIX/, where everything needs a member, and nobody acts as this machine. */
   readonly isTeamAddress?: boolean
+  /** Set only by `inxt devnet`. */
+  readonly devnet?: DevnetControls
 }

@@ -22,6 +22,7 @@ import { fetchSite } from '../harness/visitor.ts'
 import { isNetworkPrivate } from '../private-network.ts'
 import { toolsMissing } from '../tools.ts'
 import { trusting } from './browser-trust.ts'
+import { expectButtonsGuarded, killAndStart } from './devnet-page.ts'
 import { publish } from './edge-view.ts'
 import {
   collectEarnings,
@@ -62,7 +63,8 @@ describe('a browser', { skip: missing }, () => {
     const offline = join(projectRoot, 'examples', 'sites', 'offline')
     await Promise.all(['one', 'two'].map(name => publish(data, offline, name)))
     const [first, second, third] = network.edges.map(({ address }) => address)
-    const rules = `MAP welcome.inxt ${third}, MAP one.inxt ${first}, MAP *.inxt ${second}`
+    const rebinding = `MAP rebound.test ${new URL(dashboardOf(shared)).hostname}`
+    const rules = `MAP welcome.inxt ${third}, MAP one.inxt ${first}, MAP *.inxt ${second}, ${rebinding}`
     const args = ['--no-sandbox', `--host-resolver-rules=${rules}`]
     const env = {
       ...process.env,
@@ -138,29 +140,34 @@ describe('a browser', { skip: missing }, () => {
     assert.equal(await first?.httpVersion(), 'HTTP/2.0')
     assert.equal((await first?.securityDetails())?.protocol, 'TLS 1.3')
     await page.getByRole('heading', { level: 1 }).waitFor()
-    assert.match((await page.textContent('#board')) ?? '', /edge 5/i, 'its script has run')
+    const scriptHasRun = () =>
+      page.getByRole('cell', { name: network.edges[2]!.address, exact: true }).waitFor()
+    await scriptHasRun()
 
     const seen: number[] = []
     const wire = await context.newCDPSession(page)
     await wire.send('Network.enable')
     wire.on('Network.responseReceivedExtraInfo', ({ statusCode }) => seen.push(statusCode))
     await page.reload({ waitUntil: 'load' })
-    assert(seen.length > 3 && seen.every(status => status === 304), `${seen}`)
+    await scriptHasRun()
+    // Only the request of the script bypasses the cache.
+    assert(seen.length > 4 && seen.filter(status => status !== 304).length <= 1, `${seen}`)
 
     const coding = `(async () => {
-      const got = await fetch('/app.js', { cache: 'no-store' })
+      const got = await fetch('/style.css', { cache: 'no-store' })
       await got.text()
       return got.headers.get('content-encoding') ?? ''
     })()`
-    await until('the compressed form of the script', 60_000, async () => {
+    await until('the compressed form of the style sheet', 60_000, async () => {
       const output = await page.evaluate<string>(coding)
       return output === '' ? undefined : output
     })
     await wire.send('Network.setCacheDisabled', { cacheDisabled: true })
     await page.reload({ waitUntil: 'load' })
-    assert.match((await page.textContent('#board')) ?? '', /edge 5/i, 'its script runs in its small form')
+    await scriptHasRun()
+    assert.equal(await page.evaluate('getComputedStyle(document.body).margin'), '0px', 'its styles apply')
     const sizes = await page.evaluate<{ encodedBodySize: number; decodedBodySize: number }>(
-      `performance.getEntriesByType('resource').find(({ name }) => name.endsWith('/app.js')).toJSON()`,
+      `performance.getEntriesByType('resource').find(({ name }) => name.endsWith('/style.css')).toJSON()`,
     )
     assert(
       sizes.encodedBodySize < 0.6 * sizes.decodedBodySize,
@@ -367,24 +374,24 @@ describe('a browser', { skip: missing }, () => {
     }
   })
 
-  test('the dashboard shows the edges, their answers, and the loss of one', async () => {
+  test('no other page can kill an edge, and only the dashboard of the devnet has buttons', async () => {
+    await using own = await openContext(browser, { serviceWorkers: 'block' })
+    await expectButtonsGuarded(await own.newPage(), shared)
+  })
+
+  test('the dashboard shows the edges, their answers, and how one dies and returns', async () => {
     const page = await open()
     await page.goto(`${dashboardOf(shared)}#network`)
     await page.getByText('5 of 5 edges of .inxt answer').waitFor()
-    await page.getByLabel('Site', { exact: true }).fill('welcome')
-    await page.getByRole('button', { name: 'Ask' }).click()
     const answers = page.getByRole('cell', { name: /^yes, / })
+    await answers.first().waitFor()
+    await page.getByLabel('Site', { exact: true }).fill('one')
+    await page.getByRole('button', { name: 'Ask' }).click()
+    await page.getByRole('columnheader', { name: 'Edge for one.inxt' }).waitFor()
     await answers.first().waitFor()
     await expectAccessible(page)
     assert.deepEqual(problems.splice(0), [])
-    const { pid } = network.edges[4]!
-    process.kill(pid, 'SIGSTOP')
-    try {
-      await page.getByText('4 of 5 edges of .inxt answer').waitFor()
-      await page.getByRole('cell', { name: 'no, not alive' }).waitFor()
-    } finally {
-      process.kill(pid, 'SIGCONT')
-    }
+    await killAndStart(page, shared, 1)
     // As an installed application, it opens without its server.
     await page.evaluate('navigator.serviceWorker.ready.then(() => {})')
     await context.setOffline(true)

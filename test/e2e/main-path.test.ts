@@ -41,25 +41,20 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
       return named.length === 4 ? named : undefined
     })
 
-  test('the devnet prints its progress, its edges and the first commands', async () => {
+  test('the devnet prints its progress, its edges, one link and three commands', async () => {
     const output = shared.devnet.output()
     const { edges } = shared.network
     assert.equal(edges.length, 5)
     for (const edge of edges) assert(output.includes(edge.address), edge.address)
-    for (const words of [
-      'dig @',
-      'curl --resolve',
-      'npx inxt publish',
-      'npx inxt status',
-      'kill -9',
-      'Ctrl-C',
-    ])
-      assert(output.includes(words), `${words} in\n${output}`)
+    assert.match(output.match(/https?:\S+(?=\n)/g)!.join(), /^http:[\d./]+:5390\/#network$/)
+    const commands = output.match(/(?<=^ {6})(?!http).*/gm)!
+    assert.equal(commands.length, 3, output)
+    assert.equal(commands[2], `kill -9 ${edges[4]!.pid}`)
   })
 
   test('the local resolver proves the site, and answers with live edges', async () => {
     const addresses = shared.network.edges.map(({ address }) => address)
-    const [, address, port] = /dig @(\S+) -p (\d+) welcome\.inxt/.exec(shared.devnet.output())!
+    const [, address, port] = /local resolver at (\S+):(\d+)/.exec(shared.devnet.output())!
     const named = await namedAt(address!, Number(port))
     assert(named.every(ip => addresses.includes(ip)))
     assert.match((await dig(address!, Number(port), 'no-such-site.inxt', 'A')).stdout, /status: NXDOMAIN/)

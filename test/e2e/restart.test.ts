@@ -8,9 +8,9 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { proofsAt } from '../../daemon/names/name-records.ts'
-import { startDevnet } from '../harness/launcher.ts'
+import { type Devnet, startDevnet } from '../harness/launcher.ts'
 import { type Place, reservePlace } from '../harness/place.ts'
-import { inxt, processesNaming, projectRoot, until } from '../harness/processes.ts'
+import { inxt, outputOf, processesNaming, projectRoot, ran, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'
 import { edgeView, publish } from './edge-view.ts'
@@ -26,7 +26,7 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
     await place?.remove()
   })
 
-  test('Ctrl-C leaves nothing running; the next start continues; a dead chain is restarted', async () => {
+  test('the printed commands work; Ctrl-C stops all; the next start continues; a dead chain is restarted', async () => {
     const first = await startDevnet(place)
     const before = await first.network()
     const root = await digShort(
@@ -41,6 +41,13 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
       const { aliveAddresses } = await edgeView(before.edges[0]!)
       return isDeepStrictEqual(aliveAddresses, addresses) ? true : undefined
     })
+    const page = join(place.folder, '.inxt', 'mysite', 'index.html')
+    await writeFile(page, 'edited')
+    await pasteCommands(first, 'edited')
+    await first.printed(/edge 2 .* exited \(SIGKILL\)/)
+    const { origin } = new URL((await first.printed(/http:\S+#network/))[0])
+    await fetch(`${origin}/devnet/start?edge=2`, { method: 'POST', headers: { origin } })
+    await first.printed(/edge 2 .* is starting/)
     assert.equal(await first.stop(), 0)
     assert.deepEqual(await processesNaming(place.folder), [])
 
@@ -48,8 +55,14 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
     // All records expire while the edges are off for some days.
     for (const { number } of before.edges)
       await rm(join(place.folder, '.inxt', `edge-${number}`, 'records'), { recursive: true })
+    await using otherProgram = createServer().listen(5390, place.address(254))
+    await once(otherProgram, 'listening')
     const second = await startDevnet(place)
     try {
+      assert.equal(await readFile(page, 'utf8'), 'edited')
+      const [link] = await second.printed(/http:\S+#network/)
+      assert.notEqual(new URL(link).port, '5390')
+      assert.equal((await fetch(link)).status, 200)
       const { edges } = await second.network()
       assert.deepEqual(await Promise.all(edges.map(edge => identityOf(edge.number))), keys)
       await until('the name points to the same content', 60_000, async () => {
@@ -89,6 +102,13 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.equal(await third.stop(), 0)
     assert.deepEqual(await processesNaming(place.folder), [])
   })
+
+  /** Runs the three commands that the devnet prints. The last one kills an edge. */
+  async function pasteCommands(devnet: Devnet, page: string): Promise<void> {
+    const commands = devnet.output().match(/(?<=^ {6})(?!http)\S.*/gm)!
+    for (const command of commands) outputOf(await ran('sh', ['-c', command], { cwd: projectRoot }), command)
+    assert.equal((await fetchSite(devnet.edges[0]!, 'mysite.inxt', '/')).body.toString(), page)
+  }
 
   async function identityOf(number: number): Promise<string> {
     const folder = join(place.folder, '.inxt', `edge-${number}`)

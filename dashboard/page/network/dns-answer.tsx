@@ -10,20 +10,16 @@ import { useAnswer } from '../use-polling.tsx'
 
 /** The question is repeated, so that the page shows how the answer changes when an edge is lost. */
 const repeatMs = 2000
-const heads = [
-  'Edge',
-  'In the answer',
-  'Distance:number',
-  'Load:number optional',
-  'Reputation:number optional',
-]
+const heads = ['In the answer', 'Distance:number', 'Load:number optional', 'Reputation:number optional']
 
-export function useDnsAnswer(suffix: string) {
+/** `firstName` is asked for until the visitor types a name. */
+export function useDnsAnswer(firstName: string) {
   const [typed, setTyped] = useState<Readonly<Record<string, string>>>()
-  // Until a name is typed, the page asks for the suffix, which every network answers.
-  const query = new URLSearchParams({ name: `${suffix}.`, ...typed })
+  const query = new URLSearchParams({ name: firstName, ...typed })
   const { answer, problem } = useAnswer<WhyResponse>('/why', `${query}`, 0, repeatMs)
-  return { answer: problem ? undefined : answer, problem: typed ? problem : '', setTyped }
+  // The suffix of an open network has no address, which says nothing about the edges.
+  const isUseless = typed?.['name'] === undefined && answer?.addresses.length === 0
+  return { answer: problem || isUseless ? undefined : answer, problem: typed ? problem : '', setTyped }
 }
 
 export function Answer({ answer, problem, setTyped }: ReturnType<typeof useDnsAnswer>) {
@@ -49,7 +45,7 @@ export function Answer({ answer, problem, setTyped }: ReturnType<typeof useDnsAn
         </p>
       )}
       {answer && (
-        <Table heads={heads}>
+        <Table heads={[`Edge for ${answer.name.replace(/\.$/, '')}`, ...heads]}>
           {answer.candidates.map(({ address, isChosen, reason, rttMs, load, reputation }) => (
             <tr key={address}>
               <td>{address}</td>
