@@ -138,11 +138,18 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
       ]
     }),
   )
-  for (const { edge, status } of reports)
-    for (const { what, hint } of [...unsupportedEdges([{ edge, status }]), ...(status?.problems ?? [])]) {
-      terminal.line(`  ${terminal.paint('yellow', `edge ${edge.number}:`)} ${printableText(what)}`)
-      terminal.line(`    ${terminal.paint('dim', printableText(hint))}`)
-    }
+  const problems = reports.flatMap(({ edge, status }) =>
+    [...unsupportedEdges([{ edge, status }]), ...(status?.problems ?? [])].map(one => ({
+      ...one,
+      number: edge.number,
+    })),
+  )
+  for (const alike of Map.groupBy(problems, ({ what, hint }) => `${what}\n${hint}`).values()) {
+    const { what, hint } = alike[0]!
+    const edges = `${alike.length === 1 ? 'edge' : 'edges'} ${alike.map(({ number }) => number).join(', ')}:`
+    terminal.line(`  ${terminal.paint('yellow', edges)} ${printableText(what)}`)
+    terminal.line(`    ${terminal.paint('dim', printableText(hint))}`)
+  }
 }
 
 function isRunning(pid: number): boolean {
