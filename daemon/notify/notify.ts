@@ -111,8 +111,12 @@ function openReceivers(context: ServiceContext): Pick<NotifierOptions, 'send' | 
   const client = createHttpClient({ connectionsMax: 4, guard })
   stack.defer(() => client.close())
   return {
-    async send({ url, format }, message) {
-      const failure = await callReceiver(client, url, webhookRequest(format, message, suffix, Date.now()))
+    async send(webhook, message) {
+      const failure = await callReceiver(
+        client,
+        webhook.url,
+        webhookRequest(webhook, message, suffix, Date.now()),
+      )
       meter.count(failure ? 'notifications.failed' : 'notifications.sent')
       if (failure === undefined) log.info({ id: message.id }, 'webhook delivery succeeded')
       return failure

@@ -10,7 +10,8 @@ const healthy = (site = 'shop') => testTarget(site, { state: 'healthy' })
 const promptMinutes = 0.34
 
 const lastText = (world: World): string =>
-  webhookRequest('ntfy', world.attempts.at(-1)!.message, 'cdn.test', 0).body
+  webhookRequest({ url: 'https://ntfy.test/', format: 'ntfy' }, world.attempts.at(-1)!.message, 'cdn.test', 0)
+    .body
 
 test('each failure and each end is one prompt message with the origin, its site and the reason', async () => {
   const world = await World.of(3)

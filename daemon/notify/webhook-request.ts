@@ -25,7 +25,7 @@ const json = { 'content-type': 'application/json' }
 
 /** `network` is the suffix, and `date` is in ms since the epoch. */
 export function webhookRequest(
-  format: WebhookFormat,
+  { url, format }: { readonly url: string; readonly format: WebhookFormat },
   message: Message,
   network: string,
   date: number,
@@ -60,9 +60,29 @@ export function webhookRequest(
           subjects: one.subjects,
         })),
         ended: ended.map(one => ({ ...identityOf(one), what: one.what, outcome: one.outcome })),
+        ...(workflowHosts.test(new URL(url).hostname) && teamsCard(text())),
       }
       return { headers: json, body: JSON.stringify(body) }
     }
+  }
+}
+
+/**
+ * Workflows of Microsoft Teams accept any JSON, but show only an Adaptive Card. Other workflows have the same hosts, so
+ * the card is added to the plain fields.
+ */
+const workflowHosts = /\.(logic\.azure\.(com|us)|api\.powerplatform\.com)$/
+
+/** Unlike a TextBlock, a TextRun has no Markdown. */
+function teamsCard(text: string) {
+  const body = text.split('\n').map((line, i) => ({
+    type: 'RichTextBlock',
+    inlines: [{ type: 'TextRun', text: line.trim(), weight: i === 0 ? 'Bolder' : 'Default' }],
+  }))
+  const content = { type: 'AdaptiveCard', version: '1.2', body }
+  return {
+    type: 'message',
+    attachments: [{ contentType: 'application/vnd.microsoft.card.adaptive', content }],
   }
 }
 

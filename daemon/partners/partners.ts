@@ -128,7 +128,11 @@ function tellOwner(host: BaseHost): HostSideOptions['tell'] {
       subjects: [],
     }
     const message = { id: `partner-${host.date()}`, began: isDown ? [fact] : [], ended: isDown ? [] : [fact] }
-    const failure = await callReceiver(client, url, webhookRequest(format, message, owner, host.date()))
+    const failure = await callReceiver(
+      client,
+      url,
+      webhookRequest({ url, format }, message, owner, host.date()),
+    )
     if (failure !== undefined)
       host.log.warn({ partner: owner, why: failure.why }, 'the webhook of a partner failed')
     return failure === undefined
