@@ -13,7 +13,10 @@ const loggedRequest = v.object({
   client: v.string(),
   method: v.string(),
   url: about(v.string(), 'The URL without its query.'),
-  status: about(wholeNumber, '499 if the client left before the response.'),
+  status: about(
+    wholeNumber,
+    '499 if the client left before the response; 502, 504 or 508 for a cut, hanging or looping page.',
+  ),
   cache: about(v.string(), 'hit, miss, revalidated, stale or bypass for an origin; file, function or edge.'),
   ms: about(nonNegative, 'The time until the response began.'),
   bytes: about(v.nullable(wholeNumber), 'The size of the body, if it was known in advance.'),

@@ -91,6 +91,7 @@ for (const version of ['1.1', '2'] as const)
   })
 
 interface Hop {
+  readonly host?: string
   readonly isSecure?: boolean
   readonly address?: string
   readonly cookie?: string
@@ -102,8 +103,15 @@ interface Hop {
 function isLoop(...hops: [target: string, location: string, more?: Hop][]): boolean {
   const loops = new RedirectLoops()
   const results = hops.map(([target, location, more = {}]) => {
-    const { isSecure = true, address = '192.0.2.1', cookie = '', setsCookie, at = 0 } = more
-    const request = { method: 'GET', target, fields: Object.entries({ Host: 'shop.test', Cookie: cookie }) }
+    const {
+      host = 'shop.test',
+      isSecure = true,
+      address = '192.0.2.1',
+      cookie = '',
+      setsCookie,
+      at = 0,
+    } = more
+    const request = { method: 'GET', target, fields: Object.entries({ Host: host, Cookie: cookie }) }
     const fields: Field[] = Object.entries({ Location: location, ...(setsCookie && { 'Set-Cookie': 'a=1' }) })
     return loops.closesLoop(request, { status: 302, fields }, { address, isSecure }, at)
   })
@@ -114,6 +122,9 @@ test('a start page loops if its redirects return to a URL', () => {
   assert.ok(isLoop(['/', '/']))
   assert.ok(isLoop(['/', 'https://shop.test/#top']))
   assert.ok(isLoop(['/', '/en'], ['/en', '/']))
+  assert.ok(isLoop(['/', '/en'], ['/en', '/'], ['/', '/en']))
+  assert.ok(isLoop(['/', '/en'], ['/', '/de', { host: 'blog.test' }], ['/en', '/']))
+  assert.ok(isLoop(['/', '//www.shop.test'], ['/', '//shop.test', { host: 'www.shop.test' }]))
   assert.ok(isLoop(['/', '/login'], ['/login', 'login']))
   assert.ok(isLoop(['/', 'http://shop.test/'], ['/', 'https://shop.test/', { isSecure: false }]))
 })

@@ -7,7 +7,6 @@ import { fieldValue, hasField, type IngressRequest, type IngressResponse } from 
 interface Trail {
   /** URLs that have redirected the client, beginning with the start page. */
   readonly passed: readonly string[]
-  readonly next: string
   readonly at: number
 }
 
@@ -18,9 +17,10 @@ const hopsMax = 5
 const charactersMax = 1024 * 1024
 
 export class RedirectLoops {
+  /** By client and the URL to which it was sent. */
   readonly #trails = new LRUCache<string, Trail>({
     maxSize: charactersMax,
-    sizeCalculation: ({ passed, next }, key) => key.length + passed.join().length + next.length,
+    sizeCalculation: ({ passed }, key) => key.length + passed.join().length,
   })
 
   /** Returns whether the response leads back to a URL that has just redirected the same client. */
@@ -31,22 +31,21 @@ export class RedirectLoops {
     now: number,
   ): boolean {
     if (!redirectStatuses.includes(response.status) || (method !== 'GET' && method !== 'HEAD')) return false
-    // With other credentials, the same URL may get another answer.
-    const key = `${client.address} ${fieldValue(fields, 'cookie')} ${fieldValue(fields, 'authorization')}`
-    const trail = this.#trails.get(key)
-    if (trail === undefined && target !== '/') return false
+    if ((target !== '/' && this.#trails.size === 0) || hasField(response.fields, 'set-cookie')) return false
     const from = URL.parse(`${client.isSecure ? 'https' : 'http'}://${fieldValue(fields, 'host')}${target}`)
-    const location = fieldValue(response.fields, 'location')
-    const to = from && location ? URL.parse(location, from.href) : null
-    if (from === null || to === null) return false
-    const isFollowed = trail?.next === from.href && now - trail.at <= followMs
+    if (from === null) return false
+    // With other credentials, the same URL may get another answer.
+    const visitor = `${client.address} ${fieldValue(fields, 'cookie')} ${fieldValue(fields, 'authorization')}`
+    const trail = this.#trails.get(`${visitor} ${from.href}`)
+    const isFollowed = trail !== undefined && now - trail.at <= followMs
     if (!isFollowed && target !== '/') return false
-    this.#trails.delete(key)
-    if (hasField(response.fields, 'set-cookie')) return false
+    const location = fieldValue(response.fields, 'location')
+    const to = location ? URL.parse(location, from.href) : null
+    if (to === null) return false
     to.hash = ''
-    const passed = [...(isFollowed ? trail.passed : []), from.href]
-    if (passed.includes(to.href)) return true
-    if (passed.length < hopsMax) this.#trails.set(detachedString(key), { passed, next: to.href, at: now })
-    return false
+    const passed = [...new Set(isFollowed ? trail.passed : []).add(from.href)]
+    if (passed.length < hopsMax)
+      this.#trails.set(detachedString(`${visitor} ${to.href}`), { passed, at: now })
+    return passed.includes(to.href)
   }
 }
