@@ -26,6 +26,7 @@ export const targetHealth = v.object({
   check: about(v.string(), 'The check in words.'),
   state,
   reason,
+  failingEdge: about(v.optional(v.string()), 'The address of the one edge at which a healthy target fails.'),
   isPending: about(v.optional(v.boolean()), 'True while the first result is awaited.'),
   isPrivate: about(v.optional(v.boolean()), 'True for a service with an access list.'),
   isTunnel: about(v.optional(v.boolean()), 'True for a service that visitors reach through the edges.'),
@@ -36,6 +37,14 @@ export const targetHealth = v.object({
 
 export type HealthChange = Infer<typeof healthChange>
 export type TargetHealth = Infer<typeof targetHealth>
+
+const siteFailure = v.object({
+  site: v.string(),
+  reason: v.string(),
+  isLasting: about(v.boolean(), 'True once the failure is the problem `errors`.'),
+})
+
+export type SiteFailure = Infer<typeof siteFailure>
 
 const targets = v.object({ targets: about(v.array(targetHealth), 'Failing targets come first.') })
 
@@ -52,6 +61,10 @@ export const healthApi = defineRoutes({
       failingSites: about(
         v.optional(v.array(v.string())),
         'Sites of the caller whose visitors get errors at this edge, or are affected by a failing target.',
+      ),
+      siteFailures: about(
+        v.optional(v.array(siteFailure)),
+        'What the visitors of these sites get at this edge.',
       ),
     }),
   },

@@ -33,6 +33,9 @@ export const changeTimeText = (at: number): string =>
 
 /** Returns a clause with the title, the state and its reason. */
 export function targetText(target: TargetHealth): string {
+  // The reason begins with "it fails only at".
+  if (failsAtOneEdge(target))
+    return `${targetTitle(target)} ${cut(target.reason.replace(/^it /, ''), reasonMax)}`
   const reason = target.reason === '' ? '' : `: ${cut(target.reason, reasonMax)}`
   return `${targetTitle(target)} is ${stateWords[target.state]}${reason}`
 }
@@ -49,6 +52,8 @@ export function effectText(target: TargetHealth): string {
 
 /** Says what a failure means, and what to do. */
 export function targetHint(target: TargetHealth): string {
+  if (failsAtOneEdge(target))
+    return `Check whether a firewall or fail2ban at the origin refuses ${cut(target.failingEdge!, titleMax)}.`
   const subject = printableText(subjectOfTarget(target))
   const advice = {
     origin: 'Check that the origin runs, and that the edges can reach it.',
@@ -58,6 +63,14 @@ export function targetHint(target: TargetHealth): string {
   }
   return `${effectText(target)} ${advice[target.kind]}`
 }
+
+/** Visitors reach an origin through the edges, so it matters if one of them cannot reach it. */
+export const failsAtOneEdge = ({ kind, state, failingEdge }: TargetHealth): boolean =>
+  kind === 'origin' && state === 'healthy' && failingEdge !== undefined
+
+/** Whether the target needs its owner. */
+export const isTroubled = (target: TargetHealth): boolean =>
+  target.state === 'failing' || failsAtOneEdge(target)
 
 /** Whether the visitors of its site feel the failure. A service such as a printer has clients of its own. */
 export const failsSite = ({ kind, affectsVisitors, isTunnel }: TargetHealth): boolean =>

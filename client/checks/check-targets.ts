@@ -1,10 +1,17 @@
 // The checks of `inxt doctor` for origins, records, services and applications. The edges have run them already.
 
-import type { TargetHealth } from '../../base/api/health.ts'
+import type { SiteFailure, TargetHealth } from '../../base/api/health.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { changeTimeText, failsSite, stateWords, targetHint, targetText } from '../../base/text/target-text.ts'
+import {
+  changeTimeText,
+  failsSite,
+  isTroubled,
+  stateWords,
+  targetHint,
+  targetText,
+} from '../../base/text/target-text.ts'
 import { readWalletKey } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { type HealthFilter, readDomainHealth } from '../health/read-health.ts'
@@ -40,11 +47,12 @@ export async function checkTargets(source: TargetSource): Promise<CheckResult[]>
     }
     await using channel = await PrivateEdges.open(chain)
     const { edges, holder } = channel.wayTo(able)
-    const { targets } = await surveyHealth({ wallet: await chain.usedWallet(), edges, holder })
-    return targetResults(
-      targets.filter(one => isWhole || one.site === site),
-      isWhole,
-    )
+    const { targets, siteFailures } = await surveyHealth({ wallet: await chain.usedWallet(), edges, holder })
+    const isWanted = (one: { site?: string | undefined }): boolean => isWhole || one.site === site
+    const isExplained = (one: SiteFailure): boolean =>
+      targets.some(target => target.site === one.site && isTroubled(target))
+    const failures = siteFailures.filter(one => isWanted(one) && !isExplained(one)).slice(0, shownMax)
+    return [...failures.map(resultOfFailure), ...targetResults(targets.filter(isWanted), isWhole)]
   } catch (error) {
     if (!isFault(error)) throw error
     return [warning('health checks', `their states could not be read: ${error.message}`, error.hint)]
@@ -68,9 +76,9 @@ export function unreadFailures(reports: readonly Pick<EdgeReport, 'status'>[]): 
 /** For a whole network, the healthy targets share one line. */
 export function targetResults(targets: readonly TargetHealth[], isWhole: boolean): CheckResult[] {
   const rank = (target: TargetHealth): number =>
-    failsSite(target) ? -1 : ['failing', 'not-checked', 'healthy'].indexOf(target.state)
+    failsSite(target) ? -1 : isTroubled(target) ? 0 : target.state === 'healthy' ? 2 : 1
   const sorted = targets.toSorted((a, b) => rank(a) - rank(b))
-  const shown = sorted.filter(({ state }) => !isWhole || state !== 'healthy').slice(0, shownMax)
+  const shown = sorted.filter(one => !isWhole || rank(one) < 2).slice(0, shownMax)
   const others = Map.groupBy(sorted.slice(shown.length), ({ state }) => state)
   const summaries = [...others].map(([state, { length }]) => {
     const count = counted(length, shown.length === 0 ? 'target' : 'more target')
@@ -86,6 +94,11 @@ export function targetResults(targets: readonly TargetHealth[], isWhole: boolean
   return [...shown.map(resultOf), ...summaries]
 }
 
+function resultOfFailure({ site, reason, isLasting }: SiteFailure): CheckResult {
+  const hint = printableText(`\`inxt logs ${site} --requests --since 10m\` shows the failed requests.`)
+  return (isLasting ? visitorsFail : warning)('errors', printableText(`${site}: ${reason}`), hint)
+}
+
 function resultOf(target: TargetHealth): CheckResult {
   const { kind, state, since, changes } = target
   const what = `${targetText(target)} (since ${changeTimeText(since)})`
@@ -96,7 +109,7 @@ function resultOf(target: TargetHealth): CheckResult {
       const why = reason === '' ? '' : `: ${printableText(reason.slice(0, 200))}`
       return `From ${changeTimeText(at)}, it was ${stateWords[state]}${why}`
     })
-  const hint = [...(state === 'failing' ? [targetHint(target)] : []), ...history].join('\n')
-  if (state === 'healthy') return { ...ok(kind, what), hint }
+  const hint = [...(isTroubled(target) ? [targetHint(target)] : []), ...history].join('\n')
+  if (state === 'healthy' && !isTroubled(target)) return { ...ok(kind, what), hint }
   return (failsSite(target) ? visitorsFail : warning)(kind, what, hint)
 }

@@ -38,14 +38,15 @@ export async function sitesHealthOn(
   edges: readonly EdgeEndpoint[],
 ): Promise<SitesHealth> {
   await using channel = await PrivateEdges.open(chain)
-  const { targets, failingSites, edge } = await surveyHealth({ wallet, ...channel.wayTo(edges) })
+  const { edge, ...found } = await surveyHealth({ wallet, ...channel.wayTo(edges) })
+  const { targets } = found
   const withoutOrigin = targets.filter(({ kind, affectsVisitors }) => kind === 'origin' && affectsVisitors)
   const cachedSites = await findCachedSites(
     chain,
     edge,
     withoutOrigin.flatMap(({ site }) => site ?? []),
   )
-  return { sites: judgeSites({ targets, failingSites, cachedSites }), targets }
+  return { sites: judgeSites({ ...found, cachedSites }), targets }
 }
 
 /** Asks the edges at once, and returns one that has answered. Faults of the first edge if none answers. */
@@ -74,7 +75,10 @@ export async function surveyHealth({ wallet, edges, holder }: HealthWay) {
   for (const one of answers.flatMap(answer => answer.targets))
     if (!targets.has(one.id) || targets.get(one.id)!.isPending) targets.set(one.id, one)
   const rank = ({ state }: TargetHealth): number => ['failing', 'not-checked', 'healthy'].indexOf(state)
+  const failures = answers.flatMap(({ siteFailures = [] }) => siteFailures)
+  failures.sort((a, b) => Number(a.isLasting) - Number(b.isLasting))
   return {
+    siteFailures: [...new Map(failures.map(one => [one.site, one])).values()],
     targets: [...targets.values()].sort((a, b) => rank(a) - rank(b)),
     failingSites: [...new Set(answers.flatMap(({ failingSites = [] }) => failingSites))],
     edge: answers[0].edge,

@@ -35,6 +35,26 @@ test('sites are judged by what their visitors get, the worst first', () => {
   assert.equal(healthOfSite(sites, 'fine').state, 'live')
 })
 
+test('a site is shown with what its visitors get, or with the edge that its origin refuses', () => {
+  const reason = 'it fails only at the edge 192.0.2.2, where its port is closed'
+  const refusing = { state: 'healthy', affectsVisitors: false, failingEdge: '192.0.2.2', reason } as const
+  const sites = judgeSites({
+    targets: [testTarget('quiet', refusing), testTarget('visited', refusing)],
+    failingSites: ['cut', 'visited'],
+    siteFailures: ['cut', 'visited'].map(site => ({ site, reason: 'it breaks off', isLasting: false })),
+    cachedSites: [],
+  })
+  const cause = 'fails only at the edge 192.0.2.2, where its port is closed'
+  assert.deepEqual(
+    sites.map(({ state, reason }) => `${state}: ${reason}`),
+    [
+      'failing: it breaks off',
+      `failing: the origin http://203.0.113.20 of visited ${cause}`,
+      `degraded: the origin http://203.0.113.20 of quiet ${cause}`,
+    ],
+  )
+})
+
 test('a failing service fails its site only if visitors reach it through the edges', () => {
   const targets = [
     testTarget('lab', { kind: 'service' }),

@@ -1,13 +1,15 @@
 // Judges sites by the health of their targets. Browsers load this file too.
 
-import type { TargetHealth } from '../../base/api/health.ts'
-import { failsSite, targetText } from '../../base/text/target-text.ts'
+import type { SiteFailure, TargetHealth } from '../../base/api/health.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import { failsAtOneEdge, failsSite, isTroubled, targetText } from '../../base/text/target-text.ts'
 
 export interface SiteHealth {
   readonly site: string
   /**
    * `failing`: visitors get errors. `stale`: the origin is down, and the start page comes from the cache.
-   * `degraded`: a server is down, but another one answers in its place, or visitors do not use it.
+   * `degraded`: a server is down, but another one answers in its place, visitors do not use it, or one edge
+   * cannot reach it.
    * `not-checked`: the edges cannot check any origin of the site. `live`: nothing is known to fail.
    */
   readonly state: 'failing' | 'stale' | 'degraded' | 'not-checked' | 'live'
@@ -34,14 +36,16 @@ interface Findings {
   readonly targets: readonly TargetHealth[]
   /** Sites whose visitors get errors, according to an edge. */
   readonly failingSites: readonly string[]
+  /** Edges of release 0.6.0 give no reasons. */
+  readonly siteFailures?: readonly SiteFailure[]
   /** Sites whose start page an edge has in its cache. */
   readonly cachedSites: readonly string[]
 }
 
 /** Returns the sites that are not live, the worst first. */
-export function judgeSites({ targets, failingSites, cachedSites }: Findings): SiteHealth[] {
+export function judgeSites({ targets, failingSites, siteFailures, cachedSites }: Findings): SiteHealth[] {
   const failing = Map.groupBy(
-    targets.filter(({ state, site }) => state === 'failing' && site !== undefined),
+    targets.filter(one => isTroubled(one) && one.site !== undefined),
     ({ site }) => site!,
   )
   const unchecked = uncheckedOrigins(targets)
@@ -52,7 +56,11 @@ export function judgeSites({ targets, failingSites, cachedSites }: Findings): Si
       const isStale = cachedSites.includes(site) && felt.every(({ kind }) => kind === 'origin')
       return { site, state: isStale ? 'stale' : 'failing', reason: reasonOf(felt) }
     }
-    if (failingSites.includes(site)) return { site, state: 'failing', reason: 'visitors get server errors' }
+    if (failingSites.includes(site)) {
+      const cutOff = own.filter(failsAtOneEdge)
+      const { reason = 'visitors get server errors' } = siteFailures?.find(one => one.site === site) ?? {}
+      return { site, state: 'failing', reason: cutOff.length > 0 ? reasonOf(cutOff) : printableText(reason) }
+    }
     if (own.length > 0) return { site, state: 'degraded', reason: reasonOf(own) }
     return { site, state: 'not-checked', reason: reasonOf(unchecked.get(site)!) }
   }

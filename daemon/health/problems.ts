@@ -2,6 +2,7 @@
 // and notifications show the list.
 
 import { type EdgeProblem, type ProblemKind, problemSubjectsMax } from '../../base/api/edge.ts'
+import type { SiteFailure } from '../../base/api/health.ts'
 import { repairHint } from '../../base/io/damaged-files.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Finding } from './warnings.ts'
@@ -125,7 +126,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   errors: {
-    effect: 'visitors get error pages',
+    effect: 'visits fail',
     hint: 'Read the logs of the site, and check its origin or application.',
     end: 'the sites answer without errors again',
     isWarning: true,
@@ -162,8 +163,8 @@ const texts: Record<ProblemKind, Kind> = {
   pages: {
     effect: 'DNS does not list this edge for such a site',
     hint:
-      'Check chain.rpc, the disk, access to origins, and any proxy or cache in front. The edge recovers ' +
-      'automatically.',
+      'If the site has an origin, check whether a firewall or fail2ban there refuses this edge. Otherwise check ' +
+      'the disk, any proxy or cache in front, and chain.rpc. The edge recovers automatically.',
     end: 'all sites work here as at other edges again',
     isWarning: true,
   },
@@ -224,6 +225,8 @@ export class Problems {
   readonly #present = new Map<ProblemKind, EdgeProblem>()
   /** Sites whose origin or application is down. Only cached copies make them work at some edges. */
   downSites: ReadonlySet<string> = new Set()
+  /** Sites whose visits fail at this edge, including those that have only just begun to. */
+  siteFailures: readonly SiteFailure[] = []
 
   constructor(log: Log) {
     this.#log = log

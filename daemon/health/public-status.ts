@@ -16,7 +16,7 @@ const causes: Partial<Record<ProblemKind, string>> = {
   delegation: 'a delegation differs from the edges',
   pages: 'a site fails or is stale here, unlike at other edges',
   engine: 'a key-value store needs Valkey or Redis, and this edge has none that can load it',
-  errors: 'a site answers with server errors',
+  errors: 'a site answers with errors',
   application: 'a service or an update of an application has failed',
   origin: 'an origin is failing',
   record: 'the address of a record is failing',

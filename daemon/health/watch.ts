@@ -9,12 +9,19 @@ import { sizeText } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import { causesErrors, subjectOfTarget, targetHint, targetText } from '../../base/text/target-text.ts'
+import {
+  causesErrors,
+  failsAtOneEdge,
+  subjectOfTarget,
+  targetHint,
+  targetText,
+} from '../../base/text/target-text.ts'
 import { withAddresses } from '../../services/domains/claimed-domains.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { CertificatePart } from '../certificates/certificates.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
+import type { RequestDetails } from '../usage/traffic-counter.ts'
 import { FailingSites, isForVisitors } from './failing-sites.ts'
 import type { Problems } from './problems.ts'
 import { type End, endFinding, type Finding, isFilling, soonestOf } from './warnings.ts'
@@ -72,8 +79,15 @@ export class Watch {
   }
 
   readonly onAnswers = (site: string, requests: number, errors: number, host: string): void => {
-    if (this.#sources.isPrivate && isForVisitors(host, this.#context.settings['edge.suffix']))
-      this.#sites.add(site, requests, errors, realClock.now())
+    if (this.#isWatched(host)) this.#sites.add(site, requests, errors, realClock.now())
+  }
+
+  readonly onDetails = (site: string, details: RequestDetails, host: string): void => {
+    if (this.#isWatched(host)) this.#sites.addDetails(site, host, details, realClock.now())
+  }
+
+  #isWatched(host: string): boolean {
+    return this.#sources.isPrivate && isForVisitors(host, this.#context.settings['edge.suffix'])
   }
 
   /** `wrongDomains` returns the domains whose delegation was reported as wrong, by any edge. */
@@ -96,7 +110,6 @@ export class Watch {
     if (!isPrivate) return
     every(lookMs, async () => this.#checkEdges())
     every(targetLookMs, async () => this.#checkTargets())
-    every(slowLookMs, async () => this.#checkSites())
     every(slowLookMs, () => this.#checkDomains(wrongDomains()))
     every(slowLookMs, () => this.#checkSuffix())
   }
@@ -156,7 +169,8 @@ export class Watch {
   #checkTargets(): void {
     const { problems, targets } = this.#sources
     const all = targets()
-    const failing = all.filter(({ state }) => state === 'failing')
+    const failingHere = this.#sources.failingOnlyHere()
+    const failing = [...all.filter(({ state }) => state === 'failing'), ...failingHere.filter(failsAtOneEdge)]
     const findingOf = (one: TargetHealth): Finding => ({
       subject: subjectOfTarget(one),
       cause: targetText(one),
@@ -166,16 +180,27 @@ export class Watch {
     for (const kind of ['origin', 'record', 'service'] as const)
       problems.setAll(kind, failing.filter(one => one.kind === kind).map(findingOf))
     problems.downSites = new Set(failing.filter(causesErrors).flatMap(({ site }) => site ?? []))
-    if (this.#sites.followTargets(all, this.#sources.failingOnlyHere())) this.#checkSites()
+    this.#sites.followTargets(all, failingHere)
+    this.#checkSites()
   }
 
   #checkSites(): void {
-    const failing = this.#sites.list(realClock.now()).map(site => ({
-      subject: site,
-      cause: `${site} answers with server errors`,
-      hint: `\`inxt stats ${site}\` counts the errors, and \`inxt logs ${site}\` shows what its programs print.`,
+    const { problems } = this.#sources
+    const failures = this.#sites.judge(realClock.now())
+    problems.siteFailures = failures.map(({ site, cause, isLasting }) => ({
+      site,
+      reason: `it ${cause}`,
+      isLasting,
     }))
-    this.#sources.problems.setAll('errors', failing)
+    const lasting = failures.filter(({ isLasting }) => isLasting)
+    problems.setAll(
+      'errors',
+      lasting.map(({ site, cause, advice }) => ({
+        subject: site,
+        cause: `${site} ${cause}`,
+        hint: `${advice} \`inxt logs ${site} --requests --since 10m\` shows the failed requests.`,
+      })),
+    )
   }
 
   async #checkDomains(reported: readonly string[]): Promise<void> {

@@ -90,7 +90,7 @@ interface TrafficSources {
   readonly countryOfClient: Countries
   readonly hashVisitor: HashVisitor
   readonly siteOfHost: (host: string) => string | undefined
-  readonly watch: Pick<Watch, 'onAnswers'>
+  readonly watch: Pick<Watch, 'onAnswers' | 'onDetails'>
   readonly reachability: Pick<Reachability, 'connect'>
   /** Called with each measured round trip to a client. */
   readonly onRoundTrip: (client: string, rttMs: number) => void

@@ -5,6 +5,8 @@ import type { EdgeProblem } from '../../base/api/edge.ts'
 import type { TargetHealth } from '../../base/api/health.ts'
 import {
   causesErrors,
+  failsAtOneEdge,
+  isTroubled,
   subjectOfTarget,
   targetHint,
   targetText,
@@ -53,7 +55,9 @@ export function problemFacts(reports: readonly ProblemReport[]): Fact[] {
   const facts = new Map<string, Fact>()
   const add = (fact: Fact): void => {
     const first = facts.get(keyOf(fact)) ?? fact
-    facts.set(keyOf(fact), { ...first, subjects: [...new Set([...first.subjects, ...fact.subjects])] })
+    const subjects = [...new Set([...first.subjects, ...fact.subjects])]
+    const what = subjects.length > first.subjects.length ? `${first.what}; ${fact.what}` : first.what
+    facts.set(keyOf(fact), { ...first, what, subjects })
   }
   for (const [i, { address, problems }] of reports.entries())
     for (const { kind, what, hint, subjects = [] } of problems) {
@@ -68,7 +72,7 @@ export function problemFacts(reports: readonly ProblemReport[]): Fact[] {
 /** Returns the sites whose errors follow from a failing target. */
 export function explainedSites(targets: readonly TargetHealth[]): string[] {
   const explains = (one: TargetHealth): boolean =>
-    causesErrors(one) || (one.kind === 'application' && one.state === 'failing')
+    causesErrors(one) || failsAtOneEdge(one) || (one.kind === 'application' && one.state === 'failing')
   return targets.flatMap(one => (explains(one) ? (one.site ?? []) : []))
 }
 
@@ -128,12 +132,13 @@ export function targetFacts(all: readonly TargetHealth[], isComplete: boolean): 
     subjects: [subjectOfTarget(one)],
   })
   return {
-    failing: targets.filter(({ state }) => state === 'failing').map(factOf),
+    failing: targets.filter(isTroubled).map(factOf),
     endingOf({ id, title }) {
       byId ??= new Map(targets.map(one => [shortId(one), one]))
       const found = byId.get(id)
+      if (found !== undefined && isTroubled(found)) return undefined
       if (found?.state === 'healthy') return { outcome: 'healthy', what: `${title} is healthy again` }
-      if (!isComplete || found?.isPending || found?.state === 'failing') return undefined
+      if (!isComplete || found?.isPending) return undefined
       if (found !== undefined) return { outcome: 'not-checked', what: targetText(found) }
       return { outcome: 'removed', what: `${title} was removed, or its check was changed` }
     },

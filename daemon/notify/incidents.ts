@@ -35,7 +35,7 @@ export interface View {
 
 /** How soon one class of incidents is reported. */
 export interface Pace {
-  /** Duration after which a fact is reported. The durations of a flapping one add up. */
+  /** Duration without a break after which a fact is reported. */
   readonly lastingMs: number
   /** A fact of this age joins a message that is sent anyway, because it probably has the same cause. */
   readonly joiningMs: number
@@ -52,7 +52,10 @@ export interface Pace {
 interface Track {
   fact: Fact
   ending: Ending | undefined
+  /** Sum of the durations of a flapping fact. */
   badMs: number
+  /** Duration since the fact last appeared; undefined while it is absent. */
+  presentMs: number | undefined
   /** Time since the fact was last seen; 0 while it is present. */
   quietMs: number
   /** How long the problem has had subjects not yet reported to the webhook. */
@@ -69,6 +72,8 @@ const hourMs = 60 * minuteMs
 const betweenUpdatesMs = 15 * minuteMs
 /** Time for which the durations of a fact that was not reported add up. */
 const rememberedMs = 2 * minuteMs
+/** Sum of durations after which a flapping fact is reported. */
+const flappingMs = 2 * minuteMs
 export const toldSubjectsMax = 100
 
 export const problemPace: Pace = {
@@ -88,10 +93,10 @@ const flappingReturns = 2
 /** Publications and restarts can hide a target for a moment. */
 const targetQuietMs = { healthy: 15_000, removed: 25_000, 'not-checked': 2 * minuteMs }
 
-/** The check has confirmed a change already. It waits one round, for the targets that change with it. */
 export const targetPace: Pace = {
-  lastingMs: 5000,
-  joiningMs: 0,
+  // A restart of 20 s, and the checks that confirm its end.
+  lastingMs: 35_000,
+  joiningMs: 25_000,
   endJoiningMs: 10_000,
   betweenMessagesMs: 0,
   returnMs: 15 * minuteMs,
@@ -102,6 +107,10 @@ export const targetPace: Pace = {
     return Math.min(hourMs, 5 * minuteMs * 4 ** (returns - flappingReturns))
   },
 }
+
+/** The edge has waited for this problem to last (failing-sites.ts). It waits one round, for the other edges. */
+const isConfirmed = ({ kind }: Fact): boolean => kind === 'errors'
+const confirmedMs = 5000
 
 const hasNewSubjects = ({ subjects }: Fact, told: Told): boolean =>
   told.subjects.length < toldSubjectsMax && subjects.some(one => !told.subjects.includes(one))
@@ -139,6 +148,7 @@ export class Incidents {
           fact,
           ending: undefined,
           badMs: -passedMs,
+          presentMs: undefined,
           quietMs: 0,
           grownMs: 0,
           isOwed: false,
@@ -162,9 +172,18 @@ export class Incidents {
   #observePresent(track: Track, fact: Fact, last: Told | undefined, passedMs: number): void {
     track.fact = fact
     track.badMs += passedMs
+    track.presentMs = track.presentMs === undefined ? 0 : track.presentMs + passedMs
     track.quietMs = track.idleMs = 0
     track.grownMs = last?.isOpen && hasNewSubjects(fact, last) ? track.grownMs + passedMs : 0
-    track.isOwed ||= fact.target !== undefined || track.badMs >= this.#pace.lastingMs
+    track.isOwed ||= this.#hasLasted(track)
+  }
+
+  #lastingMs(fact: Fact): number {
+    return isConfirmed(fact) ? confirmedMs : this.#pace.lastingMs
+  }
+
+  #hasLasted({ fact, badMs, presentMs = 0 }: Track): boolean {
+    return presentMs >= this.#lastingMs(fact) || badMs >= flappingMs
   }
 
   #forgetEnded(told: ReadonlyMap<string, Told>): void {
@@ -177,13 +196,14 @@ export class Incidents {
   news(told: ReadonlyMap<string, Told>, date: number): News | undefined {
     const pace = this.#pace
     const ageOf = ({ at }: Told): number => Math.abs(date - at)
-    if ([...told.values()].some(one => ageOf(one) < pace.betweenMessagesMs)) return undefined
+    const isTooSoon = [...told.values()].some(one => ageOf(one) < pace.betweenMessagesMs)
     const news = { began: [] as Fact[], ended: [] as Fact[], told: [] as Told[] }
     let room = pace.openMax - [...told.values()].filter(({ isOpen }) => isOpen).length
     let isDue = false
     for (const [key, track] of [...this.#tracks].sort(([a], [b]) => (a < b ? -1 : 1))) {
       const { fact, ending } = track
       const last = told.get(key)
+      if (isTooSoon && !(isConfirmed(fact) && track.quietMs === 0)) continue
       if (last?.isOpen && track.quietMs > 0) {
         const endMs = pace.quietMs(fact, last.returns, ending)
         if (track.quietMs < endMs - pace.endJoiningMs) continue
@@ -191,8 +211,8 @@ export class Incidents {
         news.ended.push({ ...last, ...ending })
         news.told.push({ ...last, isOpen: false, at: date })
       } else if (last?.isOpen) {
-        if (track.grownMs < pace.lastingMs || ageOf(last) < betweenUpdatesMs || !hasNewSubjects(fact, last))
-          continue
+        const isRecent = ageOf(last) < betweenUpdatesMs && !isConfirmed(fact)
+        if (track.grownMs < this.#lastingMs(fact) || isRecent || !hasNewSubjects(fact, last)) continue
         isDue = true
         news.began.push(fact)
         const subjects = [...new Set([...last.subjects, ...fact.subjects])]
@@ -200,9 +220,10 @@ export class Incidents {
       } else {
         const returns = last !== undefined && ageOf(last) < pace.returnMs ? last.returns + 1 : 0
         const isOver = track.isOwed && track.quietMs >= pace.quietMs(fact, fact.target ? returns : 0, ending)
-        if (!isOver && (track.quietMs > 0 || track.badMs < pace.joiningMs)) continue
+        const hasLasted = this.#hasLasted(track)
+        if (!isOver && (track.quietMs > 0 || (!hasLasted && track.badMs < pace.joiningMs))) continue
         if (room-- <= 0) continue
-        isDue ||= isOver || track.badMs >= pace.lastingMs
+        isDue ||= isOver || hasLasted
         news.began.push(isOver ? withPastHint(fact, ending) : withFlappingHint(fact, returns))
         if (isOver) news.ended.push({ ...fact, ...ending })
         news.told.push({ ...fact, isOpen: !isOver, at: date, returns })
@@ -217,6 +238,7 @@ function observeAbsent(track: Track, view: View, passedMs: number): void {
   const ending = typeof found === 'string' ? undefined : found
   if (ending?.outcome !== track.ending?.outcome) track.quietMs = 0
   track.ending = ending
+  track.presentMs = undefined
   track.quietMs = found === 'unknown' ? 1 : track.quietMs + passedMs
   track.idleMs = view.isHeldUp ? 0 : track.idleMs + passedMs
 }

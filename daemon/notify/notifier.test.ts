@@ -90,7 +90,7 @@ for (const [badMinutes, goodMinutes, countMax] of [
 
 test('sites that fail at different edges are one message, and a later site is added once', async () => {
   const world = await World.of(3)
-  for (const edge of [1, 2, 3]) world.problems.set(edge, [problem('errors', [`site${edge}`, 'shop'])])
+  for (const edge of [1, 2, 3]) world.problems.set(edge, [problem('certificate', [`site${edge}`, 'shop'])])
   await world.pass(5)
   assert.deepEqual(world.attempts[0]!.message.began[0]!.subjects.toSorted(), [
     'shop',
@@ -98,11 +98,24 @@ test('sites that fail at different edges are one message, and a later site is ad
     'site2',
     'site3',
   ])
-  world.problems.set(2, [problem('errors', ['blog'])])
+  world.problems.set(2, [problem('certificate', ['blog'])])
   await world.pass(10)
-  assert.deepEqual(world.taken, ['+errors'])
+  assert.deepEqual(world.taken, ['+certificate'])
   await world.pass(60)
+  assert.deepEqual(world.taken, ['+certificate', '+certificate'])
+})
+
+test('each site with lasting errors is reported at once and by name, also right after another message', async () => {
+  const world = await World.of(2)
+  const errorsOf = (site: string) => [{ ...problem('errors', [site]), what: `${site} fails` }]
+  world.problems.set(1, errorsOf('shop'))
+  await world.pass(0.34)
+  world.problems.set(2, errorsOf('blog'))
+  await world.pass(0.34)
   assert.deepEqual(world.taken, ['+errors', '+errors'])
+  assert.match(world.attempts[1]!.message.began[0]!.what, /blog fails/)
+  await world.pass(60)
+  assert.equal(world.taken.length, 2)
 })
 
 test('all edges honour Retry-After, and the message arrives once with its first id', async () => {

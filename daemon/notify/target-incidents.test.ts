@@ -6,7 +6,8 @@ import { webhookRequest } from './webhook-request.ts'
 
 const failing = (site = 'shop') => testTarget(site)
 const healthy = (site = 'shop') => testTarget(site, { state: 'healthy' })
-/** A check needs the other half of the minute that is promised. */
+/** A check needs the rest of the 90 s that are promised. */
+const reportedMinutes = 0.84
 const promptMinutes = 0.34
 
 const lastText = (world: World): string =>
@@ -18,7 +19,7 @@ test('each failure and each end is one prompt message with the origin, its site 
   const expected: string[] = []
   for (let outage = 0; outage < 2; outage++) {
     world.targets = [failing()]
-    await world.pass(promptMinutes)
+    await world.pass(reportedMinutes)
     expected.push('+origin shop')
     assert.deepEqual(world.taken, expected)
     assert.match(
@@ -42,7 +43,7 @@ test('a second target gets its own prompt message, also right after one about an
   world.setAll(problem('changes'))
   await world.pass(2.2)
   world.targets = [failing(), failing('blog')]
-  await world.pass(promptMinutes)
+  await world.pass(reportedMinutes)
   assert.deepEqual(world.taken, ['+origin shop', '+changes', '+origin blog'])
 })
 
@@ -130,6 +131,10 @@ test('a webhook that was down learns of an outage that is over', async () => {
   world.answer = () => undefined
   await world.pass(30)
   assert.deepEqual(world.taken, ['+origin shop, -origin shop'])
+  assert.match(
+    lastText(world),
+    /^cdn.test has recovered .*\nProblem: .*\n {2}This failure ended before .*\nOver: /,
+  )
 })
 
 for (const [outcome, targets, text] of [
@@ -180,7 +185,7 @@ for (const earlier of [1, 2, 3])
     const world = await World.of(3, earlier)
     world.targets = [failing()]
     world.problems.set(earlier, [problem('errors', ['shop'])])
-    await world.pass(promptMinutes)
+    await world.pass(reportedMinutes)
     assert.deepEqual(world.taken, ['+origin shop'])
     await world.pass(5)
     // That release would end every open incident among these.
@@ -195,7 +200,7 @@ test('a failing service does not hide the errors of its site', async () => {
   world.targets = [testTarget('shop', { kind: 'service' })]
   world.setAll(problem('errors', ['shop']))
   await world.pass(5)
-  assert.deepEqual(world.taken, ['+service shop', '+errors'])
+  assert.deepEqual(world.taken, ['+errors', '+service shop'])
 })
 
 test('an edge that returns does not repeat an incident that ended while it was down', async () => {
@@ -210,17 +215,35 @@ test('an edge that returns does not repeat an incident that ended while it was d
   assert.deepEqual(world.taken, ['+origin shop', '-origin shop'])
 })
 
-test('a failure that is over before its message does not ask for attention', async () => {
+test('restarts send no message, although the state shows each for half a minute', async () => {
   const world = await World.of(2)
-  world.targets = [failing()]
-  await world.pass(1 / 6)
-  world.targets = [healthy()]
-  await world.pass(2)
-  assert.equal(world.attempts.length, 1)
+  for (let restart = 0; restart < 3; restart++) {
+    world.targets = [failing()]
+    await world.pass(0.5)
+    world.targets = [healthy()]
+    await world.pass(0.5)
+  }
+  await world.pass(30)
+  assert.deepEqual(world.taken, [])
+})
+
+test('an origin that refuses one edge is reported with that cause, and without its symptoms', async () => {
+  const world = await World.of(2)
+  const reason = 'it fails only at the edge 192.0.2.2, where its port is closed'
+  world.targets = [
+    testTarget('shop', { state: 'healthy', affectsVisitors: false, failingEdge: '192.0.2.2', reason }),
+  ]
+  world.problems.set(2, [problem('pages', ['shop']), problem('errors', ['shop'])])
+  await world.pass(reportedMinutes)
   assert.match(
     lastText(world),
-    /^cdn.test has recovered .*\nProblem: .*\n {2}This failure ended before .*\nOver: /,
+    /^Problem: the origin \S+ of shop fails only at the edge 192.0.2.2, where its port is closed\n.* firewall/m,
   )
+  await world.pass(10)
+  world.targets = [healthy()]
+  world.setAll()
+  await world.pass(10)
+  assert.deepEqual(world.taken, ['+origin shop', '-origin shop'])
 })
 
 test('a tunnel is one incident, however many edges carry it', async () => {

@@ -17,7 +17,7 @@ interface RouteParts {
   readonly access: MemberCheckOptions['access']
   readonly network: Pick<Network, 'may'>
   readonly team: () => Rights
-  readonly health: { readonly problems: Pick<Problems, 'list'> }
+  readonly health: { readonly problems: Pick<Problems, 'siteFailures'> }
 }
 
 const updateMs = 2000
@@ -45,12 +45,12 @@ export function maySeeTarget(
 export function healthRoutes(parts: RouteParts): Routes {
   const { targets, access, network, health } = parts
   // A key that may not see the targets of its site must not take the site for healthy.
-  const failingSites = (caller: string): string[] => {
-    const withErrors = health.problems.list().find(({ kind }) => kind === 'errors')?.subjects ?? []
+  const failuresFor = (caller: string) => {
+    const isOwn = (site: string): boolean => actions.some(action => network.may(caller, action, site))
+    const siteFailures = health.problems.siteFailures.filter(({ site }) => isOwn(site))
     const affected = targets.list().flatMap(one => (failsSite(one) && one.site) || [])
-    return [...new Set([...withErrors, ...affected])].filter(site =>
-      actions.some(action => network.may(caller, action, site)),
-    )
+    const failingSites = [...new Set([...siteFailures.map(({ site }) => site), ...affected.filter(isOwn)])]
+    return { failingSites, siteFailures }
   }
   const members = checkMember({ access, now: Date.now }, healthRoot)
   return {
@@ -61,7 +61,7 @@ export function healthRoutes(parts: RouteParts): Routes {
         site === (query.site ?? site) && domain === (query.domain ?? domain)
       return {
         targets: targets.list().filter(target => isWanted(target) && maySeeTarget(parts, caller, target)),
-        failingSites: failingSites(caller),
+        ...failuresFor(caller),
       }
     }),
     ...serve(healthApi.ofDomain, ({ params }) => ({

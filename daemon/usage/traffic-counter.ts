@@ -2,6 +2,7 @@
 
 import { probePath } from '../../base/api/edge.ts'
 import { isOwnAgent } from '../../base/pages/own-requests.ts'
+import { maintenanceField } from '../../base/pages/page-failure.ts'
 import { pathLengthMax, smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
@@ -15,6 +16,7 @@ import {
   type RequestTrace,
 } from '../../edge/semantics/message.ts'
 import { countPageView, mayBePage, noPageViews, type PageViews } from './page-views.ts'
+import { countSymptoms, failureOfStatus, noSymptoms, type Symptoms } from './symptoms.ts'
 
 export interface Payer {
   readonly site: string
@@ -31,7 +33,7 @@ const noSums = () => ({
   blocked: 0,
   errors: 0,
   serverErrors: 0,
-  /** Server errors that no client can choose to get. */
+  /** Server errors and broken bodies that no client can choose to get. */
   failures: 0,
 })
 
@@ -53,6 +55,7 @@ export interface RequestDetails
   /** Successful GETs of visitors without a query. */
   readonly worked: Map<string, PageVisits>
   readonly pages: PageViews
+  readonly symptoms: Symptoms
   errors: number
 }
 
@@ -95,7 +98,7 @@ export class TrafficCounter {
     const counts = path === probePath ? undefined : this.#countsOf(host)
     if (counts === undefined) return
     const { fields } = response
-    const status = trace?.departure === undefined ? response.status : leftStatus
+    const status = trace?.departure === undefined ? (trace?.failedStatus ?? response.status) : leftStatus
     const { sums, details } = counts
     sums.requests++
     sums.bytes += bytes
@@ -112,7 +115,11 @@ export class TrafficCounter {
         details.errors++
       }
       if (result === 'function') sums.functions++
-      if (status >= 500 && failsVisitor(response, request)) sums.failures++
+      const failure =
+        status >= 500 && failsVisitor(response, request) ? failureOfStatus(trace?.failedStatus) : undefined
+      // A browser requests one loop twenty times, so loops count only for the start page.
+      if (failure !== undefined && failure !== 'redirect-loop') sums.failures++
+      if (request !== undefined) countSymptoms(details.symptoms, request, response, client, failure)
       if (status >= 500) sums.serverErrors++
       // RFC 9211: a cache that forwarded a request says `fwd`.
       else if (result !== 'function' && !fieldValue(fields, 'cache-status')?.includes('fwd=')) sums.hits++
@@ -126,7 +133,7 @@ export class TrafficCounter {
     details.statuses.set(status, (details.statuses.get(status) ?? 0) + 1)
     this.#add(details.results, result)
     this.#add(details.clients, client)
-    if (isPage(response) && isPlainVisit(path, request)) {
+    if (trace?.failedStatus === undefined && isPage(response) && isPlainVisit(path, request)) {
       const visits = this.#visitsOf(details.worked, path)
       visits.requests++
       visits.isFile ||= result === 'file'
@@ -186,6 +193,7 @@ export class TrafficCounter {
       missing: new Map(),
       clients: new Map(),
       pages: noPageViews(),
+      symptoms: noSymptoms(),
       errors: 0,
     }
     const counts = { host: detachedString(host), payer, epoch, sums: noSums(), details }
@@ -230,7 +238,7 @@ function isAnonymous(fields: readonly Field[], trace: RequestTrace | undefined):
 
 /** A smoke test undoes what it finds broken, so its errors say nothing about the site. */
 function failsVisitor({ status, fields }: IngressResponse, request: Parameters<OnResponse>[5]): boolean {
-  if (status === 501 || status === 505 || fieldValue(fields, 'x-inxt-maintenance')) return false
+  if (status === 501 || status === 505 || hasField(fields, maintenanceField)) return false
   return fieldValue(request?.fields ?? [], 'user-agent') !== smokeTestAgent
 }
 

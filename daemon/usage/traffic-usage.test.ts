@@ -63,6 +63,7 @@ async function counting(t: TestContext) {
       },
     },
     onAnswers: (_, requests) => void answers.push(requests),
+    onDetails() {},
   })
   const stack = new AsyncDisposableStack()
   t.after(() => stack.disposeAsync())

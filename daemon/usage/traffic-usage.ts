@@ -6,7 +6,7 @@
 import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
 import type { UsageStore } from './io/usage-store.ts'
 import type { HashVisitor } from './io/visitor-key.ts'
-import type { TrafficReport } from './traffic-counter.ts'
+import type { RequestDetails, TrafficReport } from './traffic-counter.ts'
 import type { TrafficDetails } from './traffic-details.ts'
 import type { CountryCount } from './visitor-countries.ts'
 
@@ -18,8 +18,9 @@ export interface TrafficSinks {
   readonly isServed: (site: string, host: string) => boolean
   readonly countries: CountryCount
   readonly details: Pick<TrafficDetails, 'add'>
-  /** Called with the sums of all threads, without blocked requests, before usage is written or read. */
+  /** Called with the sums of all threads, without blocked requests: at a failure, and before usage is saved or read. */
   readonly onAnswers: (site: string, requests: number, failures: number, host: string) => void
+  readonly onDetails: (site: string, details: RequestDetails, host: string) => void
 }
 
 /** Visitors choose the Host field, so the number of hosts between two calls of `onAnswers` is limited. */
@@ -42,6 +43,7 @@ export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => vo
       requests: requests + sums.requests - sums.blocked,
       failures: failures + sums.failures,
     })
+    if (sums.failures > 0) reportAnswers()
   }
   return report => {
     const { host, site, tenure, sums, details } = report
@@ -65,6 +67,7 @@ export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => vo
     if (requests > blocked) addAnswers(report)
     // The buyer of a name must not see the last paths of the seller. Nothing is billed by these.
     if (details === undefined || formerTenure !== undefined) return
+    sinks.onDetails(site, details, host)
     sinks.details.add(site, details, parseAuthority(host).host)
     for (const [client, count] of details.clients) sinks.countries.add(site, client, count)
     for (const [client, agents] of details.pages.visitors)

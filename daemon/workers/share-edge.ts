@@ -125,6 +125,7 @@ export function receiveTraffic(
     isServed: (site, host) => typeof sites.find(site) !== 'string' || services.tunnels?.siteOf(host) === site,
     countries: countCountries(usage, countryOfClient, Date.now, realRandom),
     details: new TrafficDetails(trafficDetails, Date.now, isOwnHost),
+    onDetails: watch.onDetails,
     onAnswers(site, requests, errors, host) {
       watch.onAnswers(site, requests, errors, host)
       if (isForVisitors(host, settings['edge.suffix'])) quiet.add(site, requests)

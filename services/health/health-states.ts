@@ -11,7 +11,6 @@ export interface Kept {
   readonly key: string
   health: TargetHealth
   standing: Standing
-  failingEdge?: string | undefined
   isServing: boolean
   hasPassed: boolean
 }
@@ -84,7 +83,7 @@ export class HealthStates {
   }
 
   failingOnlyAt(edge: string): TargetHealth[] {
-    return [...this.#kept.values()].filter(one => one.failingEdge === edge).map(({ health }) => health)
+    return this.list().filter(({ failingEdge }) => failingEdge === edge)
   }
 
   /** Adds the new targets as pending, and forgets those that are gone. */
@@ -102,15 +101,20 @@ export class HealthStates {
   /** Returns whether anything has changed. */
   set(key: string, { state, reason, standing, failingEdge, isServing = false }: Agreement): boolean {
     const kept = this.#kept.get(key)!
-    const { isPending, ...before } = kept.health
+    const { isPending, failingEdge: _, ...before } = kept.health
     const isNew = isPending === true || before.state !== state
     if (!isNew && before.reason === reason && kept.standing === standing && kept.isServing === isServing)
       return false
     const at = Math.floor(this.#host.date())
     const changes = [{ at, state, reason }, ...before.changes].slice(0, changesMax)
-    kept.health = { ...before, state, reason, ...(isNew && { since: at, changes }) }
+    kept.health = {
+      ...before,
+      state,
+      reason,
+      ...(failingEdge && { failingEdge }),
+      ...(isNew && { since: at, changes }),
+    }
     kept.standing = standing
-    kept.failingEdge = failingEdge
     kept.isServing = isServing
     kept.hasPassed ||= state === 'healthy' && reason === ''
     this.#changed()

@@ -37,6 +37,7 @@ function platform(check: string): Pick<Suite, 'command' | 'preparation'> {
 /** Files of `test/e2e/` that each run a whole network for minutes. CI has no time for them. */
 const networkTests = {
   faults: ['soak', 'sick-edge', 'neighbours', 'chaos', 'overlay'],
+  answers: ['failing-sites'],
   deployments: ['hosting', 'operating', 'container', 'home-edge', 'home-router'],
 }
 
@@ -144,6 +145,18 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'short runs of soak and chaos, a sick edge, and gossip with packet loss',
     ...e2eTests(networkTests.faults),
     covers: ['base', 'content', 'daemon', 'edge', 'overlay', 'registry-contract'],
+  },
+  answers: {
+    summary: 'origins cut, hang, loop, lose their start page, limit visitors or restart: states and messages',
+    ...e2eTests(networkTests.answers),
+    covers: [
+      'daemon/health',
+      'daemon/notify',
+      'daemon/targets',
+      'daemon/usage',
+      'edge/io',
+      'services/health',
+    ],
   },
   deployments: {
     summary: "the container image, applications, edges at home, and the operators' guides",
