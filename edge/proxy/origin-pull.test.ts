@@ -279,7 +279,7 @@ test('arriving bodies of all sites and origins have one limit', async () => {
   assert.deepEqual([kept, count], [[true, false, false], 5])
 })
 
-test('the checks of an edge pass the cache and full slots, and that of an origin asks a folder', async () => {
+test('the checks of an edge pass the cache and full slots, and that of an origin asks its start page', async () => {
   const { send, requested, end } = bench({ held: true })
   await send('http://two.inxt/api/a')
   assert.equal((await send('http://two.inxt/api/c')).status, 503)
@@ -288,7 +288,7 @@ test('the checks of an edge pass the cache and full slots, and that of an origin
   assert.equal((await send('http://two.inxt/other', { method: 'HEAD', check: 'origin' })).status, 204)
   assert.deepEqual(
     requested.map(({ method, path }) => `${method} ${path}`),
-    ['GET /v1/a', 'GET /v1/a', 'HEAD /v1/'],
+    ['GET /v1/a', 'GET /v1/a', 'HEAD /'],
   )
   end()
 })
