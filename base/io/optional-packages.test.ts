@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { installPinned, runtimeVersion as version } from './optional-packages.ts'
+import { replaceEnvironment } from './testing-environment.ts'
 
 test('a registry cannot replace a pinned package, and one that is down is named as the cause', async t => {
   const name = '@cloudflare/workerd-linux-64'
@@ -23,13 +24,12 @@ test('a registry cannot replace a pinned package, and one that is down is named 
   })
   await once(registry.listen(0, '127.0.0.1'), 'listening')
   t.after(() => registry.close())
-  const before = process.env
-  t.after(() => (process.env = before))
-  process.env = {
-    PATH: before['PATH'],
+  const restore = replaceEnvironment({
+    PATH: process.env['PATH'],
     HOME: folder,
     npm_config_registry: `http://127.0.0.1:${(registry.address() as AddressInfo).port}`,
-  }
+  })
+  t.after(restore)
   const prefix = join(folder, 'installed')
   await assert.rejects(installPinned([name], prefix), /does not have the expected hash/)
   registry.close()

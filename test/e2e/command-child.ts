@@ -1,6 +1,7 @@
 // Runs the commands of command-process.ts one after the other, as cli/main.ts runs one.
 
 import { withdrawKeys } from '../../base/io/key-proofs.ts'
+import { replaceEnvironment } from '../../base/io/testing-environment.ts'
 import { program } from '../../cli/program.ts'
 import { reportError } from '../../cli/report-error.ts'
 import type { Ran } from '../harness/processes.ts'
@@ -40,7 +41,7 @@ process.on('disconnect', () => endProcess())
 process.on('message', async ({ words, env }: CommandRequest) => {
   Object.assign(printed, { stdout: '', stderr: '' })
   withdrawKeys()
-  process.env = { ...env }
+  replaceEnvironment(env)
   process.exitCode = undefined
   const code = await run(words)
   process.exitCode = undefined

@@ -11,6 +11,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { versionText } from '../../base/io/version.ts'
 import { type Devnet, startDevnet } from '../harness/launcher.ts'
 import { type Place, reservePlace } from '../harness/place.ts'
+import { replaceEnvironment } from '../../base/io/testing-environment.ts'
 import { projectRoot, ran } from '../harness/processes.ts'
 import { withRegistries } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
@@ -74,9 +75,9 @@ describe('the installed package', { skip: toolsMissing('dig', 'curl') }, () => {
     const bin = await mkdtemp(join(folder, 'bin-'))
     const words = withRegistries('env', [`PATH=${process.env['PATH']}`, 'npm']).flat()
     await writeFile(join(bin, 'npm'), `#!/bin/sh\nexec '${words.join("' '")}' "$@"\n`, { mode: 0o755 })
-    const before = process.env
-    process.env = { ...before, PATH: `${bin}:${before['PATH']}`, XDG_CACHE_HOME: join(folder, 'cache') }
-    await tryOut(installed).finally(() => (process.env = before))
+    const own = { PATH: `${bin}:${process.env['PATH']}`, XDG_CACHE_HOME: join(folder, 'cache') }
+    const restore = replaceEnvironment({ ...process.env, ...own })
+    await tryOut(installed).finally(restore)
     const packages = await readdir(join(folder, 'cache', 'inxt', 'packages'))
     assert.deepEqual(packages.map(name => name.split('-')[0]).sort(), ['anvil', 'workerd'])
   })

@@ -5,20 +5,20 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import type { Fault } from '../../../base/fault.ts'
 import { optionalPackages } from '../../../base/io/optional-packages.ts'
+import { replaceEnvironment } from '../../../base/io/testing-environment.ts'
 import { installRuntime, requireRuntime } from './sandbox.ts'
 
 test('a failed installation of the runtime is reported, without paths of the machine', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-runtime-'))
-  const [{ env }, { names }] = [process, optionalPackages.workerd]
+  const { names } = optionalPackages.workerd
   t.after(() => {
-    process.env = env
     Object.assign(optionalPackages.workerd, { names })
     return rm(folder, { recursive: true })
   })
   // A checkout has the runtime for its own processor only. This PATH has no npm.
   const other = `@cloudflare/workerd-linux-${process.arch === 'x64' ? 'arm64' : '64'}`
   Object.assign(optionalPackages.workerd, { names: [other] })
-  process.env = { PATH: folder, XDG_CACHE_HOME: folder }
+  t.after(replaceEnvironment({ PATH: folder, XDG_CACHE_HOME: folder }))
 
   assert.throws(requireRuntime, { hint: /when a function is first called/ })
   await assert.rejects(installRuntime(), /npm is not in PATH/)
