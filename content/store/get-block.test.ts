@@ -188,7 +188,8 @@ describe('blocks', () => {
     [
       'never ends',
       (_, response) => {
-        const more = (): void => void (response.destroyed || response.write(new Uint8Array(65536), more))
+        const more = (error?: Error | null): void =>
+          void (error || response.write(new Uint8Array(65536), more))
         more()
       },
       'fetch.mismatched',
