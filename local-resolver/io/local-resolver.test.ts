@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
-import { mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, symlink, utimes, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { type AddressInfo, connect } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -31,6 +31,15 @@ import { LocalResolver } from './local-resolver.ts'
 import { pageSecretFile } from './page-secret.ts'
 
 const other = '192.0.2.9'
+
+/**
+ * Only root sees that no program still writes a file. For other users, the watcher waits 30 s for a shorter file, unless
+ * its times show that it was renamed after its last write. A rename in the same tick of the clock does not show.
+ */
+async function replaceFile(file: string, text: string): Promise<void> {
+  await writeWhole(file, text)
+  await utimes(file, new Date(), new Date(Date.now() - 1000))
+}
 
 async function open(t: TestContext, text: string, pageAddress = 'off') {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-resolver-'))
@@ -130,7 +139,7 @@ describe('the local resolver', { concurrency: true }, () => {
   test('applies a changed file, and keeps its settings if the file is invalid', async t => {
     const { file, lookUp, status } = await open(t, 'localRecords:\n  - 192.168.1.9 nas.lan\n')
     for (let i = 0; i < 4; i++) assert.equal(await lookUp('nas.lan'), '192.168.1.9')
-    await writeWhole(
+    await replaceFile(
       file,
       'block: list.txt\nforward: udp://127.0.0.1:9\nlisten: 0.0.0.0:0\nlocalRecords: [nas.lan A 10.0.0.9]\n',
     )
@@ -152,7 +161,7 @@ describe('the local resolver', { concurrency: true }, () => {
       ['clients: [{ name: a, addresses: [nowhere] }]', /client "a": nowhere/],
     ]
     for (const [text, problem] of rows) {
-      await writeWhole(file, `${text}\n`)
+      await replaceFile(file, `${text}\n`)
       await eventually(text, () => problem.test(status().configuration!.problem ?? ''))
       assert.equal(await lookUp('ads.example'), '0.0.0.0')
     }
@@ -172,7 +181,7 @@ describe('the local resolver', { concurrency: true }, () => {
     // A large list is read by another process. Only other users than root can be denied one.
     await writeFile(join(folder, 'large.txt'), 'ads.example\n'.repeat(10_000), { mode: 0 })
     for (const list of process.getuid?.() === 0 ? ['small.txt'] : ['small.txt', 'large.txt']) {
-      await writeWhole(file, `block: ${list}\n`)
+      await replaceFile(file, `block: ${list}\n`)
       await eventually(list, () => status().configuration!.problem?.includes(list))
       assert.match(status().configuration!.problem!, /permission denied \(Keep the file in .*home folders/)
     }
@@ -302,7 +311,7 @@ describe('the local resolver', { concurrency: true }, () => {
     assert.deepEqual((await call('/rule', { name: 'a.example', isBlocked: false })).exceptFor, ['Mia'])
 
     const unusable = JSON.stringify({ ...settings, listen: '192.0.2.77:5353' })
-    await writeWhole(file, unusable)
+    await replaceFile(file, unusable)
     const { what } = await call('/rule', { name: 'chat.example', isBlocked: false })
     assert.match(what, /does not have this address/)
     assert.deepEqual([await readFile(file, 'utf8'), await lookUp('chat.example')], [unusable, '0.0.0.0'])
@@ -503,7 +512,7 @@ describe('the local resolver', { concurrency: true }, () => {
       'add the new setting here',
     )
     for (const [setting, text] of Object.entries(withFiles)) {
-      await writeWhole(file, `${text}\n`)
+      await replaceFile(file, `${text}\n`)
       const start = setting === 'clients' ? `block: ${folder}/missing.tv` : `${setting}: ${folder}/missing`
       await eventually(setting, () =>
         status().configuration!.problem?.startsWith(`${start}: there is no such file`),
@@ -593,7 +602,7 @@ describe('the local resolver', { concurrency: true }, () => {
     await lookUp('ads.example')
     assert.match((await call('/devices')).problems[0], /leases: there is no such file/)
     for (const name of ['Tablet', 'parents']) {
-      await writeWhole(join(folder, 'leases'), `0 02:00:5e:10:00:01 127.0.0.1 ${name} *\n`)
+      await replaceFile(join(folder, 'leases'), `0 02:00:5e:10:00:01 127.0.0.1 ${name} *\n`)
       assert.equal(await lookUp('ads.example'), '0.0.0.0')
       const [query] = (await call(`/queries?search=${name.toUpperCase()}`)).queries
       const [client] = (await call('/history')).clients
