@@ -80,7 +80,17 @@ function mountCheckout(top: string): string {
   // Sources keep their owner if they are readable: a change of the owner would outdate the build.
   const needed = ['(', '-type', 'd', '-o', '!', '-perm', '-o=r', '-o', '-path', `${checkout}/dist/*`, ')']
   const chown = ['-exec', 'chown', '--no-dereference', `${id}:${id}`, '{}', '+']
-  run('find', checkout, '-path', `${checkout}/.inxt`, '-prune', '-o', ...needed, ...chown)
+  run(
+    'find',
+    checkout,
+    '-ignore_readdir_race',
+    '-path',
+    `${checkout}/.inxt`,
+    '-prune',
+    '-o',
+    ...needed,
+    ...chown,
+  )
   return checkout
 }
 
