@@ -33,8 +33,8 @@ import { pageSecretFile } from './page-secret.ts'
 const other = '192.0.2.9'
 
 /**
- * Only root sees that no program still writes a file. For other users, the watcher waits 30 s for a shorter file, unless
- * its times show that it was renamed after its last write. A rename in the same tick of the clock does not show.
+ * Only root sees that no program still writes a file. For other users, the watcher waits 30 s for a shorter file,
+ * unless its times show a rename after the last write. A rename in the same tick of the clock does not show.
  */
 async function replaceFile(file: string, text: string): Promise<void> {
   await writeWhole(file, text)
