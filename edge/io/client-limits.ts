@@ -33,14 +33,6 @@ export type OnResponse = (
   trace?: RequestTrace,
 ) => void
 
-/** `origin` is the origin that was tried: '' if one may have been, and undefined if none was. */
-export type OnFailure = (
-  host: string,
-  request: Pick<IngressRequest, 'method' | 'target' | 'fields'>,
-  client: string,
-  origin: string | undefined,
-) => void
-
 /** What clients have used of the limits. The threads of one server count it together. */
 export interface Budgets {
   /** Responses in progress, by host. */
@@ -68,7 +60,7 @@ export interface ServerContext extends Budgets {
    */
   readonly onResponse?: OnResponse | undefined
   /** Called at most once for a request: at its server error, or when it has waited some seconds for a response. */
-  readonly onFailure?: OnFailure | undefined
+  readonly onFailure?: ((host: string) => void) | undefined
   readonly requestLog?: RequestLog | undefined
   readonly files: FileSender
   readonly redirects: RedirectLoops

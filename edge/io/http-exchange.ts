@@ -74,7 +74,7 @@ export class Exchange {
 
   /** Aborts the request if its response is overdue. */
   checkTimeouts(now: number): void {
-    if (this.#final === undefined && now - this.begunAt >= hangingMs) this.#reportFailure(this.#trace.origin)
+    if (this.#final === undefined && now - this.begunAt >= hangingMs) this.#reportFailure()
     if (now < this.#dueAt) return
     const { answerTimeoutMs } = this.#context.limits
     this.#abort(new Fault('net/unreachable', `There was no response within ${answerTimeoutMs} ms.`))
@@ -119,8 +119,7 @@ export class Exchange {
     if (this.#isCounted) this.#context.responses.release(this.#host)
     if (this.#final === undefined || isProbeResponse(this.#final)) return
     this.#noteFailedPage(this.#final)
-    if ((this.#trace.failedStatus ?? this.#final.status) >= 500 && this.#isCounted)
-      this.#reportFailure(this.#trace.origin ?? (this.#final.status === 502 ? '' : undefined))
+    if ((this.#trace.failedStatus ?? this.#final.status) >= 500 && this.#isCounted) this.#reportFailure()
     const { target } = this.#request
     const queryAt = target.indexOf('?')
     const path = queryAt < 0 ? target : target.slice(0, queryAt)
@@ -159,10 +158,10 @@ export class Exchange {
     return mayPause ? undefined : 'hanging-body'
   }
 
-  #reportFailure(origin: string | undefined): void {
+  #reportFailure(): void {
     if (this.#hasFailed) return
     this.#hasFailed = true
-    this.#context.onFailure?.(this.#host, this.#request, this.#client.network, origin)
+    this.#context.onFailure?.(this.#host)
   }
 
   #isLogged(): boolean {
