@@ -90,7 +90,7 @@ export async function addPublisher(
       const version = ++site.attempted
       const files = Object.keys(fileSizes).map(path => ({ path, bytes: contentOf(name, version, path) }))
       const folder = await writeSite({ name, files: [...files, ...more] }, home)
-      const words = ['publish', folder, name, '--wallet', wallet, '--yes']
+      const words = ['publish', folder, name, '--wallet', wallet, '--yes', '--verbose']
       const { code, stdout, stderr } = await commands.run(words, env)
       if (code !== 0) return stdout + stderr
       site.confirmed = version
