@@ -271,7 +271,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
     await assertNeverNamed('proxied')
     refused = ''
     t.diagnostic(await untilNamed('proxied', true))
-    assert.deepEqual([...ownRequests], ['HEAD / for 192.0.2.1'])
+    assert.deepEqual([...ownRequests], ['HEAD / for 192.0.0.8'])
   })
 
   test('an edge without gossip names the others, and fetches new versions over TCP', async t => {

@@ -2,6 +2,7 @@
 // of a site's traffic.
 
 import { type Clock, realClock } from '../../../base/io/clock.ts'
+import { standInAddress } from '../../../base/pages/own-requests.ts'
 import { maintenanceField } from '../../../base/pages/page-failure.ts'
 import { type PageTransport, visitPage } from '../../../base/pages/visit-page.ts'
 import { noBody } from '../../../edge/semantics/body.ts'
@@ -12,8 +13,6 @@ import type { CheckOutcome, PathCheck } from '../../../overlay/health/failing-pa
 export const checkTimeoutMs = 8000
 /** Timer lag at which this edge is too busy to call a response late. */
 const busyMs = 1000
-/** Nobody has this address (RFC 5737). The rules of a site must see the same one at all edges that are compared. */
-const client = '192.0.2.1'
 
 export async function checkPath(
   ingress: Handler,
@@ -32,7 +31,8 @@ export async function checkPath(
         ['User-Agent', 'inxt-probe'],
       ],
       body: noBody,
-      client,
+      // The rules of the site must see the same address at all edges that are compared.
+      client: standInAddress,
       receivedAt: Date.now(),
       signal,
       check: kind,
