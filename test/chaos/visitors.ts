@@ -46,6 +46,7 @@ export interface VisitorOptions {
 /** The TTL of edge addresses in the devnet. */
 const ttlMs = 5000
 const queryMs = 2000
+const serverFailure = 2
 /** Maximum pause between two requests of one visitor. */
 const restMs = 300
 /** Above this size, most visitors request a range. */
@@ -167,7 +168,7 @@ function isExcused({ kind }: Outcome, excuse: string | undefined): boolean {
 /** The addresses of a host in the order of the DNS answer, or the reason why there are none. */
 type Resolve = (host: string) => Promise<readonly string[] | string>
 
-function createResolver({ network, random, figures }: VisitorOptions): Resolve {
+function createResolver({ network, random, figures, wasDown }: VisitorOptions): Resolve {
   const { edges } = network
   const known = new Map<string, { targets: readonly string[]; untilAt: number }>()
   let turn = integerBelow(random, edges.length)
@@ -175,9 +176,12 @@ function createResolver({ network, random, figures }: VisitorOptions): Resolve {
     for (let tries = 0; tries < 2 * edges.length; tries++) {
       const asked = edges[turn]!
       const { address: server, dnsPort: port } = asked
+      const askedAt = performance.now()
       const { addresses, rcode } = await resolveAt(server, name, port, queryMs)
       if (addresses.length === 1) figures.failures.push(...(await describeSingleAddress(asked, name)))
-      if (rcode === undefined) turn = (turn + 1) % edges.length
+      // An edge that wakes from a freeze cannot know the newest names, and sends resolvers to another server.
+      const isBehind = rcode === serverFailure && wasDown(server, askedAt) === 'frozen'
+      if (rcode === undefined || isBehind) turn = (turn + 1) % edges.length
       else return addresses.length > 0 ? addresses : `${server} names no target, rcode ${rcode}`
     }
     return 'no name server answers'
