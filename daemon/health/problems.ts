@@ -219,6 +219,7 @@ export function lostIpv6Hint(isPrivate: boolean): string {
 export const effectOf = (kind: ProblemKind): string => texts[kind].effect
 
 const causesMax = 3
+const namesMax = 10
 
 export class Problems {
   readonly #log: Log
@@ -260,7 +261,10 @@ export class Problems {
       return
     }
     const causes = sorted.slice(0, causesMax).map(({ cause }) => cause)
-    if (sorted.length > causesMax) causes.push(`and ${sorted.length - causesMax} more`)
+    const rest = sorted.slice(causesMax).map(({ subject }) => subject)
+    // Each further site causes a message, which must name it.
+    const names = kind === 'errors' && rest.length <= namesMax ? ` (${rest.join(' ')})` : ''
+    if (rest.length > 0) causes.push(`and ${rest.length} more${names}`)
     const separator = causes.some(cause => cause.includes(', ')) ? '; ' : ', '
     this.set(kind, causes.join(separator), first.hint, first.isFailing)
     const subjects = [...new Set(sorted.map(({ subject }) => subject))].slice(0, problemSubjectsMax)

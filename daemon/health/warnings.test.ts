@@ -48,6 +48,15 @@ test('an expired wildcard is a warning, because its hosts may have their own cer
   assert.deepEqual([/ expired /.test(finding.cause), finding.isFailing], [true, false])
 })
 
+test('further sites with errors are named without their causes', () => {
+  const problems = new Problems(silentLog)
+  problems.setAll(
+    'errors',
+    [...'abcde'].map(subject => ({ subject, cause: `${subject} fails` })),
+  )
+  assert.equal(problems.list()[0]!.what, 'a fails, b fails, c fails, and 2 more (d e): visits fail')
+})
+
 test('causes that contain commas are separated by semicolons', () => {
   const problems = new Problems(silentLog)
   const findings = ['blog', 'shop'].map(subject => ({ subject, cause: `in ${subject}, web ended` }))

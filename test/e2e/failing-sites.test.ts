@@ -129,7 +129,9 @@ describe('sites whose visits fail', () => {
     }
     for (const [site, answer] of Object.entries(healthy))
       await proxy(site, (request, response) =>
-        hasBroken || site === 'api' ? answer(request, response) : page(response),
+        (hasBroken && request.method === 'GET') || site === 'api'
+          ? answer(request, response)
+          : page(response),
       )
     await proxy('restarted', (_, response) => (isRestarting ? response.writeHead(502).end() : page(response)))
     await writeWhole(join(team.folder, 'script/_worker.js'), cuttingFunction)
