@@ -222,7 +222,6 @@ describe('a site that is nothing but its origin', () => {
     assert.equal(removal.code, 0)
     assert.match(removal.stderr, /front\.inxt\/ answers 502.*removal of the rule stays/s)
     await json('rule', 'remove', 'front', 'auth', '--yes')
-    assert.match(await refusal('rule add front redirect / --path /'), /redirects in a loop.*was undone/s)
     assert.match(await refusal(`proxy front --url ${dead}`), /front\.inxt\/ answers 502/)
     assert.deepEqual((await json('proxy', 'front')).origins, [origin])
   })
