@@ -2,10 +2,10 @@
 
 import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
-import { pageText } from '../harness/visitor.ts'
+import { loadPage, pageText } from '../harness/visitor.ts'
 import type { Outcome } from './commands.ts'
 import { type Fact, Violation } from './model.ts'
-import { closedPort } from './network.ts'
+import { closedPort, visitors } from './network.ts'
 import { requireServed, requireSteady } from './served.ts'
 import { impossible, type Soak, type Step, type Steps } from './soak.ts'
 import { hostOf } from './team.ts'
@@ -72,7 +72,7 @@ export function breakingChanges(targets: WatchedTargets): Steps {
   }
 }
 
-/** Publishes the shop at its first use. Its pages get visitors, so that the smoke test knows them. */
+/** Publishes the shop at its first use. Its pages get several visitors, so that the smoke test knows them. */
 function withShop(run: (soak: Soak, pages: readonly Fact[]) => Promise<void>): Step {
   return {
     weight: 1,
@@ -89,7 +89,17 @@ function withShop(run: (soak: Soak, pages: readonly Fact[]) => Promise<void>): S
         const publish = () => soak.as(soak.team.administrators[0]!, `publish ./${name} ${name}`)
         await soak.insist(() => start.change('open', () => orders.change('tea', publish)))
       }
-      for (let visits = 0; visits < 3; visits++) await requireServed(soak.network.edges, [start, orders])
+      await requireServed(soak.network.edges, [start, orders])
+      for (const { address } of soak.network.edges)
+        for (const localAddress of visitors)
+          await loadPage({
+            address,
+            localAddress,
+            host,
+            path: '/orders',
+            scheme: 'https',
+            rejectUnauthorized: false,
+          })
       return run(soak, [start, orders])
     },
   }

@@ -29,6 +29,8 @@ export class Host {
   readonly machine: number
   address: string
   boots = 0
+  /** How often the disk has returned to a snapshot. */
+  rollbacks = 0
   readonly #premises: Premises
   readonly #image: string
   #server: Server | undefined
@@ -172,7 +174,10 @@ export class Host {
   async snapshot(): Promise<() => void> {
     const copy = `${this.#image}.snapshot`
     await snapshotDisk(this.mountPoint, this.#image, copy)
-    return () => renameSync(copy, this.#image)
+    return () => {
+      this.rollbacks++
+      renameSync(copy, this.#image)
+    }
   }
 
   /** Shifts the clock of the edge and of commands, within 200 ms. */

@@ -64,10 +64,8 @@ export class Fact {
 
 /** A rule of the soak test is broken. */
 export class Violation extends Error {
-  constructor(
-    rule: 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | 9 | 10 | 11 | 12 | 13 | 14 | 15 | 16 | 17 | 18 | 19 | 20,
-    what: string,
-  ) {
+  /** `rule` is its number in docs/internals/soak.md. */
+  constructor(rule: number, what: string) {
     super(`rule ${rule}: ${what}`)
   }
 }

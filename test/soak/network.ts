@@ -27,8 +27,11 @@ export const ttlS = 5
 const rttMs = 10
 /** Ports of the origins and the targets of records that fail. */
 export const watchedPorts = [8081, 8082, 8083, 8084]
+export const panelPort = 8085
 /** Edges may contact this port, at which nothing listens. */
 export const closedPort = 8089
+/** Further addresses of the test process: the bed delivers all that end in 254 to it. Each has a network of its own. */
+export const visitors = [101, 102, 103, 104, 105].map(network => `198.18.${network}.254`)
 
 const quickSettings = [
   `dns.addressTtlS=${ttlS}s`,
@@ -104,6 +107,7 @@ export class Network {
     const machines = Array.from({ length: servers + 2 }, (_, i) => i + 1)
     const bed = await openTestbed(machines.map(a => machines.map(b => (a === b ? 0 : rttMs))))
     stack.defer(() => bed.close())
+    for (const address of visitors) execFileSync('ip', ['addr', 'replace', `${address}/32`, 'dev', 'lo'])
     const [prefix, world] = await Promise.all([
       installPackage(folder),
       openOutsideWorld(bed, machines.length, folder, unboundSettings),
@@ -130,7 +134,7 @@ export class Network {
       `domains.roots=${this.world.root}`,
       'certificates.trustFile=/usr/local/pebble.crt',
       `origin.privateNetworks=${this.hasPartner ? '198.18.0.0/15' : `${this.bed.hub}/32`}`,
-      `origin.ports=${[80, 443, ...watchedPorts, closedPort]}`,
+      `origin.ports=${[80, 443, ...watchedPorts, panelPort, closedPort]}`,
     ]
     const options = [...surroundings, ...quickSettings].map(setting => `--set ${setting}`)
     return [...options, ...(this.hasHosting ? ['--hosting --set hosting.volumeBytesMax=64MiB'] : [])].join(

@@ -13,6 +13,7 @@ import { Messages } from './messages.ts'
 import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
 import { Origin } from './origin.ts'
+import { PanelSite } from './panel-site.ts'
 import { PartnerTeam } from './partner.ts'
 import { ProtectedPage } from './protected-page.ts'
 import { requestLogActions } from './request-log-actions.ts'
@@ -50,6 +51,12 @@ export interface SoakOptions extends RunOptions {
   readonly hasPartner?: boolean
 }
 
+interface OptionalParts {
+  readonly targets: WatchedTargets | undefined
+  readonly panel: PanelSite | undefined
+  readonly partner: PartnerTeam | undefined
+}
+
 const namesAtOnce = 20
 const firstActions = [
   'publish a new site',
@@ -83,6 +90,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
   const network = await Network.open(servers + (partner ? 1 : 0), hasApplication, logs, stack)
   network.hasPartner = partner !== undefined
   const targets = options.breaksSites ? new WatchedTargets(stack) : undefined
+  const panel = options.breaksSites ? new PanelSite(stack) : undefined
   const soak = new Soak({
     network,
     origin: await Origin.open(network.bed.hub, stack),
@@ -99,6 +107,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
       ...(options.changesRules && ruleActions()),
       ...(targets && breakingChanges(targets)),
       ...(hasApplication && applicationActions),
+      ...panel?.actions,
       ...partner?.actions,
     },
     faults: Object.fromEntries(
@@ -122,15 +131,16 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
     soak.reader.run(seededRandom(seed), over.signal),
     soak.endedKeys.run(over.signal),
     page.watch(over.signal),
-    live(soak, page, { targets, partner }, options),
+    ...(panel ? [panel.watch(soak, over.signal)] : []),
+    live(soak, page, { targets, panel, partner }, options),
   ])
-  return summary(soak, page)
+  return [summary(soak, page), ...(panel ? [panel.summary] : [])].join('\n')
 }
 
 async function live(
   soak: Soak,
   page: ProtectedPage,
-  { targets, partner }: { targets: WatchedTargets | undefined; partner: PartnerTeam | undefined },
+  { targets, panel, partner }: OptionalParts,
   { servers, spanMs, names = 0, sites = 0, hasRestores }: SoakOptions,
 ): Promise<void> {
   await found(soak)
@@ -158,6 +168,7 @@ async function live(
   for (const name of hasRestores ? Object.keys(restoreActions) : []) await soak.act(name)
   await targets?.start(soak)
   for (const name of targets ? Object.keys(breakingChanges(targets)) : []) await soak.act(name)
+  await panel?.start(soak)
   await partner?.start(soak)
   await soak.check('all')
   for (let left = names; left > 0; left -= namesAtOnce) {

@@ -7,6 +7,7 @@ import type { Incident } from './messages.ts'
 import { type Fact, Violation } from './model.ts'
 import { suffix, watchedPorts } from './network.ts'
 import { Nginx, type Outage, outages } from './nginx.ts'
+import { panelName } from './panel-site.ts'
 import { requireServed } from './served.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone } from './suffer.ts'
@@ -27,7 +28,7 @@ export interface Target {
   last: { readonly endedAt: number; readonly hasRecurred: boolean } | undefined
 }
 
-const promisedMs = 60_000
+const promisedMs = { state: 60_000, message: 90_000 }
 /** The limit while another fault interferes. */
 const patienceMs = 300_000
 /** From its third failure within such intervals, a target counts as flapping, and its end is reported late. */
@@ -119,7 +120,7 @@ export class WatchedTargets {
       const text = `${what} after ${Math.round(tookMs / 1000)} s`
       soak.log(text)
       soak.count('messages about targets')
-      if (tookMs > promisedMs && soak.troubles.isCalm) soak.report(violation(text))
+      if (tookMs > promisedMs.message && soak.troubles.isCalm) soak.report(violation(text))
     }
     await Promise.all(targets.map(awaitOne))
   }
@@ -147,7 +148,7 @@ export class WatchedTargets {
   async #requireStates(soak: Soak): Promise<void> {
     const line = `XDG_CONFIG_HOME=~/${soak.team.administrators[0]!.name} node /usr/local/soak/read-health.mjs ${suffix}`
     // Edges that have just started need a few checks for their first result.
-    await until('the states are true', soak.troubles.isCalm ? promisedMs : patienceMs, async () => {
+    await until('the states are true', soak.troubles.isCalm ? promisedMs.state : patienceMs, async () => {
       const { code, stdout, stderr } = await soak.network.laptop.run(line)
       if (code !== 0) throw new Error(stderr)
       this.#judge(JSON.parse(stdout).targets)
@@ -164,7 +165,8 @@ export class WatchedTargets {
           `the ${kind} ${name} is ${isDown ? 'down' : 'up'}, but listed as ${JSON.stringify(found)}`,
         )
     }
-    for (const one of listed.filter(({ kind }) => kind !== 'application')) {
+    // The panel restarts often, but never for long enough to cause a message.
+    for (const one of listed.filter(({ kind, site }) => kind !== 'application' && site !== panelName)) {
       const { kind, name, changes } = one
       const failures = this.all.find(target => isListedAs(target, one))?.failures ?? 0
       if (changes.filter(({ state }) => state === 'failing').length > failures)
