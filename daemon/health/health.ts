@@ -96,6 +96,7 @@ export class Health {
     await health.#vote()
     await health.#checkSelf()
     const onError = (err: unknown): void => context.log.error({ err }, 'checking the health of edges failed')
+    await health.#checkBackup().catch(onError)
     for (const task of [() => health.#checkSelf(), () => health.#checkClock(), () => health.#readOthers()])
       context.stack.defer(startInterval(turnMs, task, onError))
     context.stack.defer(startInterval(turnMs, () => health.#findOutsiders(context.log), onError))
