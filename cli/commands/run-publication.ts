@@ -167,9 +167,13 @@ export class PublishCommand {
     else if (areOtherOperators || this.#options.verbose) printNote(this.#terminal, text)
   }
 
-  #printPages({ startPage: page, noRuntime }: RequestedPages, name: string): void {
+  #printPages({ startPage: page, guardedPage, noRuntime }: RequestedPages, name: string): void {
     const { line } = this.#terminal
     if (noRuntime) warnOn(this.#terminal, `${noRuntime.what}\n  ${noRuntime.hint}`)
+    if (guardedPage?.status === 200) {
+      const what = `a function runs before ${guardedPage.path}, and answers visitors without credentials with 200`
+      printNote(this.#terminal, what)
+    }
     if (page === undefined) return
     const about = printableLines(page.about).trim()
     if (page.status === null || page.status >= 400) {

@@ -11,6 +11,8 @@ import type { Publication, PublishRequest } from './publish.ts'
 
 export interface RequestedPages {
   readonly startPage?: PageAnswer
+  /** The start page, if it is a guarded file. No other one is requested, because its function could act on that. */
+  readonly guardedPage?: PageAnswer & { readonly path: string }
   /** Warning that the version has functions, and no edge runs them. */
   readonly noRuntime?: CheckResult
 }
@@ -29,7 +31,8 @@ export async function requestPages(
   const { hostname, search } = new URL(url)
   const startPage = await requestPage(edge, hostname, '/', search.slice(1))
   const noRuntime = serverCode && (await findNoRuntime(network.edges, edge))
-  return { startPage, ...(noRuntime && { noRuntime }) }
+  const guardedPage = serverCode?.guardedPath === '/' && { path: '/', ...startPage }
+  return { startPage, ...(guardedPage && { guardedPage }), ...(noRuntime && { noRuntime }) }
 }
 
 /** Asks one edge first, so that a dead one delays no publication in a network that runs functions. */

@@ -129,6 +129,7 @@ const shortUrlOf = (path: string): string =>
   urlOf(addressesOf(path)[0]!) + (path.endsWith('/index.html') ? '/' : '')
 
 function sampleOf(guarded: readonly PrivateEntry[]): string | undefined {
+  if (guarded.some(({ path }) => shortUrlOf(path) === '/')) return '/'
   const file = guarded.find(({ path }) => /(?<!404)\.html$/.test(path)) ?? guarded[0]
   return file && shortUrlOf(file.path)
 }
