@@ -123,9 +123,10 @@ test('a bug, a cut body and a client that leaves have their reasons', async t =>
   for (const path of ['/bug', '/cut']) await raw(port, get(path, last))
   await eventually('all have ended', async () => (await read(hour)).requests.length === 3)
   assert.deepEqual((await read(hour)).requests.map(({ status, reason }) => `${status} ${reason}`).sort(), [
-    '200 The response was cut off: the origin hung up',
     '499 The client closed the connection before the response.',
     '500 Internal error: An error in the software of this edge ended the request.',
+    '502 Status 200 was sent, but the page breaks off in the middle of its response. ' +
+      'The response was cut off: the origin hung up',
   ])
 })
 
