@@ -10,15 +10,16 @@ const waiting: PollRules = { withinMs: 300_000, pauseMs: 1000 }
 /** Good answers in a row from one process, a second apart. */
 const steadyCount = 15
 
-/** Returns what has stopped working, or undefined. */
+/** Returns what has stopped working and how to repair it, or undefined. */
 export function sandboxRegression(
   before: Pick<Health, 'sandbox'> | undefined,
   now: Health | undefined,
 ): string | undefined {
   if (now === undefined) return 'the edge does not answer'
-  for (const name of ['functions', 'stores'] as const)
-    if (before?.sandbox?.[name].works && !now.sandbox?.[name].works)
-      return `${name} ${now.sandbox?.[name].what ?? 'have not been tested'}`
+  for (const name of ['functions', 'stores'] as const) {
+    const { works = false, what = 'have not been tested', hint } = now.sandbox?.[name] ?? {}
+    if (before?.sandbox?.[name].works && !works) return hint ? `${name} ${what}. ${hint}` : `${name} ${what}`
+  }
   return undefined
 }
 

@@ -46,6 +46,7 @@ test('an upgraded edge must be steadily as healthy as before', async () => {
   }
   const sick = { ...good, serving: [], problems: [{ kind: 'disk', what: 'full', hint: '', isFailing: true }] }
   const sandbox = { functions: { works: false, what: 'do not run' }, stores: runs }
+  const noEngine = { functions: runs, stores: { works: false, what: 'have no engine', hint: 'Install it.' } }
   const rows: [Health | undefined, (second: number) => Health | undefined, string | undefined][] = [
     [good, second => (second < 100 ? undefined : good), undefined],
     [sick, () => sick, undefined],
@@ -53,6 +54,7 @@ test('an upgraded edge must be steadily as healthy as before', async () => {
     [good, second => (second % 10 === 0 ? sick : good), 'full'],
     [good, () => ({ ...good, serving: ['b'] }), 'DNS does not list this edge'],
     [good, () => ({ ...good, sandbox }), 'functions do not run'],
+    [good, () => ({ ...good, sandbox: noEngine }), 'stores have no engine. Install it.'],
     [good, second => ({ ...good, startedAt: second < 10 ? 2 : 3 }), 'the edge has crashed'],
     [undefined, () => undefined, 'the edge does not answer'],
   ]
