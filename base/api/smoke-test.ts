@@ -40,7 +40,7 @@ export const smokeTestApi = defineRoutes({
     path: '/inxt/visits/<name>',
     summary:
       'Returns the pages that a smoke test may request. It also accepts a grant for a smoke test or for values. ' +
-      'The grant must name its holder. One for statistics gets visited pages only with the right to logs.',
+      'The grant must name its holder. Visited pages need a grant for a smoke test, or the right to logs.',
     caller: 'publisher',
     action: 'statistics',
     response: siteVisits,

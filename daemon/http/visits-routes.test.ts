@@ -4,7 +4,12 @@ import { type SiteVisits, smokeTestApi } from '../../base/api/smoke-test.ts'
 import { Fault } from '../../base/fault.ts'
 import { packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
-import { encodeGrant, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import {
+  encodeGrant,
+  smokeTestRoot,
+  statisticsRoot,
+  valuesRoot,
+} from '../../registry-contract/signed/upload-grant.ts'
 import { createVisitsRoutes } from './visits-routes.ts'
 
 const now = Date.UTC(2026, 0, 1)
@@ -17,11 +22,12 @@ const units = [
   ...['worked shop.inxt/heating/off', 'shared shop.inxt/heating/off'],
 ]
 
-async function pathsFor(mayReadLogs: boolean): Promise<string[][]> {
+async function pathsFor(root: string, mayReadLogs: boolean): Promise<string[][]> {
   const grant = {
     name: 'shop',
-    root: statisticsRoot,
+    root,
     untilAt: now + 60_000,
+    holder: { network: 'test', key: 'key' },
     signature: `0x${'1'.repeat(130)}`,
   }
   const options = {
@@ -43,9 +49,10 @@ async function pathsFor(mayReadLogs: boolean): Promise<string[][]> {
 }
 
 test('only public pages that no present rule covers are offered to a smoke test', async () => {
-  assert.deepEqual(await pathsFor(true), [['/news'], ['/staff/off', '/a.pdf']])
+  assert.deepEqual(await pathsFor(statisticsRoot, true), [['/news'], ['/staff/off', '/a.pdf']])
 })
 
-test('the right to statistics alone shows no visited page', async () => {
-  assert.deepEqual(await pathsFor(false), [[], []])
+test('without the right to logs, only a publisher sees visited pages', async () => {
+  for (const root of [statisticsRoot, valuesRoot]) assert.deepEqual(await pathsFor(root, false), [[], []])
+  assert.deepEqual((await pathsFor(`${smokeTestRoot}bafkqaaa`, false))[0], ['/news'])
 })

@@ -20,12 +20,7 @@ import { fieldValue } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { findMissingPages } from '../../edge/sites/missing-pages.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
-import {
-  decodeGrant,
-  smokeTestRoot,
-  statisticsRoot,
-  valuesRoot,
-} from '../../registry-contract/signed/upload-grant.ts'
+import { decodeGrant, smokeTestRoot, valuesRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { SeesDetails } from '../health/status-secret.ts'
 import type { GrantCheck } from './check-grant.ts'
 import { maySeePaths, type UsageRouteOptions } from './usage-route.ts'
@@ -52,7 +47,8 @@ export function createVisitsRoutes(options: VisitsOptions, granted: GrantCheck):
     ...serve(smokeTestApi.visitsOfSite, anyChanger(options, granted), async ({ params, caller }) => {
       await collectUsage?.()
       const visits = await visitsOf(options, params.name)
-      const seesPaths = caller.grant.root !== statisticsRoot || (await maySeePaths(options, caller))
+      // Whoever may publish could also deploy a function that records the paths.
+      const seesPaths = caller.grant.root.startsWith(smokeTestRoot) || (await maySeePaths(options, caller))
       return seesPaths ? visits : { ...visits, visited: [], seen: [] }
     }),
     ...serve(smokeTestApi.visitsOfEdge, async request => {
@@ -71,7 +67,7 @@ export function createVisitsRoutes(options: VisitsOptions, granted: GrantCheck):
   }
 }
 
-/** The right to change a site includes reading its visited pages, which the smoke test of the change needs. */
+/** The right to change a site includes reading its named paths, which the smoke test of the change needs. */
 function anyChanger({ now }: VisitsOptions, granted: GrantCheck): GrantCheck {
   return {
     caller: 'publisher',
