@@ -71,6 +71,7 @@ interface Visit {
   readonly target?: string
   readonly client?: string
   readonly cookie?: string
+  readonly agent?: string
   readonly location?: string
 }
 
@@ -98,10 +99,15 @@ function watch(seconds: number, visitsAt: (second: number) => Visit[]) {
         target = '/',
         client = '192.0.2.1',
         cookie,
+        agent = 'curl',
         location,
       } = visit
       const response = emptyResponse(visit.status, location ? [['Location', location]] : [])
-      const request = { method, target, fields: Object.entries(cookie ? { cookie } : {}) }
+      const request = {
+        method,
+        target,
+        fields: Object.entries({ 'user-agent': agent, ...(cookie && { cookie }) }),
+      }
       const trace = { ...emptyTrace(), failedStatus: visit.failedStatus }
       counter.count(host, response, 0, client, target.split('?')[0]!, request, trace)
     }
@@ -146,10 +152,16 @@ test('restarts of 20 s are shown, but do not last, even with few visitors betwee
   }
 })
 
+test('a smoke test that fails does not count as a good answer', () => {
+  const tests = Array.from({ length: 10 }, (): Visit => ({ status: 500, agent: 'inxt-smoke-test' }))
+  assert.equal(watch(60, () => [{ status: 500 }, ...tests]).lastingAt, 40)
+})
+
 test('a 404 is no failure unless anonymous visitors got the same start page before', () => {
   const harmless: [before: Visit, after: Visit][] = [
     [missing, missing],
     [{ status: 301, location: 'https://shop.test/' }, missing],
+    [{ status: 101 }, missing],
     [{ ...working, cookie: 'user=1' }, missing],
     [{ ...working, method: 'OPTIONS' }, missing],
     [{ ...working, target: '/?page=1' }, missing],

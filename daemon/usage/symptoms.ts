@@ -63,9 +63,9 @@ export function countSymptoms(
   }
 }
 
-/** An API without a start page also redirects `/` to HTTPS or to another host. */
+/** An API without a start page may still accept WebSockets at `/`, or redirect it to HTTPS or to another host. */
 function showsPage({ status, fields }: IngressResponse): boolean {
-  if (status < 300 || status === 304) return true
+  if (status < 300 || status === 304) return status >= 200
   const location = status < 400 ? fieldValue(fields, 'location') : undefined
   return (URL.parse(location ?? '/', 'https://site.invalid')?.pathname ?? '/') !== '/'
 }

@@ -119,7 +119,9 @@ export class TrafficCounter {
         status >= 500 && failsVisitor(response, request) ? failureOfStatus(trace?.failedStatus) : undefined
       // A browser requests one loop twenty times, so loops count only for the start page.
       if (failure !== undefined && failure !== 'redirect-loop') sums.failures++
-      if (request !== undefined) countSymptoms(details.symptoms, request, response, client, failure)
+      // An error that is no failure, like that of a smoke test, is no good answer either.
+      if (request !== undefined && (status < 500 || failure !== undefined))
+        countSymptoms(details.symptoms, request, response, client, failure)
       if (status >= 500) sums.serverErrors++
       // RFC 9211: a cache that forwarded a request says `fwd`.
       else if (result !== 'function' && !fieldValue(fields, 'cache-status')?.includes('fwd=')) sums.hits++

@@ -131,6 +131,7 @@ test('a start page loops if its redirects return to a URL', () => {
 
 test('redirects to HTTPS, to a sign-in form and back, or with a cookie are no loop', () => {
   assert.ok(!isLoop(['/', 'https://shop.test/', { isSecure: false }], ['/', '/en/']))
+  assert.ok(!isLoop(['/', 'https://shop.test/', { host: 'shop.test:443' }]))
   assert.ok(!isLoop(['/', '/login'], ['/', '/login']))
   assert.ok(!isLoop(['/', '/', { setsCookie: true }]))
   assert.ok(!isLoop(['/', '/session', { setsCookie: true }], ['/session', '/']))

@@ -32,8 +32,10 @@ export class RedirectLoops {
   ): boolean {
     if (!redirectStatuses.includes(response.status) || (method !== 'GET' && method !== 'HEAD')) return false
     if ((target !== '/' && this.#trails.size === 0) || hasField(response.fields, 'set-cookie')) return false
-    const from = URL.parse(`${client.isSecure ? 'https' : 'http'}://${fieldValue(fields, 'host')}${target}`)
-    if (from === null) return false
+    const host = fieldValue(fields, 'host')?.toLowerCase()
+    const from = URL.parse(`${client.isSecure ? 'https' : 'http'}://${host}${target}`)
+    // URLs drop a default port, but origins redirect "shop.example:443" to "shop.example".
+    if (from === null || from.host !== host) return false
     // With other credentials, the same URL may get another answer.
     const visitor = `${client.address} ${fieldValue(fields, 'cookie')} ${fieldValue(fields, 'authorization')}`
     const trail = this.#trails.get(`${visitor} ${from.href}`)
