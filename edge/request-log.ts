@@ -24,6 +24,3 @@ export interface RequestLog {
 
 /** Status for a request whose client left before the response. */
 export const leftStatus = 499
-
-/** Statuses for pages that fail although their own status was sent. */
-export const failedStatuses = { 'cut-body': 502, 'hanging-body': 504, 'redirect-loop': 508 } as const

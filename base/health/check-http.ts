@@ -1,5 +1,6 @@
 // What every health check over HTTP sends, and how it judges the response.
 
+import { redirectStatuses } from '../pages/page-failure.ts'
 import { type Check, hasStatus } from './check-definition.ts'
 import { type CheckResult, failing, healthy } from './check-results.ts'
 
@@ -30,7 +31,7 @@ export function secureRedirectOf(
   check: Check,
   base?: string,
 ): URL | undefined {
-  const isRedirect = [301, 302, 303, 307, 308].includes(status)
+  const isRedirect = redirectStatuses.includes(status)
   if (!isRedirect || (check.status !== undefined && hasStatus(check.status, status))) return undefined
   const url = location ? URL.parse(location, base) : null
   return url?.protocol === 'https:' ? url : undefined

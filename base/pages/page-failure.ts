@@ -12,6 +12,11 @@ export const pageFailures = {
 
 export type PageFailure = keyof typeof pageFailures
 
+/** Statuses that stand for a failure where the response had another status, or none. */
+export const failedStatuses = { 'cut-body': 502, 'hanging-body': 504, 'redirect-loop': 508 } as const
+
+export const redirectStatuses: readonly number[] = [301, 302, 303, 307, 308]
+
 /** Marks the 503 of a maintenance rule. */
 export const maintenanceField = 'x-inxt-maintenance'
 

@@ -6,7 +6,13 @@
 
 import { Fault } from '../fault.ts'
 import type { Clock } from '../io/clock.ts'
-import { isEndlessType, isServerError, maintenanceField, type PageFailure } from './page-failure.ts'
+import {
+  isEndlessType,
+  isServerError,
+  maintenanceField,
+  type PageFailure,
+  redirectStatuses,
+} from './page-failure.ts'
 
 export interface PageAddress {
   readonly host: string
@@ -59,9 +65,8 @@ export interface PageVisit {
   readonly error?: Error
 }
 
-export const pageBytesMax = 256 * 1024
+const pageBytesMax = 256 * 1024
 const redirectsMax = 4
-const redirectStatuses = [301, 302, 303, 307, 308]
 
 /** Never rejects. */
 export async function visitPage(
@@ -87,7 +92,7 @@ export async function visitPage(
 }
 
 /** Returns the target of a redirect from `page`, if it is the start page or one of `paths` at the same host. */
-export function permittedRedirect(
+function permittedRedirect(
   page: PageAddress,
   location: string | undefined,
   paths: readonly string[],

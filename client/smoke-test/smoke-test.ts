@@ -181,17 +181,17 @@ export async function withSmokeTest<Result>(target: SmokeTarget, steps: Change<R
   const checked = [...broken, ...workingPages(before).filter(page => !brokenUrls.has(urlOf(page)))]
   const subject = what.replace(/^./, letter => letter.toUpperCase())
   const remedy = broken.map(originHint).find(Boolean)
-  const keep = (kept: Result, meaning: string, hint = 'Run `inxt doctor`.'): Result => {
+  const keep = (meaning: string, hint: string, hasRecovered = false): void => {
     const fault = failingFault(broken, { meaning, hint: remedy ?? hint })
-    if (!steps.warnsIfKept && !meaning.endsWith(workingSiteText)) throw fault
+    if (!steps.warnsIfKept && !hasRecovered) throw fault
     onWarning?.([fault.message, meaning, fault.hint].join('\n'))
-    return kept
   }
 
   const refusal = await steps.undo().then(() => undefined, asFault)
   if (refusal?.code === 'rule/weakens') {
     const hint = `Run \`inxt doctor\`.${undoCommand ? ` To undo the change, run \`${undoCommand}\`.` : ''}`
-    return keep(result, `${subject} stays, because ${refusal.message}.`, hint)
+    keep(`${subject} stays, because ${refusal.message}.`, hint)
+    return result
   }
   if (refusal !== undefined) {
     const isReplaced = refusal.code === 'publish/conflict'
@@ -226,7 +226,9 @@ export async function withSmokeTest<Result>(target: SmokeTarget, steps: Change<R
       hint: 'Run `inxt doctor`, and then this command again.',
     })
   })
-  return keep(again, `${seen} So it was put back. ${await stateText(target, checked)}`)
+  const state = await stateText(target, checked)
+  keep(`${seen} So it was put back. ${state}`, 'Run `inxt doctor`.', state === workingSiteText)
+  return again
 }
 
 const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))

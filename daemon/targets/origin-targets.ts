@@ -15,10 +15,10 @@ import {
 import type { Origin } from '../../edge/proxy/origin-messages.ts'
 import { openServer, type ServerSources } from '../../edge/proxy/origin-server.ts'
 import { ServerState } from '../../edge/proxy/server-states.ts'
-import { startPageOf } from '../../edge/sites/checked-folder.ts'
 import type { OriginSettings } from '../../edge/sites/proxy-settings.ts'
 import { applicationIn, type Redirect, tunnelIn } from '../../edge/sites/redirects.ts'
 import type { SiteRules } from '../../edge/sites/rule-files.ts'
+import { startPageOf } from '../../edge/sites/start-page.ts'
 import type { Target } from '../../services/health/target.ts'
 
 export interface CheckedSite {

@@ -1,7 +1,6 @@
 // What the responses for one host say about the health of its site. daemon/health/failing-sites.ts judges it.
 
-import type { PageFailure } from '../../base/pages/page-failure.ts'
-import { failedStatuses } from '../../edge/request-log.ts'
+import { failedStatuses, type PageFailure } from '../../base/pages/page-failure.ts'
 import {
   fieldValue,
   hasField,

@@ -7,6 +7,7 @@ import { isInNetworks, isIpAddress, networkOf } from '../../base/ip-address.ts'
 import { FairShare, type Share } from '../../base/limits/fair-share.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import type { Meter } from '../../base/meter.ts'
+import { isLoopbackClient } from '../../base/pages/own-requests.ts'
 import type { RequestLog } from '../request-log.ts'
 import {
   type Field,
@@ -128,7 +129,6 @@ export function clientOf(
   peer?: string,
 ): Client {
   const network = clientNetwork(address)
-  const isLocal = address.startsWith('127.') || address === '::1'
   return {
     address,
     // A load balancer cannot add fields to pinned TLS.
@@ -136,7 +136,7 @@ export function clientOf(
     peer,
     network,
     isSecure,
-    requests: isLocal ? context.localRequests : context.requests,
+    requests: isLoopbackClient(address) ? context.localRequests : context.requests,
   }
 }
 

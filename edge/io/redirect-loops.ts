@@ -1,6 +1,7 @@
 // Notices a start page that redirects in a loop, by watching the redirects that one client follows from it.
 
 import { LRUCache } from 'lru-cache'
+import { redirectStatuses } from '../../base/pages/page-failure.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { fieldValue, hasField, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
 
@@ -10,7 +11,6 @@ interface Trail {
   readonly at: number
 }
 
-const redirectStatuses = [301, 302, 303, 307, 308]
 /** Browsers follow a redirect at once. */
 const followMs = 5000
 const hopsMax = 5

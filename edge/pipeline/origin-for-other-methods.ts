@@ -6,8 +6,8 @@
 import type { OriginPull } from '../proxy/origin-pull.ts'
 import { type IngressStep, requestedAddress, required } from '../request-context.ts'
 import { emptyResponse, fieldValue } from '../semantics/message.ts'
-import { checkedFolder } from '../sites/checked-folder.ts'
 import { firstOutcome } from '../sites/redirects.ts'
+import { startPageOf } from '../sites/start-page.ts'
 
 export function originForOtherMethods(pull: OriginPull): IngressStep {
   return (context, next) => {
@@ -19,7 +19,7 @@ export function originForOtherMethods(pull: OriginPull): IngressStep {
       const outcome = firstOutcome(redirects, address)
       if (outcome?.kind !== 'origin') return emptyResponse(204, [])
       const { rule } = (redirects.find(address, true) ?? redirects.find(address, false))!
-      return pull(context, { ...outcome, path: checkedFolder(rule) })
+      return pull(context, { ...outcome, path: startPageOf(rule) ?? '/' })
     }
     if (method === 'GET' || method === 'HEAD' || redirects.origins.length === 0) return next(context)
     // RFC 9110 §7.6.2: the request is about this hop.

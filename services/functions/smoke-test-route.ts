@@ -11,7 +11,7 @@ import { pointBefore } from '../../base/databases/undone-migrations.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { fileLimits } from '../../base/io/file.ts'
 import { standInAddress } from '../../base/pages/own-requests.ts'
-import { pageFailures } from '../../base/pages/page-failure.ts'
+import { failedStatuses, pageFailures } from '../../base/pages/page-failure.ts'
 import { type PageTransport, visitPage } from '../../base/pages/visit-page.ts'
 import { parseNamedPaths, sendAsSmokeTest, smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -60,8 +60,6 @@ type Response = Pick<IngressResponse, 'status' | 'fields' | 'body' | 'failure'>
 
 /** Longer than a command waits for a page. */
 const pageMs = 45_000
-/** The response of the route has only a status to tell a failure. */
-const failureStatuses = { 'cut-body': 502, 'hanging-body': 504, timeout: 504, 'redirect-loop': 508 }
 
 /** The result says no more than the error page that visitors would get. */
 function outcomeOfFault(error: unknown): TriedPage {
@@ -128,7 +126,10 @@ export function smokeTestRoute(
     if (failure === 'no-answer') throw error
     if (failure === undefined || failure === 'server-error')
       return { status: status!, ...(failure && last?.failure && { cause: last.failure }) }
-    return { status: failureStatuses[failure], cause: `it ${pageFailures[failure]}` }
+    return {
+      status: failure === 'timeout' ? 504 : failedStatuses[failure],
+      cause: `it ${pageFailures[failure]}`,
+    }
   }
 
   /** Tells no more than release 0.5.0 did, because the grant may lack a holder: no origin's error. */

@@ -2,7 +2,7 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { type PollRules, poll } from '../../../base/io/poll.ts'
-import type { Page } from '../../../client/smoke-test/choose-pages.ts'
+import { type Page, urlOf } from '../../../client/smoke-test/choose-pages.ts'
 import {
   brokenFault,
   comparePages,
@@ -33,8 +33,7 @@ const firstVisitMs = 60_000
 export const startMs = { functions: 45_000, applications: 180_000 }
 const pauseMs = 2000
 
-const keyOf = ({ host, path }: Page): string => host + path
-const isAmong = (pages: readonly Page[], page: Page): boolean => pages.some(one => keyOf(one) === keyOf(page))
+const isAmong = (pages: readonly Page[], page: Page): boolean => pages.some(one => urlOf(one) === urlOf(page))
 
 export class EdgePages {
   readonly #visits: readonly Visits[]
@@ -93,7 +92,7 @@ export class EdgePages {
 
   #broken(): PageResult[] {
     const all = this.#visits.flatMap(({ broken }) => broken)
-    return [...new Map(all.map(page => [keyOf(page), page])).values()]
+    return [...new Map(all.map(page => [urlOf(page), page])).values()]
   }
 
   async #findStillBroken(until: Until): Promise<PageResult[]> {
@@ -118,8 +117,8 @@ export class EdgePages {
     let untested: readonly Page[] = before
     await poll({ withinMs, pauseMs, ...(time && { time }) }, async () => {
       // Pages that fail slowly must not use up the budget of every round.
-      const keys = new Set([...untested, ...broken].map(keyOf))
-      const pending = [...keys].map(key => before.find(page => keyOf(page) === key)!)
+      const keys = new Set([...untested, ...broken].map(urlOf))
+      const pending = [...keys].map(key => before.find(page => urlOf(page) === key)!)
       const found = await comparePages(target, pending)
       broken = [...broken.filter(page => isAmong(found.untested, page)), ...found.broken, ...found.missing]
       untested = found.untested.filter(page => !isAmong(broken, page))

@@ -7,6 +7,3 @@ export function startPageOf({ pattern: { before, star, after }, query, to }: Red
   const matchesStart = before.length + after.length + query.length === 0 && !star?.prefix && !star?.suffix
   return matchesStart ? to.map(({ text }) => text).join('') || '/' : undefined
 }
-
-/** Returns the start page of the site if the rule leads there, and otherwise that of the origin. */
-export const checkedFolder = (rule: Redirect): string => startPageOf(rule) ?? '/'
