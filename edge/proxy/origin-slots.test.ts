@@ -193,6 +193,15 @@ describe('a burst of 30 requests', () => {
       }
     })
 
+  test('still runs at once after a colleague has sent one of the same slow queries', async () => {
+    const traffic = new Traffic({ workers: 1000, pageMs: 3000, threads: 2 })
+    for (let round = 0; round < 3; round++) {
+      traffic.after(500, () => void traffic.visit({ client: visitor, path: '/query' }))
+      assertAtMost(await traffic.run(burst(traffic, '/query')), 1.05 * 3000)
+      await traffic.run(traffic.pass(5000))
+    }
+  })
+
   test('waits at the edge once it has delayed a visitor', async () => {
     const traffic = new Traffic({ workers: 5, pageMs: 500, threads: 2 })
     const scrape = async (): Promise<never> => {

@@ -320,10 +320,11 @@ export class OriginSlots {
     const isSlow = latencyMs >= slow.fromMs
     if (isSlow) this.#slowWindow.noteResponse(sentAt, now)
     if (this.#options.concurrency !== undefined) return
-    if (slot.isBehindBurst && latencyMs >= burst.harmsFromMs && this.#openOf(slot) === 1)
-      this.#addFor(burst.pauseMs, this.#all + count.delayed, 1)
     const window = this.#windowOf(slot)
     const { baseMs } = window
+    const wasDelayed = latencyMs >= Math.max(burst.harmsFromMs, 2 * baseMs)
+    if (slot.isBehindBurst && wasDelayed && this.#openOf(slot) === 1)
+      this.#addFor(burst.pauseMs, this.#all + count.delayed, 1)
     // A page that was only slow because of a queue stays in its window.
     const isUnlikeOthers = isSlow && !slot.isOfSlowClient && baseMs > 0 && latencyMs > 3 * window.latencyMs
     const isSlowItself = isUnlikeOthers || (isSlow && (slot.isOfSlowClient || baseMs >= slow.fromMs))
