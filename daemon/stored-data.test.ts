@@ -4,14 +4,14 @@
 import assert from 'node:assert/strict'
 import { cp, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { get } from 'node:https'
-import { tmpdir } from 'node:os'
+import { devNull, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../base/api/edge.ts'
 import { isFault } from '../base/fault.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { eventually } from '../base/io/eventually.ts'
-import { silentLog } from '../base/io/log.ts'
+import { createLog } from '../base/io/log.ts'
 import { readSettings } from '../config/io/read-settings.ts'
 import { queryDns } from '../resolver/io/dns-client.ts'
 import { types } from '../resolver/wire/codes.ts'
@@ -21,6 +21,8 @@ const stored = join(import.meta.dirname, '..', 'test', 'releases', '0.1.0')
 const root = 'bafybeifybqe3dchzhasi73rx3m6ntu32j73xleplea24lgnapxvpssplw4'
 const address = '127.0.44.2'
 const httpPort = 39_080
+// An edge sets the level of its log, which would make the shared `silentLog` print in all later test files.
+const log = createLog({ name: 'test', file: devNull })
 
 /** The stored registry names these ports, so another run of this test must end first. */
 async function start(options: Parameters<typeof startEdge>[0]): Promise<Edge> {
@@ -56,7 +58,7 @@ describe('the data folder of release 0.1.0', () => {
       renamed.map(({ oldName }) => oldName),
       ['edge.leaveMs', 'dns.placeTtlS', 'grid.restIntervalMs', 'records.lifeMs'],
     )
-    edge = await start({ settings, folder, log: silentLog })
+    edge = await start({ settings, folder, log })
   })
   after(async () => {
     await edge?.stop()
@@ -122,7 +124,7 @@ test('an edge starts with empty and damaged files', async t => {
       'values.sqlite',
     ]
     for (const file of files) await writeFile(join(folder, file), content)
-    const edge = await start({ settings, folder, log: silentLog })
+    const edge = await start({ settings, folder, log })
     await edge.stop()
   }
 })
