@@ -36,6 +36,7 @@ import {
   publishFrom,
 } from './owner-pages.ts'
 import { shareDevnet } from './suite-devnet.ts'
+import { digShort } from './tools.ts'
 
 /** In the output of `inxt earnings verify --json`. */
 interface VerifiedPayment {
@@ -143,6 +144,13 @@ describe('a browser', { skip: missing }, () => {
     const scriptHasRun = () =>
       page.getByRole('cell', { name: network.edges[2]!.address, exact: true }).waitFor()
     await scriptHasRun()
+    const version = await page
+      .getByRole('row', { name: /^Version/ })
+      .getByRole('cell')
+      .textContent()
+    const edge = network.edges[2]!
+    const links = await digShort(edge.address, edge.dnsPort, '_dnslink.welcome.inxt', 'TXT')
+    assert.deepEqual(links, [`"dnslink=/ipfs/${version}"`])
 
     const seen: number[] = []
     const wire = await context.newCDPSession(page)

@@ -5,8 +5,8 @@ const byId = id => document.getElementById(id)
 const told = {
   edge: headers => headers.get('x-inxt-edge') ?? headers.get('server'),
   site: headers => headers.get('x-inxt-site')?.replace(';sequence=', ', change '),
-  tag: headers => headers.get('etag'),
-  path: headers => headers.get('x-ipfs-path'),
+  // The header is /ipfs/CID/PATH, and the CID is the hash of the site's folder.
+  version: headers => headers.get('x-ipfs-path')?.split('/')[2],
 }
 
 async function ask() {
