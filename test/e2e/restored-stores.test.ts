@@ -106,7 +106,7 @@ test('at a terminal, a declined restore leaves nothing behind', async t => {
   const restore = `'${process.execPath}' '${program}' edge restore backup.tar.gz --data new`
   const line = `echo n | CI= HOME=. script -qec "${restore}" /dev/null`
   const { code, stdout } = await ran('sh', ['-c', line], { cwd: folder })
-  assert.match(stdout, /redis-tools.*Continue\?.*Nothing was changed/s)
+  assert.match(stdout, /redis-tools.*Continue\?.*Nothing was changed.*Install the engine first/s)
   assert.notEqual(code, 0)
   assert.deepEqual(await readdir(join(folder, 'new')), [])
 })

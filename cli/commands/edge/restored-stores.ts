@@ -2,6 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
+import { Fault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
@@ -12,7 +13,7 @@ import { missingEngine } from '../../../services/key-value/leader/missing-engine
 import { storesFile } from '../../../services/key-value/leader/regain-stores.ts'
 import { embeddedFormat } from '../../../services/key-value/leader/store-log.ts'
 import { describeSpace } from '../../../services/key-value/value-spaces.ts'
-import { requireConsent } from '../../cost-confirmation.ts'
+import { askYesOrNo } from '../../cost-confirmation.ts'
 import { isAttended } from '../../standard-streams.ts'
 import { printWarning } from '../../terminal.ts'
 
@@ -50,5 +51,8 @@ export async function findMissingEngine(
 export async function confirmMissingEngine(text: string | undefined): Promise<void> {
   if (text === undefined) return
   printWarning(text)
-  if (isAttended()) await requireConsent(false)
+  if (!isAttended() || (await askYesOrNo('  Continue?'))) return
+  throw new Fault('input/declined', 'Nothing was changed.', {
+    hint: 'Install the engine first, or answer y and install it later.',
+  })
 }
