@@ -35,6 +35,15 @@ test('the check of a site shows its healthy targets with their last changes', ()
   })
 })
 
+test('a failure at one edge is not dated with the time at which the origin became healthy', () => {
+  const reason = 'it fails only at the edge 192.0.2.2, where its port is closed'
+  const [result] = targetResults(
+    [testTarget('shop', { state: 'healthy', failingEdge: '192.0.2.2', reason })],
+    true,
+  )
+  assert.match(result!.what, /of shop fails only at the edge 192.0.2.2, where its port is closed$/)
+})
+
 test('a caller that cannot sign is warned while any origin fails', () => {
   const statesWith = (kind: string) =>
     unreadFailures([{ status: { problems: [{ kind }] } } as unknown as EdgeReport]).map(({ state }) => state)

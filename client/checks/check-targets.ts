@@ -6,6 +6,7 @@ import { counted } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import {
   changeTimeText,
+  failsAtOneEdge,
   failsSite,
   isTroubled,
   stateWords,
@@ -101,7 +102,8 @@ function resultOfFailure({ site, reason, isLasting }: SiteFailure): CheckResult 
 
 function resultOf(target: TargetHealth): CheckResult {
   const { kind, state, since, changes } = target
-  const what = `${targetText(target)} (since ${changeTimeText(since)})`
+  // `since` belongs to the state, which a failure at one edge does not change.
+  const what = targetText(target) + (failsAtOneEdge(target) ? '' : ` (since ${changeTimeText(since)})`)
   const history = changes
     .filter(({ at }) => at < since)
     .slice(0, changesShown)
