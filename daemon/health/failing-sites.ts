@@ -147,6 +147,11 @@ export class FailingSites {
     this.#explained = explained
   }
 
+  /** Whether a failing target is the cause of the site's errors. */
+  isExplained(site: string): boolean {
+    return this.#explained.has(site)
+  }
+
   /** Judges the responses since the last verdict about each site. */
   judge(now: number): FailingSite[] {
     const failing: FailingSite[] = []

@@ -255,13 +255,14 @@ export class Problems {
     const rank = ({ isFailing, isUrgent }: Finding): number => (isFailing ? 0 : isUrgent ? 1 : 2)
     const own = findings.filter(({ subject }) => kind !== 'pages' || !this.downSites.has(subject))
     const sorted = own.toSorted((a, b) => rank(a) - rank(b) || (a.subject < b.subject ? -1 : 1))
-    const [first] = sorted
+    const described = sorted.every(one => one.isSymptom) ? sorted : sorted.filter(one => !one.isSymptom)
+    const [first] = described
     if (first === undefined) {
       this.set(kind, undefined)
       return
     }
-    const causes = sorted.slice(0, causesMax).map(({ cause }) => cause)
-    const rest = sorted.slice(causesMax).map(({ subject }) => subject)
+    const causes = described.slice(0, causesMax).map(({ cause }) => cause)
+    const rest = described.slice(causesMax).map(({ subject }) => subject)
     // Each further site causes a message, which must name it.
     const names = kind === 'errors' && rest.length <= namesMax ? ` (${rest.join(' ')})` : ''
     if (rest.length > 0) causes.push(`and ${rest.length} more${names}`)

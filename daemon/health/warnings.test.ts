@@ -57,6 +57,17 @@ test('further sites with errors are named without their causes', () => {
   assert.equal(problems.list()[0]!.what, 'a fails, b fails, c fails, and 2 more (d e): visits fail')
 })
 
+test('the errors that a failing origin explains do not hide the cause and hint of another site', () => {
+  const problems = new Problems(silentLog)
+  const symptoms = [...'abc'].map(subject => ({ subject, cause: `${subject} fails`, isSymptom: true }))
+  problems.setAll('errors', [...symptoms, { subject: 'wiki', cause: 'wiki refuses', hint: 'See its limit.' }])
+  const [{ what, hint, subjects } = assert.fail()] = problems.list()
+  assert.deepEqual([what, hint], ['wiki refuses: visits fail', 'See its limit.'])
+  assert.deepEqual(subjects, [...'abc', 'wiki'])
+  problems.setAll('errors', symptoms)
+  assert.equal(problems.list()[0]!.what, 'a fails, b fails, c fails: visits fail')
+})
+
 test('causes that contain commas are separated by semicolons', () => {
   const problems = new Problems(silentLog)
   const findings = ['blog', 'shop'].map(subject => ({ subject, cause: `in ${subject}, web ended` }))

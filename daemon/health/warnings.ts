@@ -11,6 +11,8 @@ export interface Finding {
   readonly isFailing?: boolean
   /** Whether it comes before other warnings. */
   readonly isUrgent?: boolean
+  /** Whether another problem names its cause. It is then described only if all findings are such symptoms. */
+  readonly isSymptom?: boolean
 }
 
 export interface End {

@@ -199,6 +199,7 @@ export class Watch {
         subject: site,
         cause: `${site} ${cause}`,
         hint: `${advice} \`inxt logs ${site} --requests --since 10m\` shows the failed requests.`,
+        isSymptom: this.#sites.isExplained(site),
       })),
     )
   }
