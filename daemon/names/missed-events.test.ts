@@ -11,6 +11,7 @@ const same = { height: 95, names: 'n', claims: 'c', edges: 'e' }
 function setUp(missing: string[], restored?: RegistryParts) {
   const world = {
     second: 0,
+    height: 100,
     missing,
     listsEvents: true,
     isOld: false,
@@ -19,7 +20,7 @@ function setUp(missing: string[], restored?: RegistryParts) {
   }
   const seen = { comparisons: 0, recent: 0, history: 0, wakes: 0 }
   const missed = new MissedEvents({
-    unchanged: () => ({ from: 90, to: 100 }),
+    unchanged: () => ({ from: 90, to: world.height }),
     digests: async () => same,
     differingNames: async () => [world.missing.find(one => one !== 'entries') ?? 'invented'],
     async wrongParts({ labels, hasEntries }) {
@@ -74,6 +75,16 @@ test('digests of other blocks, and a missing digest of edges, say nothing', asyn
   for (const height of [89, 101]) await missed.note(attester, { ...same, names: 'x', height })
   await missed.note(attester, { ...same, edges: undefined })
   assert.ok(!missed.isInDoubt())
+})
+
+test('a peer that is always some blocks ahead is compared when the edge has its block', async () => {
+  const { world, missed, pass } = setUp(['shop'])
+  await missed.note(attester, { ...same, names: 'x', height: Number.MAX_SAFE_INTEGER })
+  await pass(5, async () => {
+    world.height++
+    await missed.note(attester, { ...same, names: 'x', height: world.height + 2 })
+  })
+  assert.deepEqual(world.missing, [])
 })
 
 test('the doubt lasts until every name is right, also if the events are older than the journal', async () => {

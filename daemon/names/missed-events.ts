@@ -61,6 +61,8 @@ export class MissedEvents {
   readonly #options: MissedEventsOptions
   readonly #ignored = new Map<string, { readonly pauseMs: number; readonly until: number }>()
   #inquiry: Inquiry | undefined
+  /** The lowest view of a block that the edge has not read yet. A peer may be ahead whenever it is asked. */
+  #ahead: { readonly attester: Attester; readonly view: ChainView } | undefined
 
   constructor(options: MissedEventsOptions) {
     this.#options = options
@@ -89,6 +91,8 @@ export class MissedEvents {
     const { digests, unchanged, now, onChange } = this.#options
     const own = await digests()
     const { from, to } = unchanged()
+    if (view.height > to && view.height < (this.#ahead?.view.height ?? Number.POSITIVE_INFINITY))
+      this.#ahead = { attester, view }
     if (this.#inquiry !== undefined || view.height < from || view.height > to) return
     if (now() < (this.#ignored.get(attester.peer)?.until ?? 0)) return
     const hasOtherNames = view.names !== own.names
@@ -102,7 +106,12 @@ export class MissedEvents {
 
   /** Call it every second. */
   async check(): Promise<void> {
-    const { follower, now, onChange } = this.#options
+    const { follower, unchanged, now, onChange } = this.#options
+    const ahead = this.#ahead
+    if (ahead !== undefined && ahead.view.height <= unchanged().to) {
+      this.#ahead = undefined
+      await this.note(ahead.attester, ahead.view)
+    }
     const inquiry = this.#inquiry
     if (inquiry === undefined) return
     if (!follower.isRereading() && now() >= inquiry.dueAt) {
