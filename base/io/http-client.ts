@@ -16,6 +16,7 @@ import type { ResolveHost } from './host-addresses.ts'
 import { openTcp, proxyFor, startTls } from './https-proxy.ts'
 import { http } from './node-http.ts'
 import { type Guard, literalOf, lookupBy, NotPublic } from './public-address.ts'
+import { expectTickets } from './session-tickets.ts'
 
 export interface HttpClientOptions {
   /** Maximum connections per origin. Further requests wait for a free one. */
@@ -122,7 +123,7 @@ export function createHttpClient(options: HttpClientOptions): HttpClient {
       const { method = 'GET', headers = {}, stream, connect } = requestOptions
       const pooled =
         connect === undefined ? { agent } : { agent: streams, connect, pool: requestOptions.pool }
-      const way = stream === undefined ? pooled : { createConnection: () => stream }
+      const way = stream === undefined ? pooled : { createConnection: () => expectTickets(stream) }
       const closingsBefore = closings
       const dropping = stream ? undefined : closedConnections.drop()
       if (dropping) await dropping
@@ -162,7 +163,7 @@ function honourProxy(agent: https.Agent): void {
       const signal = AbortSignal.timeout(proxyMs)
       openTcp(host, port, signal)
         .then(socket => startTls(socket, options, signal))
-        .then(socket => done(null, socket), done)
+        .then(socket => done(null, expectTickets(socket)), done)
       return undefined
     },
   })
@@ -188,7 +189,8 @@ function streamAgent(options: AgentOptions & { maxSockets: number }): Agent {
     getName: ({ host, port, pool }: ClientRequestArgs & { pool?: string } = {}) => `${host} ${port} ${pool}`,
     createConnection({ connect }: HttpRequestOptions, done: (error: unknown, stream?: Duplex) => void) {
       new Promise<Duplex>(resolve => resolve(connect!())).then(
-        stream => done(null, stream instanceof Socket ? stream : Object.assign(stream, socketMethods)),
+        stream =>
+          done(null, stream instanceof Socket ? expectTickets(stream) : Object.assign(stream, socketMethods)),
         done,
       )
     },

@@ -3,6 +3,7 @@
 import type { Socket } from 'node:net'
 import { reasonIn } from '../api/response.ts'
 import { http } from './node-http.ts'
+import { expectTickets } from './session-tickets.ts'
 
 export class UpgradeRefused extends Error {
   readonly status: number
@@ -27,7 +28,10 @@ export function upgrade(
   }
   const onAbort = (): void => fail(new Error('no response in time'))
   http
-    .request(url, { headers: { ...headers, connection: 'upgrade' }, createConnection: () => socket })
+    .request(url, {
+      headers: { ...headers, connection: 'upgrade' },
+      createConnection: () => expectTickets(socket),
+    })
     .on('error', fail)
     .on('upgrade', (_, __, head) => {
       if (head.length > 0) socket.unshift(head)

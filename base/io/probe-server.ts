@@ -11,6 +11,7 @@ import { checkUserAgent, judgeResponse, secureRedirectOf, timedOut } from '../he
 import { type CheckResult, failing, healthy } from '../health/check-results.ts'
 import { headBytesMax } from '../limits/head-sizes.ts'
 import { http } from './node-http.ts'
+import { expectTickets } from './session-tickets.ts'
 
 export interface ProbedServer {
   readonly address: string
@@ -53,7 +54,7 @@ async function probeHttp(server: Server, check: Check): Promise<CheckResult> {
   const result = await withSocket(server, check, async socket => {
     const headers = { host, 'user-agent': checkUserAgent, accept: '*/*', connection: 'close' }
     const request = http
-      .request({ createConnection: () => socket, path, headers, maxHeaderSize: headBytesMax })
+      .request({ createConnection: () => expectTickets(socket), path, headers, maxHeaderSize: headBytesMax })
       .on('error', () => {})
     const body = await new Promise<IncomingMessage>((resolve, reject) => {
       request.once('response', resolve).once('error', reject)

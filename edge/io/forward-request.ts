@@ -5,6 +5,7 @@ import type { Duplex } from 'node:stream'
 import { pipeline } from 'node:stream/promises'
 import { Fault } from '../../base/fault.ts'
 import { http } from '../../base/io/node-http.ts'
+import { expectTickets } from '../../base/io/session-tickets.ts'
 import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { type Field, fieldsFromRaw, type IngressResponse } from '../semantics/message.ts'
 import type { StreamRequest } from './serve-stream.ts'
@@ -27,7 +28,7 @@ export async function forwardRequest(
   const headers = [...request.fields.filter(isEndToEnd).flat(), 'Connection', 'close']
   const response = await new Promise<IncomingMessage>((resolve, reject) => {
     const options = { method, path, headers, signal, maxHeaderSize: relayedHeadBytesMax }
-    const sent = http.request({ ...options, createConnection: () => stream }, resolve)
+    const sent = http.request({ ...options, createConnection: () => expectTickets(stream) }, resolve)
     sent.on('error', reject)
     // Node.js would send the body of another method without framing.
     if (method === 'POST' || method === 'PUT') pipeline(request.body, sent).catch(reject)
