@@ -14,7 +14,8 @@ const server = `
   const { parentPort, workerData: { chain, key, sent } } = require('node:worker_threads')
   const server = require('node:https').createServer({ cert: chain, key }, (_, response) => response.end('page'))
   server.on('upgrade', (_, socket) =>
-    socket.on('error', () => {}).end('HTTP/1.1 101 Switching Protocols\\r\\nConnection: upgrade\\r\\nUpgrade: echo\\r\\n\\r\\n'))
+    socket.on('error', () => {})
+      .end('HTTP/1.1 101 Switching Protocols\\r\\nConnection: upgrade\\r\\nUpgrade: echo\\r\\n\\r\\n'))
   server.on('secureConnection', () => setImmediate(() => {
     Atomics.add(sent, 0, 1)
     Atomics.notify(sent, 0)
