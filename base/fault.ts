@@ -189,6 +189,10 @@ export const faultCodes = {
     'Anyone could read this version, so nothing was sent.',
     'Keep the site private with --encrypt and its key, or open it with --make-public.',
   ],
+  'publish/stopped': [
+    'The version seems to be private, incomplete or outdated, so the site stays as it is.',
+    'Correct the version, or state an exception with "allow" in inxt.json.',
+  ],
   'publish/unsupported': [
     'The site would lack these parts of the project, so nothing was sent.',
     'Change the project as described above, or leave these parts out with --skip-unsupported.',

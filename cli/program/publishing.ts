@@ -46,6 +46,7 @@ export const skipTrialOption = [
   'go live without the smoke test, even if pages that work now then fail',
   false,
 ] as const
+export const allowOption = repeatable('--allow <check>', 'publish although this check would stop the version')
 const envOption = ['--env <name>', 'environment of Wrangler or Vercel, or context of Netlify'] as const
 
 export function addPublishing(program: Command): void {
@@ -69,6 +70,7 @@ export function addPublishing(program: Command): void {
     .option('-m, --message <text>', 'note on this version, for `inxt history`; public except in a team')
     .option('--branch <name>', 'branch of this version or preview (default: the current git branch)')
     .option(...skipTrialOption)
+    .option(...allowOption)
     .option('--skip-unsupported', 'publish a project without the parts that edges cannot run', false)
     .option(
       '--gateway <url>',
@@ -143,6 +145,7 @@ function addVersions(program: Command): void {
 
   example(selecting(publishing(program.command('promote'))).option(...folder), 'inxt promote mysite')
     .option(...skipTrialOption)
+    .option(...allowOption)
     .description('make a preview the live version of its site')
     .argument('[name]', 'name of the site, or the address of a preview')
     .argument('[version]', 'CID or address of the preview (default: the last one from this machine)')

@@ -11,7 +11,7 @@ import {
 } from '../../content/io/bundle-functions.ts'
 import { functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
 import { routesFile } from '../../edge/sites/routes-file.ts'
-import { exportsDefault, exportsPagesHandler } from '../publish/server-code.ts'
+import { exportsDefault, exportsPagesHandler } from '../gate/server-code.ts'
 import { hasNodeModules, runtimeFlags } from './compatibility-flags.ts'
 import { firstExisting } from './config-files.ts'
 import { openNextBuild } from './detect-framework.ts'

@@ -4,6 +4,7 @@ import stripJsonComments from 'strip-json-comments'
 import { Fault } from '../../base/fault.ts'
 import { parseNamedPaths } from '../../base/smoke-test-paths.ts'
 import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
+import { exceptionErrors } from '../gate/exceptions.ts'
 
 export interface ProjectFile {
   /** Relative to the project file. By default determined by the project's framework or host. */
@@ -23,6 +24,8 @@ export interface ProjectFile {
   readonly ignore?: readonly string[]
   /** Names in `.env` whose values may appear in public files. */
   readonly publicValues?: readonly string[]
+  /** Exceptions to the checks before going live. */
+  readonly allow?: readonly string[]
   /** Paths that smoke tests request, instead of the most requested ones. */
   readonly smokeTest?: readonly string[]
   /** Every publication of the project is encrypted, as with --encrypt. */
@@ -65,6 +68,7 @@ export function parseProject(text: string, source: string): ProjectFile {
   const errors = Object.entries(json).flatMap(([key, value]) => {
     if (key === '$schema') return []
     if (key === 'ignore' || key === 'publicValues') return listErrors(key, value)
+    if (key === 'allow') return allowErrors(value)
     if (key === 'smokeTest') return pathErrors(value)
     if (key === 'productionBranch' && typeof value === 'string' && !isBranchName(value))
       return ['"productionBranch" must be the name of one git branch, such as "main"']
@@ -73,7 +77,7 @@ export function parseProject(text: string, source: string): ProjectFile {
     if (key === 'encrypt') return typeof value === 'boolean' ? [] : ['"encrypt" must be true or false']
     if (!texts.some(name => name === key))
       return [
-        `"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'smokeTest', 'encrypt'].join(', ')}`,
+        `"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'smokeTest', 'encrypt', 'allow'].join(', ')}`,
       ]
     return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a string`]
   })
@@ -111,6 +115,11 @@ function pathErrors(value: unknown): string[] {
   const errors = listErrors('smokeTest', value)
   if (errors.length > 0) return errors
   return parseNamedPaths((value as string[]).join('\n')).errors.map(error => `"smokeTest": ${error}`)
+}
+
+function allowErrors(value: unknown): string[] {
+  const errors = listErrors('allow', value)
+  return errors.length > 0 ? errors : exceptionErrors(value as string[]).map(error => `"allow": ${error}`)
 }
 
 function listErrors(key: string, value: unknown): string[] {

@@ -26,12 +26,12 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules, rulesText } from '../../edge/sites/io/check-rules.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseEdgePolicy, policyFile } from '../../resolver/selection/edge-policy.ts'
+import { type PrivateValueOptions, refusePrivateValues } from '../gate/private-values.ts'
+import { refuseServerCode } from '../gate/server-code.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
 import type { Steps } from '../progress.ts'
 import type { SiteCheckOptions } from '../site-checks/check-site.ts'
-import { type PrivateValueOptions, refusePrivateValues } from './private-values.ts'
 import { type PrivateFiles, sealPrivateFiles } from './seal-private-files.ts'
-import { refuseServerCode } from './server-code.ts'
 
 /** The bytes of a block are in a file, or `read` returns them. The blocks of folders are kept in memory. */
 export interface BlockSource {

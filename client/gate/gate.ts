@@ -1,0 +1,79 @@
+// Decides whether a version may be published (docs/decisions/0109-one-gate-before-going-live.md).
+//
+// The other files of this folder only report findings. Consent to costs, such as --yes, has no effect here.
+
+import ignorePackage from 'ignore'
+import { Fault } from '../../base/fault.ts'
+import { listed } from '../../base/text/counted.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import type { Ask, ConsentQuestion } from '../question.ts'
+import { allowedPatterns, type Check, exceptionErrors, exceptionFor } from './exceptions.ts'
+
+export interface Finding {
+  readonly check: Check
+  /** Sentence without a full stop. The paths follow it after a colon. */
+  readonly what: string
+  /** Relative paths. A folder ends with '/'. */
+  readonly paths?: readonly string[]
+  /** Sentences that say how to correct the mistake. */
+  readonly advice: string
+  /** Set if the live version has the same flaw, or if the evidence is too weak to stop. */
+  readonly isWarning?: boolean
+}
+
+export interface GateOptions {
+  /** Exceptions to the checks before going live, as in `allow` of inxt.json. */
+  readonly allow?: readonly string[] | undefined
+  /** Called if a check would stop the version. Without it, the answer is no. */
+  readonly askToAllow?: Ask<ConsentQuestion> | undefined
+  readonly onWarning?: ((text: string) => void) | undefined
+}
+
+const exceptionsShown = 5
+
+/** Faults: publish/stopped, and input/invalid for an unknown exception. */
+export async function passGate(findings: readonly Finding[], options: GateOptions): Promise<void> {
+  const { allow = [], askToAllow, onWarning } = options
+  const errors = exceptionErrors(allow)
+  if (errors.length > 0) throw new Fault('input/invalid', errors.join('\n'))
+  const open = findings.flatMap(finding => withoutAllowed(finding, allow) ?? [])
+  for (const finding of open) if (finding.isWarning) onWarning?.(paragraphOf(finding))
+  const stops = open.filter(({ isWarning }) => !isWarning)
+  if (stops.length === 0) return
+  if (await askToAllow?.({ kind: 'consent', details: stops.map(paragraphOf), text: 'Publish it anyway?' }))
+    return
+  const advice = new Set(stops.map(finding => finding.advice))
+  throw new Fault('publish/stopped', stops.map(headlineOf).join('\n'), {
+    hint: [...advice, ...(askToAllow ? [] : [howToAllow(stops)])].join(' '),
+  })
+}
+
+function withoutAllowed(finding: Finding, allow: readonly string[]): Finding | undefined {
+  if (allow.includes(finding.check)) return undefined
+  if (finding.paths === undefined) return finding
+  const allowed = ignorePackage
+    .default({ ignorecase: false, allowRelativePaths: true })
+    .add(allowedPatterns(allow, finding.check))
+  const paths = finding.paths.filter(path => !allowed.ignores(path))
+  return paths.length > 0 ? { ...finding, paths } : undefined
+}
+
+function headlineOf({ what, paths }: Finding): string {
+  return printableText(paths ? `${what}: ${listed(paths)}` : what)
+}
+
+function paragraphOf(finding: Finding): string {
+  return `${headlineOf(finding)}. ${printableText(finding.advice)}`
+}
+
+function howToAllow(stops: readonly Finding[]): string {
+  // A permanent exception would let every later mistake through.
+  if (stops.every(({ check }) => check === 'older-commit'))
+    return 'If it is intended, add --allow older-commit.'
+  const entries = stops.flatMap(({ check, paths }) => {
+    if (paths === undefined) return check
+    return paths.length > exceptionsShown ? `${check}:PATTERN` : paths.map(path => exceptionFor(check, path))
+  })
+  const list = entries.map(entry => JSON.stringify(entry)).join(', ')
+  return `If it is intended, add "allow": [${list}] to inxt.json, or pass each entry with --allow.`
+}
