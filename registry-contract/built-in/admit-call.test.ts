@@ -10,8 +10,10 @@ import type { Wallet } from '../io/wallet/wallet.ts'
 import { domainHash } from '../names/domain-claims.ts'
 import { childNode } from '../names/label.ts'
 import type { Sites, TeamChange, TeamRole } from '../names/team-change.ts'
+import { authorOf } from './io/describe-changes.ts'
 import { newInvitation } from './io/members.ts'
 import { newPrivateKey, type TestEdge, TestNetwork } from './io/testing-network.ts'
+import { restoredDomainsMark } from './team-calls.ts'
 import { teamCall } from './team-changes.ts'
 
 const content = (digit: string): string => `0xe30101701220${digit.repeat(64)}`
@@ -156,6 +158,40 @@ describe('a network that converts to a team', () => {
     await assert.rejects(publish(deployKey, 'shop'), { code: 'chain/reverted' })
     await toClaims(bob, 'release', domainHash('shop.example'))
     assert.deepEqual((await team()).claims(), [])
+  })
+
+  test('a released claim returns with its removed owner, but only for those who had the right to it', async () => {
+    const gina = await join('gina', await invite(founder, 'publisher', ['blog']))
+    await assert.rejects(claim(gina, 'shop.example', 'blog'), /no right to its records/)
+    await claim(bob, 'shop.example', 'blog')
+    await toClaims(gina, 'release', domainHash('shop.example'))
+    await claim(gina, 'shop.example', 'blog')
+    assert.deepEqual(
+      (await team()).claims().map(({ owner }) => owner),
+      [ada.address],
+    )
+    await toClaims(gina, 'release', domainHash('shop.example'))
+
+    const domains = ['shop.example']
+    const restore = { kind: 'domainsAdded', domains, owner: ada.address } as const
+    await assert.rejects(change(gina, restore), /gina has no right to shop.example/)
+    await assert.rejects(change(bob, { ...restore, owner: gina.address }), /no such release/)
+    await change(bob, restore)
+    await assert.rejects(change(bob, restore), /no such release/)
+    const restored = await team()
+    assert.equal(restored.claims()[0]!.owner, ada.address)
+    assert.equal(authorOf(restored.people.history.at(-1)!), bob.address)
+    assert.deepEqual([restored.released(), restored.restoredDomains()], [[], domains])
+  })
+
+  test('an edge of release 0.6.0 cannot join while the team has a restored domain', async () => {
+    const wallet = await stranger()
+    const invitation = newInvitation('edge', 1, 1)
+    await network.members(founder).invite(founder, invitation)
+    const send: Wallet['send'] = call =>
+      wallet.send({ ...call, data: call.data.replace(restoredDomainsMark, '') })
+    const earlier = { address: wallet.address, send } as Wallet
+    await assert.rejects(network.members(wallet).join(earlier, invitation, 'edge', 'old'), /release 0\.6\.0/)
   })
 
   test('a viewer changes nothing, and the invitations of a former administrator are void', async () => {

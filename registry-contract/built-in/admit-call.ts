@@ -12,10 +12,17 @@ import { isTaken, nameTaken } from '../names/member-names.ts'
 import { type Action, endOfInvitation, hintForEnded, may, refusalOf, type Target } from '../names/rights.ts'
 import type { Roster } from '../names/roster.ts'
 import type { Team } from '../names/team.ts'
+import type { TeamChange } from '../names/team-change.ts'
 import { addressAt, argumentsOf, bytesAt, numberAt, selector, tailAt, textAt, wordAt } from './call-data.ts'
 import type { ChainRules, MessageCall } from './evm.ts'
 import { roles } from './invitation.ts'
-import { addedDomainsMark, invitationIn, isClaimChange, teamEdgeMark } from './team-calls.ts'
+import {
+  addedDomainsMark,
+  invitationIn,
+  isClaimChange,
+  restoredDomainsMark,
+  teamEdgeMark,
+} from './team-calls.ts'
 import { changeIn, teamAddress } from './team-changes.ts'
 
 export interface Admission extends ChainRules {
@@ -56,7 +63,7 @@ function admitChange({ team, sequencer, now }: Admission, { from, data }: Messag
       hint: 'Run `inxt network convert` on the sequencer.',
     })
   }
-  const refusal = changeRefusal(team, from, from, change, now)
+  const refusal = changeRefusal(team, from, from, change, now) ?? restoreRefusal(team, change)
   if (refusal === undefined) return from
   if (change.kind === 'deviceAdded') throw denied(refusal, { hint: newLinkHint })
   const lists = isDeviceChange(change) ? '`inxt network device list` the devices' : '`inxt key list` the keys'
@@ -64,6 +71,15 @@ function admitChange({ team, sequencer, now }: Admission, { from, data }: Messag
     hint:
       hintForEnded(team.rosterOf(), from, now) ?? `\`inxt network members\` lists the roles, and ${lists}.`,
   })
+}
+
+function restoreRefusal(team: Team, change: TeamChange): string | undefined {
+  if (change.kind !== 'domainsAdded' || change.owner === undefined) return undefined
+  const released = new Set(team.released().map(({ claim }) => claim.name))
+  const wrong = change.domains.find(
+    name => !released.has(name) || !team.releasesOf(name).some(({ claim }) => claim.owner === change.owner),
+  )
+  return wrong && `${wrong} has no such release to undo`
 }
 
 class Request {
@@ -128,6 +144,10 @@ function admitGuest({ admission, roster, call, values }: Request): undefined {
       })
     if (isEdge && !call.data.includes(addedDomainsMark) && roster.devices.all().length > 0)
       throw denied('this network has devices that an edge of release 0.5.0 or earlier would refuse', {
+        hint: installHint,
+      })
+    if (isEdge && !call.data.includes(restoredDomainsMark) && admission.team.restoredDomains().length > 0)
+      throw denied('this network has restored domains that an edge of release 0.6.0 would deny', {
         hint: installHint,
       })
     const others = roster.members().filter(({ isRemoved, account }) => !isRemoved && account !== call.from)
@@ -203,19 +223,38 @@ function registerAll(request: Request): string {
 }
 
 /** Returns the account that made the team's claim, whose name servers stay the same that way. */
-function claimantOf(request: Request, isMeant: (claim: { name: string; domain: string }) => boolean): string {
+function claimantOf(
+  request: Request,
+  isMeant: (claim: { name: string; domain: string }) => boolean,
+): string | undefined {
   const claims = request.admission.team.claims().filter(isMeant)
   const claim = claims.find(({ owner }) => owner === request.call.from) ?? claims[0]
-  if (claim === undefined) return request.call.from
+  if (claim === undefined) return undefined
   const label = request.admission.team.labelOf(claim.site)
   request.require('dns', { owner: claim.owner, label, domain: claim.name })
   return claim.owner
 }
 
+/** A new claim takes over the records and keys of a released one, so it needs the right to that. */
+function formerClaimantOf(request: Request, domain: string): string | undefined {
+  const { team } = request.admission
+  const [last] = team.releasesOf(domain)
+  if (last === undefined) return undefined
+  const { owner, site } = last.claim
+  if (request.may('dns', { owner, label: team.labelOf(site), domain })) return owner
+  throw denied(`the team has released ${domain}, and you have no right to its records`, {
+    hint: 'Ask an administrator to claim it for your site.',
+  })
+}
+
 function claim(request: Request): string {
   const domain = domainOfSpelling(textAt(request.values, 0))
   request.require('dns', { ...request.site(wordAt(request.values, 1)), domain })
-  return claimantOf(request, ({ name }) => name === domain)
+  return (
+    claimantOf(request, ({ name }) => name === domain) ??
+    formerClaimantOf(request, domain) ??
+    request.call.from
+  )
 }
 
 const rules = new Map<string, (request: Request) => string>([
@@ -242,8 +281,8 @@ function setZone(request: Request): string {
 }
 
 function release(request: Request): string {
-  const isMeant = ({ domain }: { domain: string }): boolean => domain === wordAt(request.values, 0)
-  if (request.admission.team.claims().some(isMeant)) return claimantOf(request, isMeant)
+  const claimant = claimantOf(request, ({ domain }) => domain === wordAt(request.values, 0))
+  if (claimant !== undefined) return claimant
   throw denied('the team has no claim to this domain', {
     hint: '`inxt domain show DOMAIN` shows its claims.',
   })

@@ -33,6 +33,8 @@ export const inheritanceMark = hashOf('INXT inheritance')
 export const teamEdgeMark = hashOf('INXT edge of a team')
 /** In a `join`, it precedes the other marks if the new edge knows added domains, shared name servers and devices. */
 export const addedDomainsMark = hashOf('INXT edge for added domains')
+/** In a `join`, it precedes `addedDomainsMark` if the new edge knows the `owner` of added domains. */
+export const restoredDomainsMark = hashOf('INXT edge for restored domains')
 /** In a `join`, it comes before `teamEdgeMark`, with the peer key of the edge that the new one replaces. */
 export const staleKeyMark = hashOf('INXT replaces an edge')
 const inheritance = new RegExp(`^${selector('assign(bytes32,address)')}.{128}${inheritanceMark}$`)
@@ -106,6 +108,9 @@ function eventOfCall(
 ): TeamEvent | undefined {
   if (to === teamAddress) {
     const change = changeIn(input)
+    // Commands of release 0.6.0 read these events too, and take `by` for the owner of the claims.
+    if (change?.kind === 'domainsAdded' && change.owner !== undefined)
+      return { block, kind: 'changed', change, by: change.owner, sender: from }
     return change && { block, kind: 'changed', change, by: from }
   }
   const values = argumentsOf(input)

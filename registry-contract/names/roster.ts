@@ -20,7 +20,8 @@ export type RosterEvent = { readonly block: number; readonly at?: number } & (
   | { readonly kind: 'opened'; readonly key: string; readonly by: string }
   /** A site got a deploy key. */
   | { readonly kind: 'delegated'; readonly label: string; readonly account: string; readonly by: string }
-  | { readonly kind: 'changed'; readonly change: TeamChange; readonly by: string }
+  /** `sender` is set if that account has acted for `by`. */
+  | { readonly kind: 'changed'; readonly change: TeamChange; readonly by: string; readonly sender?: string }
 )
 
 export interface Reach {

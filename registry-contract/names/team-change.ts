@@ -51,8 +51,11 @@ export const teamChangeSchema = v.variant('kind', [
   }),
   /** Members, history, lists of sites, zones and images need a key from here on. */
   v.strictObject({ kind: v.literal('keysRequired') }),
-  /** The edges answer for these domains without a token. A domain that has a claim keeps its site. */
-  v.strictObject({ kind: v.literal('domainsAdded'), domains }),
+  /**
+   * The edges answer for these domains without a token. A domain that has a claim keeps its site. With `owner`, the
+   * released claims of that account return. Release 0.6.0 ignores a change with this field.
+   */
+  v.strictObject({ kind: v.literal('domainsAdded'), domains, owner: v.optional(account) }),
   /** Applies to domains without a site. The others are released through the contract. */
   v.strictObject({ kind: v.literal('domainsRemoved'), domains }),
   /** Whoever joins with the invitation of this key gets the role. */

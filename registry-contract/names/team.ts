@@ -5,6 +5,7 @@
 
 import { Claim, type ClaimEntry, claimKey, noSite } from './domain-claims.ts'
 import { Roster, type RosterEvent } from './roster.ts'
+import type { TeamChange } from './team-change.ts'
 
 /** Accounts, nodes and hashes of domains are 0x and lower-case hexadecimal digits. */
 export type TeamEvent = Exclude<RosterEvent, { kind: 'delegated' }> | PropertyEvent
@@ -38,6 +39,18 @@ export interface Succession {
   readonly dataOwners: ReadonlyMap<string, string>
 }
 
+/** A claim that a team has released. Its log of changes returns with a new claim of the same `owner`. */
+export interface Release {
+  readonly claim: ClaimEntry
+  readonly releasedAt: number
+}
+
+/** How long edges keep and copy the log of a released claim. After that, they delete it when they need its space. */
+export const releaseKeptDays = 30
+
+export const isRecent = ({ releasedAt }: Release, now: number): boolean =>
+  now < releasedAt + releaseKeptDays * 86_400_000
+
 export class Team {
   readonly #roster = new Roster()
   readonly #labels = new Map<string, string>()
@@ -48,6 +61,9 @@ export class Team {
   readonly #claims = new Map<string, ClaimEntry>()
   /** The list outlasts a claim, because its log of changes does. */
   readonly #signers = new Map<string, readonly string[]>()
+  /** By domain, the last release of each owner, newest first. */
+  readonly #releases = new Map<string, readonly Release[]>()
+  readonly #restored = new Set<string>()
   #sorted: readonly ClaimEntry[] | undefined
   readonly #ownDomains: ReadonlySet<string> | undefined
 
@@ -113,6 +129,22 @@ export class Team {
     return this.claims().filter(({ name }) => this.#ownDomains?.has(name) ?? true)
   }
 
+  /** Returns the released claims to a domain, newest first. */
+  releasesOf(name: string): readonly Release[] {
+    return this.#releases.get(name) ?? []
+  }
+
+  /** Returns the last release of each domain that has no claim now. */
+  released(): Release[] {
+    const claimed = new Set(this.claims().map(({ name }) => name))
+    return [...this.#releases].flatMap(([name, [last]]) => (claimed.has(name) ? [] : (last ?? [])))
+  }
+
+  /** Returns the domains that were restored for another owner, which release 0.6.0 takes for released. */
+  restoredDomains(): string[] {
+    return [...this.#restored].sort()
+  }
+
   apply(event: TeamEvent): void {
     switch (event.kind) {
       case 'joined':
@@ -125,8 +157,8 @@ export class Team {
       case 'changed':
         this.#roster.apply(event)
         if (event.change.kind === 'founded') this.#keepRights()
-        if (event.change.kind === 'domainsAdded') this.#addDomains(event.change.domains, event.by)
-        if (event.change.kind === 'domainsRemoved') this.#removeDomains(event.change.domains)
+        if (event.change.kind === 'domainsAdded') this.#addDomains(event.change, event.by)
+        if (event.change.kind === 'domainsRemoved') this.#removeDomains(event.change.domains, event.at)
         break
       case 'delegated': {
         const { site, ...fields } = event
@@ -169,9 +201,10 @@ export class Team {
     }
   }
 
-  #addDomains(names: readonly string[], by: string): void {
+  #addDomains(change: Extract<TeamChange, { kind: 'domainsAdded' }>, by: string): void {
     const claimsOf = Map.groupBy(this.#claims.values(), ({ name }) => name)
-    for (const name of names) {
+    for (const name of change.domains) {
+      if (change.owner !== undefined) this.#restored.add(name)
       const claims = claimsOf.get(name) ?? []
       const claim =
         claims.find(({ isAdded }) => isAdded) ?? claims.find(({ owner }) => owner === by) ?? claims[0]
@@ -180,9 +213,16 @@ export class Team {
     }
   }
 
-  #removeDomains(names: readonly string[]): void {
+  #removeDomains(names: readonly string[], at: number | undefined): void {
     for (const claim of this.#claims.values())
-      if (claim.site === noSite && names.includes(claim.name)) this.#put(keyOf(claim), undefined)
+      if (claim.site === noSite && names.includes(claim.name)) this.#release(claim, at)
+  }
+
+  #release(claim: ClaimEntry, releasedAt = 0): void {
+    this.#put(keyOf(claim), undefined)
+    this.#restored.delete(claim.name)
+    if (this.rosterOf())
+      this.#releases.set(claim.name, [{ claim, releasedAt }, ...this.releasesOf(claim.name)])
   }
 
   #ownerOf(site: string): string | undefined {
@@ -221,8 +261,9 @@ export class Team {
     const by = before !== undefined && this.rosterOf() ? holderOf(before) : event.claim.by
     if (before !== undefined && holderOf(before) !== by) return
     const name = event.kind === 'claimed' ? event.name : before?.name
-    if (event.kind === 'released') this.#put(key, undefined)
-    else if (name !== undefined && this.#sites.has(event.site))
+    if (event.kind === 'released') {
+      if (before !== undefined) this.#release(before, event.at)
+    } else if (name !== undefined && this.#sites.has(event.site))
       this.#hold({ name, owner, site: event.site }, by)
   }
 
@@ -231,6 +272,11 @@ export class Team {
     const key = keyOf({ domain, owner })
     const holders = endingWith(this.#signers.get(key) ?? [], holder)
     this.#signers.set(key, holders)
+    if (this.#releases.has(name))
+      this.#releases.set(
+        name,
+        this.releasesOf(name).filter(({ claim }) => claim.owner !== owner),
+      )
     const isAdded = isBeingAdded || this.#claims.get(key)?.isAdded
     const optional = { ...(isAdded && { isAdded }), ...(holders.length > 1 && { holders }) }
     this.#put(key, { domain, name, owner, site, token, ...optional })

@@ -11,6 +11,7 @@ import { settingsFrom } from '../../config/merge-settings.ts'
 import { domainHash } from '../../registry-contract/names/domain-claims.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
+import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import { certificateText } from '../../resolver/changes/change.ts'
 import { type Author, keyAuthor } from '../../resolver/changes/change-key.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
@@ -50,7 +51,7 @@ async function start(t: TestContext, bytesMax: number, team = new Team()) {
     by: 'owner',
     sign: text => wallet.signMessage(text),
   })
-  return { folder: join(folder, 'domains'), logs, open, signed }
+  return { folder: join(folder, 'domains'), logs, open, signed, settings }
 }
 
 test('a log without room is missed only if another edge has accepted it', async t => {
@@ -246,4 +247,39 @@ test('a domain without a site refuses a published zone file', async t => {
   }
   change(wallet, { kind: 'domainsAdded', domains: [claimant.domain] })
   await assert.rejects(propose(authorOf(admin), publishing), /zone file needs a site/)
+})
+
+test('a released log is copied and keeps its space for 30 days, but takes no change', async t => {
+  const { team, change } = await startTeam(t)
+  const released = { ...claimant, domain: 'released.example' }
+  const domains = [released.domain]
+  const release = (daysAgo: number): void => {
+    change(wallet, { kind: 'domainsAdded', domains })
+    const at = Date.now() - daysAgo * 86_400_000
+    team.apply({
+      block: 1,
+      at,
+      kind: 'changed',
+      by: claimant.owner,
+      change: { kind: 'domainsRemoved', domains },
+    })
+  }
+  const { logs, settings } = await start(t, 1_000_000, team)
+  const many = (draft: Draft): void => {
+    beginZone(draft)
+    for (let i = 0; i < 400; i++) adding(`h${i} TXT ${'x'.repeat(200)}`)(draft)
+  }
+  const { signed } = await changeOf(logs.get(released), many, authorOf(wallet))
+  release(29)
+  await assert.rejects(logs.add(released, [], signed), { code: 'name/invalid' })
+  settings['zones.totalBytesMax'] = 1.5 * (await logs.addFromEdge(released, [signed])).bytes
+  logs.requireReadable(released)
+
+  const other = (await changeOf(logs.get(claimant), many, authorOf(wallet))).signed
+  await assert.rejects(logs.add(claimant, [], other), { code: 'store/full' })
+  release(31)
+  change(admin, { kind: 'domainsAdded', domains })
+  assert.throws(() => logs.requireReadable(released), { code: 'name/invalid' })
+  await logs.add(claimant, [], other)
+  assert.equal(logs.find(released), undefined)
 })

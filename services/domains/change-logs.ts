@@ -1,7 +1,7 @@
 // The change logs of all claimed domains on this edge, each in a file of its own.
 //
-// A log is the only copy of a zone beside those on other edges, so none is evicted while its claim lasts. Anybody can
-// claim a domain, so logs of unconfirmed claims may use only half of the space.
+// A log is the only copy of a zone beside those on other edges, so none is evicted while its claim lasts, or while a
+// team can undo its release. Anybody can claim a domain, so logs of unconfirmed claims may use only half of the space.
 
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
@@ -107,6 +107,11 @@ export class ChangeLogs {
   }
 
   isClaimed(claimant: Claimant): boolean {
+    return this.isKept(claimant) && this.#standingOf(claimant) !== 'released'
+  }
+
+  /** Whether edges store and copy this log. That of a released claim is read-only. */
+  isKept(claimant: Claimant): boolean {
     return this.#standingOf(claimant) !== undefined
   }
 
@@ -158,6 +163,17 @@ export class ChangeLogs {
     })
   }
 
+  /** Fault name/invalid. */
+  requireKept(claimant: Claimant): void {
+    if (!this.isKept(claimant)) this.requireClaim(claimant)
+  }
+
+  /** The right to read goes by the domain, so a new claim must not open the log of a former one. Fault name/invalid. */
+  requireReadable(claimant: Claimant): void {
+    if (this.find(claimant) === undefined || this.rights.hasClaimTo(claimant.domain))
+      this.requireClaim(claimant)
+  }
+
   /**
    * Resolves when the changes are on disk. `proposed` is refused unless its author knew the present state. Faults:
    * name/invalid, access/denied, dns/conflict, store/full, state/unwritten, net/unreachable, bytes/*.
@@ -173,6 +189,7 @@ export class ChangeLogs {
     // Other edges take a change from this one on trust.
     if (proposed !== undefined || changes.some(one => !own?.has(idOfSigned(one))))
       await access?.confirmRights()
+    this.requireClaim(claimant)
     const log = await this.#add(claimant, before => this.#withPermitted(before, changes), proposed)
     const id = proposed && !accountOfKeyLog(claimant) && idOfSigned(proposed)
     const change = id ? log.changes.findLast(one => one.id === id) : undefined
@@ -190,8 +207,11 @@ export class ChangeLogs {
     return this.#add(claimant, before => this.#with(before, changes))
   }
 
-  #standingOf(claimant: Claimant): ReturnType<ChangeLogsOptions['standingOf']> {
-    if (accountOfKeyLog(claimant) === undefined) return this.#options.standingOf(claimant)
+  #standingOf(claimant: Claimant): ReturnType<ChangeLogsOptions['standingOf']> | 'released' {
+    if (accountOfKeyLog(claimant) === undefined)
+      return (
+        this.#options.standingOf(claimant) ?? (this.rights.isRestorable(claimant) ? 'released' : undefined)
+      )
     // A claim of a domain with such a name must not open the log of a key.
     return this.rights.isKeyLog(claimant) ? 'served' : undefined
   }
@@ -236,7 +256,7 @@ export class ChangeLogs {
     proposed?: SignedChange,
   ): Promise<ChangeLog> {
     return this.#mutex(logKey(claimant), async () => {
-      this.requireClaim(claimant)
+      this.requireKept(claimant)
       const before = this.get(claimant)
       let after = await extend(before)
       const isHeldElsewhere = after !== before
@@ -287,13 +307,15 @@ export class ChangeLogs {
         hint: 'Remove records, delegate a part of the zone, or ask the operators of the edges to raise zones.bytesMax.',
       })
     }
-    const isServed = standingOf(after.id) === 'served'
+    const isServed = standingOf(after.id) !== 'claimed'
     if (isServed && after.bytes <= assuredBytes) return
     const totalMax = settings['zones.totalBytesMax']
     const bytesOf = (logs: ChangeLog[]): number => logs.reduce((sum, { bytes }) => sum + bytes, 0)
     const fits = (): boolean => {
       const others = this.all().filter(log => log !== before)
-      const unserved = isServed ? [] : [after, ...others.filter(({ id }) => standingOf(id) !== 'served')]
+      const unserved = isServed
+        ? []
+        : [after, ...others.filter(({ id }) => (standingOf(id) ?? 'claimed') === 'claimed')]
       return bytesOf(others) + after.bytes <= totalMax && bytesOf(unserved) <= totalMax / 2
     }
     if (fits()) return

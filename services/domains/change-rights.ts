@@ -9,7 +9,7 @@ import {
   siteRecordRefusal,
 } from '../../registry-contract/names/domain-rights.ts'
 import { stateOf } from '../../registry-contract/names/rights.ts'
-import type { Team } from '../../registry-contract/names/team.ts'
+import { isRecent, type Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { Change, LogId } from '../../resolver/changes/change.ts'
 import type { ChangeLog, IsOwner } from '../../resolver/changes/change-log.ts'
@@ -50,6 +50,18 @@ export class ChangeRights {
     return this.#team()
       .people.keys()
       .some(({ scopes, isRevoked }) => !isRevoked && scopes.includes('dns'))
+  }
+
+  /** Whether the team has released this claim, and can still count on undoing that. */
+  isRestorable({ domain, owner }: Claimant): boolean {
+    return this.#team()
+      .releasesOf(domain)
+      .some(one => one.claim.owner === owner && isRecent(one, this.#date()))
+  }
+
+  /** Whether a private network has a claim to the domain, of any owner. */
+  hasClaimTo(domain: string): boolean {
+    return claimsTo(this.#team().claims(), domain).length > 0
   }
 
   /** Matches the accounts that may have signed a change stored by another edge. */

@@ -190,7 +190,7 @@ export class ChainHistory {
       case 'keysRequired':
         return 'made the network require keys'
       case 'domainsAdded':
-        return `added ${sitesText(change.domains)}`
+        return `${change.owner === undefined ? 'added' : 'restored'} ${sitesText(change.domains)}`
       case 'domainsRemoved':
         return `released ${sitesText(change.domains)}`
       case 'role':
@@ -226,8 +226,11 @@ function isOwnChange(event: RosterEvent): event is OwnChange {
     : ['joined', 'removed'].includes(event.kind)
 }
 
-export const authorOf = (event: RosterEvent): string =>
-  event.kind === 'joined' ? event.account : event.kind === 'removed' ? (event.by ?? event.account) : event.by
+export function authorOf(event: RosterEvent): string {
+  if (event.kind === 'joined') return event.account
+  if (event.kind === 'removed') return event.by ?? event.account
+  return event.kind === 'changed' ? (event.sender ?? event.by) : event.by
+}
 
 const sitesText = (sites: Sites): string => (sites === 'all' ? 'all sites' : sites.join(', '))
 

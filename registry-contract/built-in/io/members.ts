@@ -16,7 +16,13 @@ import { childNode } from '../../names/label.ts'
 import { addressOfKey } from '../../signed/account-address.ts'
 import { signHash } from '../../signed/signed-text.ts'
 import { type Invitation, invitationKey, type Role, roles, secretBytes } from '../invitation.ts'
-import { addedDomainsMark, inheritanceMark, staleKeyMark, teamEdgeMark } from '../team-calls.ts'
+import {
+  addedDomainsMark,
+  inheritanceMark,
+  restoredDomainsMark,
+  staleKeyMark,
+  teamEdgeMark,
+} from '../team-calls.ts'
 
 export interface Member {
   readonly account: string
@@ -115,7 +121,7 @@ export class Members {
     const hint = 'Ask for a new one: `inxt network invite` creates it.'
     const { to, data } = this.#call('join', roles.indexOf(role), name, signature)
     const replaced = staleKey === undefined ? '' : staleKeyMark + staleKey.slice(2)
-    const marks = addedDomainsMark + replaced + teamEdgeMark
+    const marks = restoredDomainsMark + addedDomainsMark + replaced + teamEdgeMark
     return send(wallet, { to: to!, data: role === 'edge' ? data + marks : data }, hint)
   }
 
