@@ -100,6 +100,13 @@ export class ZoneSecrets {
     return secret && { ...tsigKeyOfAccount(accountOfKeyLog(log.id)!, secret), certificate: grant.certificate }
   }
 
+  /** Returns the ids of the secrets of a log, by whether this edge has them. */
+  idsOf(log: ChangeLog): { held: string[]; missing: string[] } {
+    const all = secretsOf(log)
+    const held = all.filter(wanted => this.#get(log, wanted) !== undefined).map(({ id }) => id)
+    return { held, missing: all.map(({ id }) => id).filter(id => !held.includes(id)) }
+  }
+
   /** Asks other edges for the secrets that this one may have and lacks. Returns whether it got one. */
   async fetchMissing(log: ChangeLog): Promise<boolean> {
     if (!this.#isAdmitted(log)) return false
