@@ -103,6 +103,38 @@ describe('a publication session', () => {
     )
   })
 
+  test('the sequencer refuses one of two simultaneous changes, unless they are equal', async t => {
+    await using session = await openSession(await serve(t), 'news')
+    const { account, confirm, steps } = session
+    const race = async (...numbers: number[]) => {
+      const name = await ownName(account, 'news', undefined, confirm, steps)
+      // Both have passed their own check before either sends.
+      const checked = Promise.withResolvers<void>()
+      let waiting = 0
+      const send: typeof account.wallet.send = async call => {
+        if (++waiting === numbers.length) checked.resolve()
+        await checked.promise
+        return account.wallet.send(call)
+      }
+      const racer = { ...account, wallet: { ...account.wallet, send } }
+      const point = (number: number) =>
+        pointName(racer, name, version(number)).then(
+          () => number,
+          error => error.code,
+        )
+      return (await Promise.all(numbers.map(point))).sort()
+    }
+    for (const numbers of [
+      [1, 2],
+      [3, 4],
+    ]) {
+      const [winner, failure] = await race(...numbers)
+      assert.equal(failure, 'publish/conflict')
+      assert.equal((await account.registrar.record('news')).contenthash, contenthashOf(version(winner)))
+    }
+    assert.deepEqual(await race(5, 5), [5, 5])
+  })
+
   test('the name is not changed if the note fails, or if a colleague publishes while it is signed', async t => {
     await using session = await openSession(await serve(t), 'blog')
     const { account, confirm, steps } = session

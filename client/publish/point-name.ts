@@ -1,7 +1,8 @@
 // The transactions of a publication: registers a free name and points it to the new content, after consent to the cost.
 //
 // Two people may publish under one name at once. A publication remembers the content that the name had when it began,
-// and ends with a Fault if somebody else has changed it since, so that no version is replaced by accident.
+// and ends with a Fault if somebody else has changed it since, so that no version is replaced by accident. The sequencer
+// of a private network refuses such a change. Ethereum cannot, so there the publication looks at its block afterwards.
 
 import type { CID } from 'multiformats/cid'
 import { fromHex, toHex } from '../../base/bytes.ts'
@@ -10,8 +11,10 @@ import { readAhead } from '../../base/io/read-ahead.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { decodeContenthash, encodeContenthash, formatCid } from '../../content/dag/cid.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
+import { expectingContent } from '../../registry-contract/built-in/expected-content.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { estimateCommit, guessGas } from '../../registry-contract/io/wallet/fees.ts'
 import {
   type NameTransactions,
@@ -215,7 +218,7 @@ export interface PointedName {
   readonly hasZone: boolean
 }
 
-/** A colleague's publication goes unnoticed only between the check and the transaction. */
+/** Short, because on an open network only this check keeps a colleague's publication from being replaced. */
 const checkAgeMsMax = 300
 
 /**
@@ -223,14 +226,16 @@ const checkAgeMsMax = 300
  * chain is read meanwhile. Faults: publish/conflict, and that of `ready`.
  */
 export async function pointName(
-  { chain, wallet, registrar }: Account,
+  account: Account,
   { label, contenthash: expected, isClearedFirst }: OwnedName,
   root: CID | string,
   ready?: Promise<unknown>,
 ): Promise<PointedName> {
+  const { chain, wallet } = account
   const contenthash = contenthashOf(root)
+  const replaced = isClearedFirst ? '0x' : expected
   const record = readAhead(() => readName(chain.reader, chain.addresses, label), checkAgeMsMax)
-  const call = await registrar.calls.setContenthash(label, contenthash)
+  const call = await replacingCall(account, label, replaced, contenthash)
   if (contenthash !== expected && !isClearedFirst) wallet.prepare?.(call)
   await ready
   const before = await record()
@@ -240,8 +245,10 @@ export async function pointName(
   if (present === contenthash)
     return { sequence: before.sequence, transaction: undefined, blockNumber: 0, hasZone, nameExpiresAt }
   if (present !== expected) throw conflict(label, present)
-  if (isClearedFirst) await registrar.setContenthash(label, '0x')
+  if (isClearedFirst) await wallet.send(await replacingCall(account, label, expected, '0x'))
   const { transaction, blockNumber } = await wallet.send(call)
+  if (!isPrivateNetwork(chain.addresses))
+    await requireUncontested(chain, label, { blockNumber, replaced, contenthash })
   return {
     sequence: before.sequence + (isClearedFirst ? 2 : 1),
     transaction,
@@ -249,6 +256,45 @@ export async function pointName(
     hasZone,
     nameExpiresAt,
   }
+}
+
+/** Returns the call that changes the content of a name from `expected` to `next`. */
+export async function replacingCall(
+  { chain, registrar }: Account,
+  label: string,
+  expected: string,
+  next: string,
+): Promise<Call> {
+  const call = await registrar.calls.setContenthash(label, next)
+  return isPrivateNetwork(chain.addresses) ? expectingContent(call, expected) : call
+}
+
+/**
+ * Of two changes in one block, the first fails here. If they are in different blocks, the second fails, because the
+ * first may have reported success already. Fault publish/conflict.
+ */
+async function requireUncontested(
+  { reader, addresses }: OpenChain,
+  label: string,
+  change: { readonly blockNumber: number; readonly replaced: string; readonly contenthash: string },
+): Promise<void> {
+  // An endpoint may lack the state of the block, as for a transaction that an earlier run has sent.
+  const contentAt = async (block: number) =>
+    (await readName(reader, addresses, label, block).catch(withoutFault))?.contenthash
+  const [before, after] = await Promise.all([change.blockNumber - 1, change.blockNumber].map(contentAt))
+  if (after !== undefined && after !== change.contenthash) throw conflict(label, after)
+  if (before === undefined || before === change.replaced || before === change.contenthash) return
+  const theirs = cidOf(before)
+  throw new Fault(
+    'publish/conflict',
+    `your version of ${label} is live, but it has replaced another change`,
+    {
+      meaning: 'Somebody else changed the site while your transaction was waiting. They may not know.',
+      hint: theirs
+        ? `To restore their version: inxt rollback ${label} ${theirs}`
+        : `See \`inxt history ${label}\`.`,
+    },
+  )
 }
 
 /** Fault publish/conflict if the name does not point to one of `roots` any more. */

@@ -2,6 +2,7 @@
 // which points a name to content that edges store.
 
 import type { CID } from 'multiformats/cid'
+import type { VersionNote } from '../../base/api/publisher.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { readAhead } from '../../base/io/read-ahead.ts'
 import { formatCid } from '../../content/dag/cid.ts'
@@ -194,8 +195,9 @@ export class Session implements Delivery, AsyncDisposable {
   readonly blocks: { readonly get: GetBlock }
   /** Returns the channel to the edges for grants that name a holder. Throws the Faults of the chain. */
   readonly channel: () => Promise<PrivateEdges>
+  /** The site's record and rights at the start. */
+  readonly rights: SiteRights
   readonly #options: SessionOptions
-  readonly #rights: SiteRights
   #earlyNotes: (() => Promise<NoteList>) | undefined
 
   constructor(
@@ -207,7 +209,7 @@ export class Session implements Delivery, AsyncDisposable {
     this.edges = edges
     this.reports = reports
     this.channel = channel
-    this.#rights = rights
+    this.rights = rights
     this.isTeam = chain.addresses.builtIn !== undefined && rights.team.rosterOf() !== undefined
     // An edge of 0.4.0 needs no grant for reads, and accepts one only at its overlay port, which may be unreachable.
     const needsGrant = this.isTeam && missingFeature(reports, 'required-keys') === undefined
@@ -230,9 +232,8 @@ export class Session implements Delivery, AsyncDisposable {
     next: Pick<NextVersion, 'name' | 'version' | 'sameKey'>,
     isLive: boolean,
   ): Promise<OwnedName> {
-    const { account, edges } = this
+    const { account, edges, rights } = this
     const { makePublic } = this.#options
-    const rights = this.#rights
     const hasConditions = missingFeature(this.reports, 'conditional-notes') === undefined
     if (isLive && hasConditions && !rights.isFree && account.wallet.signsUnasked)
       this.#earlyNotes = readAhead(() => readNoteList(account.chain, this.monitor.live(), next.name, rights))
@@ -252,6 +253,13 @@ export class Session implements Delivery, AsyncDisposable {
       action: isLive ? 'publish' : 'publish-previews',
     } as const
     return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, terms)
+  }
+
+  /** Returns the notes of the site, without another round trip if they were read ahead. */
+  async notes(label: string): Promise<VersionNote[]> {
+    const reading =
+      this.#earlyNotes?.() ?? readNoteList(this.account.chain, this.monitor.live(), label, this.rights)
+    return (await reading).notes
   }
 
   /** Asks before `next` replaces a version that has stronger access rules. Fault rule/weakens. */
@@ -294,6 +302,9 @@ export class Session implements Delivery, AsyncDisposable {
       () => pointName(account, name, cid, noting),
     )
     const kept = await noting
+    // A publication that has lost against this one may have replaced the list in between.
+    if ((kept.isContested || kept.droppedEarlier) && account.wallet.signsUnasked)
+      await this.#keepVersions(name, { ...keeping, root })
     const host = `${label}.${network.suffix}`
     const onWait = (): Promise<void> => requirePointed(account, label, cid)
     const change = { name: label, what: root, isPrivate: account.chain.addresses.builtIn !== undefined }
@@ -326,22 +337,20 @@ export class Session implements Delivery, AsyncDisposable {
   }
 
   /** Uses the notes that were read ahead only once, because each change of the name adds a note. */
-  async #keepVersions(name: OwnedName, next: NextLiveVersion): ReturnType<typeof keepVersions> {
+  async #keepVersions(name: OwnedName, next: NextLiveVersion) {
     const early = this.#earlyNotes
     this.#earlyNotes = undefined
-    if (name.isNew) return keepVersions(this, name, next, { notes: [], listedAt: [] })
+    const keep = async (list: NoteList, isContested = false) => ({
+      ...(await keepVersions(this, name, next, list)),
+      isContested,
+    })
+    if (name.isNew) return keep({ notes: [], listedAt: [] })
     try {
-      if (early !== undefined)
-        return await keepVersions(this, name, next, { ...(await early()), isEarly: true })
+      if (early !== undefined) return await keep({ ...(await early()), isEarly: true })
     } catch (error) {
       if (!isFault(error, 'publish/conflict')) throw error
     }
-    return keepVersions(
-      this,
-      name,
-      next,
-      await readNoteList(this.account.chain, this.monitor.live(), name.label),
-    )
+    return keep(await readNoteList(this.account.chain, this.monitor.live(), name.label), early !== undefined)
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

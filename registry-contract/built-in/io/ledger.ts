@@ -23,6 +23,7 @@ import {
   type ParentBlock,
   Refusal,
 } from '../evm.ts'
+import { contentChangedCode, replacesUnexpected } from '../expected-content.ts'
 import { isTextSigned, signText } from '../signatures.ts'
 import { BlockFile } from './block-file.ts'
 import { ChainTeam } from './chain-team.ts'
@@ -213,8 +214,7 @@ export class Ledger {
     const number = this.#database.height() + 1
     const parent = this.#blockAt(number - 1)
     const [first] = transactions
-    const actor =
-      parent && first !== undefined ? await this.#team.actorOf(this.#evm.callIn(first)) : undefined
+    const actor = parent && first !== undefined ? await this.#admit(first, parent) : undefined
     const draft: Draft = {
       number,
       term: { number: term.number, sequencer: term.sequencer },
@@ -228,6 +228,17 @@ export class Ledger {
     const executed = { ...(await this.#evm.execute(nodes, parent, draft)), draft, nodes }
     this.#last = { key, executed }
     return executed
+  }
+
+  /** Returns the actor of a transaction that may follow `parent`. Throws a Refusal, or Fault access/denied. */
+  async #admit(transaction: string, parent: ParentBlock): Promise<string | undefined> {
+    const call = this.#evm.callIn(transaction)
+    const actor = await this.#team.actorOf(call)
+    const read = async (data: string): Promise<string> =>
+      (await this.#evm.call(new Nodes(this.#database.node), parent.header, { ...call, data })).data
+    if (await replacesUnexpected(call.data, read))
+      throw new Refusal('the name has other content than expected', contentChangedCode)
+    return actor
   }
 
   #blockAt(number: number): ParentBlock | undefined {

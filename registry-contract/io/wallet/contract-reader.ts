@@ -1,6 +1,7 @@
 // Reads from a chain without a key: views of contracts, balances, the time of the newest block.
 
 import { Fault, isFault } from '../../../base/fault.ts'
+import { contentChangedCode } from '../../built-in/expected-content.ts'
 import { decodeRevert, type Revert } from '../../deployment/revert-reason.ts'
 import { parseData, parseQuantity } from '../../sync/parse-answers.ts'
 import { quantity } from '../chain-endpoint.ts'
@@ -42,6 +43,11 @@ export function faultOf(refusal: RpcRefusal, host: string, from: string): Fault 
     const hint = `Send ETH to ${from} and run the same command again.`
     return new Fault('wallet/empty', `${from} has too little ETH for the gas.`, { hint })
   }
+  if (refusal.code === contentChangedCode)
+    return new Fault(
+      'publish/conflict',
+      'somebody else has changed the site first, so your change is not live',
+    )
   const reverts = refusal.data !== '0x' || /revert/i.test(refusal.message)
   if (!reverts) return new Fault('chain/unreachable', `${host} refused the transaction: ${refusal.message}.`)
   const revert = decodeRevert(refusal.data)
