@@ -4,6 +4,7 @@ import { walletFileOf } from '../../client/io/find-network.ts'
 import type { Network } from '../../client/network-profile.ts'
 import type { LiveVersion, SessionOptions } from '../../client/publish/publication-session.ts'
 import { localUrls, safestUrls } from '../../client/publish/site-urls.ts'
+import type { UndoOptions } from '../../client/publish/undo.ts'
 import { askerAtTerminal, askerFor, confirmCost } from '../cost-confirmation.ts'
 import { type AccountOptions, promptFor } from '../open-chain.ts'
 import { printingWallet } from '../print-transactions.ts'
@@ -20,13 +21,14 @@ export interface PublishingOptions extends AccountOptions {
   dropEarlier?: boolean
   allowEarlierEdges?: boolean
   skipTrial?: boolean
+  ifLive?: string
 }
 
 export function sessionOptions(
   options: PublishingOptions,
   network: Network,
   terminal: Terminal,
-): SessionOptions {
+): SessionOptions & UndoOptions {
   // A command may open its wallet twice, as for migrations before a publication.
   let typed: Promise<string> | undefined
   return {
@@ -41,6 +43,7 @@ export function sessionOptions(
     dropEarlier: options.dropEarlier,
     allowEarlierEdges: options.allowEarlierEdges,
     skipTrial: options.skipTrial,
+    ifLive: options.ifLive,
     confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes),
     ask: askerFor(options),
     askFirst: askerAtTerminal(options),

@@ -26,6 +26,7 @@ import type { VersionSource } from '../../client/publish/version-notes.ts'
 import { listSites } from '../../client/team/team-requests.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
+import { versionId } from '../../edge/sites/version-hosts.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { startProgress } from '../brief-progress.ts'
 import { type AccountOptions, openChainFor } from '../open-chain.ts'
@@ -33,7 +34,7 @@ import { openProject } from '../project.ts'
 import { requestFor, requestOn } from '../request-for.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
 import { printChanges } from './print-file-changes.ts'
-import { changesText, printLiveOutcome } from './print-outcome.ts'
+import { changesText, commandText, printLiveOutcome } from './print-outcome.ts'
 import { type PublishingOptions, sessionOptions, timeText } from './publication-options.ts'
 import { keepReceipts } from './receipt.ts'
 import { warnOfExpiry } from './warn-of-expiry.ts'
@@ -92,7 +93,7 @@ async function promoteTo(
   await printSwitch(changed, network, options, `Promoted the preview of ${name}`)
 }
 
-/** `version` is a number in the history, a CID, or the address of a version. */
+/** `version` is a number in the history, or the ID, CID or address of a version. */
 export async function rollback(
   typed: string | undefined,
   version: string | undefined,
@@ -107,6 +108,13 @@ export async function rollback(
   })
   const about = first && [timeText(first.at), (await sourceTexts([first]))[0]].filter(Boolean).join(', ')
   await printSwitch(changed, network, options, `Rolled ${name} back${about ? ` to ${about}` : ''}`)
+  const replacedUrl = browserUrl(changed.replacedUrls ?? [], network)
+  if (replacedUrl === undefined || options.json) return
+  const id = versionId(changed.root)
+  const drop = commandText(['rollback', name, id, '--if-live', id, '--drop-earlier'], options)
+  const { line } = createTerminal()
+  line(`\n  The replaced version is still online at ${replacedUrl}`)
+  line(`  To take it and all earlier versions offline: ${drop}`)
 }
 
 /** A version without a message shows the subject of its commit, if the repository here has it. */

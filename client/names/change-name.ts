@@ -2,7 +2,6 @@
 
 import { Fault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
-import { followedSource } from '../../content/ipfs/content-path.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { revertOf } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { renewalAttempt } from '../../registry-contract/io/wallet/encode-name-calls.ts'
@@ -11,11 +10,12 @@ import type { Receipt, Wallet } from '../../registry-contract/io/wallet/wallet.t
 import { type NormalizedLabel, normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
 import { createSteps } from '../progress.ts'
-import { followsPins } from '../publish/point-name.ts'
+import { replacingCall } from '../publish/point-name.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { Replacement } from '../publish/replaced-version.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
 import { warnOfSource } from '../publish/source-warning.ts'
+import { confirmLaterVersion, type UndoOptions, undoArgsOf } from '../publish/undo.ts'
 import type { AsksFirst } from '../question.ts'
 import { requireRight } from '../rights.ts'
 import type { SiteRequest } from '../site-request.ts'
@@ -172,13 +172,16 @@ export interface UnpublishedSite extends ChangedName, Pick<Replacement, 'undoArg
 }
 
 /** Takes a site offline. Its name and its history stay. Faults: input/*, wallet/*, chain/*. */
-export async function unpublish(request: SiteRequest & AsksFirst): Promise<UnpublishedSite> {
+export async function unpublish(request: SiteRequest & AsksFirst & UndoOptions): Promise<UnpublishedSite> {
   let before = '0x'
   const changed = await changeName(request, async session => {
     const { label } = session.name
     await requireHolder(session)
     before = (await session.registrar.record(label)).contenthash
-    const call = await session.registrar.calls.setContenthash(label, '0x')
+    await confirmLaterVersion(request, session.chain, { label, contenthash: before }, '0x')
+    const call = await (request.ifLive === undefined
+      ? session.registrar.calls.setContenthash(label, '0x')
+      : replacingCall(session, label, before, '0x'))
     const details = [
       `Visitors will no longer reach ${label}, at any of its domains, nor its earlier versions.`,
     ]
@@ -188,10 +191,8 @@ export async function unpublish(request: SiteRequest & AsksFirst): Promise<Unpub
     return session.send([{ what: `take ${label} offline`, done: `${label} is unpublished`, call }])
   })
   const wasLive = before !== '0x'
-  if (!wasLive || followsPins(before)) return { ...changed, wasLive }
-  const source = followedSource(before)
-  const undoArgs = source === undefined ? ['rollback', changed.name] : ['follow', changed.name, source]
-  return { ...changed, wasLive, undoArgs }
+  const undoArgs = undoArgsOf(changed.name, before, '0x')
+  return { ...changed, wasLive, ...(undoArgs && { undoArgs }) }
 }
 
 /**

@@ -19,9 +19,10 @@ import {
 } from './follow-source.ts'
 import { type SwitchedVersion, switchVersion } from './promote-or-rollback.ts'
 import type { SessionOptions } from './publication-session.ts'
+import type { UndoOptions } from './undo.ts'
 import { versionWarnings } from './version-warnings.ts'
 
-export interface SourceRequest extends SiteRequest, SessionOptions {}
+export interface SourceRequest extends SiteRequest, SessionOptions, UndoOptions {}
 
 export interface SourceState {
   /** Null if the site follows no source. */

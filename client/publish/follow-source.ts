@@ -19,9 +19,10 @@ import { registrationWaiter } from './await-registration.ts'
 import { awaitEdges, hasReadChange } from './confirm-by-dns.ts'
 import { cidOf, type OwnedName, ownName, pointName } from './point-name.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
+import { confirmLaterVersion, type UndoOptions } from './undo.ts'
 import { signGrant } from './upload-missing-blocks.ts'
 
-export interface FollowRequest extends SessionOptions {
+export interface FollowRequest extends SessionOptions, UndoOptions {
   /** Name without the suffix. */
   readonly name: string
 }
@@ -92,11 +93,8 @@ export async function readStates(
   return states.flatMap((state, i) => (state === undefined ? [] : [{ ...state, address: edges[i]!.address }]))
 }
 
-async function own(
-  session: Session,
-  { name, makePublic }: FollowRequest,
-  source: string,
-): Promise<OwnedName> {
+async function own(session: Session, request: FollowRequest, source: string): Promise<OwnedName> {
+  const { name, makePublic } = request
   const { account, edges, confirm, steps } = session
   const contenthash = sourceContenthash(source)
   await Promise.all(edges.map(edge => requireSupport(edge, name)))
@@ -106,7 +104,9 @@ async function own(
     makePublic,
     publisher: account.wallet.address,
   })
-  return ownName(account, name, contenthash, confirm, steps)
+  const owned = await ownName(account, name, contenthash, confirm, steps)
+  await confirmLaterVersion(request, account.chain, owned, contenthash)
+  return owned
 }
 
 async function requireSupport(edge: NetworkEdge, name: string): Promise<void> {

@@ -16,14 +16,18 @@ import { versionFiles } from '../smoke-test/version-files.ts'
 import { requireSupported } from './earlier-edges.ts'
 import type { VersionFiles } from './import-version.ts'
 import { importVersion } from './import-version.ts'
+import { cidOf, contenthashOf } from './point-name.ts'
 import { confirmPreviewBuild } from './preview-build.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { ReplacedVersion, type Replacement } from './replaced-version.ts'
+import { siteUrls } from './site-urls.ts'
 import { type StoredSite, storeCopies } from './store-copies.ts'
+import { confirmLaterVersion, type UndoOptions } from './undo.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
+import { versionHost } from './version-notes.ts'
 
-export interface SwitchRequest extends SessionOptions, VersionFiles {
+export interface SwitchRequest extends SessionOptions, VersionFiles, UndoOptions {
   /** Name without the suffix. */
   readonly name: string
   /** CID of the version. */
@@ -35,6 +39,8 @@ export interface SwitchRequest extends SessionOptions, VersionFiles {
 export interface SwitchedVersion extends TestedVersion, StoredSite, Replacement {
   readonly name: string
   readonly root: string
+  /** URLs that still serve the version which a rollback has replaced. `dropEarlier` disables them. */
+  readonly replacedUrls?: readonly string[]
 }
 
 /** Number of edges that search for the version before it counts as lost. */
@@ -56,6 +62,7 @@ export async function switchVersion(
   // Edges that lag do not stop a rollback, but a frozen endpoint would never confirm its transaction.
   await requireProgress(session.account.chain, [], session.copies)
   const owned = await session.prepareName({ name, version: cid }, true)
+  await confirmLaterVersion(request, session.account.chain, owned, contenthashOf(cid))
   const grant = await signGrant(session.account.wallet, name, root)
   const version = new StoredVersion(session, request, root, grant)
   const stored = await version.ensureStored()
@@ -81,7 +88,11 @@ export async function switchVersion(
     { root: cid, get: blocks.get },
     request.onWarning,
   )
-  return { name, root, ...stored, ...live, ...(await replaced.describe()) }
+  const switched = { name, root, ...stored, ...live, ...(await replaced.describe()) }
+  const undone = cidOf(owned.contenthash)
+  if (!isReturn || live.droppedEarlier || undone === undefined || undone === root) return switched
+  const host = versionHost(undone, name, request.network.suffix)
+  return host === undefined ? switched : { ...switched, replacedUrls: siteUrls(host, session.monitor.live()) }
 }
 
 /** Makes sure that the edges have all that a version needs. */

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
+import { formatCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { buildFixture, type Tree } from '../../content/dag/testing-dags.ts'
 import { contenthashOf } from './point-name.ts'
@@ -21,7 +22,8 @@ async function replace(
   using replaced = new ReplacedVersion(name, counting, next)
   const { changes, undoArgs } = await replaced.describe()
   const counts = changes && [changes.added, changes.changed, changes.removed]
-  return { counts, undo: undoArgs?.join(' '), reads }
+  const [liveId, nextId] = [live, next].map(({ root }) => formatCid(root).slice(-8))
+  return { counts, undo: undoArgs?.join(' ').replace(liveId!, 'OLD').replace(nextId!, 'NEW'), reads }
 }
 
 const site = { 'index.html': 'home', docs: { 'a.html': 'a' } }
@@ -29,15 +31,19 @@ const site = { 'index.html': 'home', docs: { 'a.html': 'a' } }
 test('only the folders that differ are read, each once', async () => {
   assert.deepEqual(await replace({ ...site, old: '1' }, { ...site, 'index.html': 'new', a: '2', b: '3' }), {
     counts: [2, 1, 1],
-    undo: 'rollback shop 1',
+    undo: 'rollback shop OLD --if-live NEW',
     reads: 1,
   })
   assert.deepEqual(await replace(site, site), { counts: [0, 0, 0], undo: undefined, reads: 0 })
-  assert.deepEqual(await replace(undefined, site), { counts: [2, 0, 0], undo: 'unpublish shop', reads: 0 })
+  assert.deepEqual(await replace(undefined, site), {
+    counts: [2, 0, 0],
+    undo: 'unpublish shop --if-live NEW',
+    reads: 0,
+  })
 })
 
 test('a version that is lost, slow or very different leaves the changes unknown', async () => {
-  const unknown = { counts: undefined, undo: 'rollback shop 1', reads: 1 }
+  const unknown = { counts: undefined, undo: 'rollback shop OLD --if-live NEW', reads: 1 }
   const lost = () => Promise.reject(new Fault('content/missing', 'no edge has it'))
   assert.deepEqual(await replace(site, { a: '1' }, { get: lost }), unknown)
   assert.deepEqual(await replace(site, { a: '1' }, { get: () => new Promise(() => {}) }), unknown)
@@ -47,8 +53,8 @@ test('a version that is lost, slow or very different leaves the changes unknown'
 
 test('the undo has the options without which it would be refused', async () => {
   const secure = { ...site, '_proxy.json': '{ "httpsOnly": true }' }
-  assert.equal((await replace(site, secure)).undo, 'rollback shop 1 --weaken-protection')
-  assert.equal((await replace(secure, site)).undo, 'rollback shop 1')
+  assert.equal((await replace(site, secure)).undo, 'rollback shop OLD --if-live NEW --weaken-protection')
+  assert.equal((await replace(secure, site)).undo, 'rollback shop OLD --if-live NEW')
   const encrypted = await replace(site, { a: '1' }, { isClearedFirst: true })
-  assert.equal(encrypted.undo, 'rollback shop 2 --make-public')
+  assert.equal(encrypted.undo, 'rollback shop OLD --if-live NEW --make-public')
 })

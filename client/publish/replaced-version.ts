@@ -8,14 +8,14 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
-import { followedSource } from '../../content/ipfs/content-path.ts'
 import { isEncrypted } from '../encryption/keep-encrypted.ts'
 import { keepOrigin } from '../proxy/keep-origin.ts'
 import type { AsksFirst } from '../question.ts'
 import { readProtection } from '../rules/keep-protection.ts'
 import { lostProtection } from '../rules/lost-protection.ts'
 import { compareVersions, type FileChange, type SiteTree } from './compare-versions.ts'
-import { cidOf, contenthashOf, followsPins, type OwnedName } from './point-name.ts'
+import { cidOf, contenthashOf, type OwnedName } from './point-name.ts'
+import { undoArgsOf } from './undo.ts'
 
 /** Numbers of files. */
 export interface ChangeSummary extends Readonly<Record<FileChange['change'], number>> {
@@ -130,14 +130,11 @@ export class ReplacedVersion implements Disposable {
 
   async #undoArgs(): Promise<string[] | undefined> {
     const { label, contenthash, isClearedFirst } = this.#name
-    if (this.#isSame || followsPins(contenthash)) return undefined
-    const consent = isClearedFirst ? ['--make-public'] : []
-    if (await within(realClock, graceMs, this.#addsProtection)) consent.push('--weaken-protection')
-    const source = followedSource(contenthash)
-    if (source !== undefined) return ['follow', label, source, ...consent]
-    if (this.#root === undefined) return ['unpublish', label]
-    // Without a number, a rollback from a version that was live before goes further back. Clearing counts as a version.
-    return ['rollback', label, isClearedFirst ? '2' : '1', ...consent]
+    const args = undoArgsOf(label, contenthash, contenthashOf(this.#next.root))
+    if (args === undefined || args[0] === 'unpublish') return args
+    if (isClearedFirst) args.push('--make-public')
+    if (await within(realClock, graceMs, this.#addsProtection)) args.push('--weaken-protection')
+    return args
   }
 }
 

@@ -18,10 +18,12 @@ import {
   type DescribedVersion,
   describeVersions,
   earlierVersion,
+  isVersionId,
   previousPosition,
   requireSite,
   type SitePreview,
   versionsRead,
+  versionWithId,
 } from './version-history.ts'
 import { withSizes } from './version-sizes.ts'
 
@@ -104,16 +106,16 @@ async function switchTo(
 }
 
 /**
- * Makes an earlier version live: by its CID, its address or its number in the history, or else the previous one. For
- * the last two, `first` is its first publication. Faults as `promote`.
+ * Makes an earlier version live: by its CID, its address, its ID or its number in the history, or else the previous
+ * one. For the last three, `first` is its first publication. Faults as `promote`.
  */
 export async function rollback(
   request: VersionRequest & { readonly version?: string | number | undefined },
 ): Promise<SwitchedVersion & { readonly first?: DescribedVersion }> {
   const { version, network } = request
   const makeLive = (root: string) => switchTo({ ...request, version: root }, { isReturn: true })
-  if (typeof version === 'string') return makeLive(version)
-  if (version !== undefined && !(Number.isInteger(version) && version >= 0 && version <= 9999))
+  if (typeof version === 'string' && !isVersionId(version)) return makeLive(version)
+  if (typeof version === 'number' && !(Number.isInteger(version) && version >= 0 && version <= 9999))
     throw new Fault('input/invalid', `the number of a version must be from 0 to 9999, not ${version}`)
   const name = await siteOf(request)
   await using chain = await openChainOf(request, network.edges)
@@ -121,10 +123,13 @@ export async function rollback(
     chain,
     network.edges,
     name,
-    Math.max(versionsRead, (version ?? 0) + 1),
+    Math.max(versionsRead, typeof version === 'number' ? version + 1 : 0),
   )
   requireSite(name, { versions, previews })
-  const root = earlierVersion(versions, version ?? previousPosition(versions))
+  const root =
+    typeof version === 'string'
+      ? versionWithId(versions, version)
+      : earlierVersion(versions, version ?? previousPosition(versions))
   const first = versions.findLast(({ cid }) => cid === root)!
   const switched = await makeLive(root)
   const rights = await readRights(chain, name)

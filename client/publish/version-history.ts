@@ -1,6 +1,7 @@
 // The versions that a name has pointed to, from the events on chain.
 
 import { Fault } from '../../base/fault.ts'
+import { versionId } from '../../edge/sites/version-hosts.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import type { NetworkEdge } from '../network-profile.ts'
@@ -126,6 +127,19 @@ export function previousPosition(versions: readonly SiteVersion[]): number {
   if (position !== undefined) return position
   throw new Fault('input/invalid', 'there is no earlier version', {
     hint: 'See all versions with `inxt history NAME`, and name one by its number.',
+  })
+}
+
+/** An ID is the end of a CID, with which the address of the version begins. */
+export const isVersionId = (text: string): boolean => /^[a-z0-9]{8}$/i.test(text)
+
+/** Fault input/invalid. */
+export function versionWithId(versions: readonly SiteVersion[], id: string): string {
+  // The oldest counts, so that a later version with the same ID cannot change what a printed command means.
+  const cid = versions.findLast(version => version.cid !== null && versionId(version.cid) === id)?.cid
+  if (cid) return cid
+  throw new Fault('input/invalid', `none of the last ${versionsRead} versions has the ID ${id}`, {
+    hint: 'See all versions with `inxt history NAME`, and name one by its CID.',
   })
 }
 

@@ -49,7 +49,7 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
   }
 
   test('four lines, whose undo also works for a version that was live before', async () => {
-    assert.match(await publish('one'), /1 file added.*Undo +inxt unpublish shop\n$/s)
+    assert.match(await publish('one'), /1 file added.*Undo +inxt unpublish shop --if-live \w{8}\n$/s)
     assert.match(
       await publish('two'),
       /^ +✔ Published shop .*: 1 file changed \(index.html\)\n +Live +\S+\/shop\.\S+\n +Version +http\S+\n +Undo .*\n$/,
@@ -58,6 +58,24 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.equal(await page(), 'two')
     assert.match(await publish('two'), /No file changed.*\n +Live .*\n +Version .*\n$/)
     assert.match(await publish('two', '--verbose'), /live on 2 edges, with 2 signed receipts\n +CID +baf/)
+  })
+
+  test('a late undo asks before it passes over a later version, and says how to drop the bad one', async () => {
+    await publish('good')
+    const undo = /Undo +inxt (.*)/.exec(await publish('mistake'))![1]!
+    await publish('fix')
+    const scripted = await run(undo)
+    assert.match(scripted.stderr, /ada has changed shop since/)
+    assert.match((await run(undo, 'n')).stdout, /Undo that change too\?/)
+    assert.match((await run('unpublish shop --if-live none')).stderr, /ada has changed shop since/)
+    assert.deepEqual([scripted.code, await page()], [1, 'fix'])
+    const output = await succeed(undo, 'y')
+    assert.equal(await page(), 'good')
+    assert.match(await succeed(undo), /live already/)
+    const replaced = new URL(/still online at (\S+)/.exec(output)![1]!).hostname
+    assert.equal(`${(await fetchSite(network.edges[0]!, replaced, '/')).body}`, 'fix')
+    await succeed(/offline: inxt (.*)/.exec(output)![1]!)
+    for (const edge of network.edges) assert.equal((await fetchSite(edge, replaced, '/')).status, 404)
   })
 
   test('a preview names the command that makes it live', async () => {

@@ -96,7 +96,7 @@ export async function nameTransfer(typed: string, toTyped: string, options: Name
 
 export async function unpublishSite(
   typed: string | undefined,
-  options: NameOptions & { verbose?: boolean },
+  options: NameOptions & { verbose?: boolean; ifLive?: string },
 ): Promise<void> {
   const label = await siteLabel(typed)
   const request = await nameRequest(label, options)
@@ -105,6 +105,7 @@ export async function unpublishSite(
     ...request,
     onProgress: terminal.onProgress,
     askFirst: askerAtTerminal(options),
+    ifLive: options.ifLive,
   })
   if (options.json) return printJson(done)
   if (options.verbose) terminal.line(`  transaction ${done.transaction}`)
