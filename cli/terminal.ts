@@ -109,7 +109,9 @@ export function tableLines(
   rows: readonly (readonly string[])[],
   paintHead: (text: string) => string = text => text,
 ): string[] {
-  const columns = head.map((title, i) => Math.max(width(title), ...rows.map(row => width(row[i] ?? ''))))
+  const columns = head.map((title, i) =>
+    rows.reduce((widest, row) => Math.max(widest, width(row[i] ?? '')), width(title)),
+  )
   const layOut = (cells: readonly string[]): string =>
     `  ${cells.map((cell, i) => pad(cell, columns[i] ?? 0)).join('  ')}`.trimEnd()
   return [paintHead(layOut(head)), ...rows.map(layOut)]

@@ -351,12 +351,16 @@ export const readDomainQueries = lazy(queries, 'readDomainQueries')
 export const listDomainQueries = lazy(queries, 'listDomainQueries')
 export const listRecords = lazy(records, 'listRecords')
 export const exportRecords = lazy(records, 'exportRecords')
+const allRecords = () => import('./domains/all-records.ts')
+export const listAllRecords = lazy(allRecords, 'listAllRecords')
+export const exportAllRecords = lazy(allRecords, 'exportAllRecords')
 export const listRecordChanges = lazy(records, 'listRecordChanges')
 export const addRecord = lazy(changes, 'addRecord')
 export const setRecord = lazy(changes, 'setRecord')
 export const removeRecord = lazy(changes, 'removeRecord')
 export const undoRecordChange = lazy(changes, 'undoRecordChange')
 export type { AddDomainsRequest, AddedDomain, AddedDomains } from './domains/add-domains.ts'
+export type { AllExports, AllRecords, UnreadDomain } from './domains/all-records.ts'
 export type { ChangeRequest, RecordRequest, UndoRequest } from './domains/change-records.ts'
 export type { RecordChange } from './domains/change-zone.ts'
 export type { DomainCheck } from './domains/check-domain.ts'

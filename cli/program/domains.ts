@@ -33,8 +33,12 @@ const fromOption = [
 ] as const
 
 const asOwner = (command: Command): Command => withWallet(onChain(command)).argument(...domainArg)
-const withKey = (command: Command): Command =>
-  asOwner(command).option('--key <file>', 'key of `inxt key dns add`, in place of the wallet')
+const keyOption = ['--key <file>', 'key of `inxt key dns add`, in place of the wallet'] as const
+const withKey = (command: Command): Command => asOwner(command).option(...keyOption)
+const forOneOrAll = (command: Command): Command =>
+  withWallet(onChain(command))
+    .argument('[domain]', 'the domain, such as example.com (default: all)')
+    .option(...keyOption)
 
 function signing(command: Command): Command {
   return command
@@ -187,12 +191,17 @@ function writing(command: Command): Command {
 function addDns(domain: Command): void {
   const dns = domain.command('dns').description('list and change the DNS records of a domain, and sign them')
   const records = () => import('../commands/dns/records.ts')
+  const allRecords = () => import('../commands/dns/all-records.ts')
   const signatures = () => import('../commands/dns/sign.ts')
 
-  example(withKey(dns.command('list')), 'inxt domain dns list example.com')
+  example(forOneOrAll(dns.command('list')), 'inxt domain dns list example.com')
     .description('list the records')
     .argument('[name]', 'list only those of this name')
-    .action(async (domain, name, options) => (await records()).dnsList(domain, name, options))
+    .action(async (domain, name, options) =>
+      domain === undefined
+        ? (await allRecords()).dnsListAll(options)
+        : (await records()).dnsList(domain, name, options),
+    )
 
   example(writing(dns.command('add')), 'inxt domain dns add example.com @ MX 10 mail.example.com')
     .description('add a record alongside those of the same name and type')
@@ -210,13 +219,19 @@ function addDns(domain: Command): void {
   example(naming(dns.command('remove')), 'inxt domain dns remove example.com old A')
     .description('remove a record')
     .argument('[data...]', 'data of the record (default: all records of the type)')
+    .option(...dropMxOption)
     .action(async (domain, name, type, data, options) =>
       (await records()).dnsRemove([domain, name, type, data], options),
     )
 
-  example(withKey(dns.command('export')), 'inxt domain dns export example.com')
-    .description('print the records as a zone file')
-    .action(async (domain, options) => (await records()).dnsExport(domain, options))
+  example(forOneOrAll(dns.command('export')), 'inxt domain dns export example.com')
+    .description('print the records as a zone file, or write a file for each domain')
+    .option('--out <folder>', 'new or empty folder for the zone files of all domains')
+    .action(async (domain, options) =>
+      domain === undefined
+        ? (await allRecords()).dnsExportAll(options)
+        : (await records()).dnsExport(domain, options),
+    )
 
   example(withKey(dns.command('history')), 'inxt domain dns history example.com')
     .description('show who changed what, newest first')
@@ -225,7 +240,7 @@ function addDns(domain: Command): void {
 
   example(withKey(changing(dns.command('undo'))), 'inxt domain dns undo example.com')
     .description('undo a record change')
-    .argument('[change]', 'id from the history (default: the latest that is not undone)')
+    .argument('[change]', 'id from the history (default: your latest change that is not undone)')
     .option(...dryRunOption)
     .option(...dropMxOption)
     .action(async (domain, change, options) => (await records()).dnsUndo(domain, change, options))

@@ -19,8 +19,9 @@ import { awaitFirstResults } from '../health/first-results.ts'
 import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
 import { signerAddress } from '../signed-request.ts'
 import { changeZone, type RecordChange, tryChange } from './change-zone.ts'
+import { chooseUndo } from './choose-undo.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
-import { changeToUndo, removeRecords, setRecords, undoChange } from './edit-records.ts'
+import { removeRecords, setRecords, undoChange } from './edit-records.ts'
 import { hostOf, requireMailKept } from './guard-domain.ts'
 import { teamOf } from './open-zone.ts'
 import type { Edit } from './remote-zone.ts'
@@ -30,6 +31,8 @@ import { addedSubdomainsOf } from './subdomains.ts'
 export interface ChangeRequest extends DomainRequest {
   /** Return the diff and warnings without changing anything. */
   readonly dryRun?: boolean | undefined
+  /** Allow removing the last MX record of a name. */
+  readonly dropMx?: boolean | undefined
   /** Receives the difference before it is signed. Throw an error to cancel. */
   readonly onDifference?: (difference: readonly string[]) => void
 }
@@ -143,31 +146,33 @@ async function requireOfEdges({ network }: DomainSession, feature: Feature): Pro
 }
 
 export interface UndoRequest extends ChangeRequest {
-  /** Change id, or a prefix of it. Defaults to the latest change that has not been undone. */
+  /** Change id, or a prefix of it. Defaults to the signer's latest change that has not been undone. */
   readonly change?: string | undefined
-  /** Allow removing the domain's last MX record. */
-  readonly dropMx?: boolean | undefined
 }
 
 /** Reverts a record change with a new change. Faults as `addRecord`. */
 export async function undoRecordChange(request: UndoRequest): Promise<RecordChange> {
   await using session = await openDomain(request)
-  const change = changeToUndo(session.zone.log, request.change)
-  return await carryOut(session, `undo ${change.id.slice(0, 8)}`, request, draft => {
-    undoChange(draft, change)
-    if (!request.dropMx) requireMailKept(session.domain, draft.log.recordSets(), draft.recordSets())
-  })
+  const { change, warnings } = await chooseUndo(session, request.change)
+  const made = await carryOut(session, `undo ${change.id.slice(0, 8)}`, request, draft =>
+    undoChange(draft, change),
+  )
+  return { ...made, warnings: [...warnings, ...made.warnings] }
 }
 
 function carryOut(
   session: DomainSession,
   note: string,
-  { dryRun, onDifference }: ChangeRequest,
+  { dryRun, dropMx, onDifference }: ChangeRequest,
   edit: Edit,
 ): Promise<RecordChange> {
-  if (dryRun) return tryChange(session, edit)
-  return changeZone(session, note, async draft => {
+  const guarded: Edit = async draft => {
     await edit(draft)
+    if (!dropMx) requireMailKept(session.domain, draft.log.recordSets(), draft.recordSets())
+  }
+  if (dryRun) return tryChange(session, guarded)
+  return changeZone(session, note, async draft => {
+    await guarded(draft)
     onDifference?.(differenceLines(draft.writes()))
   })
 }

@@ -23,6 +23,8 @@ const record = v.object({
   ttl: v.optional(wholeNumber, 1),
   priority: v.nullish(wholeNumber),
   proxied: flag,
+  comment: v.optional(v.unknown()),
+  tags: v.optional(v.unknown()),
   settings: v.nullish(v.object({ flatten_cname: flag, ipv4_only: flag, ipv6_only: flag })),
 })
 
@@ -62,7 +64,9 @@ function lineOf(one: Infer<typeof record>, file: string): string {
     `cf-proxied:${one.proxied === true}`,
     ...settings.map(([name]) => `cf-${name.replace('_', '-')}`),
   ]
-  return `${absolute(one.name)} ${one.ttl} ${one.type} ${data} ; cf_tags=${tags}`
+  // The text itself could be mistaken for a tag, or have line breaks.
+  const note = [one.comment, one.tags].flat().some(Boolean) ? 'comment ' : ''
+  return `${absolute(one.name)} ${one.ttl} ${one.type} ${data} ; ${note}cf_tags=${tags}`
 }
 
 function contentOf({ name, type, content, data }: Infer<typeof record>, file: string): string {

@@ -2,7 +2,6 @@
 
 import { Fault } from '../../base/fault.ts'
 import type { Change, Entry } from '../../resolver/changes/change.ts'
-import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
 import {
   addressKinds,
@@ -39,22 +38,6 @@ export function removeRecords(draft: Draft, name: string, type: string, data: st
   }
   if (data === undefined) draft.replace({ name, type, entries: [] })
   else draft.remove(name, type, data)
-}
-
-/** Finds a change by the beginning of its id, or else the latest that is not undone. Fault input/invalid. */
-export function changeToUndo({ changes, id: { domain } }: ChangeLog, prefix: string | undefined): Change {
-  const undone = new Set(changes.map(({ undoes }) => undoes))
-  const withRecords = changes.filter(({ writes }) =>
-    writes.some(({ before, type }) => before && type !== 'SOA'),
-  )
-  const found =
-    prefix === undefined
-      ? withRecords.filter(({ id, undoes }) => undoes === undefined && !undone.has(id)).slice(-1)
-      : withRecords.filter(({ id }) => id.startsWith(prefix))
-  if (found.length === 1) return found[0]!
-  const what =
-    found.length > 1 ? `several changes begin with ${prefix}` : `${domain} has no such change of records`
-  throw new Fault('input/invalid', what, { hint: `\`inxt domain dns history ${domain}\` lists the changes.` })
 }
 
 /** Reverts a change's effect on records. Fault dns/conflict if a later change has replaced its result. */

@@ -6,7 +6,7 @@ import { addedRecords } from './added-records.ts'
 import { exportWarnings } from './export-zone.ts'
 import { requireMailKept } from './guard-domain.ts'
 import { providerRecords, requireOwnMail } from './provider-records.ts'
-import { readExport } from './read-export.ts'
+import { notableChanges, readExport } from './read-export.ts'
 import { aliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'
 
 function read(text: string) {
@@ -30,8 +30,37 @@ test("Cloudflare's export loses its SOA and NS, and TTL 1 and the CNAME of the d
       '@ 300 MX 10 mx.example.net.',
       'www 300 A 192.0.2.1',
     ])
-    assert.deepEqual([proxied, serial, changed.length], [['www'], 2049, 4])
+    assert.deepEqual([proxied, serial, changed.length], [['www'], 2049, 5])
   }
+})
+
+test('an import names the records whose comments it drops', () => {
+  const notesOf = (text: string) => notableChanges(read(text)).filter(line => line.includes('comment'))
+  const json = (more: object) =>
+    JSON.stringify([{ name: 'a.example.com', type: 'A', content: '192.0.2.1', proxied: false, ...more }])
+  const hostile = json({ comment: 'cf-proxied:true\nb A 192.0.2.2' })
+  for (const text of [
+    'a A 192.0.2.1 ; the office',
+    'a A 192.0.2.1 ; the office cf_tags=cf-proxied:false\r\n',
+    'a A 192.0.2.1 ; cf_tags=team:web,cf-proxied:false',
+    'a A 192.0.2.1 ; inxt weight=2 ; the office',
+    json({ tags: ['team:web'] }),
+    hostile,
+  ])
+    assert.deepEqual(notesOf(text), ['the comments of a A are not imported, so keep the export'], text)
+  assert.deepEqual([read(hostile).lines, read(hostile).proxied], [['a 300 A 192.0.2.1'], []])
+  for (const text of [
+    cloudflare.replaceAll('\n', '\r\n'),
+    '@ 60 SOA ns hostmaster 1 2 3 4 5 ; serial\na TXT "one; two" ;',
+    '_dmarc TXT v=DMARC1; p=reject',
+    'a ALIAS lb.example.net.',
+    'a CNAME lb.example.net. ; cf_tags=cf-proxied:false,cf-flatten-cname',
+    'a A 192.0.2.1 ; inxt weight=2 check=tcp:80',
+    'a A 192.0.2.1 ; AWS routing="WEIGHTED" weight=1 identifier="one"',
+    json({ comment: null, tags: [] }),
+  ])
+    assert.deepEqual(notesOf(text), [], text)
+  assert.deepEqual(read('; the office\na A 192.0.2.1').changed, ['lines with only a comment are left out'])
 })
 
 test('the JSON of Route 53 keeps aliases, weights and wildcards, and names what is lost', () => {

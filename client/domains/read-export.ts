@@ -5,6 +5,7 @@
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { checkOptionNames, checkText, readCheck } from '../../base/health/check-definition.ts'
+import { listed } from '../../base/text/counted.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import {
   choiceText,
@@ -83,6 +84,9 @@ const dnsimpleSoa = /^[^;\n]{0,300}\sSOA\s[^;\n]{0,300}\.dnsimple(-edge)?\.(com|
 /** `inxt domain dns export` writes the types that other servers lack in comments. */
 const ownLine = /^; inxt: (\S+) (\d{1,9}) (SITE|ALIAS) (\S+)(.*)/
 const removalLine = /^; inxt: (@|www) has no implied record\s*$/
+/** The parts of a comment that the import converts: the marks of `standardLine`, and the settings of providers. */
+const convertedComment =
+  /; unquoted |; alias=\w* evaluate=\w*|; (?:inxt |AWS routing=)[^;]*|cf_tags=|cf-(?:proxied:\w+|flatten-cname|ipv[46]-only)(?::true)?/g
 
 /** Returns the lines of `changed` that are particular to this import. */
 export function notableChanges({ changed, routine }: Pick<ImportedZone, 'changed' | 'routine'>): string[] {
@@ -150,12 +154,17 @@ export function readExport(
     imported.warnings.add(
       "the export does not say which hosts are behind Cloudflare's proxy, so all its addresses become public",
     )
+  if ([...lines.values()].some(hasCommentLine)) imported.noteRoutine('lines with only a comment are left out')
   const withoutImplied = lines.get(file)!.flatMap(line => removalLine.exec(line)?.[1] ?? [])
   return {
     ...imported.result(),
     withoutImplied,
     warnings: [...notes.map(textOf), ...skipped, ...imported.warnings],
   }
+}
+
+function hasCommentLine(lines: readonly string[]): boolean {
+  return lines.some(line => /^\s*;(?! inxt: )/.test(line))
 }
 
 export function withoutOldFlaws(text: string): string {
@@ -245,6 +254,7 @@ class Import {
   readonly #changed = new Set<string>()
   readonly #routine = new Set<string>()
   readonly #proxied = new Set<string>()
+  readonly #commented = new Set<string>()
   readonly #sets: RecordSet[]
   readonly #serial: number | undefined
   #soa: Entry | undefined
@@ -259,6 +269,10 @@ class Import {
     const records = rows.flatMap(({ record, comment }) =>
       setsOfRecords([record], apex).flatMap(set => this.#convert(set, comment, isCloudflare)),
     )
+    if (this.#commented.size > 0)
+      this.#changed.add(
+        `the comments of ${listed([...this.#commented])} are not imported, so keep the export`,
+      )
     const routed = routedSets(records, { changed: this.#changed, warnings: this.warnings })
     const counts = Map.groupBy(joinedSets([...routed, ...own]), ({ name }) => name)
     this.#sets = joinedSets(
@@ -279,7 +293,7 @@ class Import {
     }
   }
 
-  #noteRoutine(line: string): void {
+  noteRoutine(line: string): void {
     this.#changed.add(line)
     this.#routine.add(line)
   }
@@ -290,12 +304,13 @@ class Import {
     let entry = set.entries[0]!
     if (type === 'SOA' && name === '@') this.#soa ??= entry
     if (type === 'SOA' || isMadeByEdges(set)) {
-      if (type === 'SOA') this.#noteRoutine('the SOA record is replaced by that of the edges')
+      if (type === 'SOA') this.noteRoutine('the SOA record is replaced by that of the edges')
       else if (type === 'NS')
-        this.#noteRoutine(`the name server ${entry.data} is replaced by those of the edges`)
-      else this.#noteRoutine('the keys and signatures of the previous provider are left out')
+        this.noteRoutine(`the name server ${entry.data} is replaced by those of the edges`)
+      else this.noteRoutine('the keys and signatures of the previous provider are left out')
       return []
     }
+    if (/[^\s;,]/.test(comment.replace(convertedComment, ''))) this.#commented.add(`${name} ${type}`)
     const [, aliased] = /; alias=(\w*)/.exec(comment) ?? []
     if (aliased !== undefined && !['', 'A', 'AAAA', 'CNAME'].includes(aliased.toUpperCase())) {
       this.warnings.add(

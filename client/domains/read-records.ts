@@ -13,6 +13,7 @@ import { nameServersFor } from './admit-edges.ts'
 import { type DnsChange, dnsChangesOf } from './domain-history.ts'
 import { type DomainRequest, type DomainSession, openDomain } from './domain-session.ts'
 import { exportWarnings, sortedSets, zoneFileOf } from './export-zone.ts'
+import { requireReadable } from './guard-domain.ts'
 import { teamOf } from './open-zone.ts'
 import { recordsOf, type ServedRecords } from './served-records.ts'
 import { subdomainsOf } from './subdomains.ts'
@@ -59,14 +60,19 @@ async function delegatedIn(session: DomainSession, { file }: ServedRecords): Pro
 const recordsIn = (sets: readonly RecordSet[]): DnsRecord[] =>
   sets.flatMap(({ name, type, entries }) => entries.map(entry => ({ name, type, ...entry })))
 
-/** Lists the records of a domain, or those of one name. Faults: input/invalid, net/unreachable, chain/*. */
+/** Lists the records of a domain, or those of one name. Faults: input/invalid, content/missing, net/unreachable, chain/*. */
 export async function listRecords(
   request: DomainRequest & { readonly name?: string | undefined },
 ): Promise<RecordList> {
   await using session = await openDomain(request)
+  return await recordListOf(session, request.name)
+}
+
+export async function recordListOf(session: DomainSession, typed?: string): Promise<RecordList> {
   const { log } = session.zone
   const served = await recordsOf(session)
-  const wanted = request.name === undefined ? undefined : typedName(request.name, log.apex)
+  requireReadable(session.domain, served.file, {})
+  const wanted = typed === undefined ? undefined : typedName(typed, log.apex)
   const isWanted = (name: string): boolean => name === (wanted ?? name)
   const sets = served.sets.filter(set => set.type !== 'SOA' && isOwn(set) && isWanted(set.name))
   const { domain, network } = session
@@ -95,13 +101,20 @@ export interface ZoneExport {
   readonly warnings: readonly string[]
 }
 
-/** Returns the records of a domain as a zone file. Faults: content/missing, and those of `listRecords`. */
+/** Returns the records of a domain as a zone file. Faults as `listRecords`. */
 export async function exportRecords(request: DomainRequest): Promise<ZoneExport> {
   await using session = await openDomain(request)
+  const exported = await zoneExportOf(session)
+  if (exported !== undefined) return exported
+  throw new Fault('content/missing', `no records of ${session.domain} can be read from the edges`)
+}
+
+/** Returns undefined if the domain has no zone. Fault content/missing if its published file cannot be read. */
+export async function zoneExportOf(session: DomainSession): Promise<ZoneExport | undefined> {
   const { domain, zone } = session
   const served = await recordsOf(session)
-  if (served.sets.length === 0)
-    throw new Fault('content/missing', `no records of ${domain} can be read from the edges`)
+  requireReadable(domain, served.file, {})
+  if (served.sets.length === 0) return undefined
   const own = served.sets.filter(isOwn)
   const implied = await impliedIn(session, served)
   const zoneFile = zoneFileOf(zone.log, own, await nameServersFor(session), implied.sets)

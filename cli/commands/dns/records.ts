@@ -1,5 +1,6 @@
 // `inxt domain dns list|add|set|remove|export|history|undo`: the records of a domain, changed without a transaction.
 
+import { Fault } from '../../../base/fault.ts'
 import {
   addRecord,
   type RecordRequest,
@@ -7,7 +8,12 @@ import {
   setRecord,
   undoRecordChange,
 } from '../../../client/domains/change-records.ts'
-import { exportRecords, listRecordChanges, listRecords } from '../../../client/domains/read-records.ts'
+import {
+  exportRecords,
+  listRecordChanges,
+  listRecords,
+  type RecordList,
+} from '../../../client/domains/read-records.ts'
 import { timeText } from '../../../client/domains/zone-keys.ts'
 import { choiceText } from '../../../resolver/changes/record-sets.ts'
 import { printHealth } from '../../print-health.ts'
@@ -57,9 +63,25 @@ export async function dnsSet(args: RecordArgs, options: RecordOptions): Promise<
   printResult(await setRecord(await recordRequest(args, options)), options)
 }
 
-export async function dnsRemove([domain, name, type, data]: RecordArgs, options: DnsOptions): Promise<void> {
-  const request = { ...(await domainRequest(domain, options)), name, type, dryRun: options.dryRun }
+export async function dnsRemove(
+  [domain, name, type, data]: RecordArgs,
+  options: DnsOptions & { dropMx: boolean },
+): Promise<void> {
+  const { dropMx, dryRun } = options
+  const request = { ...(await domainRequest(domain, options)), name, type, dropMx, dryRun }
   printResult(await removeRecord(data.length === 0 ? request : { ...request, data }), options)
+}
+
+export function recordRows({ records, implied }: Pick<RecordList, 'records' | 'implied'>): string[][] {
+  return [
+    ...implied.map(({ name, type, data }) => [name, '', type, `${data} (implied)`]),
+    ...records.map(record => [
+      record.name,
+      `${record.ttlS}`,
+      record.type,
+      `${record.data} ${choiceText(record)}`,
+    ]),
+  ]
 }
 
 export async function dnsList(typed: string, below: string | undefined, options: DnsOptions): Promise<void> {
@@ -69,15 +91,7 @@ export async function dnsList(typed: string, below: string | undefined, options:
   })
   if (options.json) return printJson({ domain, records, implied, subdomains })
   const terminal = createTerminal()
-  const rows = [
-    ...implied.map(({ name, type, data }) => [name, '', type, `${data} (implied)`]),
-    ...records.map(record => [
-      record.name,
-      `${record.ttlS}`,
-      record.type,
-      `${record.data} ${choiceText(record)}`,
-    ]),
-  ]
+  const rows = recordRows({ records, implied })
   if (rows.length > 0) terminal.table(['name', 'TTL', 'type', 'data'], rows)
   else terminal.line(`  ${domain} has no records of its own${name ? ` at ${name}` : ''}.`)
   const checked = records.flatMap(({ health }) => health ?? [])
@@ -101,7 +115,11 @@ export async function dnsList(typed: string, below: string | undefined, options:
   if (zoneFile) terminal.line(`\n  These records are those of the published zone file ${zoneFile}.`)
 }
 
-export async function dnsExport(typed: string, options: DnsOptions): Promise<void> {
+export async function dnsExport(typed: string, options: DnsOptions & { out?: string }): Promise<void> {
+  if (options.out !== undefined)
+    throw new Fault('input/invalid', '--out is for the export of all domains', {
+      hint: 'Omit the domain, or redirect the output to a file.',
+    })
   const { domain, zoneFile, warnings } = await exportRecords(await domainRequest(typed, options))
   if (options.json) return printJson({ domain, zoneFile })
   process.stdout.write(zoneFile, 'latin1')

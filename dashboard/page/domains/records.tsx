@@ -50,6 +50,11 @@ const linesShown = 12
 /** The edges make the SOA record, and the list of records leaves it out too. */
 const withoutSoa = (lines: readonly string[]): string[] => lines.filter(line => !/^. @ \d+ SOA /.test(line))
 
+const DropMx = () => (
+  <Check name="dropMx" label="Continue even if a name loses its last MX record (--drop-mx)" />
+)
+const dropsMx = ({ dropMx }: FormValues): boolean => dropMx !== undefined
+
 /** `choice` selects another domain. */
 export function Records({ domain, choice }: ZoneProps & { readonly choice?: ComponentChildren }) {
   const list = useOperation('dns.list', { domain })
@@ -166,16 +171,20 @@ function RecordTable({ domain, records }: ZoneProps & { readonly records: readon
                   title={`Delete ${name} ${type}`}
                   isDangerous
                   operation="dns.remove"
-                  input={() => ({ domain, name, type, data })}
-                  command={() => ({ command: 'domain dns remove', arguments: [domain, name, type, data] })}
+                  input={values => ({ domain, name, type, data, dropMx: dropsMx(values) })}
+                  command={values => ({
+                    command: 'domain dns remove',
+                    arguments: [domain, name, type, data],
+                    options: { 'drop-mx': dropsMx(values) },
+                  })}
                   done="The record is deleted."
                 >
                   <p>
                     Resolvers may keep the record for {ttlS} more seconds.
                     {type === 'SITE' && ` The host no longer shows the site ${data}.`}
-                    {type === 'MX' && ' Without an MX record, the domain may receive no mail.'}
                   </p>
                   <Difference lines={[`- ${name} ${ttlS} ${type} ${data}`]} />
+                  {type === 'MX' && <DropMx />}
                 </OperationButton>
               </td>
             </tr>
@@ -312,12 +321,19 @@ function History({ domain, changes }: ZoneProps & { readonly changes: readonly D
                   class="small"
                   title={`Undo the change ${id.slice(0, 8)}`}
                   operation="dns.undo"
-                  input={(_, shown) => ({ domain, change: id, shown })}
-                  review={(_, perform) => perform('dns.undo', { domain, change: id, dryRun: true })}
-                  command={() => ({ command: 'domain dns undo', arguments: [domain, id.slice(0, 16)] })}
+                  input={(values, shown) => ({ domain, change: id, dropMx: dropsMx(values), shown })}
+                  review={(values, perform) =>
+                    perform('dns.undo', { domain, change: id, dropMx: dropsMx(values), dryRun: true })
+                  }
+                  command={values => ({
+                    command: 'domain dns undo',
+                    arguments: [domain, id.slice(0, 16)],
+                    options: { 'drop-mx': dropsMx(values) },
+                  })}
                   done="The change is undone."
                 >
                   <p>A new change reverts this one. Later changes stay.</p>
+                  {lines.some(line => /^\+ \S+ \d+ MX /.test(line)) && <DropMx />}
                 </OperationButton>
               )}
             </td>

@@ -86,8 +86,8 @@ export const siteCommands: Readonly<Record<string, Row>> = {
       const choice = { weight: number(weight), check, isBackup, near }
       return changeRecords(call, 'dns.add', { domain, name, type, data, ttlS: number(ttl), insteadOf, ...choice })
     }],
-  'dns remove': [4, ['dry-run'], ({ run, options }, domain, name, type, data) =>
-    run('dns.remove', { domain, name, type, data, dryRun: options['dry-run'] })],
+  'dns remove': [4, ['dry-run', 'drop-mx'], ({ run, options }, domain, name, type, data) =>
+    run('dns.remove', { domain, name, type, data, dryRun: options['dry-run'], dropMx: options['drop-mx'] })],
   'dns undo': [2, ['dry-run'], (call, domain, change) => changeRecords(call, 'dns.undo', { domain, change })],
   proxy: [2, ['host', 'replace'], async ({ run, options }, site, origin) =>
     ({ ...(await run('origin.connect', { ...options, site, origin })), origin })],

@@ -86,12 +86,12 @@ export const domainOperations = {
     run: (input, context) => reviewed(addRecord, input, context),
   }),
   'dns.remove': operation({
-    input: record,
+    input: { ...record, dropMx: flag },
     run: async (input, context) =>
       withWarnings(await removeRecord({ ...input, ...context.request }), context),
   }),
   'dns.undo': operation({
-    input: { domain, change: text(64), dryRun: flag, shown: v.optional(shown) },
+    input: { domain, change: text(64), dryRun: flag, dropMx: flag, shown: v.optional(shown) },
     run: (input, context) => reviewed(undoRecordChange, input, context),
   }),
 }
