@@ -41,6 +41,8 @@ export const features = {
   'origin-concurrency': { release: '0.6.0', phrase: '"concurrency" in _proxy.json' },
   devices: { release: '0.6.0', phrase: 'devices of members' },
   partners: { release: '0.6.0', phrase: 'partners' },
+  'domain-invitations': { release: '0.7.0', phrase: 'invitations and viewers for single domains' },
+  'restored-domains': { release: '0.7.0', phrase: "the undo of a colleague's release" },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {
