@@ -147,7 +147,7 @@ test('mail policies without quotes keep their spaces and tags', () => {
     'a._domainkey 60 TXT "k=rsa; p=MIGf+/=="',
     'printer._ipp._tcp 60 TXT "v=1" "path=/"',
   ])
-  assert.equal(changed.length, 3)
+  assert.equal(changed.filter(line => line.includes('had no quotes')).length, 3)
 })
 
 test("GoDaddy's @ at the end of a name is the domain", () => {
