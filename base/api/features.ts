@@ -43,6 +43,9 @@ export const features = {
   partners: { release: '0.6.0', phrase: 'partners' },
   'domain-invitations': { release: '0.7.0', phrase: 'invitations and viewers for single domains' },
   'restored-domains': { release: '0.7.0', phrase: "the undo of a colleague's release" },
+  'team-zone-keys': { release: '0.7.0', phrase: 'DNSSEC keys that the team keeps' },
+  'zone-hand-over': { release: '0.7.0', phrase: 'the hand-over of zones' },
+  'certificates-first': { release: '0.7.0', phrase: 'certificates before a host becomes a site' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {
