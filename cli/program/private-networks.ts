@@ -219,6 +219,7 @@ function addTeamCommands(network: Command): void {
     .description('print an invitation to the private network')
     .addArgument(new Argument('<role>', 'role of the guest').choices([...roles, 'edge']))
     .option(...sites)
+    .option(...repeatable('--domain <domain>', 'limit the role to this domain, and to the sites of --site'))
     .option('--hours <count>', 'how long it is valid', wholeNumber, usualInvitation.hours)
     .option(
       '--uses <count>',
@@ -238,11 +239,14 @@ function addTeamCommands(network: Command): void {
     .action(async options => (await members()).networkMembers(options))
 
   example(administering(network.command('role')), 'inxt network role ada publisher --site shop --site blog')
-    .description('change the role or the sites of a member')
+    .description('change the role, sites or domains of a member')
     .argument(...member)
     .addArgument(new Argument('<role>', 'the new role').choices(roles))
     .option(...repeatable('--site <name>', 'limit the member to this site (default: the current sites)'))
-    .addOption(new Option('--all-sites', 'give the member all current and future sites').conflicts('site'))
+    .option(...repeatable('--domain <domain>', 'limit the member to this domain, and to the sites of --site'))
+    .addOption(
+      new Option('--all-sites', 'give the member all current and future sites').conflicts(['site', 'domain']),
+    )
     .action(async (typed, role, options) => (await members()).networkRole(typed, role, options))
 
   example(administering(network.command('assign')), 'inxt network assign mysite ada@laptop')

@@ -23,13 +23,15 @@ import {
   requireRoles,
   type TeamChain,
 } from './members.ts'
-import { sitesFor } from './roles.ts'
+import { reachFor, sendGrants } from './roles.ts'
 import { usualInvitation, usualUsesOf } from './usual-invitation.ts'
 
 export interface InvitationRequest {
   readonly role: MemberRole
-  /** If omitted, the role is for all sites. An empty list is refused. */
+  /** Without `sites` and `domains`, the role is for all sites. An empty list is refused. */
   readonly sites?: readonly string[] | undefined
+  /** Domains in addition to those of `sites`. An empty list is refused. */
+  readonly domains?: readonly string[] | undefined
   /** Validity of the invitation in hours. Defaults to 24. */
   readonly hours?: number | undefined
   /** The number of guests. The default is 20, and 1 for an administrator. */
@@ -47,6 +49,8 @@ export interface MadeInvitation {
   readonly role: MemberRole
   /** Set only if the network is a team. */
   readonly sites: Sites | undefined
+  /** Set only if the invitation names domains. */
+  readonly domains?: readonly string[]
   readonly expiresAt: number
   readonly uses: number
 }
@@ -62,7 +66,7 @@ export async function invite(
   const { role, hours = usualInvitation.hours, uses = usualUsesOf(role) } = request
   if (hours < 1 || hours > hoursMax) throw new Fault('input/invalid', `--hours must be from 1 to ${hoursMax}`)
   if (uses < 1) throw new Fault('input/invalid', '--uses must be at least 1')
-  const sites = sitesFor(role, request.sites ?? [])
+  const { sites, domains } = reachFor(role, request.sites ?? [], request.domains)
   const list = await requireAdministrator(chain, wallet.address)
   if (role === 'administrator' || role === 'viewer' || sites !== 'all') requireRoles(list)
   const { rpc, addresses } = chain
@@ -79,6 +83,7 @@ export async function invite(
   await freePlace(contract, wallet, list)
   if (list.isTeam && role !== 'edge')
     await wallet.send(teamCall({ kind: 'invited', key: made.key, role, sites }))
+  await sendGrants(wallet, made.key, { domains })
   await contract.invite(wallet, made)
   const { expiresAt } = made
   return {
@@ -86,6 +91,7 @@ export async function invite(
     id: invitationId(made),
     role,
     sites: list.isTeam ? sites : undefined,
+    ...(domains.length > 0 && { domains }),
     expiresAt,
     uses,
     ...(dashboard && { link: `${dashboard}#join/${invitation}` }),

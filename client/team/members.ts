@@ -31,8 +31,9 @@ export interface ListedMember {
 export interface ListedInvitation extends Omit<OpenInvitation, 'role'> {
   readonly id: string
   readonly role: MemberRole
-  /** Set only in a team, like `by`, the name of the inviting member. */
+  /** Set only in a team, like `domains` and `by`, the name of the inviting member. */
   readonly sites: Sites | undefined
+  readonly domains?: readonly string[] | undefined
   readonly by: string | undefined
 }
 
@@ -70,9 +71,9 @@ export async function listMembers({ rpc, reader, addresses }: TeamChain): Promis
     return { ...member, role: member.role === 'edge' ? member.role : role, sites, domains, address, joinedAt }
   })
   const invitations = open.flatMap((one): ListedInvitation[] => {
-    const { role = one.role, sites, by, isEnded } = roster?.invitation(one.key) ?? {}
+    const { role = one.role, sites, domains, by, isEnded } = roster?.invitation(one.key) ?? {}
     const terms = one.role === 'edge' ? { sites: sites && ('all' as const) } : { role, sites }
-    return isEnded ? [] : [{ id: invitationId(one), ...one, ...terms, by: by && nameOf(roster, by) }]
+    return isEnded ? [] : [{ id: invitationId(one), ...one, ...terms, domains, by: by && nameOf(roster, by) }]
   })
   return {
     isTeam: roster !== undefined,

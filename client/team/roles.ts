@@ -3,6 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Reach } from '../../registry-contract/names/roster.ts'
 import { listMax, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
@@ -29,52 +30,78 @@ export interface RoleChange {
 
 /** Number of maximum-length domains that fit in one transaction. */
 const domainsAtOnce = 25
+const domainsMax = 1000
 
-/** Returns all sites for an empty list. Fault input/invalid. */
-export function sitesFor(role: MemberRole, labels: readonly string[]): Sites {
+/** Returns all sites if both lists are empty. Fault input/invalid. */
+export function reachFor(
+  role: MemberRole,
+  labels: readonly string[],
+  typedDomains: readonly string[] = [],
+): Reach {
   const sites = [...new Set(labels)].sort()
-  if (sites.length === 0) return 'all'
+  const domains = [...new Set(typedDomains.map(typed => requireDomain(typed)))].sort()
+  if (sites.length + domains.length === 0) return { sites: 'all', domains }
   if (role === 'administrator' || role === 'edge')
     throw new Fault('input/invalid', `an ${role} has every right to all sites`, {
-      hint: 'Only a publisher or a viewer can be limited to named sites.',
+      hint: 'Only a publisher or a viewer can be limited to named sites or domains.',
     })
-  if (sites.length <= listMax) return sites
+  if (domains.length > domainsMax)
+    throw new Fault('input/invalid', `a role can name at most ${domainsMax} domains`)
+  if (sites.length <= listMax) return { sites, domains }
   throw new Fault('input/invalid', `a role can name at most ${listMax} sites at once`, {
     hint: '`inxt network assign` gives a publisher further sites.',
   })
 }
 
+interface WantedRole {
+  readonly member: string
+  readonly role: TeamRole
+  readonly sites?: Sites | undefined
+  readonly domains?: readonly string[] | undefined
+}
+
+function reachAfter(before: ListedMember, wanted: WantedRole): Reach {
+  const kept = wanted.role === 'administrator' ? ({ sites: 'all', domains: [] } as const) : before
+  const sites = wanted.sites ?? kept.sites!
+  const domains = wanted.domains ?? (wanted.sites === undefined ? kept.domains! : [])
+  if (sites === 'all' && domains.length > 0)
+    throw new Fault('input/invalid', 'a role for all sites includes all domains', {
+      hint: 'To limit the member, name only the sites and domains that it gets.',
+    })
+  if (sites === 'all' || sites.length + domains.length === 0) return { sites, domains }
+  return reachFor(wanted.role, sites, domains)
+}
+
 /**
- * Changes the role of a member. Without `sites`, a publisher or viewer keeps the present ones. Faults: access/denied,
- * input/invalid, and those of the chain.
+ * Changes the role of a member. Without `sites`, a publisher or viewer keeps the present ones, and by default its
+ * domains. Faults: access/denied, input/invalid, and those of the chain.
  */
-export async function setRole(
-  chain: TeamChain,
-  wallet: Wallet,
-  wanted: { readonly member: string; readonly role: TeamRole; readonly sites?: Sites | undefined },
-): Promise<RoleChange> {
+export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRole): Promise<RoleChange> {
   const { role } = wanted
   const list = await requireAdministrator(chain, wallet.address)
   requireRoles(list)
   const before = findMember(list.members, wanted.member)
   const { account } = before
-  const kept = role === 'administrator' ? 'all' : before.sites!
-  const listed = wanted.sites ?? kept
   const unchanged = { before, after: before, endedInvitations: [], endedDevices: [], block: undefined }
-  if (before.role === role && wanted.sites === undefined) return unchanged
-  const sites = listed === 'all' || listed.length === 0 ? listed : sitesFor(role, listed)
+  if (before.role === role && (wanted.sites ?? wanted.domains) === undefined) return unchanged
+  const { sites, domains } = reachAfter(before, wanted)
+  const after = { ...before, role, sites, domains }
   const textOf = (some: Sites = []): string => JSON.stringify(some === 'all' ? some : some.toSorted())
-  if (before.role === role && textOf(before.sites) === textOf(sites) && before.domains?.length === 0)
-    return unchanged
+  const keepsDomains = before.domains!.every(domain => domains.includes(domain))
+  // A change of the role takes all domains away until they are granted again.
+  if (before.role === role && textOf(before.sites) === textOf(sites) && keepsDomains) {
+    const added = domains.filter(domain => !before.domains!.includes(domain))
+    return { ...unchanged, after, block: await sendGrants(wallet, account, { domains: added }) }
+  }
   const roster = (await readTeam(chain.rpc, chain.addresses))!.people
   const { blockNumber } = await wallet.send(teamCall({ kind: 'role', account, role, sites }))
+  const block = (await sendGrants(wallet, account, { domains })) ?? blockNumber
   const demoted = role === 'administrator' ? [] : roster.withDevices(account)
   const endedInvitations = list.invitations.flatMap(({ id, key }) =>
     demoted.includes(roster.invitation(key)?.by ?? '') ? id : [],
   )
   const endedDevices = devicesLinkedBy(roster, demoted, wallet.address.toLowerCase())
-  const after = { ...before, role, sites, domains: [] }
-  return { before, after, endedInvitations, endedDevices, block: blockNumber }
+  return { before, after, endedInvitations, endedDevices, block }
 }
 
 /** Fault input/invalid. */
@@ -99,6 +126,17 @@ export async function grantSites(
   if (own === 'all') return undefined
   const sites = given.sites.filter(label => !own.includes(label))
   const domains = given.domains.filter(domain => !ownDomains.includes(domain))
+  return await sendGrants(wallet, account, { sites, domains })
+}
+
+/** `account` is a member or the key of an invitation. Returns the last block, if any. Faults of the chain. */
+export async function sendGrants(
+  wallet: Wallet,
+  account: string,
+  given: { readonly sites?: readonly string[]; readonly domains: readonly string[] },
+): Promise<number | undefined> {
+  const sites = [...(given.sites ?? [])]
+  const domains = [...given.domains]
   let block: number | undefined
   while (sites.length + domains.length > 0) {
     const part =

@@ -3,6 +3,7 @@
 import { isFault } from '../../base/fault.ts'
 import type { TeamRole } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { readFeatures, requireFeature } from '../edge-features.ts'
 import { sitesHealthOn } from '../health/site-health.ts'
 import { healthOfSite, rankOfState, type SiteHealth } from '../health/site-state.ts'
 import { refuseEmpty } from '../optional-lists.ts'
@@ -22,8 +23,10 @@ export interface RoleRequest extends SignedRequest {
   /** The name or the account of a member. */
   readonly member: string
   readonly role: TeamRole
-  /** Default: `all`. With `keep`, a publisher or viewer keeps the same sites. An empty list is refused. */
+  /** Default: `all`, or none with `domains`. With `keep`, a publisher or viewer keeps the same sites. An empty list is refused. */
   readonly sites?: readonly string[] | 'all' | 'keep' | undefined
+  /** Domains in addition to those of the sites. Default: none, or the same with `keep`. An empty list is refused. */
+  readonly domains?: readonly string[] | undefined
 }
 
 export interface ChangedRole extends Omit<roles.RoleChange, 'block'>, Partial<AppliedChange> {
@@ -66,8 +69,16 @@ export async function listMembers(request: SignedRequest): Promise<TeamList> {
 /** Makes an invitation to a private network. Faults: access/denied, input/invalid, chain/*. */
 export async function inviteMember(request: InviteRequest): Promise<invitations.MadeInvitation> {
   refuseEmpty('sites', request.sites, 'all sites')
+  refuseEmpty('domains', request.domains, 'the domains of the sites')
+  if (request.domains !== undefined) await requireDomainInvitations(request)
   const sites = await Promise.all((request.sites ?? []).map(labelOf))
   return withWallet(request, (chain, wallet) => invitations.invite(chain, wallet, { ...request, sites }))
+}
+
+async function requireDomainInvitations({ network }: SignedRequest): Promise<void> {
+  requireFeature(await readFeatures(network.edges), 'domain-invitations', {
+    meaning: 'The member would have no right to the domains there, so nothing was changed.',
+  })
 }
 
 /** Revokes an invitation. Members who have used it stay. Faults: access/denied, input/invalid, chain/*. */
@@ -75,11 +86,13 @@ export function revokeInvitation(request: SignedRequest & { readonly id: string 
   return withWallet(request, (chain, wallet) => invitations.revokeInvitation(chain, wallet, request.id))
 }
 
-/** Changes the role or the sites of a member. Faults: access/denied, input/invalid, chain/*. */
+/** Changes the role, sites or domains of a member. Faults: access/denied, input/invalid, chain/*. */
 export async function setRole(request: RoleRequest): Promise<ChangedRole> {
-  const { sites: typed = 'all' } = request
+  const { role, domains, sites: typed = domains === undefined ? 'all' : [] } = request
   const isList = typed !== 'all' && typed !== 'keep'
-  if (isList) refuseEmpty('sites', typed, 'all sites')
+  if (typeof request.sites === 'object') refuseEmpty('sites', request.sites, 'all sites')
+  refuseEmpty('domains', domains, 'the domains of the sites')
+  if (role === 'viewer' && domains !== undefined) await requireDomainInvitations(request)
   const wanted = isList ? await Promise.all(typed.map(labelOf)) : typed
   const sites = wanted === 'keep' ? undefined : wanted
   return withWallet(request, async (chain, wallet) => {

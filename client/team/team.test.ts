@@ -264,6 +264,52 @@ describe('the administration of a private network', () => {
     assert.equal((await setRole(chain, ada, { member: 'gus', role: 'publisher' })).block, undefined)
   })
 
+  test('a guest gets the domains of its invitation, and nothing else', async () => {
+    const domains = Array.from({ length: 30 }, (_, i) => `d${i + 10}.example`)
+    const made = await invite(chain, ada, { role: 'publisher', domains: [...domains, 'D10.Example.'] })
+    const open = (await listMembers(chain)).invitations.find(({ id }) => id === made.id)!
+    assert.deepEqual([open.sites, open.domains], [[], domains])
+    const { changes } = await readHistory(chain, { limit: 2 })
+    assert.equal(changes[0]!.what, `made the invitation ${made.id} for a publisher of ${domains.join(', ')}`)
+    assert.doesNotMatch(changes[1]!.what, /^gave/)
+    const kim = await join('kim', made.invitation)
+    assert.deepEqual([await rightsOf('kim'), (await member('kim')).domains], [['publisher', []], domains])
+    await kim.send(teamCall({ kind: 'domainsAdded', domains: ['d39.example'] }))
+    const denied = { code: 'access/denied' }
+    const other = { domains: ['other.example'] }
+    await assert.rejects(kim.send(teamCall({ kind: 'domainsAdded', ...other })), denied)
+    await assert.rejects(
+      kim.send(teamCall({ kind: 'granted', account: open.key, sites: [], ...other })),
+      denied,
+    )
+    await assert.rejects(names(kim).setZonehash('shop', content('4')), denied)
+    for (const role of ['administrator', 'edge'] as const)
+      await assert.rejects(invite(chain, ada, { role, domains }), /has every right/)
+    await assert.rejects(invite(chain, ada, { role: 'publisher', domains: [''] }), { code: 'name/invalid' })
+  })
+
+  test('a change of role keeps, adds or replaces the domains', async () => {
+    const [a, b] = ['a.example', 'b.example']
+    const steps = [
+      [{ role: 'publisher', sites: [], domains: [a] }, [], [a]],
+      [{ role: 'publisher', sites: [], domains: [a, b] }, [], [a, b]],
+      [{ role: 'viewer' }, [], [a, b]],
+      [{ role: 'publisher', sites: ['shop'] }, ['shop'], []],
+      [{ role: 'publisher', domains: [b] }, ['shop'], [b]],
+      [{ role: 'administrator' }, 'all', []],
+    ] as const
+    for (const [wanted, sites, domains] of steps) {
+      const { after } = await setRole(chain, ada, { member: 'kim', ...wanted })
+      assert.deepEqual([after.role, after.sites, after.domains], [wanted.role, sites, domains])
+      assert.deepEqual(await member('kim'), after)
+      assert.equal((await setRole(chain, ada, { member: 'kim', ...wanted })).block, undefined)
+    }
+    await assert.rejects(
+      setRole(chain, ada, { member: 'kim', role: 'viewer', domains: [a] }),
+      /includes all domains/,
+    )
+  })
+
   test('nobody joins under the name of a member, and the history marks names that could mislead', async () => {
     const { invitation } = await invite(chain, ada, { role: 'viewer', uses: 3 })
     for (const name of ['ada', 'ADA', ' a da', 'a\u200dda', '\uff41da'])

@@ -77,7 +77,10 @@ function reachOf(team: Team, account: string): Reach {
   if (key !== undefined) return within(team, key, roster.member(key.sponsor) ?? nothing)
   const invitation = roster.invitation(account)
   if (invitation === undefined) return nothing
-  return { sites: invitation.role === 'administrator' ? 'all' : invitation.sites, domains: [] }
+  return {
+    sites: invitation.role === 'administrator' ? 'all' : invitation.sites,
+    domains: invitation.domains,
+  }
 }
 
 /** A key has at most the present rights of its sponsor, and nobody has checked the domains that it names. */

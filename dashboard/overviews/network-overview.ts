@@ -60,6 +60,8 @@ export interface LocalWallet {
 export interface TeamRights {
   readonly role: TeamRole
   readonly sites: Sites
+  /** Domains in addition to those of the sites. */
+  readonly domains?: readonly string[]
   /** Accounts of the keys that the member can revoke regardless of role. */
   readonly keys: readonly string[]
 }

@@ -33,9 +33,9 @@ export async function readMembership(options: NetworkOptions): Promise<Membershi
     roster.memberOf(sponsor),
   )
   const rights = new Map<string, TeamRights>()
-  for (const { account, role, sites, isRemoved } of roster.members())
+  for (const { account, role, sites, domains, isRemoved } of roster.members())
     if (!isRemoved)
-      rights.set(account, { role, sites, keys: keysOf.get(account)?.map(key => key.account) ?? [] })
+      rights.set(account, { role, sites, domains, keys: keysOf.get(account)?.map(key => key.account) ?? [] })
   for (const { account, member, isRevoked } of roster.devices.all())
     if (isRevoked) removed.push(account)
     else rights.set(account, rights.get(member)!)

@@ -29,6 +29,8 @@ export function changeRefusal(
   const unlessAdministrator = refusalOf(team, by, 'administer', { owner }, now)
   if (change.kind === 'invited' || change.kind === 'keysRequired') return unlessAdministrator
   const { account } = change
+  if (change.kind === 'granted' && change.sites.length === 0 && roster.invitation(account) !== undefined)
+    return unlessAdministrator
   if (change.kind === 'role' || change.kind === 'granted')
     return unlessAdministrator ?? roleRefusal(roster, account)
   const keys = [...roster.keys(), ...roster.deployKeys()].filter(key => key.account === account)

@@ -56,15 +56,18 @@ export interface DeployKey extends Pick<TeamKey, 'account' | 'madeBy' | 'madeAt'
   readonly label: string
 }
 
-export interface TeamInvitation {
+export interface TeamInvitation extends Reach {
   readonly role: TeamRole
-  readonly sites: Sites
   readonly by: string
   /** Set permanently when the inviter is removed or demoted. */
   readonly isEnded?: boolean
   /** The block in which it ended. */
   readonly endedIn?: number
 }
+
+/** Runs for each registration, where a set of all earlier names would be too slow for thousands. */
+const joined = (all: readonly string[], more: readonly string[]): string[] =>
+  all.concat([...new Set(more)].filter(one => !all.includes(one)))
 
 export class Roster {
   readonly devices = new Devices()
@@ -188,7 +191,12 @@ export class Roster {
         break
       case 'opened':
         if (!this.#invitations.has(event.key))
-          this.#invitations.set(event.key, { role: 'publisher', sites: this.#usualSites(), by: event.by })
+          this.#invitations.set(event.key, {
+            role: 'publisher',
+            sites: this.#usualSites(),
+            domains: [],
+            by: event.by,
+          })
         break
       case 'delegated': {
         const { label, account, by, at } = event
@@ -201,21 +209,24 @@ export class Roster {
     }
   }
 
-  /** Adds to what a publisher with named sites may change. */
+  /** Adds to the reach of a member with named sites. A viewer gets only the domains. */
   extend(
     account: string,
     { sites, domains }: { sites: readonly string[]; domains: readonly string[] },
   ): void {
     const member = this.#members.get(this.memberOf(account))
-    if (member?.role !== 'publisher' || member.sites === 'all') return
-    // Each registration comes here, and a set of all earlier names would be too slow for thousands.
-    const joined = (all: readonly string[], more: readonly string[]): string[] =>
-      all.concat([...new Set(more)].filter(one => !all.includes(one)))
+    if (member === undefined || member.sites === 'all') return
     this.#members.set(member.account, {
       ...member,
-      sites: joined(member.sites, sites),
+      sites: member.role === 'publisher' ? joined(member.sites, sites) : member.sites,
       domains: joined(member.domains, domains),
     })
+  }
+
+  #extendInvitation(key: string, domains: readonly string[]): void {
+    const invitation = this.#invitations.get(key)
+    if (invitation !== undefined && this.member(key) === undefined)
+      this.#invitations.set(key, { ...invitation, domains: joined(invitation.domains, domains) })
   }
 
   /** Conversion gives nobody a right to a colleague's site, also not by an invitation from before it. */
@@ -229,11 +240,16 @@ export class Roster {
     isEdge = false,
     invitation = '',
   }: Extract<RosterEvent, { kind: 'joined' }>): void {
-    const { role = 'publisher', sites = this.#usualSites() } = this.#invitations.get(invitation) ?? {}
+    const {
+      role = 'publisher',
+      sites = this.#usualSites(),
+      domains = [],
+    } = this.#invitations.get(invitation) ?? {}
     this.#members.set(account, { account, name, isEdge, isRemoved: false, role, sites, domains: [] })
     const folded = foldName(name)
     this.#namesakes.set(folded, (this.#namesakes.get(folded) ?? new Set<string>()).add(account))
     this.#setRole(account, isEdge ? 'administrator' : role, sites)
+    this.extend(account, { sites: [], domains })
   }
 
   #remove(account: string, by: string | undefined): void {
@@ -288,7 +304,7 @@ export class Roster {
       case 'domainsRemoved':
         break
       case 'invited':
-        this.#invitations.set(change.key, { role: change.role, sites: change.sites, by })
+        this.#invitations.set(change.key, { role: change.role, sites: change.sites, domains: [], by })
         break
       case 'role':
         this.#setRole(change.account, change.role, change.sites)
@@ -298,6 +314,7 @@ export class Roster {
         break
       case 'granted':
         this.extend(change.account, change)
+        this.#extendInvitation(change.account, change.domains)
         break
       case 'deviceLinkCreated':
       case 'deviceAdded':

@@ -60,7 +60,10 @@ export const teamChangeSchema = v.variant('kind', [
   v.strictObject({ kind: v.literal('domainsRemoved'), domains }),
   /** Whoever joins with the invitation of this key gets the role. */
   v.strictObject({ kind: v.literal('invited'), key: account, role, sites }),
-  /** Adds sites for a publisher who is limited to named sites. */
+  /**
+   * Adds sites for a publisher who is limited to named sites, and domains for such a member or invitation. `invited`
+   * and `role` cannot get a field for domains: release 0.6.0 would skip the whole change, and leave all sites open.
+   */
   v.strictObject({
     kind: v.literal('granted'),
     account,

@@ -39,6 +39,7 @@ import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wal
 import { type Application, applicationFile } from '../../services/hosting/application.ts'
 import { until } from '../harness/processes.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
+import { describeTeamRecords } from './team-records.ts'
 
 describe('operations of the dashboard', () => {
   const stack = new AsyncDisposableStack()
@@ -339,6 +340,9 @@ describe('operations of the dashboard', () => {
     const member = { member: 'dora', role: 'viewer' } as const
     await perform('member.setRole', { ...member, role: 'publisher', sites: ['shop'] })
     assert.deepEqual((await perform('member.setRole', member)).after.sites, ['shop'])
+    const { after } = await perform('member.setRole', { ...member, sites: [], domains: [domain] })
+    assert.deepEqual([after.sites, after.domains], [[], [domain]])
+    await assert.rejects(setRole({ ...asAda(), ...member, domains: [] }), /empty list/)
     assert.equal((await setRole({ ...asAda(), ...member })).after.sites, 'all')
   })
 
@@ -409,6 +413,8 @@ describe('operations of the dashboard', () => {
       async () => (await stateOf('guarded')) === 'Not checked' || undefined,
     )
   })
+
+  describeTeamRecords(() => team)
 })
 
 test('the result of a removal says that the copies of a silent edge are lost', async () => {

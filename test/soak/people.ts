@@ -11,6 +11,8 @@ interface Holder {
 
 export interface Member extends Holder {
   role: Role
+  /** Zones of a publisher with named sites. */
+  domains?: readonly string[]
 }
 
 export interface Key extends Holder {

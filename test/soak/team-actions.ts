@@ -4,6 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
 import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
+import { changeRecord } from './actions.ts'
 import type { Outcome } from './commands.ts'
 import { type Credential, probe, revocationMs } from './ended-keys.ts'
 import { Violation } from './model.ts'
@@ -107,6 +108,25 @@ export const teamActions: Steps = {
       return end(soak, device, () => soak.as(member, `network device revoke ${device.name}`))
     },
   },
+  'change a zone as a limited member': {
+    weight: 2,
+    async run(soak) {
+      const { active, servedZones, rightsChangedAt } = soak.team
+      const member = soak.pick(active.filter(({ sites }) => sites !== 'all'))
+      if (member === undefined || servedZones.length === 0) return impossible
+      await delay(Math.max(0, rightsChangedAt + revocationMs - performance.now()))
+      const own = servedZones.find(({ name }) => member.domains?.includes(name))
+      if (own !== undefined) await changeRecord(soak, own, member)
+      const other = soak.pick(servedZones.filter(zone => zone !== own))
+      if (other === undefined) return undefined
+      const { result } = await soak.as(member, `dns set ${other.name} a TXT refused`, {
+        expected: ['access/denied'],
+      })
+      if (result === 'confirmed')
+        throw new Violation(6, `${member.name} lacks the right, but could change ${other.name}`)
+      return undefined
+    },
+  },
   'try a change without the right': {
     weight: 4,
     async run(soak) {
@@ -141,16 +161,23 @@ export const teamActions: Steps = {
   },
 }
 
-type Rights = Pick<Member, 'role' | 'sites'>
+type Rights = Pick<Member, 'role' | 'sites' | 'domains'>
 
 function drawRights(soak: Soak): Rights {
   const role = soak.pick(roles)!
   const site = soak.pick(soak.team.sitesOf('app', 'files'))
-  return { role, sites: role === 'publisher' && site !== undefined && soak.chance(0.4) ? [site.name] : 'all' }
+  if (role !== 'publisher' || site === undefined || !soak.chance(0.4))
+    return { role, sites: 'all', domains: [] }
+  const zone = soak.pick(soak.team.servedZones)
+  return { role, sites: [site.name], domains: zone === undefined ? [] : [zone.name] }
 }
 
-const rightsWords = ({ role, sites }: Rights): string =>
-  [role, ...(sites === 'all' ? [] : sites.map(site => `--site ${site}`))].join(' ')
+const rightsWords = ({ role, sites, domains = [] }: Rights): string =>
+  [
+    role,
+    ...(sites === 'all' ? [] : sites.map(site => `--site ${site}`)),
+    ...domains.map(domain => `--domain ${domain}`),
+  ].join(' ')
 
 /** Returns any member and another one who is an administrator, so that one always stays. */
 function drawPair(soak: Soak): { member: Member; administrator: Member } | undefined {

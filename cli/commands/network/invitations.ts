@@ -16,13 +16,21 @@ import { roleText } from './role-text.ts'
 /** Prints only the invitation to standard output, so that a script can pass it on. */
 export async function networkInvite(
   role: MemberRole,
-  options: AdministrationOptions & { site: string[]; hours: number; uses?: number },
+  options: AdministrationOptions & { site: string[]; domain: string[]; hours: number; uses?: number },
 ): Promise<void> {
   const { hours, uses } = options
   const sites = await Promise.all(options.site.map(siteLabel))
   const { request, settings } = await administrator(options)
   const edgeDefaults = settings && edgeDefaultsOf(settings)
-  const made = await inviteMember({ ...request, role, sites: omitEmpty(sites), hours, uses, edgeDefaults })
+  const made = await inviteMember({
+    ...request,
+    role,
+    sites: omitEmpty(sites),
+    domains: omitEmpty(options.domain),
+    hours,
+    uses,
+    edgeDefaults,
+  })
   if (options.json) return printJson(made)
   process.stdout.write(`${made.invitation}\n`)
   const { line } = createTerminal(process.stderr)

@@ -33,6 +33,7 @@ export async function networkJoin(typed: string, options: JoinOptions): Promise<
       isNew,
       role: rights?.role,
       sites: rights?.sites,
+      domains: rights?.domains,
       device,
     })
   const { line, paint } = createTerminal()
@@ -44,6 +45,8 @@ export async function networkJoin(typed: string, options: JoinOptions): Promise<
     )
   if (rights === undefined) line(`  Your key is in ${keyFile}. It owns your names, so keep a copy of it.`)
   else line(`  You are ${roleText(rights)}. Your key is in ${keyFile}.`)
+  if (rights?.sites.length === 0 && rights.domains.length > 0)
+    return line(`\n  ${paint('cyan', 'inxt domain dns list')} shows the records of your domains.\n`)
   if (rights?.role === 'viewer') return line()
   line(`\n  ${paint('cyan', 'inxt publish ./site mysite')} puts a folder at ${exampleUrl(suffix, edges)}\n`)
 }

@@ -37,12 +37,12 @@ export async function networkMembers(options: NetworkOptions & { json: boolean }
   if (invitations.length === 0) return
   terminal.table(
     ['invitation', 'role', 'valid until', 'uses left', ...inTeam('made by', 'sites')],
-    invitations.map(({ id, role, expiresAt, usesLeft, by = '', sites }) => [
+    invitations.map(({ id, role, expiresAt, usesLeft, by = '', sites, domains }) => [
       id,
       role,
       timeText(expiresAt),
       `${usesLeft}`,
-      ...inTeam(by, sitesText({ sites })),
+      ...inTeam(by, sitesText({ sites, domains })),
     ]),
   )
   terminal.line()
@@ -51,19 +51,22 @@ export async function networkMembers(options: NetworkOptions & { json: boolean }
 export async function networkRole(
   member: string,
   role: TeamRole,
-  options: AdministrationOptions & { site: string[]; allSites?: boolean },
+  options: AdministrationOptions & { site: string[]; domain: string[]; allSites?: boolean },
 ): Promise<void> {
   const sites = await Promise.all(options.site.map(siteLabel))
+  const isNamed = sites.length + options.domain.length > 0
+  const unnamed = options.allSites ? 'all' : 'keep'
   const change = await setRole({
     ...(await administrator(options)).request,
     member,
     role,
-    sites: options.allSites ? 'all' : (omitEmpty(sites) ?? 'keep'),
+    sites: isNamed ? omitEmpty(sites) : unnamed,
+    domains: omitEmpty(options.domain),
   })
   warnOfLateEdges(change)
   const { before, after, isChanged, endedInvitations, endedDevices, unconfirmedEdges = [] } = change
   // A script for release 0.4.0 expects all sites here.
-  if (sites.length === 0 && after.sites !== 'all')
+  if (!isNamed && after.sites !== 'all')
     printWarning(`${after.name} keeps the same sites. For all sites, add --all-sites.`)
   if (options.json)
     return printJson({ ...after, isChanged, endedInvitations, endedDevices, unconfirmedEdges })

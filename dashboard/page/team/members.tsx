@@ -14,7 +14,7 @@ import { useVisitor } from '../wallet/visitor.tsx'
 import { Devices } from './devices.tsx'
 import { outcomeOf, textIf } from './outcome.tsx'
 import { RemoveMember } from './remove-member.tsx'
-import { capitalized, RoleFields, siteOption, sitesText } from './role-fields.tsx'
+import { capitalized, RoleFields, siteOption, sitesText, wordsIn } from './role-fields.tsx'
 
 interface Powers {
   readonly canChange: boolean
@@ -75,6 +75,7 @@ function Invite({ server }: Pick<Powers, 'server'>) {
       input={values => ({
         role: values['role'] as MemberRole,
         sites: siteOption(values),
+        domains: wordsIn(values['domains']),
         hours: Number(values['hours']),
         uses: Number(values['uses']),
         ...(!isTeam && { server }),
@@ -85,7 +86,7 @@ function Invite({ server }: Pick<Powers, 'server'>) {
         options: {
           hours: values['hours'],
           uses: values['uses'],
-          ...(isTeam && { site: siteOption(values) }),
+          ...(isTeam && { site: siteOption(values), domain: wordsIn(values['domains']) }),
         },
         ...(!isTeam && { server }),
       })}
@@ -116,7 +117,7 @@ function Invite({ server }: Pick<Powers, 'server'>) {
 }
 
 function ChangeRole({ member }: { readonly member: ListedMember }) {
-  const { account, name, domains = [] } = member
+  const { account, name } = member
   return (
     <OperationButton
       label="Change role"
@@ -128,12 +129,17 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
         member: account,
         role: values['role'] as (typeof people)[number],
         sites: siteOption(values),
+        domains: wordsIn(values['domains']),
         allSites: values['reach'] === 'all',
       })}
       command={values => ({
         command: 'network role',
         arguments: [account, values['role'] ?? ''],
-        options: { site: siteOption(values), 'all-sites': values['reach'] === 'all' },
+        options: {
+          site: siteOption(values),
+          domain: wordsIn(values['domains']),
+          'all-sites': values['reach'] === 'all',
+        },
       })}
       done={change =>
         outcomeOf(`The role of ${name} is saved.`, change, [
@@ -146,7 +152,6 @@ function ChangeRole({ member }: { readonly member: ListedMember }) {
       <p class="soft">
         It applies immediately, also for the keys that {name} made.
         {member.role === 'administrator' && ' With a lower role, their open invitations are revoked.'}
-        {domains.length > 0 && ` The separate right to ${domains.join(', ')} ends.`}
       </p>
     </OperationButton>
   )
@@ -201,13 +206,13 @@ function Invitations({ invitations, canChange, server }: ListProps) {
       heads={['Invitation', 'Role', 'Valid until', 'Left:number', 'Actions']}
       empty="No invitation is open"
     >
-      {invitations.map(({ id, role, sites, by, expiresAt, usesLeft }) => (
+      {invitations.map(({ id, role, sites, domains, by, expiresAt, usesLeft }) => (
         <tr key={id}>
           <td>
             <code>{id}</code> <small>{by && `by ${by}`}</small>
           </td>
           <td class="breaks">
-            {capitalized(role)} <small>{sitesText({ sites })}</small>
+            {capitalized(role)} <small>{sitesText({ sites, domains })}</small>
           </td>
           <td>{timeText(expiresAt)}</td>
           <td class="number">{countText(usesLeft, 'use')}</td>

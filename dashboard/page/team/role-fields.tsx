@@ -23,26 +23,29 @@ export function sitesText({ sites, domains = [] }: Reach): string {
 }
 
 /** Returns "an administrator" or "a publisher of shop, blog". */
-export function roleText({ role, sites }: Pick<ListedMember, 'role' | 'sites'>): string {
-  return role === 'administrator' ? `an ${role}` : `a ${role} of ${sitesText({ sites }).toLowerCase()}`
+export function roleText({ role, ...reach }: Pick<ListedMember, 'role'> & Reach): string {
+  return role === 'administrator' ? `an ${role}` : `a ${role} of ${sitesText(reach).toLowerCase()}`
 }
 
-/** Without `--site`, a role covers all sites. So a list without a name becomes one that the command refuses. */
-export function siteOption({ reach, sites }: FormValues): string[] {
+/** Without a site or domain, a role covers all sites. So empty lists become one that the command refuses. */
+export function siteOption({ reach, sites, domains }: FormValues): string[] {
   if (reach !== 'named') return []
-  return wordsIn(sites).length > 0 ? wordsIn(sites) : [sites ?? '']
+  return wordsIn(sites).length + wordsIn(domains).length > 0 ? wordsIn(sites) : [sites ?? '']
 }
 
 const valueIn = ({ target }: Event): string => (target as HTMLSelectElement).value
 
+/** With `domains`, it also has a field for them. */
 export function SiteFields({
   sites = 'all',
+  domains,
   isOnlyNamed,
 }: Partial<Reach> & { readonly isOnlyNamed?: boolean }) {
   const [isNamed, setNamed] = useState(sites !== 'all')
+  const [typedDomains, setTypedDomains] = useState(domains?.join(', '))
   const choices = [
     ['all', 'All current and future sites'],
-    ['named', 'Only some sites'],
+    ['named', domains ? 'Only some sites or domains' : 'Only some sites'],
   ] as const
   return (
     <>
@@ -56,8 +59,19 @@ export function SiteFields({
           value={sites === 'all' ? '' : sites.join(', ')}
           placeholder="shop, blog"
           hint="Their domains are included."
-          required
+          required={wordsIn(typedDomains).length === 0}
         />
+      )}
+      {isNamed && domains && (
+        <div onInput={event => setTypedDomains(valueIn(event))}>
+          <Field
+            label="Domains"
+            name="domains"
+            value={typedDomains}
+            placeholder="example.com"
+            hint="Their DNS records, without a right to any site."
+          />
+        </div>
       )}
     </>
   )
@@ -78,7 +92,9 @@ export function RoleFields({ roles, present, hasSites }: RoleFieldsProps) {
       <div onInput={event => setRole(valueIn(event) as MemberRole)}>
         <Field label="Role" name="role" choices={choices} value={role} hint={roleHints[role]} />
       </div>
-      {hasSites && (role === 'publisher' || role === 'viewer') && <SiteFields sites={present?.sites} />}
+      {hasSites && (role === 'publisher' || role === 'viewer') && (
+        <SiteFields sites={present?.sites} domains={present?.domains ?? []} />
+      )}
     </>
   )
 }

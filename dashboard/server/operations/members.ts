@@ -35,14 +35,20 @@ import {
 
 const name = text(400)
 const roles = ['administrator', 'publisher', 'viewer'] as const
-const sites = v.optional(
+const names = v.optional(
   v.pipe(
     listOf(name),
     v.transform(list => omitEmpty(list)),
   ),
 )
 const number = v.optional(whole(0, 1_000_000))
-const invitation = { role: v.picklist([...roles, 'edge']), sites, hours: number, uses: number }
+const invitation = {
+  role: v.picklist([...roles, 'edge']),
+  sites: names,
+  domains: names,
+  hours: number,
+  uses: number,
+}
 const id = v.pipe(v.string(), v.regex(/^[0-9a-f]{8}$/))
 const removal = { member: name, heir: v.optional(name), keepsKeys: flag, stopsTransfers: flag, shown }
 
@@ -77,9 +83,11 @@ export const memberOperations = {
     run: (input, { request }) => listChanges({ ...input, ...request }),
   }),
   'member.setRole': operation({
-    input: { member: name, role: v.picklist(roles), sites, allSites: flag },
-    run: ({ allSites, ...input }, { request }) =>
-      setRole({ ...input, ...request, sites: allSites ? 'all' : (input.sites ?? 'keep') }),
+    input: { member: name, role: v.picklist(roles), sites: names, domains: names, allSites: flag },
+    run({ allSites, ...input }, { request }) {
+      const sites = (input.sites ?? input.domains) === undefined ? 'keep' : input.sites
+      return setRole({ ...input, ...request, sites: allSites ? 'all' : sites })
+    },
   }),
   'member.invite': operation({
     input: invitation,

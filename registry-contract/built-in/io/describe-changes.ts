@@ -78,6 +78,7 @@ export class ChainHistory {
     const ofMembers = this.team.people.history
       .filter(event => event.block >= from && event.block < before && isMeant(event))
       .filter(isOwnChange)
+      .filter(event => !this.#isPartOfInvitation(event))
       .slice(-limit)
       .reverse()
       .map(event => ({
@@ -91,6 +92,11 @@ export class ChainHistory {
       if (others.push(...this.#changesIn(transaction).reverse()) >= limit) break
     }
     return [...others, ...ofMembers].sort((a, b) => b.block - a.block).slice(0, limit)
+  }
+
+  #isPartOfInvitation(event: OwnChange): boolean {
+    if (event.kind !== 'changed' || event.change.kind !== 'granted') return false
+    return this.team.people.member(event.change.account) === undefined
   }
 
   #changeOf(block: number, at: number, account: string, what: string): ChainChange {
@@ -133,8 +139,9 @@ export class ChainHistory {
     if (input.startsWith(revoke)) return this.#revocationText(key, block)
     if (!input.startsWith(invite)) return undefined
     const isEdge = numberAt(values, 1) === roles.indexOf('edge')
-    const { role = 'publisher', sites = [] } = this.team.people.invitation(key) ?? {}
-    return `made the invitation ${idOf(key)} for ${isEdge ? 'an edge' : roleText(role, sites)}`
+    const { role = 'publisher', sites = [], domains = [] } = this.team.people.invitation(key) ?? {}
+    const reach = sites === 'all' ? sites : [...sites, ...domains]
+    return `made the invitation ${idOf(key)} for ${isEdge ? 'an edge' : roleText(role, reach)}`
   }
 
   #revocationText(key: string, block: number): string {
