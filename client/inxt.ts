@@ -335,17 +335,18 @@ export type { OfferRequest } from './discovery/registration-steps.ts'
 
 // ## Domains and their records
 
-const claims = () => import('./domains/claim-domain.ts')
+const releases = () => import('./domains/release-domains.ts')
 const changes = () => import('./domains/change-records.ts')
 const records = () => import('./domains/read-records.ts')
 export const addDomains = lazy(() => import('./domains/add-domains.ts'), 'addDomains')
 export const listDomains = lazy(() => import('./domains/domain-overview.ts'), 'listDomains')
-export const claimDomain = lazy(claims, 'claimDomain')
+export const claimDomain = lazy(() => import('./domains/claim-domain.ts'), 'claimDomain')
 export const importDomain = lazy(() => import('./domains/import-domain.ts'), 'importDomain')
 export const readDomain = lazy(() => import('./domains/read-domain.ts'), 'readDomain')
 export const checkDomain = lazy(() => import('./domains/check-domain.ts'), 'checkDomain')
 export const checkDomains = lazy(() => import('./domains/check-domains.ts'), 'checkDomains')
-export const releaseDomain = lazy(claims, 'releaseDomain')
+export const releaseDomain = lazy(releases, 'releaseDomain')
+export const releaseAllDomains = lazy(releases, 'releaseAllDomains')
 const queries = () => import('./domains/domain-queries.ts')
 export const readDomainQueries = lazy(queries, 'readDomainQueries')
 export const listDomainQueries = lazy(queries, 'listDomainQueries')
@@ -365,7 +366,7 @@ export type { ChangeRequest, RecordRequest, UndoRequest } from './domains/change
 export type { RecordChange } from './domains/change-zone.ts'
 export type { DomainCheck } from './domains/check-domain.ts'
 export type { CheckedDomain } from './domains/check-domains.ts'
-export type { ClaimRequest, DomainClaim, DomainRelease, ReleaseRequest } from './domains/claim-domain.ts'
+export type { ClaimRequest, DomainClaim } from './domains/claim-domain.ts'
 export type { Signer } from './domains/describe-signer.ts'
 export type { DomainList, ListedDomain } from './domains/domain-overview.ts'
 export type {
@@ -379,6 +380,7 @@ export type { DomainImport, ImportRequest } from './domains/import-domain.ts'
 export type { DomainError } from './domains/own-domains.ts'
 export type { DomainReport } from './domains/read-domain.ts'
 export type { DnsRecord, RecordHistory, RecordList, ZoneExport } from './domains/read-records.ts'
+export type { DomainRelease, ReleaseAllRequest, ReleaseRequest } from './domains/release-domains.ts'
 
 // ## DNSSEC, keys and transfers of domains
 

@@ -1,4 +1,4 @@
-// What release 0.5.0 cannot use, although it opens the data. `inxt edge upgrade` checks that before it goes back.
+// What earlier releases cannot use, although they open the data. `inxt edge upgrade` checks that before it goes back.
 
 import * as v from 'valibot'
 import { isBefore } from '../../base/api/features.ts'
@@ -10,8 +10,11 @@ export const release050 = '0.5.0 (commit 5d75ee9)'
 
 export const isUpTo050 = (release: string): boolean => release === release050 || isBefore(release, '0.5.0')
 
+export const is060 = (release: string): boolean => release.startsWith('0.6.0 (commit 81fd706')
+
 /** Returns a warning if the loss is accepted. Otherwise throws Fault edge/not-upgraded, unless nothing is found. */
-export async function checkDataFor050(
+export async function checkDataFor(
+  release: '0.5.0' | '0.6.0',
   find: () => Promise<readonly Unsupported[]>,
   acceptsLoss: boolean,
 ): Promise<string | undefined> {
@@ -19,15 +22,15 @@ export async function checkDataFor050(
   try {
     const lines = (await find()).map(({ effect, names }) => `\n- ${effect}: ${names.join(', ')}.`)
     if (lines.length === 0) return undefined
-    what = `release 0.5.0 does not support all that this network uses:${lines.join('')}`
+    what = `release ${release} does not support all that this network uses:${lines.join('')}`
   } catch (error) {
     if (!isFault(error)) throw error
-    what = `it is unknown whether release 0.5.0 supports all that this network uses: ${error.message}`
+    what = `it is unknown whether release ${release} supports all that this network uses: ${error.message}`
   }
   if (acceptsLoss) return what
   throw new Fault('edge/not-upgraded', what, {
     meaning: 'The edge and its data are unchanged.',
-    hint: 'Do what "Go back to 0.5.0" in docs/upgrade.md says for each. To go back anyway, add --accept-loss.',
+    hint: `Do what "Go back to ${release}" in docs/upgrade.md says for each. To go back anyway, add --accept-loss.`,
   })
 }
 

@@ -52,7 +52,10 @@ export async function findUnsupported(data: string, settings: Settings): Promise
   return await unsupportedIn(scratch.path, settings['edge.suffix'], network)
 }
 
-async function readPrivateNetwork(copy: string, addressFile: string): Promise<PrivateNetwork | undefined> {
+export async function readPrivateNetwork(
+  copy: string,
+  addressFile: string,
+): Promise<PrivateNetwork | undefined> {
   if (!existsSync(join(copy, 'chain', 'blocks'))) return undefined
   const addresses = await readAddresses(addressFile)
   if (addresses === undefined) throw new Fault('config/unreadable', `${addressFile} does not exist`)

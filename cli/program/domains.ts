@@ -88,11 +88,12 @@ export function addDomains(program: Command): void {
     importing(withWallet(onChain(domain.command('add'))), ['direct', 'origin', 'origin-http']),
     'inxt domain add ./exports',
   )
-    .description('create zones without a site, import their records, and print the name servers to enter')
-    .argument('<domain>', 'the domain, an export, or a folder with one export for each domain')
-    .argument('[file]', `${exportHelp} (default: the zone is empty)`)
+    .description('create zones with their records or undo their release, and print the name servers to enter')
+    .argument('[domain]', 'the domain, an export, or a folder with one export for each domain')
+    .argument('[file]', `${exportHelp} (default: a new zone is empty)`)
     .option('--from <address>', 'name server of the current provider to copy the records from')
     .option('--for <site>', 'on an open network, the name to claim for (default: yours that expires last)')
+    .option('--released', 'undo the release of the domain, or all releases of the last 30 days', false)
     .option('--dry-run', 'check the files, and change nothing', false)
     .action(async (typed, file, options) =>
       (await import('../commands/domain/add.ts')).domainAdd(typed, file, options),
@@ -103,7 +104,7 @@ export function addDomains(program: Command): void {
     .action(async options => (await import('../commands/domain/list.ts')).domainList(options))
 
   example(spending(domain.command('claim')), 'inxt domain claim example.com mysite')
-    .description('claim a domain for a site, and print the name servers to enter at the registrar')
+    .description('add a domain that shows a site, and print the name servers to enter at the registrar')
     .argument(...domainArg)
     .argument('<site>', 'name of the site, without suffix')
     .option('--cname', 'the DNS stays with its provider: print the two records to add there', false)
@@ -141,10 +142,13 @@ export function addDomains(program: Command): void {
 
   example(spending(domain.command('release')), 'inxt domain release example.com')
     .description('remove a domain from the edges')
-    .argument(...domainArg)
+    .argument('[domain]', domainArg[1])
+    .option('--all', 'release every domain that you may change', false)
     .option(...dropMxOption)
     .option('--force', 'continue even if it contains the name servers of all domains', false)
-    .action(async (domain, options) => (await claims()).domainRelease(domain, options))
+    .action(async (domain, options) =>
+      (await import('../commands/domain/release.ts')).domainRelease(domain, options),
+    )
 
   example(onChain(domain.command('show')), 'inxt domain show example.com')
     .description('show the claims, the delegation at the parent zone, and whether edges serve the domain')

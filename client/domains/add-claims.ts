@@ -1,110 +1,172 @@
-// Records new domains on the chain, and takes back those whose records could not be stored.
+// Records domains on the chain, and takes back those whose records could not be stored.
 //
-// A team of a private network adds them without a site. The contract of an open network needs one, so the domains are
-// claimed for a name of the owner there.
+// A claim for a site is a call of the contract. A team of a private network also adds a domain, with or without a site,
+// so that the edges answer for it at once.
 
 import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'
+import { nameOf } from '../../registry-contract/names/rights.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
 import { listMax } from '../../registry-contract/names/team-change.ts'
 import { readFeatures, requireFeature } from '../edge-features.ts'
 import { ownSites } from '../own-sites.ts'
 import { createSteps } from '../progress.ts'
 import { deniedByTeam } from '../rights.ts'
 import { labelOf, type SignedRequest } from '../signed-request.ts'
-import { requireAtAllEdges } from '../team/survey-edges.ts'
+import { requireAtAllEdges, surveyEdges } from '../team/survey-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { consentToExpenses, sendWithConsent } from '../wallet/cost-consent.ts'
 import { askParent } from './ask-parent.ts'
-import { planClaim, releaseCallOf } from './claim-domain.ts'
+import type { PlannedClaim } from './claim-calls.ts'
+import { releaseCallOf } from './claim-calls.ts'
 import type { OwnDomain } from './own-domains.ts'
+import type { ReleasedZone } from './released-zones.ts'
 
-export interface ClaimAdder {
-  /** On an open network, the name for which the domains are claimed. */
-  readonly site: string | undefined
-  /** Fault access/denied. */
-  requireRight(domain: string): void
-  /** Some of the domains may have been added although it throws. Faults: access/denied, wallet/*, chain/*. */
-  add(domains: readonly string[]): Promise<void>
-  /** Faults as above. */
-  takeBack(domains: readonly OwnDomain[]): Promise<void>
+export interface WantedClaim {
+  readonly domain: string
+  readonly site: PlannedClaim | undefined
+  readonly isAdded: boolean
+  /** The zone that the claim brings back. */
+  readonly released: ReleasedZone | undefined
 }
 
-type Request = SignedRequest & { readonly site?: string | undefined }
+export class ClaimAdder {
+  /** Undefined on an open network. */
+  readonly team: Team | undefined
+  readonly wallet: Wallet
+  readonly #chain: OpenChain
+  readonly #request: SignedRequest
+  #survey: ReturnType<typeof surveyEdges> | undefined
 
-/** Faults: input/invalid, edge/failed, name/*, wallet/*, chain/*. */
-export function openClaimAdder(chain: OpenChain, request: Request): Promise<ClaimAdder> {
-  return chain.addresses.builtIn === undefined ? forOpenNetwork(chain, request) : forTeam(chain, request)
-}
+  private constructor(chain: OpenChain, request: SignedRequest, wallet: Wallet, team: Team | undefined) {
+    this.#chain = chain
+    this.#request = request
+    this.wallet = wallet
+    this.team = team
+  }
 
-async function forTeam(chain: OpenChain, request: Request): Promise<ClaimAdder> {
-  const [team, wallet] = await Promise.all([readTeam(chain.rpc, chain.addresses), chain.usedWallet()])
-  if (team?.rosterOf() === undefined) {
-    throw new Fault(
-      'input/invalid',
-      'only a team can add domains, and the network has no roles and keys yet',
-      {
-        hint: 'Upgrade the edges, and run `inxt network convert` on the sequencer. Or use `inxt domain claim`.',
-      },
+  /** Faults: wallet/*, chain/*. */
+  static async open(chain: OpenChain, request: SignedRequest): Promise<ClaimAdder> {
+    await confirmContracts(chain.rpc, chain.addresses, ['DomainClaims'])
+    return new ClaimAdder(
+      chain,
+      request,
+      await chain.usedWallet(),
+      await readTeam(chain.rpc, chain.addresses),
     )
   }
-  if (request.site !== undefined) throw new Fault('input/invalid', '--for is for open networks')
-  await requireAtAllEdges(chain, 'added-domains', 'Such an edge would not answer for the domains.')
-  const send = async (kind: 'domainsAdded' | 'domainsRemoved', all: readonly string[]): Promise<void> => {
-    for (let at = 0; at < all.length; at += listMax)
-      await wallet.send(teamCall({ kind, domains: all.slice(at, at + listMax) }))
-  }
-  return {
-    site: undefined,
-    requireRight(domain) {
-      const { address } = wallet
-      const change = { kind: 'domainsAdded' as const, domains: [domain] }
-      const refusal = changeRefusal(team, address, address, change, Date.now())
-      if (refusal !== undefined) throw deniedByTeam(refusal, team.rosterOf(), address)
-    },
-    add: domains => send('domainsAdded', domains),
-    takeBack: domains =>
-      send(
-        'domainsRemoved',
-        domains.map(({ claim }) => claim.name),
-      ),
-  }
-}
 
-async function forOpenNetwork(chain: OpenChain, request: Request): Promise<ClaimAdder> {
-  await confirmContracts(chain.rpc, chain.addresses, ['DomainClaims'])
-  requireFeature(await readFeatures(chain.edges), 'removable-implied-records', {
-    meaning: 'Such an edge would show a site at each domain. Nothing was changed.',
-  })
-  const wallet = await chain.usedWallet()
-  const site =
-    request.site === undefined ? await lastingName(chain, wallet.address) : await labelOf(request.site)
-  return {
-    site,
-    requireRight: () => {},
-    async add(domains) {
-      const planned = []
-      for (const domain of domains) {
-        const { call } = await planClaim(chain, wallet, request, domain, site)
-        if (call === undefined) continue
-        const what = `claim ${domain} for ${site}`
-        const gas = await wallet.estimate(call)
-        planned.push({ what, gas, bytes: call.data.length / 2, inxt: 0n, call })
+  /**
+   * Checks that the network can have zones that show no site. The contract of an open network needs one anyway, so
+   * there it returns the name to claim for. Faults: input/invalid, edge/failed, chain/*.
+   */
+  async requireSupport(site?: string): Promise<string | undefined> {
+    const chain = this.#chain
+    if (chain.addresses.builtIn === undefined) {
+      requireFeature(await readFeatures(chain.edges), 'removable-implied-records', {
+        meaning: 'Such an edge would show a site at each domain. Nothing was changed.',
+      })
+      return site === undefined ? lastingName(chain, this.wallet.address) : labelOf(site)
+    }
+    if (this.team?.rosterOf() === undefined) {
+      const hint =
+        'Upgrade the edges, and run `inxt network convert` on the sequencer. Or use `inxt domain claim`.'
+      throw new Fault(
+        'input/invalid',
+        'only a team can add domains, and the network has no roles and keys yet',
+        { hint },
+      )
+    }
+    if (site !== undefined) throw new Fault('input/invalid', '--for is for open networks')
+    await requireAtAllEdges(chain, 'added-domains', 'Such an edge would not answer for the domains.')
+    return undefined
+  }
+
+  /** Fault access/denied. */
+  requireRight(domain: string): void {
+    const { address } = this.wallet
+    const change = { kind: 'domainsAdded' as const, domains: [domain] }
+    const refusal = this.team && changeRefusal(this.team, address, address, change, Date.now())
+    if (refusal !== undefined) throw deniedByTeam(refusal, this.team!.rosterOf(), address)
+  }
+
+  /** Returns why a released zone cannot return, or undefined. Faults of the chain. */
+  async restoreFault(released: ReleasedZone | undefined): Promise<Fault | undefined> {
+    const owner = this.#otherOwnerOf(released)
+    if (owner === undefined) return undefined
+    const { missing } = await (this.#survey ??= surveyEdges(this.#chain, 'restored-domains'))
+    return (
+      missing &&
+      new Fault('edge/failed', missing.what, {
+        meaning: `${released!.claim.name} would lose the records that it had before its release. Nothing was changed.`,
+        hint: `${missing.hint} Or let ${nameOf(this.team!.people, owner)} run the command, or add the domain with an export.`,
+      })
+    )
+  }
+
+  /**
+   * Returns the last transaction of the contract. Some of the domains may have been added although it throws. Faults:
+   * access/denied, wallet/*, chain/*.
+   */
+  async add(wanted: readonly WantedClaim[]): Promise<string | undefined> {
+    // The sequencer gives a claim for a site the owner of the last release. Any other owner must be named first.
+    const namedOwner = ({ domain, site, released }: WantedClaim): string | undefined => {
+      if (site === undefined) return this.#otherOwnerOf(released)
+      return released?.claim === this.team?.releasesOf(domain)[0]?.claim ? undefined : released?.claim.owner
+    }
+    const byOwner = Map.groupBy(wanted, namedOwner)
+    for (const [owner, restored] of byOwner) if (owner !== undefined) await this.#addToTeam(restored, owner)
+    const transaction = await this.#claimForSites(wanted)
+    await this.#addToTeam(byOwner.get(undefined)?.filter(({ isAdded }) => isAdded) ?? [])
+    return transaction
+  }
+
+  /** Faults as `add`. */
+  async takeBack(domains: readonly OwnDomain[]): Promise<void> {
+    for (const { claim } of domains) {
+      const call = releaseCallOf(this.#chain, this.wallet, claim)
+      if (this.team !== undefined) {
+        await this.wallet.send(call)
+        continue
       }
-      await consentToExpenses(request, wallet, planned)
-      for (const { what, call } of planned)
-        await createSteps(request.onProgress).step(what, () => wallet.send(call))
-    },
-    async takeBack(domains) {
-      for (const { claim } of domains) {
-        // A release costs gas, and a claim does no harm while no edge answers for it.
-        const parent = await askParent(chain.edges, { domain: claim.name, owner: claim.owner })
-        if (!parent.isServed && !parent.isDelegated) continue
-        await sendWithConsent(request, wallet, `release ${claim.name}`, releaseCallOf(chain, wallet, claim))
-      }
-    },
+      // A release costs gas, and a claim does no harm while no edge answers for it.
+      const parent = await askParent(this.#chain.edges, { domain: claim.name, owner: claim.owner })
+      if (parent.isServed || parent.isDelegated)
+        await sendWithConsent(this.#request, this.wallet, `release ${claim.name}`, call)
+    }
+  }
+
+  #otherOwnerOf(released: ReleasedZone | undefined): string | undefined {
+    const owner = released?.sets && released.claim.owner
+    return owner === this.wallet.address ? undefined : owner
+  }
+
+  async #addToTeam(wanted: readonly WantedClaim[], owner?: string): Promise<void> {
+    for (let at = 0; at < wanted.length; at += listMax) {
+      const domains = wanted.slice(at, at + listMax).map(({ domain }) => domain)
+      await this.wallet.send(teamCall({ kind: 'domainsAdded', domains, owner }))
+    }
+  }
+
+  async #claimForSites(wanted: readonly WantedClaim[]): Promise<string | undefined> {
+    const { wallet } = this
+    const planned = []
+    for (const { domain, site } of wanted) {
+      if (site?.call === undefined) continue
+      const { call, label } = site
+      const gas = await wallet.estimate(call)
+      planned.push({ what: `claim ${domain} for ${label}`, gas, bytes: call.data.length / 2, inxt: 0n, call })
+    }
+    if (planned.length > 0) await consentToExpenses(this.#request, wallet, planned)
+    let transaction: string | undefined
+    for (const { what, call } of planned)
+      transaction = (await createSteps(this.#request.onProgress).step(what, () => wallet.send(call)))
+        .transaction
+    return transaction
   }
 }
 

@@ -1,6 +1,8 @@
 // Lists the domains of an account or its team, with their sites, delegation and DNSSEC state.
 
 import { readTeam } from '../../registry-contract/io/read-team.ts'
+import { domainRefusal } from '../../registry-contract/names/domain-rights.ts'
+import { isRecent } from '../../registry-contract/names/team.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { type SignedRequest, signerAddress } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -17,6 +19,8 @@ export interface ListedDomain extends Omit<DomainState, 'sites'> {
 export interface DomainList {
   /** Sorted by name. */
   readonly domains: readonly ListedDomain[]
+  /** The domains that the team has released in the last 30 days, sorted by name. */
+  readonly released: readonly { readonly domain: string; readonly releasedAt: number }[]
   /** Whether there may be other domains, to which the caller has no right. */
   readonly isPartial: boolean
   /** Says why the states are `unclear`, if no edge has reported them. */
@@ -47,5 +51,9 @@ export async function domainsOf(chain: OpenChain, account: string): Promise<Doma
     const sites = state?.sites ?? (label === undefined ? [] : [label])
     return { domain: name, owner, ...unknown, hosts: [], servers: [], ...state, sites, mayChange }
   })
-  return { domains, isPartial, warnings }
+  const released = (team?.released() ?? [])
+    .filter(one => isRecent(one, Date.now()) && !domainRefusal(team!, account.toLowerCase(), one, Date.now()))
+    .map(({ claim, releasedAt }) => ({ domain: claim.name, releasedAt }))
+    .sort((a, b) => (a.domain < b.domain ? -1 : 1))
+  return { domains, released, isPartial, warnings }
 }

@@ -13,6 +13,9 @@ export interface ZoneSets {
 
 const shownMax = 5
 
+/** Leaves out what the edges make or keep for themselves. */
+export const isOwnSet = (set: RecordSet): boolean => set.type !== 'SOA' && !isMadeByEdges(set)
+
 export function delegates(parent: ZoneSets, child: string): boolean {
   return parent.sets.some(({ name, type }) => type === 'NS' && hostOf(name, parent.domain) === child)
 }

@@ -1,4 +1,4 @@
-// Moves the records of a domain to the edges, from a file or from the name servers of its provider.
+// Gives a zone its records, from a file or from the name servers of its provider: the last step of add-zones.ts.
 
 import { Fault, isFault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
@@ -28,6 +28,7 @@ import { type DomainRequest, type DomainSession, openDomain } from './domain-ses
 import type { EarlyCertificate } from './early-certificates.ts'
 import { admissionHint } from './give-secrets.ts'
 import { requireStillValid } from './guard-domain.ts'
+import { isOwnSet } from './hidden-records.ts'
 import { describeLostRules } from './moved-hosts.ts'
 import { parentForSigning } from './moving-parent.ts'
 import { describeParentZone, keepOldDs, type ParentZone } from './parent-zone.ts'
@@ -199,7 +200,12 @@ export async function storeImport(
   const { zone, domain } = session
   const author = request.dryRun ? undefined : await session.author()
   if (!request.dropMx) {
-    await requireMailInZone(domain, await recordsOf(session), parent, sets)
+    const served = await recordsOf(session)
+    await requireMailInZone(domain, served, parent, sets)
+    if (served.sets.some(isOwnSet) && !sets.some(isOwnSet))
+      throw new Fault('input/invalid', `the import has no records, so ${domain} would lose all of its own`, {
+        hint: 'Check that the export is complete. With --drop-mx, the zone becomes empty.',
+      })
     requireOwnMail(domain, bound)
   }
   const later: string[] = []

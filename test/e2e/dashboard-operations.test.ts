@@ -191,6 +191,32 @@ describe('operations of the dashboard', () => {
     assert.equal((await listed()).length, 1)
   })
 
+  test('a colleague undoes releases with records, history and sites, and a limited member gains nothing', async () => {
+    const mail = { domain: 'mail-only.test' }
+    const released = async () => (await perform('domain.list', {})).released.map(({ domain }) => domain)
+    assert.deepEqual(await released(), [reverseZone, mail.domain])
+    await assert.rejects(perform('domain.claim', { ...mail, site: 'shop' }, dora), /no right/)
+    await assert.rejects(perform('domain.restore', mail, dora), /not a released domain|no right/)
+    assert.equal((await perform('domain.add', mail, ben)).isRestored, true)
+    assert.ok((await recordsOf(mail.domain)).includes('note TXT "second"'))
+
+    const state = () => Promise.all([mail, { domain }].map(one => perform('dns.history', one)))
+    const before = await state()
+    await assert.rejects(perform('domain.releaseAll', { count: 1, dropMx: true }, ben), declined)
+    await perform('domain.releaseAll', { count: 2, dropMx: true }, ben)
+    assert.deepEqual(await listed(), [])
+    assert.deepEqual(await perform('domain.restore', {}, ben), { restored: 3 })
+    assert.deepEqual([await state(), await released()], [before, []])
+    assert.deepEqual(
+      (await listed(dora)).map(({ domain }) => domain),
+      [domain],
+    )
+
+    const file = upload('reverse.zone', `$ORIGIN ${reverseZone}.\n@ 60 SOA ns1 hostmaster 1 60 60 60 60\n`)
+    await assert.rejects(perform('domain.import', { domain: reverseZone, file, dryRun: true }), /no records/)
+    for (const domain of [mail.domain, reverseZone]) await perform('domain.release', { domain, dropMx: true })
+  })
+
   test('an import gives its warnings although a later step fails', async () => {
     const file = join(team.folder, 'zone')
     await writeFile(file, `$ORIGIN ${domain}.\n@ 60 SOA ns1 hostmaster 1 60 60 60 60\nnote 60 TXT imported\n`)

@@ -1,4 +1,4 @@
-// `inxt domain add`: creates zones without a site, from one export or a folder of them.
+// `inxt domain add`: creates zones from one export or a folder of them, and undoes releases.
 
 import { stat } from 'node:fs/promises'
 import { Fault } from '../../../base/fault.ts'
@@ -16,11 +16,17 @@ import { type ImportOptions, importChoices } from './import.ts'
 import { printMoveSteps } from './print-move-steps.ts'
 import { failedLine, type OutcomeLine, printOutcomes } from './print-outcomes.ts'
 
-type AddOptions = Omit<ImportOptions, 'site'> & { readonly for?: string }
+type AddOptions = Omit<ImportOptions, 'site'> & { readonly for?: string; readonly released: boolean }
 
 /** Exits with 1 if a file of a folder fails. */
-export async function domainAdd(typed: string, file: string | undefined, options: AddOptions): Promise<void> {
-  const source = await sourceOf(typed, file)
+export async function domainAdd(
+  typed: string | undefined,
+  file: string | undefined,
+  options: AddOptions,
+): Promise<void> {
+  if (typed === undefined && !options.released)
+    throw new Fault('input/invalid', 'name a domain, an export or a folder, or use --released')
+  const source = typed === undefined ? {} : await sourceOf(typed, file)
   const request = await requestFor(options)
   const result = await addDomains({
     ...request,
@@ -28,13 +34,15 @@ export async function domainAdd(typed: string, file: string | undefined, options
     ...source,
     copies: options.copies,
     site: options.for,
+    released: options.released,
   })
   const { domains, site } = result
-  const error = source.folder === undefined ? domains[0]!.error : undefined
+  const error = source.domains && domains[0]!.error
   if (error !== undefined) throw new Fault(error.code, error.message, error)
   if (domains.some(({ status }) => status === 'failed')) process.exitCode = 1
   if (options.json) return printJson({ domains: domains.map(jsonOf), site })
   const terminal = createTerminal()
+  if (domains.length === 0) return terminal.line('\n  No domain was released in the last 30 days.\n')
   printOutcomes(terminal, domains.map(lineOf))
   printSummary(terminal, result, options.dryRun)
   printMoveSteps(terminal, domains, request.network.suffix, options.keys)
@@ -66,7 +74,9 @@ function lineOf(added: AddedDomain): OutcomeLine {
   const subject = domain ?? file!
   if (error !== undefined) return failedLine(subject, error)
   const state = status === 'unchanged' ? 'already there' : steps?.signing && 'signed'
-  const text = [counted(recordCount, 'record'), state].filter(Boolean).join(', ')
+  const text = [counted(recordCount, 'record'), added.isRestored && steps && 'restored', state]
+    .filter(Boolean)
+    .join(', ')
   const details = [...warnings.map(one => `warning: ${one}`), ...changed.map(one => `note: ${one}`)]
   return { subject, isGood: true, text, details }
 }
@@ -85,8 +95,8 @@ function printSummary({ line }: Terminal, { domains, site }: AddedDomains, isDry
       `\n  New domains are claimed for your name ${site}, but do not show it. Keep that name:\n` +
         '  the claims end when it gets another owner.',
     )
-  for (const { domain, file, recordCount, parent, steps } of domains)
-    if (file === undefined && recordCount === 0 && steps !== undefined) {
+  for (const { domain, file, recordCount, parent, steps, isRestored } of domains)
+    if (file === undefined && !isRestored && recordCount === 0 && steps !== undefined) {
       const copy =
         steps.isDelegated || parent
           ? ''

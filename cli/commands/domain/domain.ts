@@ -1,9 +1,9 @@
-// `inxt domain claim|release|show`: binds a domain of the public DNS to a site, and shows what to enter at the
+// `inxt domain claim|show`: binds a domain of the public DNS to a site, and shows what to enter at the
 // registrar.
 //
 // `show` looks the domain up from the root servers, as edges do, and prints their result.
 
-import { claimDomain, releaseDomain } from '../../../client/domains/claim-domain.ts'
+import { claimDomain } from '../../../client/domains/claim-domain.ts'
 import { requireRoots } from '../../../client/domains/domain-lookup.ts'
 import { addedParentOf } from '../../../client/domains/name-servers.ts'
 import { readDomain } from '../../../client/domains/read-domain.ts'
@@ -13,11 +13,9 @@ import { addressesOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { securityText } from '../../../resolver/delegation/explain-domain-problem.ts'
-import { requireConsent } from '../../cost-confirmation.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { requestOn } from '../../request-for.ts'
-import { canAsk } from '../../standard-streams.ts'
-import { createTerminal, noticeTerminal, printJson, resultTerminal } from '../../terminal.ts'
+import { createTerminal, printJson, resultTerminal } from '../../terminal.ts'
 import {
   printContested,
   printGlueChanges,
@@ -27,7 +25,7 @@ import {
   printSilent,
 } from './print-servers.ts'
 
-interface SpendOptions extends AccountOptions {
+export interface SpendOptions extends AccountOptions {
   yes: boolean
   json: boolean
 }
@@ -88,36 +86,10 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
   await watch()
 }
 
-export async function domainRelease(
-  typed: string,
-  options: SpendOptions & { dropMx: boolean; force: boolean },
-): Promise<void> {
-  const domain = requireDomain(typed)
-  const request = requestOn(await findNetwork(options), options)
-  const { payer, transaction, isOfTeam } = await releaseDomain({
-    ...request,
-    domain,
-    dropMx: options.dropMx,
-    force: options.force,
-    async onOutage({ what }) {
-      // Scripts are not asked. They get a warning afterwards.
-      if (options.yes || !canAsk()) return
-      noticeTerminal(options).line(
-        `\n  The domain is still delegated to the edges, so this goes offline: ${what}.`,
-      )
-      await requireConsent(false)
-    },
-  })
-  if (options.json) return printJson({ domain, payer, transaction })
-  createTerminal().line(
-    `\n  ${isOfTeam ? 'The team' : payer} has no claim to ${domain} any more.${transactionText(transaction)}\n`,
-  )
-}
-
 const parentText = (parent: string): string =>
   `The edges keep its NS and DS records in ${parent}. It needs nothing at a registrar, and moves with that zone.`
 
-function transactionText(transaction: string | undefined): string {
+export function transactionText(transaction: string | undefined): string {
   return transaction === undefined ? ' No change was necessary.' : `\n  transaction ${transaction}`
 }
 
@@ -172,7 +144,7 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
         ? '  The edges answer for it nevertheless.\n'
         : '  The edges answer for it nevertheless, because a TXT record confirms the claim.\n',
     )
-  if (rows.length === 0) terminal.line(`  Nobody has claimed it: inxt domain claim ${domain} <site>`)
+  if (rows.length === 0) terminal.line(`  Nobody has claimed it: inxt domain add ${domain}`)
   else {
     const table = rows.map(({ owner, ownerName, isOfTeam, site, hasSite, token }) => [
       builtIn ? ownerName : `${isOfTeam ? 'the team ' : ''}${owner}`,

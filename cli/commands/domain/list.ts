@@ -21,10 +21,14 @@ const dnssecTexts = {
 } as const
 
 export async function domainList(options: AccountOptions & { json: boolean }): Promise<void> {
-  const { domains, isPartial, warnings } = await listDomains(await requestFor(options))
+  const { domains, released, isPartial, warnings } = await listDomains(await requestFor(options))
   for (const text of warnings) printWarning(text)
-  if (options.json) return printJson({ domains })
+  if (options.json) return printJson({ domains, released })
   const { line, table, paint } = createTerminal()
+  if (released.length > 0) {
+    line(`\n  Released in the last 30 days: ${released.map(({ domain }) => domain).join(', ')}`)
+    line('  `inxt domain add --released [DOMAIN]` restores all of them, or one.')
+  }
   if (domains.length === 0 && isPartial)
     return line(
       '\n  No domain is visible to this key. The team may have some, to which the key has no right.\n',

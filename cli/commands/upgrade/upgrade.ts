@@ -18,8 +18,9 @@ import { offerEdgeSecret } from '../../../client/server/offer-edge-secret.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { parseYaml } from '../../../local-resolver/yaml-settings.ts'
 import { formatOfFolder } from '../../../services/io/folder-format.ts'
-import { checkDataFor050, isUpTo050, requireResolverOf050 } from '../../earlier-releases/going-back.ts'
+import { checkDataFor, is060, isUpTo050, requireResolverOf050 } from '../../earlier-releases/going-back.ts'
 import { findUnsupported } from '../../earlier-releases/unsupported-in-050.ts'
+import { findUnsupportedIn060 } from '../../earlier-releases/unsupported-in-060.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { readSettingsFile } from '../edge/settings-file.ts'
 import { logHint, releaseLink, succeeds } from '../edge/systemd-service.ts'
@@ -167,9 +168,15 @@ async function upgradeService(
   }
 
   // Only releases after 0.5.0 leave a note.
-  if (isUpTo050(release.version) && current !== release.folder && (await readNote(service.data))) {
+  if (
+    (isUpTo050(release.version) || is060(release.version)) &&
+    current !== release.folder &&
+    (await readNote(service.data))
+  ) {
     const warning = await step('the data is checked for the earlier release', () =>
-      checkDataFor050(() => findUnsupported(service.data, settings), options.acceptLoss),
+      is060(release.version)
+        ? checkDataFor('0.6.0', () => findUnsupportedIn060(service.data, settings), options.acceptLoss)
+        : checkDataFor('0.5.0', () => findUnsupported(service.data, settings), options.acceptLoss),
     )
     if (warning !== undefined) printWarning(warning)
   }

@@ -17,6 +17,8 @@ import {
 } from './domain-state.tsx'
 import { claimedForText } from './import-page.tsx'
 import { hasSameServers, NameServers, SharedGlue, withCommonServers } from './name-servers.tsx'
+import { ReleaseAllButton } from './release-button.tsx'
+import { ReleasedDomains, type ReleasedProps } from './released-domains.tsx'
 
 interface ListProps {
   readonly domains: readonly ListedDomain[]
@@ -25,7 +27,12 @@ interface ListProps {
 const domainsShown = 200
 const sitesShown = 3
 
-export function DomainList({ domains, mayAdd }: ListProps & { readonly mayAdd: boolean }) {
+export function DomainList({
+  domains,
+  released,
+  mayAdd,
+}: ListProps & ReleasedProps & { readonly mayAdd: boolean }) {
+  const changeable = domains.filter(({ mayChange }) => mayChange).length
   return (
     <>
       <Heading title="Domains">
@@ -34,6 +41,7 @@ export function DomainList({ domains, mayAdd }: ListProps & { readonly mayAdd: b
             <a class="button" href={importLink}>
               <Icon name="publish" /> Import files
             </a>
+            {changeable > 1 && <ReleaseAllButton count={changeable} />}
             <AddButton />
           </>
         )}
@@ -49,6 +57,7 @@ export function DomainList({ domains, mayAdd }: ListProps & { readonly mayAdd: b
             </Empty>
           )}
         </section>
+        <ReleasedDomains released={released} />
       </div>
     </>
   )
@@ -132,7 +141,8 @@ function AddButton() {
       done={({ domain, status }) => `${domain} ${status === 'added' ? 'is added' : 'was there already'}.`}
     >
       <p>
-        The zone begins empty, and shows no site. If the domain has records today, import its export instead.
+        A new zone begins empty, and a released one gets its records back. If the domain has records today,
+        import its export instead.
       </p>
       <Field label="Domain" name="domain" placeholder="example.com" required />
     </OperationButton>

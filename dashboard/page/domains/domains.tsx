@@ -26,7 +26,7 @@ export function Domains({ route }: { readonly route: readonly string[] }) {
   if (last.current === undefined)
     return error ? <Retry problem={error.message} reload={reload} /> : <Loading />
 
-  const { domains, warnings } = last.current
+  const { domains, released, warnings } = last.current
   const { rights } = visitor!
   const mayAdd =
     rights === null || rights.role === 'administrator' || (rights.role !== 'viewer' && rights.sites === 'all')
@@ -39,7 +39,9 @@ export function Domains({ route }: { readonly route: readonly string[] }) {
       <Problem text={error?.message ?? ''} />
       <Warnings texts={warnings} />
       {isImport && mayAdd && <ImportPage domains={domains} />}
-      {(isImport ? !mayAdd : wanted === '') && <DomainList domains={domains} mayAdd={mayAdd} />}
+      {(isImport ? !mayAdd : wanted === '') && (
+        <DomainList domains={domains} released={released} mayAdd={mayAdd} />
+      )}
       {!isImport && wanted !== '' && (
         <DomainPage key={wanted} name={wanted} listed={domains.find(({ domain }) => domain === wanted)} />
       )}

@@ -1,4 +1,4 @@
-// Releases a domain.
+// Releases a domain, or all.
 
 import { Check } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
@@ -25,6 +25,31 @@ export function ReleaseButton({ domain }: { readonly domain: string }) {
         and its mail stop working.
       </p>
       <Check name="dropMx" label="Release it even if mail may still depend on its MX records" />
+    </OperationButton>
+  )
+}
+
+export function ReleaseAllButton({ count }: { readonly count: number }) {
+  return (
+    <OperationButton
+      label="Release all"
+      title={`Release all ${count} domains`}
+      isDangerous
+      typed="all domains"
+      operation="domain.releaseAll"
+      input={({ dropMx }) => ({ count, dropMx: dropMx !== undefined })}
+      command={({ dropMx }) => ({
+        command: 'domain release',
+        arguments: [],
+        options: { all: true, 'drop-mx': dropMx !== undefined },
+      })}
+      done="All domains are released."
+    >
+      <p>
+        The edges stop answering for every domain. Where they are the name servers, sites and mail stop
+        working.
+      </p>
+      <Check name="dropMx" label="Release them even if mail may still depend on their MX records" />
     </OperationButton>
   )
 }

@@ -9,12 +9,14 @@ import {
   undoRecordChange,
 } from '../../../client/domains/change-records.ts'
 import type { RecordChange } from '../../../client/domains/change-zone.ts'
-import { claimDomain, releaseDomain } from '../../../client/domains/claim-domain.ts'
+import { claimDomain } from '../../../client/domains/claim-domain.ts'
 import { listDomains } from '../../../client/domains/domain-overview.ts'
 import { readDomainQueries } from '../../../client/domains/domain-queries.ts'
 import { exportRecords, listRecordChanges, listRecords } from '../../../client/domains/read-records.ts'
 import { readRegistrarEntries } from '../../../client/domains/registrar-entries.ts'
+import { releaseDomain } from '../../../client/domains/release-domains.ts'
 import { digestOf, requireShown } from '../../../client/shown-plan.ts'
+import { domainReleaseOperations } from './domain-releases.ts'
 import { domain, flag, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 
 const data = text(65_535)
@@ -59,6 +61,7 @@ export const domainOperations = {
     input: { domain, dropMx: flag },
     run: (input, { request }) => releaseDomain({ ...input, ...request }),
   }),
+  ...domainReleaseOperations,
   'dns.list': operation({
     input: { domain },
     run: (input, { request }) => listRecords({ ...input, ...request }),
