@@ -1,8 +1,10 @@
 // The project in the working folder: its file `inxt.json`, and its build command.
 
 import { existsSync, realpathSync } from 'node:fs'
-import { relative, sep } from 'node:path'
+import { homedir } from 'node:os'
+import { join, relative, sep } from 'node:path'
 import { Fault } from '../base/fault.ts'
+import { realFolder } from '../client/project/build-record.ts'
 import type { Deployment } from '../client/project/build-variables.ts'
 import type { BuildTarget, Project } from '../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../client/project/project-file.ts'
@@ -41,7 +43,12 @@ export async function openProject(
     isGuessed ? await guessProject(target) : await Project.open(file.root ?? '.', target),
     wanted,
   )
-  if (file.folder === undefined && file.name === undefined && project.kind === undefined)
+  if (
+    file.folder === undefined &&
+    file.name === undefined &&
+    project.kind === undefined &&
+    !isPlainSite(project)
+  )
     throw new Fault('input/invalid', 'the folder of the site is missing', {
       hint: `${hint}. Or describe the project once: inxt init`,
     })
@@ -49,7 +56,18 @@ export async function openProject(
   const command = file.build === undefined ? found : await project.commandFor(file.build)
   if (command === undefined) return { file, project, folder: file.folder, isGuessed, build: undefined }
   const { runBuild } = await import('./run-build.ts')
-  return { file, project, folder: file.folder, isGuessed, build: at => runBuild(project, command, at) }
+  return {
+    file,
+    project,
+    folder: file.folder,
+    isGuessed,
+    build: at => runBuild(project, command, { ...file, at }),
+  }
+}
+
+/** A page that was saved in the home folder does not make that folder a site. */
+function isPlainSite({ root }: Project): boolean {
+  return existsSync(join(root, 'index.html')) && root !== realFolder(homedir())
 }
 
 /** Finds the site of the repository, and says what it has found. Faults: input/invalid, config/*. */
@@ -58,6 +76,7 @@ export async function guessProject(target: BuildTarget): Promise<Project> {
   const project = await findProject('.', { ...target, url: 'auto' })
   const evidence = project.evidence.map(fromHere).join(' and ')
   if (project.kind !== undefined) printBuildNote(`${project.kind}, recognised by ${evidence || 'its files'}`)
+  else if (isPlainSite(project)) printBuildNote('plain HTML, recognised by index.html')
   const unread = fromHere(project.root) === '.' ? [] : ['netlify.toml', 'vercel.json'].filter(existsSync)
   for (const file of unread) printBuildNote(`${file} is outside that project: its rules have no effect`)
   return project

@@ -8,20 +8,29 @@ import { delimiter, join, relative } from 'node:path'
 import { Fault } from '../base/fault.ts'
 import { keyVariable } from '../base/io/environment-variables.ts'
 import { printableLines } from '../base/text/printable-text.ts'
+import { BuildOutput } from '../client/project/build-output.ts'
+import { realFolder } from '../client/project/build-record.ts'
 import type { Deployment } from '../client/project/build-variables.ts'
+import { gitBranch } from '../client/project/git-source.ts'
 import { packageManagerOf } from '../client/project/package-manager.ts'
-import { type BuildPlan, planBuild, prerequisitesOf } from '../client/project/plan-build.ts'
+import { type BuildPlan, planBuild, planOutput, prerequisitesOf } from '../client/project/plan-build.ts'
 import type { Project } from '../client/project/project.ts'
-import { projectFileName } from '../client/project/project-file.ts'
+import { type ProjectFile, projectFileName } from '../client/project/project-file.ts'
 import { unbuiltPackages } from '../client/project/workspace-packages.ts'
 import { printBuildNote } from './build-note.ts'
 
 /** Exit code of a POSIX shell for a program that it cannot find. */
 const notFound = 127
 
+const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+
+interface BuildOptions extends Pick<ProjectFile, 'folder' | 'productionBranch'> {
+  readonly at?: Deployment | undefined
+}
+
 /** Fault build/failed. */
-export async function runBuild(project: Project, command: string, at?: Deployment): Promise<void> {
-  const plan = await planBuild(project, command, at)
+export async function runBuild(project: Project, command: string, options: BuildOptions = {}): Promise<void> {
+  const plan = await planBuild(project, command, options.at)
   for (const note of plan.notes) printBuildNote(note)
   if (plan.installer !== undefined) {
     // With NODE_ENV=production, the generator would be left out as a development dependency.
@@ -30,6 +39,46 @@ export async function runBuild(project: Project, command: string, at?: Deploymen
       'Install the packages yourself, and run this command again.',
     ])
   }
+  const output = await outputOf(project, command, options)
+  await output?.prepare()
+  const startedAt = Date.now()
+  const interrupt = (signal: NodeJS.Signals) =>
+    void finish(false).finally(() => process.kill(process.pid, signal))
+  let finished: Promise<void> | undefined
+  const finish = async (isComplete: boolean): Promise<void> => {
+    finished ??= output?.finish(isComplete)
+    await finished
+    for (const signal of signals) process.off(signal, interrupt)
+  }
+  if (!project.target.isWatched) for (const signal of signals) process.on(signal, interrupt)
+  try {
+    await runPlan(project, command, plan)
+    await finish(true)
+  } finally {
+    await finish(false)
+  }
+  const actual = await outputOf(project, command, options)
+  if (actual === undefined || actual.folder === output?.folder) return
+  await actual.discover(startedAt)
+  await actual.finish(true)
+}
+
+async function outputOf(project: Project, command: string, options: BuildOptions) {
+  const named = project.outputFolder(options.folder)
+  if (named === undefined) return undefined
+  const folder = realFolder(named)
+  const { isPreview, isWatched = false, branch = await gitBranch(project.root) } = project.target
+  const isDraft = isPreview || (isWatched && branch !== (options.productionBranch ?? branch))
+  return new BuildOutput(folder, {
+    ...(await planOutput(project, command, folder)),
+    base: project.base,
+    draft: isDraft ? (branch ?? '') : undefined,
+    isWatched,
+    onNote: printBuildNote,
+  })
+}
+
+async function runPlan(project: Project, command: string, plan: BuildPlan): Promise<void> {
   await using stack = new AsyncDisposableStack()
   for (const [name, text] of Object.entries(plan.files)) {
     const path = join(project.base, name)

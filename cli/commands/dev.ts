@@ -39,7 +39,7 @@ export async function dev(typed: string | undefined, options: DevOptions): Promi
     project,
     folder: named,
     build,
-  } = await openProject(typed, 'Name it: inxt dev ./site', { env: options.env })
+  } = await openProject(typed, 'Name it: inxt dev ./site', { env: options.env, isWatched: true })
   const url = `http://localhost:${options.port ?? firstPort}`
   const rebuild = options.build && build ? () => build({ url, siteUrl: url }) : undefined
   const sources = project && (await ProjectSources.open(project.root, rebuild))

@@ -93,8 +93,10 @@ export class FirstPublication {
       name: this.name,
       ...placeOf(this.#project),
       ...(env !== undefined && !preview && { env }),
-      // Without a build, the site may be the folder that contains the file.
-      ...(this.#project.build === undefined && { ignore: [projectFileName] }),
+      // Without a framework's build, the site may be the folder that contains the file.
+      ...((this.#project.build === undefined || this.#project.kind === undefined) && {
+        ignore: [projectFileName],
+      }),
       ...(encrypt && { encrypt }),
       ...(network !== undefined && { network }),
       // In another network, the name may belong to another site.

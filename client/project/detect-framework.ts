@@ -48,7 +48,7 @@ const inconclusive =
   )
 
 /** Generators whose files often lie beside those of an application. */
-const forDocumentation = ['vitepress', 'mkdocs', 'sphinx']
+const forDocumentation = ['vitepress', 'mkdocs', 'sphinx', 'mdbook']
 const pageFolders = ['src', 'public', 'dist', 'build', 'out', 'www']
 
 /** What the configuration of a host says about the build. */
@@ -67,7 +67,7 @@ export async function detectFramework(root: string, host: HostBuild = {}): Promi
   const runner = `${packageManagerOf(root).name} run`
   const generator = await findGenerator(root)
   const found = generator === undefined || hasPackage ? await askLibrary(root, packages) : undefined
-  const isSite = found !== undefined && !inconclusive.includes(found.id)
+  const isSite = found !== undefined && found.id !== generator?.id && !inconclusive.includes(found.id)
   if (generator !== undefined && !isSite && !documentsApplication(root, generator, own.scripts, host)) {
     const script = findScript(generator, own.scripts) ?? opaqueScript(generator, own.scripts)
     const build = script === undefined ? generator.command : `${runner} ${script}`

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { findDescription, findProject, projectOfOutput } from './find-project.ts'
-import { planBuild } from './plan-build.ts'
+import { planBuild, planOutput } from './plan-build.ts'
 import { Project } from './project.ts'
 import { parseProject } from './project-file.ts'
 import { git } from './run-git.ts'
@@ -91,6 +91,22 @@ test('the site of a repository is found from its root and from its own folder', 
       'site',
       'Hugo for Netlify, , cd "site" && hugo --minify, public',
     ],
+    [{ 'book.toml': '', 'src/SUMMARY.md': '' }, 'src', 'mdBook, , mdbook build, book'],
+    [
+      { 'guide/book.toml': '[output.html]\n[output.epub]' },
+      'guide',
+      'mdBook, guide, mdbook build, book/html',
+    ],
+    [
+      { 'pelicanconf.py': '', 'content/a.md': '' },
+      'content',
+      'Pelican, , pelican content --settings pelicanconf.py, output',
+    ],
+    [
+      { 'pelicanconf.py': 'OUTPUT_PATH = "a"', 'publishconf.py': 'OUTPUT_PATH = "b/"' },
+      '',
+      'Pelican, , pelican --settings publishconf.py, b',
+    ],
     [{ 'wrangler.toml': 'main = "a.js"', 'mkdocs.yml': '' }, '', 'A project for Cloudflare, , , '],
     [{ 'netlify.toml': 'build.publish = "www"', 'mkdocs.yml': '' }, '', 'A project for Netlify, , , '],
     [{ 'vercel.json': {}, 'docs/mkdocs.yml': '' }, '', 'MkDocs, docs, mkdocs build, site'],
@@ -169,15 +185,53 @@ test('without "url", a project is built as it is configured', async t => {
     assert.throws(() => parseProject(JSON.stringify({ url }), 'inxt.json'), /"url" must be/)
 })
 
-test('Hugo empties its output only if git ignores it', async t => {
-  for (const [ignored, expected] of [
-    ['public/', 'true'],
-    ['other/', undefined],
-  ] as const) {
-    const top = await repositoryWith(t, { 'hugo.toml': '', '.gitignore': ignored })
+test('only a generator that runs alone starts with an empty output', async t => {
+  const hugo = { 'hugo.toml': '', '.gitignore': 'public/' }
+  const eleventy = (scripts: object) => ({ '.eleventy.js': '', 'package.json': { scripts } })
+  const rows: [files: Files, startsEmpty: boolean, hidesLeftovers: boolean][] = [
+    [hugo, true, true],
+    [{ ...hugo, '.gitignore': 'other/' }, true, false],
+    [{ ...hugo, 'public/.git': '' }, true, false],
+    [eleventy({ build: 'npx @11ty/eleventy --output=www' }), true, false],
+    [eleventy({ build: 'tsc -b && eleventy' }), false, false],
+    [eleventy({ build: 'eleventy', prebuild: 'make' }), false, false],
+    [{ '.eleventy.js': 'dir: { input: "www/pages", output: "www" }' }, false, false],
+    [{ '_config.yml': 'keep_files: [downloads]' }, false, false],
+  ]
+  for (const [files, startsEmpty, hidesLeftovers] of rows) {
+    const top = await repositoryWith(t, files)
     await git(top, 'init')
-    assert.equal((await planFor(top)).variables['HUGO_CLEANDESTINATIONDIR'], expected)
+    const project = await findProject(top, { url: 'auto' })
+    const plan = await planOutput(project, project.build!, project.outputFolder()!)
+    assert.deepEqual(plan, { startsEmpty, hidesLeftovers }, JSON.stringify(files))
   }
+})
+
+test("Angular's output is found for each form of outputPath", async t => {
+  for (const [builder, outputPath, build, expected] of [
+    ['application', undefined, 'ng build', 'dist/shop/browser'],
+    ['application', 'www', 'ng build', 'www/browser'],
+    ['application', { base: 'www' }, 'ng build', 'www/browser'],
+    ['application', { base: 'www', browser: '' }, 'ng build', 'www'],
+    ['application', 'www', 'ng build --output-path docs', 'docs/browser'],
+    ['browser', 'dist/shop', 'ng build', 'dist/shop'],
+  ] as const) {
+    const shop = { architect: { build: { builder: `@angular/build:${builder}`, options: { outputPath } } } }
+    const top = await repositoryWith(t, {
+      'angular.json': `// A comment\n${JSON.stringify({ projects: { library: {}, shop } }, null, '\t')}`,
+      'package.json': { scripts: { build }, devDependencies: { '@angular/cli': '20.3.9' } },
+      [`${expected}/index.csr.html`]: '',
+      [`${expected}/../server/server.mjs`]: '',
+    })
+    const { folder, unsupported } = await (await findProject(top)).site()
+    assert.equal(relative(top, folder), expected)
+    assert.match(unsupported[0]!.what, /Angular's server/)
+  }
+})
+
+test('Pelican gets the address, and keeps a repository in its output', async t => {
+  const top = await repositoryWith(t, { 'pelicanconf.py': '', 'output/.git': '' })
+  assert.match((await planFor(top)).command, / -e SITEURL=\S+a\.test\S+ DELETE_OUTPUT_DIRECTORY=false$/)
 })
 
 test('the packages of a workspace are installed at its root, once', async t => {
@@ -232,12 +286,6 @@ test('documentation beside a site neither replaces it nor takes its middleware a
   const middleware = { 'functions/_middleware.js': 'export function onRequest() {}' }
   const guarded = await repositoryWith(t, { ...docs, ...middleware, 'public/index.html': '' })
   assert.equal((await Project.around(join(guarded, 'public')))?.root, guarded)
-})
-
-test('Hugo does not empty a work tree of git', async t => {
-  const top = await repositoryWith(t, { 'hugo.toml': '', '.gitignore': 'public/', 'public/.git': '' })
-  await git(top, 'init')
-  assert.equal((await planFor(top)).variables['HUGO_CLEANDESTINATIONDIR'], undefined)
 })
 
 test('no packages are installed for a build that may run elsewhere', async t => {

@@ -17,6 +17,7 @@ const servers = [
   '.netlify/functions-internal',
 ]
 const adapters: Readonly<Record<string, string>> = {
+  angular: 'Set "outputMode": "static" in angular.json.',
   astro: 'Use the adapter @astrojs/cloudflare, or a static build.',
   'svelte-kit': 'Use @sveltejs/adapter-cloudflare or @sveltejs/adapter-static.',
   nuxt: "Set nitro: { preset: 'cloudflare_pages' }, or build with `nuxt generate`.",
@@ -35,6 +36,7 @@ export const adviceFor = ({ id = '' }: Framework): string =>
 
 /** Call it for a site without functions so far. Faults: config/invalid, tool/missing. */
 export async function addServer(draft: SiteDraft, framework: Framework): Promise<void> {
+  if (framework.id === 'angular') nameAngularServer(draft, framework)
   const server = framework.id === undefined ? undefined : firstExisting(draft.root, servers)
   if (server === undefined || readdirSync(join(draft.root, server)).length === 0) return
   draft.omit(server)
@@ -53,10 +55,21 @@ export default { fetch: request => handle(request) }`
   draft.setFunctions({ compatibilityDate: '2026-01-01', compatibilityFlags: ['nodejs_compat'] }, code)
 }
 
+function nameAngularServer(draft: SiteDraft, framework: Framework): void {
+  if (draft.folder === undefined || !existsSync(join(draft.folder, '../server/server.mjs'))) return
+  if (draft.has('index.csr.html') && !draft.has('index.html'))
+    draft.refuse("Angular's server, which renders the start page", adviceFor(framework))
+  else
+    draft.notes.push(
+      "Angular's server is left out: only prerendered pages and the browser's code are published",
+    )
+}
+
 /** Call it for a site without functions and without the rules of another host. */
 export function addApplicationFallback(draft: SiteDraft, { id = '' }: Framework): void {
   if (!applications.has(id) || draft.folder === undefined || draft.has('404.html')) return
   const pages = readdirSync(draft.folder).filter(name => name.endsWith('.html'))
-  if (pages.includes('__spa-fallback.html')) draft.addFallback('/__spa-fallback.html')
+  const shell = pages.find(name => ['__spa-fallback.html', 'index.csr.html'].includes(name))
+  if (shell !== undefined) draft.addFallback(`/${shell}`)
   else if (pages.length === 1) draft.addFallback()
 }

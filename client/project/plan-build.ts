@@ -1,17 +1,20 @@
 // What must run to build a project: the installation of its packages, and its command with the address of the site.
 
 import { existsSync } from 'node:fs'
-import { join, relative } from 'node:path'
+import { join, relative, resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
+import type { OutputOptions } from './build-output.ts'
+import { realFolder } from './build-record.ts'
 import type { Deployment } from './build-variables.ts'
-import { findCall, withOptions } from './generators/scripts.ts'
+import { findCall, onlyCall, outputOption, withOptions } from './generators/scripts.ts'
 import { lacksPackages, type PackageManager, packageManagerOf } from './package-manager.ts'
 import type { BuildStep, Project } from './project.ts'
 import { projectFileName } from './project-file.ts'
 import { emptySubmodules, foldersUpToRepository } from './repository.ts'
 import { git } from './run-git.ts'
+import { pathWithin } from './site-draft.ts'
 
 export interface BuildPlan extends BuildStep {
   /** Undefined unless the packages must be installed first. */
@@ -29,10 +32,6 @@ export async function planBuild(project: Project, command: string, at?: Deployme
   const step = project.buildStep(command, at)
   const plan: BuildPlan = {
     ...step,
-    variables: {
-      ...((await mayClean(project, command)) && { HUGO_CLEANDESTINATIONDIR: 'true' }),
-      ...step.variables,
-    },
     toolFolders: [...step.toolFolders, ...pythonFolders(project)],
     installer: needsInstallation(project, command) ? packageManagerOf(project.base) : undefined,
     files: {},
@@ -60,15 +59,26 @@ async function withAddress(plan: BuildPlan, project: Project, origin: string): P
   return { ...plan, command, variables: { ...plan.variables, ...variables }, files, notes }
 }
 
-/** Hugo leaves deleted pages and earlier drafts in its output. Only a folder that git ignores is disposable. */
-async function mayClean({ base, framework, addressedGenerator }: Project, command: string): Promise<boolean> {
-  const isOnlyHugo =
-    /^(cd "[^"]*" && )?hugo( [^&;|]*)?$/.test(command) &&
-    !/ (-[ds]|--(destination|source|config))\b/.test(command)
-  if (addressedGenerator?.id !== 'hugo' || !isOnlyHugo) return false
-  // The output may be a work tree of the branch gh-pages.
-  if (existsSync(join(base, `${framework.folder}/.git`))) return false
-  return (await git(base, 'check-ignore', '--', `${framework.folder}/index.html`)) !== undefined
+/** Decides how much of `folder`, a real path, is moved out of the way of the build. */
+export async function planOutput(
+  { base, framework, addressedGenerator }: Project,
+  command: string,
+  folder: string,
+): Promise<Pick<OutputOptions, 'startsEmpty' | 'hidesLeftovers'>> {
+  const { generator, scripts } = framework
+  const call = generator?.keepsOldFiles ? onlyCall(command, generator, scripts) : undefined
+  if (generator === undefined || call === undefined) return { startsEmpty: false, hidesLeftovers: false }
+  const startsEmpty =
+    folder === realFolder(resolve(base, outputOption(call, generator) ?? generator.output)) &&
+    pathWithin(folder, resolve(base, generator.sources ?? '')) === undefined &&
+    !/ --(cleanDestinationDir|delete-output-directory)\b/.test(call)
+  // `hugo server` leaves drafts in the output every day. A work tree there may be that of the branch gh-pages.
+  const hidesLeftovers =
+    addressedGenerator?.id === 'hugo' &&
+    command.endsWith(call) &&
+    !existsSync(join(folder, '.git')) &&
+    (await git(base, 'check-ignore', '--', join(folder, 'index.html'))) !== undefined
+  return { startsEmpty, hidesLeftovers }
 }
 
 /** Hugo reports success with an empty theme, and writes no pages. */
@@ -100,7 +110,7 @@ function needsInstallation({ base, framework, build }: Project, command: string)
 
 /** Returns the programs of the project's virtual environment, unless another one is active. */
 function pythonFolders({ base, framework: { id } }: Project): string[] {
-  if ((id !== 'mkdocs' && id !== 'sphinx') || process.env['VIRTUAL_ENV']) return []
+  if (!['mkdocs', 'sphinx', 'pelican'].includes(id ?? '') || process.env['VIRTUAL_ENV']) return []
   const programs = process.platform === 'win32' ? 'Scripts' : 'bin'
   return foldersUpToRepository(base)
     .flatMap(folder => ['.venv', 'venv'].map(name => join(folder, name, programs)))

@@ -4,7 +4,7 @@
 
 import { existsSync, realpathSync } from 'node:fs'
 import { basename, dirname, join, relative, resolve } from 'node:path'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { requireFolder } from '../../content/io/scan-folder.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
@@ -57,6 +57,8 @@ export interface BuildTarget {
   /** `url` of the project file. Without it, a generator keeps its configured address. */
   readonly url?: string | undefined
   readonly isPreview?: boolean | undefined
+  /** Whether `inxt dev` serves the output, and builds it after each change. */
+  readonly isWatched?: boolean
   /** Netlify has a context for each branch. The default is the branch of git. */
   readonly branch?: string | undefined
   /**
@@ -360,6 +362,16 @@ export class Project {
     return vercel && (await addVercel(draft, vercel, this.build !== undefined))
   }
 
+  /** Returns the absolute folder that a build writes, as far as it is known by now. `named` is as for `site`. */
+  outputFolder(named?: string): string | undefined {
+    try {
+      return this.#folderOf(this.#hosts.wrangler, named)
+    } catch (error) {
+      withoutFault(error)
+      return named === undefined ? findOutput(this, this.#hosts) : resolve(named)
+    }
+  }
+
   #folderOf(wrangler: Wrangler | undefined, named: string | undefined): string | undefined {
     const output = findOutput(this, { ...this.#hosts, wrangler })
     const given = named !== undefined && existsSync(named) ? realpathSync(named) : named && resolve(named)
@@ -373,6 +385,8 @@ export class Project {
       given &&
       output &&
       pathWithin(given, output) &&
+      // A script may move Angular's pages up from their subfolder.
+      (this.framework.id !== 'angular' || !existsSync(join(given, 'index.html'))) &&
       (isHosted || given !== this.root || !(existsSync(join(given, 'index.html')) || hasPagesWorker(given)))
     if (given && !containsOutput && !(given === this.root && wrangler?.main)) return requireFolder(given)
     if (output === undefined && wrangler?.main !== undefined) return undefined

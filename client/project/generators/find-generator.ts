@@ -1,14 +1,17 @@
 // Recognises a static site generator by its files, without running any of them.
 
 import { dirname, resolve } from 'node:path'
+import { findAngular } from './angular.ts'
 import type { Generator } from './generator.ts'
 import { findHugo, findZola } from './hugo-and-zola.ts'
 import { findJekyll } from './jekyll.ts'
-import { findMkdocs, findSphinx } from './mkdocs-and-sphinx.ts'
+import { findMdbook } from './mdbook.ts'
 import { findAstro, findDocusaurus, findEleventy, findVite, findVitepress } from './node-generators.ts'
+import { findMkdocs, findPelican, findSphinx } from './python-generators.ts'
 
 /** An application comes before its documentation. Jekyll's file often remains after a move to another generator. */
 const finders = [
+  findAngular,
   findAstro,
   findDocusaurus,
   findEleventy,
@@ -16,8 +19,10 @@ const finders = [
   findHugo,
   findVite,
   findVitepress,
+  findPelican,
   findMkdocs,
   findSphinx,
+  findMdbook,
   findJekyll,
 ]
 

@@ -46,6 +46,7 @@ export async function findHugo(folder: string): Promise<Generator | undefined> {
     command: 'hugo --minify',
     invocation: /^hugo( build)?(?!.* serve)( -|$)/,
     output,
+    keepsOldFiles: settings['cleandestinationdir'] !== true,
     themes: themeFolders(settings),
     address: asText(settings['baseurl']),
     takesHost: true,

@@ -13,6 +13,15 @@ const scriptCall = /^(npm run|(?:pnpm|yarn|bun)(?: run)?) +([\w:.-]+)$/
 /** The placeholder of npm-run-all, as in Vue's template. */
 const forwardsOptions = /\{@\}.* --$/
 const neverEnds = / (--(serve|watch)|-w)\b/
+const outputOptions = [
+  '--outDir',
+  '--out-dir',
+  '--output',
+  '--output-dir',
+  '--destination',
+  '--site-dir',
+  '-d',
+]
 const shortOptions: Options = { '--base-url': '-u', '--config-file': '-f' }
 
 const stepsOf = (command: string): string[] => command.split('&&').map(step => step.trim())
@@ -50,11 +59,26 @@ export function findScript(generator: Generator, scripts: Scripts): string | und
 }
 
 /** Returns the output folder that the call of a generator names. */
-export function outputOption(call: string, { id }: Generator): string | undefined {
-  if (id === 'sphinx') return undefined
-  return / (?:--(?:outDir|out-dir|output|output-dir|destination|site-dir)|-d)[= ]["']?([\w./-]+)/.exec(
-    call,
-  )?.[1]
+export function outputOption(call: string, generator: Generator): string | undefined {
+  const { names = outputOptions, subfolder = '' } = generator.outputOption ?? {}
+  if (names.length === 0) return undefined
+  const folder = new RegExp(` (?:${names.join('|')})[= ]["']?([\\w./-]+)`).exec(call)?.[1]
+  return folder && `${folder}/${subfolder}`
+}
+
+/** Returns the call of the generator if the command runs nothing else. */
+export function onlyCall(
+  command: string,
+  generator: Generator,
+  scripts: Scripts,
+  depth = 0,
+): string | undefined {
+  const step = command.replace(/^cd "[^"]*" && /, '')
+  if (/[&;|\n]/.test(step) || depth > depthMax) return undefined
+  if (isCall(step, generator)) return step
+  const name = scriptCall.exec(step)?.[2]
+  if (name === undefined || `pre${name}` in scripts || `post${name}` in scripts) return undefined
+  return onlyCall(`${scripts[name]}`, generator, scripts, depth + 1)
 }
 
 /** Returns the command with options for the generator, or undefined if there is no place for them. */
@@ -92,6 +116,8 @@ function callWithOptions(call: string, options: Options): string | undefined {
     const given = new RegExp(` (${name}|${shortOptions[name] ?? name})[= ]+\\S+`)
     // The project's own configuration file must not be replaced.
     if (name.startsWith('--config') && given.test(call)) return undefined
+    // Pelican reads only the last list of settings.
+    if (name.startsWith('-e ') && / (-e|--extra-settings) /.test(call)) return undefined
     changed = `${changed.replace(given, '')} ${name}${name.endsWith('=') ? '' : ' '}${value}`
   }
   return changed

@@ -2,6 +2,7 @@
 
 import { readFileSync, statSync } from 'node:fs'
 import { parse as parseToml } from 'smol-toml'
+import stripJsonComments from 'strip-json-comments'
 import { fileText } from '../../../base/bytes.ts'
 
 const bytesMax = 2 * 1024 * 1024
@@ -23,7 +24,9 @@ export async function readSettings(path: string): Promise<Settings> {
   const text = textOf(path).replace(/\r\n?/g, '\n')
   if (text === '') return {}
   try {
-    const value = path.endsWith('.toml') ? parseToml(text) : await parseYaml(text)
+    const value = path.endsWith('.toml')
+      ? parseToml(text)
+      : await parseYaml(path.endsWith('.json') ? stripJsonComments(text) : text)
     return Object.fromEntries(Object.entries(value ?? {}).map(([key, one]) => [key.toLowerCase(), one]))
   } catch {
     return {}
@@ -34,6 +37,10 @@ export async function readSettings(path: string): Promise<Settings> {
 async function parseYaml(text: string): Promise<unknown> {
   const { parseDocument } = await import('yaml')
   return parseDocument(text, { logLevel: 'silent', uniqueKeys: false }).toJS()
+}
+
+export function asTable(value: unknown): Settings {
+  return typeof value === 'object' && value !== null ? (value as Settings) : {}
 }
 
 export function asText(value: unknown): string | undefined {

@@ -1,4 +1,4 @@
-// Recognises the documentation generators of Python.
+// Recognises the generators that are written in Python.
 
 import { join, posix, relative } from 'node:path'
 import { firstExisting } from '../config-files.ts'
@@ -55,6 +55,8 @@ export function findSphinx(folder: string): Generator | undefined {
     command: `sphinx-build -M html ${sources} ${build}`,
     invocation: /^sphinx-build\b/,
     output: `${build}/html`,
+    outputOption: { names: [] },
+    keepsOldFiles: true,
     sources,
     address: /^html_baseurl *= *["']([^"'\n]+)/m.exec(code)?.[1],
     takesHost: true,
@@ -63,6 +65,40 @@ export function findSphinx(folder: string): Generator | undefined {
     override: origin => ({ options: { '-D html_baseurl=': `${origin}/` } }),
   }
 }
+
+export function findPelican(folder: string): Generator | undefined {
+  const evidence = firstExisting(folder, ['pelicanconf.py'])
+  if (evidence === undefined) return undefined
+  // The settings for production import the others, and override some.
+  const file = firstExisting(folder, ['publishconf.py']) ?? evidence
+  const code = [file, evidence].map(name => textOf(join(folder, name))).join('\n')
+  const setting = (name: string) => new RegExp(`^${name} *= *u?["']([^"'\n]+)`, 'm').exec(code)?.[1]
+  // Older projects name the folder only in their Makefile.
+  const content = /^PATH *=/m.test(code) ? undefined : firstExisting(folder, ['content'])
+  const output = setting('OUTPUT_PATH') ?? 'output'
+  // The settings of pelican-quickstart would delete a repository in the output.
+  const protection = firstExisting(folder, [`${output}/.git`]) ? ' DELETE_OUTPUT_DIRECTORY=false' : ''
+  return {
+    id: 'pelican',
+    name: 'Pelican',
+    evidence,
+    command: ['pelican', content ?? [], '--settings', file].flat().join(' '),
+    invocation: /^pelican(?!.* (-[lr]+|--listen|--autoreload)\b)( |$)/,
+    output,
+    outputOption: { names: ['--output', '-o'] },
+    keepsOldFiles: protection !== '' || !/^DELETE_OUTPUT_DIRECTORY *= *True/m.test(code),
+    sources: setting('PATH') ?? content,
+    address: setting('SITEURL'),
+    takesHost: true,
+    needsNodePackages: false,
+    installHint: installHint(folder, 'pelican'),
+    // The value is JSON, quoted for both sh and cmd.exe.
+    override: origin => ({ options: { '-e SITEURL=': `"\\"${origin}\\""${protection}` } }),
+  }
+}
+
+/** Without the package `markdown`, Pelican skips such pages. */
+export const pipPackages = (name: string): string => (name === 'pelican' ? 'pelican markdown' : name)
 
 /** Returns the absolute path of the nearest list of Python packages that names the generator. */
 export function requirementsWith(folder: string, name: string): string | undefined {
@@ -73,8 +109,9 @@ export function requirementsWith(folder: string, name: string): string | undefin
 
 function installHint(folder: string, name: string): string {
   const list = requirementsWith(folder, name)
-  if (list === undefined) return `Install the generator, its theme and its plugins: pip install ${name}`
+  if (list === undefined)
+    return `Install the generator, its theme and its plugins: pip install ${pipPackages(name)}`
   return list.endsWith('.txt')
     ? `Install the project's Python packages: pip install -r ${relative('.', list)}`
-    : `Install the Python packages that ${relative('.', list)} lists for the documentation.`
+    : `Install the Python packages that ${relative('.', list)} lists for the site.`
 }
