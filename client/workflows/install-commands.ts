@@ -4,10 +4,12 @@ import { execFile } from 'node:child_process'
 import { existsSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
 import { promisify } from 'node:util'
-import { requirementsWith } from '../project/generators/python-generators.ts'
+import { pipPackages, requirementsWith } from '../project/generators/python-generators.ts'
+import { textOf } from '../project/generators/settings.ts'
 import { packageManagerOf } from '../project/package-manager.ts'
 import { foldersUpToRepository } from '../project/repository.ts'
-import { requirePlain } from './workflow-text.ts'
+import { nodeImageFor } from './node-version.ts'
+import { apt, requirePlain } from './workflow-text.ts'
 
 export interface BuildNeeds {
   /** Absolute folder in which the commands run. */
@@ -21,6 +23,7 @@ export interface BuildNeeds {
 }
 
 export interface Installation {
+  readonly image: string
   readonly commands: string[]
   readonly notes: string[]
 }
@@ -33,6 +36,12 @@ const releases = {
     url: (version: string) =>
       `https://github.com/gohugoio/hugo/releases/download/v${version}/hugo_extended_${version}_Linux-64bit.tar.gz`,
   },
+  mdbook: {
+    versionArg: '--version',
+    fallback: '0.4.52',
+    url: (version: string) =>
+      `https://github.com/rust-lang/mdBook/releases/download/v${version}/mdbook-v${version}-x86_64-unknown-linux-gnu.tar.gz`,
+  },
   zola: {
     versionArg: '--version',
     fallback: '0.22.1',
@@ -41,8 +50,11 @@ const releases = {
   },
 }
 
-const apt = (packages: string): string =>
-  `apt-get update -q && apt-get install -qy --no-install-recommends ${packages}`
+/** The last major versions of pnpm that keep each format of the lock file. */
+const pnpmForLockFile: Readonly<Record<string, string>> = { 5: '7', 6: '8' }
+/** Later versions fail on the install scripts of packages that a project has not approved. */
+const pnpmFallback = '10'
+
 const versionIn = (text = ''): string | undefined => /\d+\.\d+\.\d+/.exec(text)?.[0]
 
 export async function installCommands(needs: BuildNeeds): Promise<Installation> {
@@ -60,14 +72,16 @@ export async function installCommands(needs: BuildNeeds): Promise<Installation> 
   }
   if (uses('hugo') && folderWith(needs, 'go.mod') !== undefined) commands.push(apt('golang-go'))
   if (uses('jekyll') || uses('bundle')) commands.push(apt('ruby-dev bundler'), gemCommand(needs))
-  const pythonTool = ['mkdocs', 'sphinx'].find(uses)
+  const pythonTool = ['mkdocs', 'sphinx', 'pelican'].find(uses)
   if (pythonTool !== undefined) {
     const listed = pythonCommands(needs, pythonTool)
     if (listed === undefined)
       notes.push(`no requirements file names ${pythonTool}: add the site's theme and plugins to the workflow`)
-    commands.push(apt('python3-pip'), ...(listed ?? [`${pip} ${pythonTool}`]))
+    commands.push(apt('python3-pip'), ...(listed ?? [`${pip} ${pipPackages(pythonTool)}`]))
   }
-  return { commands: [...commands, ...nodeCommands(needs)], notes }
+  const { image, major, note } = nodeImageFor(needs.base, needs.variables['NODE_VERSION'])
+  if (note !== undefined) notes.push(note)
+  return { image, commands: [...commands, ...(await nodeCommands(needs, major))], notes }
 }
 
 function gemCommand(needs: BuildNeeds): string {
@@ -86,12 +100,27 @@ function pythonCommands(needs: BuildNeeds, tool: string): string[] | undefined {
   return [`${pip} uv`, inFolder(needs, folder, `${exportList} && ${pip} -r /tmp/requirements.txt`)]
 }
 
-function nodeCommands(needs: BuildNeeds): string[] {
+async function nodeCommands(needs: BuildNeeds, nodeMajor: number): Promise<string[]> {
   if (folderWith(needs, 'package.json') === undefined) return []
   const { name, folder, install } = packageManagerOf(needs.base)
-  // Corepack provides the version of pnpm or Yarn that the project declares.
-  const manager = name === 'npm' ? [] : [`npm install -g --force ${name === 'bun' ? name : 'corepack'}`]
-  return [...manager, inFolder(needs, folder, install)]
+  const withTool = (tool: string) => [`npm install -g --force ${tool}`, inFolder(needs, folder, install)]
+  if (name === 'npm') return [inFolder(needs, folder, install)]
+  if (name === 'bun') return withTool(name)
+  if (name === 'pnpm' && !/"packageManager"\s*:\s*"pnpm@/.test(textOf(join(folder, 'package.json'))))
+    return withTool(`pnpm@${await pnpmVersion(needs, folder)}`)
+  // Corepack provides the version that the project declares. Its later releases drop older versions of Node.js.
+  return withTool(nodeMajor < 22 ? 'corepack@0.33' : 'corepack')
+}
+
+async function pnpmVersion({ variables }: BuildNeeds, folder: string): Promise<string> {
+  const format = /^lockfileVersion: ['"]?(\d+)/m.exec(textOf(join(folder, 'pnpm-lock.yaml')))?.[1] ?? ''
+  return (
+    /^\d[\d.]*$/.exec(variables['PNPM_VERSION'] ?? '')?.[0] ??
+    /packageManager"?: "?pnpm@([\d.]+)/.exec(textOf(join(folder, 'node_modules', '.modules.yaml')))?.[1] ??
+    pnpmForLockFile[format] ??
+    (await installedVersion('pnpm', '--version')) ??
+    pnpmFallback
+  )
 }
 
 function folderWith({ base }: BuildNeeds, file: string): string | undefined {

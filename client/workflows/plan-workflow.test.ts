@@ -26,13 +26,25 @@ test("a workflow installs the project's tools", async () => {
   const netlify = '[build]\ncommand = "hugo"\nenvironment = { HUGO_VERSION = "0.140.1" }'
   const cases: [Record<string, string>, RegExp][] = [
     [{ 'site/hugo.toml': '', 'site/netlify.toml': netlify }, /hugo_extended_0\.140\.1_/],
+    [{ 'site/book.toml': '' }, /mdbook-v\d/],
+    [{ 'site/pelicanconf.py': '' }, /pelican markdown$/],
+    [{ 'site/package.json': '{ "packageManager": "pnpm@9.1.0" }' }, /corepack\n/],
+    [{ 'site/package.json': '{}', 'site/pnpm-lock.yaml': "lockfileVersion: '6.0'" }, /pnpm@8\n/],
+    [
+      {
+        'site/package.json': '{}',
+        'site/pnpm-lock.yaml': '',
+        'site/node_modules/.modules.yaml': 'packageManager: pnpm@9.15.0',
+      },
+      /pnpm@9\.15\.0\n/,
+    ],
     [{ 'site/_config.yml': 'title: a' }, /gem install .*github-pages$/],
     [{ 'site/_config.yml': 'title: a', 'site/Gemfile': '' }, /\nbundle install$/],
     [{ 'site/mkdocs.yml': 'site_name: a', 'requirements.txt': 'mkdocs' }, /-r '.\/..\/requirements.txt'$/],
     [{ 'site/mkdocs.yml': 'site_name: a', 'pyproject.toml': 'mkdocs', 'uv.lock': '' }, /uv export/],
     [
       { 'site/package.json': '{}', 'package.json': '{}', 'pnpm-workspace.yaml': '', 'pnpm-lock.yaml': '' },
-      /corepack\n\(cd '.\/..' && pnpm install --frozen-lockfile\)$/,
+      /pnpm@[\d.]+\n\(cd '.\/..' && pnpm install --frozen-lockfile\)$/,
     ],
   ]
   for (const [files, expected] of cases) {
@@ -42,7 +54,7 @@ test("a workflow installs the project's tools", async () => {
       [path, defaults.run['working-directory']],
       ['../.github/workflows/inxt-shop.yml', 'site'],
     )
-    assert.match(jobs.preview.steps[2].run, expected)
+    assert.match(jobs.preview.steps[3].run, expected)
   }
 })
 
@@ -54,6 +66,40 @@ test('a workflow replaces no pipeline, and takes no code from the name of a bran
   ])
   await assert.rejects(plan('gitlab', page, { productionBranch: 'a"||"b' }), /cannot be written/)
   await assert.rejects(plan('github', page, { encrypt: true }), /encrypted site/)
+})
+
+test("a workflow has the project's Node.js, a locale and Git LFS", async () => {
+  const engines = (node: string) => ({ 'package.json': JSON.stringify({ engines: { node } }) })
+  const rows: [files: Record<string, string>, tag: string, isNoted?: boolean][] = [
+    [{}, '24-trixie'],
+    [{ '.nvmrc': '# pinned\nv20.11.1\r\n', ...engines('>=18') }, '20.11.1-bookworm'],
+    [{ '.nvmrc': '20', 'site/.nvmrc': 'lts/jod' }, '22-bookworm'],
+    [{ '.tool-versions': 'ruby 3\nnodejs 26.1.0' }, '26.1.0-trixie'],
+    [engines('>=18'), '24-trixie'],
+    [engines('^20.19 || ^22.12'), '22-bookworm'],
+    [engines('>=20 <21'), '20-bookworm'],
+    [{ '.node-version': '18.12.0' }, '18-bookworm', true],
+    [{ '.nvmrc': '$(id)' }, '24-trixie', true],
+  ]
+  for (const [files, tag, isNoted = false] of rows) {
+    const { text, notes } = await plan('github', { ...page, ...files })
+    const { env, jobs } = parse(text)
+    assert.deepEqual([jobs.production.container, notes.length > 0], [`node:${tag}`, isNoted])
+    assert.deepEqual([env.LANG, jobs.production.steps[1].with.lfs], ['C.UTF-8', true])
+  }
+})
+
+test("a preview at GitLab starts no pipeline without the team's jobs", async () => {
+  for (const [pipeline, hasRequestRule] of [
+    ['test: { script: a } # before a merge request', false],
+    ['test: { script: a, only: [merge_requests] }', true],
+  ] as const) {
+    const file = parse((await plan('gitlab', { ...page, '.gitlab-ci.yml': pipeline })).text)
+    const { stage, rules } = file['preview-shop']
+    assert.deepEqual([file.workflow, stage], [undefined, '.post'])
+    assert.equal(JSON.stringify(rules).includes('$CI_MERGE_REQUEST_IID'), hasRequestRule)
+  }
+  assert.equal(parse((await plan('gitlab', page)).text).workflow.rules[0].if, '$CI_MERGE_REQUEST_IID')
 })
 
 test('adding the production branch keeps the rest of inxt.json', () => {

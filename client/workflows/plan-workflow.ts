@@ -45,7 +45,7 @@ export async function planWorkflow(
   const build = file.build ?? project.build
   const buildFolder = /^cd "?([^"&]+?)"? &&/.exec(build ?? '')?.[1] ?? '.'
   for (const text of [productionBranch, folder]) requirePlain(text)
-  const { commands, notes } = await installCommands({
+  const { image, commands, notes } = await installCommands({
     home,
     base: resolve(project.root, buildFolder),
     description: build === undefined ? '' : `${project.kind} ${build}`,
@@ -53,7 +53,7 @@ export async function planWorkflow(
   })
   if (build !== undefined && commands.length === 0)
     notes.push(`the workflow installs nothing for \`${build}\`: add the tools that it needs`)
-  const plan = { name, productionBranch, folder, install: commands }
+  const plan = { name, productionBranch, folder, image, install: commands }
   const repository = posix.relative(`/${folder}`, '/')
   if (service === 'github') {
     const steps = setUpSteps(name, {
@@ -74,10 +74,14 @@ export async function planWorkflow(
   const text = gitlabWorkflow(plan)
   const pipeline = await readOptionalText(join(home, repository, gitlabFile))
   // An existing pipeline may have other jobs, so it is never replaced.
-  const path = pipeline === undefined || pipeline === text ? gitlabFile : `.gitlab/inxt-${name}.yml`
-  if (path !== gitlabFile)
-    steps.push(`Add ${path} to "include" in ${gitlabFile}, which needs the stage "deploy".`)
-  return { path: join(repository, path), text, steps, notes }
+  if (pipeline === undefined || pipeline === text)
+    return { path: join(repository, gitlabFile), text, steps, notes }
+  const path = `.gitlab/inxt-${name}.yml`
+  steps.push(`Add ${path} to "include" in ${gitlabFile}, which needs the stage "deploy".`)
+  notes.push(
+    'a preview runs at the end of your own pipeline, for each push to a branch with an open merge request',
+  )
+  return { path: join(repository, path), text: gitlabWorkflow(plan, pipeline), steps, notes }
 }
 
 function setUpSteps(name: string, places: { readonly live: string; readonly preview: string }): string[] {

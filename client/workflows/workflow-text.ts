@@ -12,11 +12,16 @@ export interface WorkflowPlan {
   readonly productionBranch: string
   /** Folder of the project, relative to the repository; empty for its root. */
   readonly folder: string
+  readonly image: string
   /** Shell commands that install the generator and the dependencies. */
   readonly install: readonly string[]
 }
 
-const image = 'node:24-trixie'
+export const apt = (packages: string): string =>
+  `apt-get update -q && apt-get install -qy --no-install-recommends ${packages}`
+
+/** The image has no locale, so Ruby would read sources as ASCII. */
+const locale = { LANG: 'C.UTF-8' }
 const installInxt = [
   `curl -fsSL -o /tmp/inxt.tgz "\${INXT_PACKAGE_URL:?set this variable to the URL of the npm package of INXT}"`,
   'npm install -g /tmp/inxt.tgz',
@@ -35,13 +40,15 @@ const script = (lines: readonly string[]): string => lines.join('\n')
 const yamlText = (value: object): string =>
   stringify(value, { lineWidth: 0, aliasDuplicateObjects: false, version: '1.1' })
 
-export function githubWorkflow({ name, productionBranch, folder, install }: WorkflowPlan): string {
+export function githubWorkflow({ name, productionBranch, folder, image, install }: WorkflowPlan): string {
   const runner = { 'runs-on': 'ubuntu-latest', container: image, 'timeout-minutes': 30 }
   const setUp = [
-    // Themes are often submodules, and generators read the dates of pages from the history.
+    // The project's folder does not exist before the checkout.
+    { name: 'Install Git LFS', run: apt('git-lfs'), 'working-directory': '.' },
+    // Themes are often submodules. The history has the dates of pages, and shows whether a job is late.
     {
-      uses: 'actions/checkout@v4',
-      with: { 'persist-credentials': false, submodules: 'recursive', 'fetch-depth': 0 },
+      uses: 'actions/checkout@v7',
+      with: { 'persist-credentials': false, submodules: 'recursive', 'fetch-depth': 0, lfs: true },
     },
     {
       name: 'Install INXT',
@@ -69,6 +76,7 @@ export function githubWorkflow({ name, productionBranch, folder, install }: Work
     on: { push: { branches: [productionBranch] }, pull_request: {} },
     permissions: { contents: 'read' },
     concurrency: `inxt-${name}-${expression('github.ref')}`,
+    env: locale,
     defaults: { run: { shell: 'bash', ...(folder !== '' && { 'working-directory': folder }) } },
     jobs: {
       production: {
@@ -99,30 +107,46 @@ export function githubWorkflow({ name, productionBranch, folder, install }: Work
   })
 }
 
-export function gitlabWorkflow({ name, productionBranch, folder, install }: WorkflowPlan): string {
+/**
+ * `pipeline` is the text of the team's own file, which will include this one. A pipeline with only a preview would
+ * satisfy "Pipelines must succeed" while the tests fail, so a preview never starts one.
+ */
+export function gitlabWorkflow(plan: WorkflowPlan, pipeline?: string): string {
+  const { name, productionBranch, folder, image, install } = plan
+  const onProduction = { if: `$CI_COMMIT_BRANCH == "${productionBranch}"` }
+  const onRequest = {
+    if: '$CI_MERGE_REQUEST_IID && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID',
+  }
+  const onBranch = {
+    if: `$CI_COMMIT_BRANCH && $CI_COMMIT_BRANCH != "${productionBranch}" && $CI_OPEN_MERGE_REQUESTS`,
+  }
+  const isIncluded = pipeline !== undefined
+  const hasRequestPipelines = /^[^#\n]*merge.?request/im.test(pipeline ?? '')
   const runner = {
     stage: 'deploy',
     image,
-    variables: { GIT_SUBMODULE_STRATEGY: 'recursive', GIT_DEPTH: '0' },
+    variables: { ...locale, GIT_SUBMODULE_STRATEGY: 'recursive', GIT_DEPTH: '0' },
     before_script: [...installInxt, ...(folder === '' ? [] : [`cd './${folder}'`]), ...install],
   }
   return yamlText({
+    // Jobs that the team adds later then run in the same pipeline as the preview.
+    ...(!isIncluded && {
+      workflow: { rules: [{ if: '$CI_MERGE_REQUEST_IID' }, onProduction, { if: '$CI_COMMIT_TAG' }] },
+    }),
     [`publish-${name}`]: {
       ...runner,
-      rules: [{ if: `$CI_COMMIT_BRANCH == "${productionBranch}"` }],
+      rules: [onProduction],
       resource_group: `inxt-${name}`,
       environment: { name: 'production' },
       script: [publishLive],
     },
     [`preview-${name}`]: {
       ...runner,
-      rules: [
-        {
-          if: '$CI_MERGE_REQUEST_IID && $CI_MERGE_REQUEST_SOURCE_PROJECT_ID == $CI_MERGE_REQUEST_PROJECT_ID',
-        },
-      ],
+      // GitLab starts no pipeline for the jobs of the stage .post alone.
+      ...(isIncluded && { stage: '.post', allow_failure: true }),
+      rules: isIncluded ? [...(hasRequestPipelines ? [onRequest] : []), onBranch] : [onRequest],
       environment: {
-        name: `preview/${name}-$CI_MERGE_REQUEST_IID`,
+        name: `preview/${name}-$CI_COMMIT_REF_SLUG`,
         url: '$PREVIEW_URL',
         auto_stop_in: '1 week',
       },
