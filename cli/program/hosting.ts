@@ -14,6 +14,7 @@ import {
   wholeNumber,
   withJson,
 } from './options.ts'
+import { allowOption } from './publishing.ts'
 
 const nameArg = ['<name>', 'name of the application, without suffix'] as const
 const nearOption = ['--near <name>', 'prefer machines near the edges that store this site'] as const
@@ -58,6 +59,7 @@ export function addHosting(program: Command): void {
     )
     .option('--drop-volumes', 'deploy even if the file lacks volumes of the running version', false)
     .option('--drop-silent-machines', 'drop unreachable machines, and lose data stored only there', false)
+    .option(...allowOption)
     .option(...makePublicOption)
     .option(...weakenOption)
     .action(async (file, name, options) =>

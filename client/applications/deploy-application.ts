@@ -7,7 +7,7 @@
 import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import type { EngineName } from '../../base/api/hosting.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
@@ -37,6 +37,7 @@ import {
   servicesFile,
 } from '../../services/hosting/sealed-services.ts'
 import { missingFeature, readFeatures } from '../edge-features.ts'
+import { type GateOptions, passGate } from '../gate/gate.ts'
 import { addressesOf } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import { publishRuleFiles, writeFiles } from '../proxy/publish-rule-files.ts'
@@ -56,6 +57,7 @@ import {
   withOwnRoom,
   withRunningFirst,
 } from './choose-machines.ts'
+import { findImageSecrets } from './image-secrets.ts'
 import { keepVolumeKeys, saveVolumeKey, sealKey } from './machine-keys.ts'
 import { limitNotes, type Terms, termsOf, withTerms } from './machine-terms.ts'
 import { findFolderVolumes } from './mounted-folders.ts'
@@ -63,7 +65,7 @@ import { packServices, unpackedService } from './pack-services.ts'
 import type { Project } from './project.ts'
 import { type Published, readBefore, urlOf } from './read-application.ts'
 
-export interface DeployRequest extends SessionOptions {
+export interface DeployRequest extends SessionOptions, Pick<GateOptions, 'allow' | 'askToAllow'> {
   /** The result of `readProject`. */
   readonly project: Project
   /** The name of the application. */
@@ -147,6 +149,7 @@ class Deployment {
       steps: createSteps(request.onProgress),
       warn: text => this.#remark('warning', text),
     })
+    await this.#checkImages(folder, packed)
     const services = packed.map(service => withTerms(service, offers.terms))
     const described = describe(project, name, services)
     this.#refuseLostVolumes(described)
@@ -213,6 +216,17 @@ class Deployment {
     const account = address.toLowerCase()
     const owner = isOwned ? record.owner : account
     return { owner, sites: await findIngressSites(network, chain, { name, owner, account }, entrances) }
+  }
+
+  /** The images of a private network need a key, so an application that runs there is stopped only for `.env`. */
+  async #checkImages(folder: string, services: readonly FullService[]): Promise<void> {
+    const request = this.#request
+    const mayGoOn = this.#before !== undefined && isPrivateNetwork(await addressesOf(request.network))
+    const findings = (await findImageSecrets(request.project, folder, services)).map(finding => ({
+      ...finding,
+      isWarning: mayGoOn && !finding.paths?.some(path => basename(path) === '.env'),
+    }))
+    await passGate(findings, { ...request, onWarning: text => this.#remark('warning', text) })
   }
 
   #refuseLostVolumes(described: Application): void {

@@ -4,11 +4,9 @@
 // files of their own, so those that did not change are not uploaded again.
 
 import { execFile } from 'node:child_process'
-import { existsSync } from 'node:fs'
 import { cp, mkdir, readFile, stat } from 'node:fs/promises'
 import { join, resolve } from 'node:path'
 import { promisify } from 'node:util'
-import ignorePackage from 'ignore'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { ComposeService, NamedImage, Recipe } from '../../services/hosting/compose/compose-service.ts'
 import { pathBeside } from './project.ts'
@@ -161,7 +159,6 @@ async function build(
   options: ImageOptions,
 ): Promise<string> {
   const context = /^(\w+:\/\/|git@)/.test(folder) ? folder : pathBeside(options.file, folder)
-  if (!options.isPrivate) await refuseEnvFile(tool, context, file)
   if (!options.isPrivate && Object.keys(args).length > 0)
     options.warn(`anyone can read the build arguments ${Object.keys(args).join(', ')} in the image`)
   const output = await runTool(tool, [
@@ -178,29 +175,6 @@ async function build(
     context,
   ])
   return output.trim().split('\n').at(-1)!
-}
-
-/** `COPY . .` would publish the passwords of `.env` inside the image. */
-async function refuseEnvFile(tool: string, context: string, recipe: string): Promise<void> {
-  const textOf = async (...names: string[]): Promise<string> => {
-    const file = names.map(name => resolve(context, name)).find(existsSync)
-    return file === undefined ? '' : readFile(file, 'utf8').catch(() => '')
-  }
-  const copiesAll = /^\s*(COPY|ADD)\s+(?!.*--from=)(--\S+\s+)*\[?\s*"?(\.\/?|\*|\.env\*?)[\s"]/im
-  if ((await textOf('.env')) === '') return
-  // Docker reads neither of the files that have Podman's names.
-  const recipes = tool === 'podman' ? ['Containerfile', 'Dockerfile'] : ['Dockerfile']
-  const lists = tool === 'podman' ? ['.containerignore', '.dockerignore'] : ['.dockerignore']
-  if (!copiesAll.test(await textOf(...(recipe === '' ? recipes : [recipe])))) return
-  const ignored = ignorePackage.default().add(await textOf(...lists))
-  if (ignored.ignores('.env')) return
-  throw new Fault(
-    'input/invalid',
-    `the image would contain ${join(context, '.env')}, and images are not encrypted`,
-    {
-      hint: 'Add the line .env to .dockerignore, or write x-inxt: { private-images: true }.',
-    },
-  )
 }
 
 /** Returns the output. Fault build/failed. */

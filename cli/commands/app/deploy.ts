@@ -9,11 +9,13 @@ import {
 } from '../../../client/applications/deploy-application.ts'
 import { readProject } from '../../../client/applications/project.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
+import { labelOf } from '../../../client/signed-request.ts'
 import { createTerminal, printJson, printNote, printWarning, quiet, type Terminal } from '../../terminal.ts'
+import { exceptionsOf } from '../gate-options.ts'
 import { type PublishingOptions, sessionOptions } from '../publication-options.ts'
 
 type DeployOptions = PublishingOptions &
-  Pick<DeployRequest, 'near' | 'engine' | 'dropVolumes' | 'dropSilentMachines'>
+  Pick<DeployRequest, 'allow' | 'near' | 'engine' | 'dropVolumes' | 'dropSilentMachines'>
 
 export async function appDeploy(file: string, name: string, options: DeployOptions): Promise<void> {
   const project = await readProject(file)
@@ -27,6 +29,7 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
     ...sessionOptions(options, network, terminal),
     project,
     site: name,
+    allow: await exceptionsOf(await labelOf(name), options.allow),
     near,
     ...(engine && { engine }),
     dropVolumes,

@@ -41,6 +41,7 @@ x-inxt: { count: 2, count-max: 5, price-max: 3.5, countries: [DE, AT], bandwidth
     )
     assert.deepEqual(rest, {
       hasPrivateImages: false,
+      secretFiles: [],
       insertedValues: ['test'],
       notes: [],
       furtherEntrances: [],

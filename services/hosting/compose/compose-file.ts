@@ -26,6 +26,8 @@ export interface ComposeApplication
   /** Architecture as images name it; undefined if the file sets no platform. */
   readonly architecture: string | undefined
   readonly hasPrivateImages: boolean
+  /** Paths of the env files and secrets, as the file has them, also those of services that do not start. */
+  readonly secretFiles?: readonly string[]
   /** Values substituted from the shell and from env files. */
   readonly insertedValues: readonly string[]
   /** Differences from Compose, to be shown to the user. */
@@ -92,9 +94,19 @@ export function readCompose(
     ...(options.callers && { callers: options.callers }),
     folders: options.folders,
     services: linked.map(one => ({ ...one, isEntrance: (front ?? one.name) === one.name })),
+    secretFiles: secretFilesOf(project),
     insertedValues: [...project.interpolation.inserted],
     notes,
   }
+}
+
+function secretFilesOf({ root }: ComposeProject): string[] {
+  const valuesOf = (key: string) => Object.values(tableOf(root[key])).map(tableOf)
+  const envFiles = valuesOf('services').flatMap(service => entriesOf(service['env_file']))
+  return [
+    ...envFiles.map(entry => (isObject(entry) ? entry['path'] : entry)),
+    ...valuesOf('secrets').map(secret => secret['file']),
+  ].flatMap(path => textOf(path) ?? [])
 }
 
 function activeServices({ root, variables }: ComposeProject): [string, unknown][] {
