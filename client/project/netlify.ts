@@ -4,12 +4,13 @@ import { existsSync, globSync, readdirSync, readFileSync } from 'node:fs'
 import { join, matchesGlob, resolve } from 'node:path'
 import * as v from 'valibot'
 import { type Infer, parse, recordOf } from '../../base/schema.ts'
+import { formAdvice, hasNetlifyForm } from '../site-checks/netlify-forms.ts'
 import { firstExisting, readConfig } from './config-files.ts'
 import { hasRefusedKey, nameKeys } from './config-keys.ts'
 import { netlifyCodeKeys, netlifyKeys, netlifyRedirectKeys } from './host-keys.ts'
 import { readExports } from './module-exports.ts'
 import { withContext } from './netlify-contexts.ts'
-import type { SiteDraft } from './site-draft.ts'
+import { pathWithin, type SiteDraft } from './site-draft.ts'
 import {
   type FunctionRewrite,
   prefixOf,
@@ -141,13 +142,13 @@ function nameServices(draft: SiteDraft): void {
   let [form, image, script]: (string | undefined)[] = []
   for (const { parentPath, name } of files.filter(entry => entry.isFile())) {
     const text = readFileSync(join(parentPath, name), 'utf8')
-    if (name.endsWith('.html') && /<form\b[^>]*\s(data-)?netlify[\s=>]/i.test(text)) form ??= name
+    if (name.endsWith('.html') && hasNetlifyForm(text)) form ??= pathWithin(folder, join(parentPath, name))
     if (!text.includes('/.netlify/images')) continue
     // A library or an article may contain the path without using it.
     if (!/js$/.test(name) && /(src(set)?=["']?|url\(["']?)\/\.netlify\/images/.test(text)) image ??= name
     else script ??= name
   }
-  if (form !== undefined) draft.refuse(`the Netlify form in ${form}`, 'Send the form to a function.')
+  if (form !== undefined) draft.refuse(`the Netlify form in ${form}`, formAdvice)
   if (image !== undefined)
     draft.refuse(`/.netlify/images, which ${image} uses`, 'Resize the images in the build.')
   else if (script !== undefined)

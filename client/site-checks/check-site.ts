@@ -3,6 +3,7 @@
 import { type FolderScan, requireFolder } from '../../content/io/scan-folder.ts'
 import type { SiteRules } from '../../edge/sites/rule-files.ts'
 import { missingAssetsWarning } from './missing-assets.ts'
+import { netlifyFormsWarning } from './netlify-forms.ts'
 import { withTrailingSlashes } from './trailing-slashes.ts'
 
 export interface SiteCheckOptions {
@@ -19,8 +20,8 @@ export async function checkSite(
 ): Promise<FolderScan> {
   const warning = onWarning && (await missingAssetsWarning(scan, rules))
   if (warning) onWarning(warning)
-  return await withTrailingSlashes(scan, {
-    folder: isTemporary ? undefined : requireFolder(folder),
-    onWarning,
-  })
+  const lasting = isTemporary ? undefined : requireFolder(folder)
+  const forms = onWarning && (await netlifyFormsWarning(scan, lasting))
+  if (forms) onWarning(forms)
+  return await withTrailingSlashes(scan, { folder: lasting, onWarning })
 }

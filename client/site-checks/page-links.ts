@@ -26,17 +26,18 @@ const urlAttributes = new Set(['href', 'src', 'action', 'poster', 'data', 'data-
 const urlInCode = /(?:\burl\(\s?["']?|\b(?:fetch|import|from)[ (]?["'])([^\s"'()]{1,2000})/g
 
 /** Returns undefined for a page that is too large. Fault config/unreadable. */
-export function readPageLinks({ sizeBytes, content, source }: ScannedFile): PageLinks | undefined {
-  if (sizeBytes > pageBytesMax) return undefined
-  return pageLinks(fileText(content ?? readPage(source)))
+export function readPageLinks(page: ScannedFile): PageLinks | undefined {
+  const html = readPage(page)
+  return html === undefined ? undefined : pageLinks(html)
 }
 
 /** Synchronous, because for thousands of small files the thread pool costs more than the reading. */
-function readPage(path: string): Uint8Array {
+export function readPage({ sizeBytes, content, source }: ScannedFile): string | undefined {
+  if (sizeBytes > pageBytesMax) return undefined
   try {
-    return readFileSync(path)
+    return fileText(content ?? readFileSync(source))
   } catch (cause) {
-    throw unreadable(path, cause)
+    throw unreadable(source, cause)
   }
 }
 
@@ -72,7 +73,7 @@ function urlsOf({ name, attributes, text }: Tag): (string | undefined)[] {
   return urls
 }
 
-function* startTags(html: string): Generator<Tag> {
+export function* startTags(html: string): Generator<Tag> {
   const opening = /<!--|<([a-z][^\s/>]*)/gi
   const attribute = /[\s/]*([^\s/>][^\s/>=]*)(?:\s*=\s*(?:"([^"]*)"?|'([^']*)'?|([^\s>]*)))?/y
   const positionOf = (end: RegExp, from: number): number => {

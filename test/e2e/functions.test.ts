@@ -69,6 +69,24 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
       assert.match(await textAt(`${url}/${path}`), /^404 /)
   })
 
+  test('the contact form of the manual saves messages, but not those of bots', async () => {
+    const manual = await readFile(join(projectRoot, 'docs', 'publishing', 'forms.md'), 'utf8')
+    const blocks = manual.matchAll(/^`(\S+)`:\n\n```\w+\n(.*?)^```/gms)
+    const url = await siteOf({
+      ...Object.fromEntries(blocks.map(([, path, text]) => [path, text])),
+      'functions/saved.js': `export const onRequest = async ({ env: { KV } }) =>
+        Response.json(await Promise.all((await KV.list()).keys.map(({ name }) => KV.get(name, 'json'))))`,
+    })
+    const action = /action="(.*?)"/.exec(await textAt(`${url}/contact`))![1]
+    const send = (fields: Record<string, string>) =>
+      textAt(url + action, { method: 'POST', body: new URLSearchParams(fields) })
+    const entry = { email: 'ann@example.org', message: 'Grüße' }
+    for (const trap of ['', 'spam']) assert.match(await send({ ...entry, trap }), /^200 .*Thank you/s)
+    assert.match(await send({ ...entry, message: '' }), /^400 /)
+    assert.match(await textAt(url + action, { method: 'POST', body: 'no form' }), /^400 /)
+    assert.equal(await textAt(`${url}/saved`), `200 ${JSON.stringify([entry])}`)
+  })
+
   test('handlers of every form, parameters, values, the cache, and modules that others import', async () => {
     const url = await siteOf({
       '_functions.json': '{ "env": { "WORD": "\\"é\\n", "PORT": 80 }, "kv": ["OTHER"] }',
