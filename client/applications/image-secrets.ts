@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto'
 import { createReadStream } from 'node:fs'
 import { readdir, stat } from 'node:fs/promises'
 import { basename, dirname, join, relative, sep } from 'node:path'
-import { compose, type Duplex, Readable } from 'node:stream'
+import { type Duplex, pipeline, Readable } from 'node:stream'
 import { createGunzip, createZstdDecompress } from 'node:zlib'
 import tar from 'tar-stream'
 import { Fault } from '../../base/fault.ts'
@@ -111,8 +111,10 @@ async function visitArchive(source: Chunks, visit: Visit): Promise<void> {
 /** The magic numbers are those of RFC 1952 and RFC 8878. */
 async function decompressed(source: Chunks): Promise<Chunks> {
   const { head, stream } = await peek(source)
-  if (head.toString('hex', 0, 2) === '1f8b') return compose(stream, createGunzip())
-  return head.toString('hex', 0, 4) === '28b52ffd' ? compose(stream, createZstdDecompress()) : stream
+  const magic = head.toString('hex', 0, 4)
+  const create = magic.startsWith('1f8b') ? createGunzip : magic === '28b52ffd' && createZstdDecompress
+  // An error reaches whoever reads the result.
+  return create ? pipeline(stream, create(), () => {}) : stream
 }
 
 /** Returns the first bytes, and a stream that still begins with them. */

@@ -18,7 +18,7 @@ const rememberedMin = 50
 
 export function hasNetlifyForm(html: string): boolean {
   if (!/netlify/i.test(html)) return false
-  return startTags(html).some(
+  return [...startTags(html)].some(
     ({ name, attributes }) =>
       name === 'form' && (attributes.get('data-netlify') ?? attributes.get('netlify') ?? 'false') !== 'false',
   )

@@ -73,7 +73,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     const manual = await readFile(join(projectRoot, 'docs', 'publishing', 'forms.md'), 'utf8')
     const blocks = manual.matchAll(/^`(\S+)`:\n\n```\w+\n(.*?)^```/gms)
     const url = await siteOf({
-      ...Object.fromEntries(blocks.map(([, path, text]) => [path, text])),
+      ...Object.fromEntries([...blocks].map(([, path, text]) => [path, text])),
       'functions/saved.js': `export const onRequest = async ({ env: { KV } }) =>
         Response.json(await Promise.all((await KV.list()).keys.map(({ name }) => KV.get(name, 'json'))))`,
     })
