@@ -32,6 +32,8 @@ export interface HandOverOptions {
 const askedMax = 3
 const roundMs = 1000
 const timeoutMs = 5000
+/** The leaving edge asks the others, of which one may hang. */
+const comparisonMs = 45_000
 const namedMax = 10
 
 /** Returns the versions that an edge stores completely, or undefined if it does not answer. */
@@ -100,6 +102,27 @@ export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_00
       hint: 'Check that another edge runs, has space and may serve the sites. --discard-copies discards the values.',
     },
   )
+}
+
+/** Waits until other edges have fetched the zones of the leaving one. Faults as `awaitSharedValues`. */
+export async function awaitSharedZones(leaving: StoringEdge, patienceMs = 60_000): Promise<void> {
+  if (missingFeature(await readFeatures([leaving]), 'zone-hand-over')) return
+  const read = () =>
+    callEdge(leaving, peerApi.unsharedZones, { timeoutMs: comparisonMs, waitsIfLimited: true })
+  let unshared = await read()
+  while (unshared.count > 0) {
+    const before = unshared.count
+    const hasAdvanced = await poll({ withinMs: patienceMs, pauseMs: roundMs }, async () => {
+      unshared = await read()
+      return unshared.count < before
+    })
+    if (hasAdvanced) continue
+    const what = `no other edge has the records and keys of ${unshared.domains.slice(0, namedMax).join(', ')}`
+    throw new OnlyCopyFault('content/missing', what, {
+      meaning: 'They would be lost with the edge, so it stays in the network.',
+      hint: 'Check that another edge runs, has space and is admitted to the zones. --discard-copies discards them.',
+    })
+  }
 }
 
 function onlyCopies(copies: readonly Copy[]): Fault {

@@ -5,7 +5,7 @@
 //                                                                                               ─► HTTP, DNS
 //
 // Listeners open when the names are known: before that, the edge would answer that they do not exist. The edge is
-// registered on chain when its listeners are open.
+// registered on chain when its listeners are open. Other edges then give it the zones, and then DNS names it.
 
 import { resolve } from 'node:path'
 import type { EdgeStatus } from '../base/api/edge.ts'
@@ -137,6 +137,7 @@ async function startParts(
 
   const early = await openEarlyServices(context, core)
   const naming = await openNaming(context, core, early)
+  core.health.watchZones(() => naming.domainZones.syncStatus().isRunning)
   const countryOfClient = await openCountries(context, context.folder)
   const reports = await openReports(context, { core, early, naming, countryOfClient, checkSuffix })
   reportToAdmin(context, lifecycle, core, reports.status)

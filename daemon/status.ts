@@ -32,6 +32,7 @@ export interface PartStatus {
   readonly sandbox: () => EdgeStatus['sandbox']
   readonly watched: () => Pick<EdgeStatus, 'ends' | 'disk'>
   readonly domains: () => EdgeStatus['domains']
+  readonly zoneSync: () => EdgeStatus['zoneSync']
   readonly zones: () => readonly ZoneStatus[]
   /** Undefined if HTTPS is off. */
   readonly certificates: (() => EdgeStatus['certificates']) | undefined
@@ -98,6 +99,7 @@ export function createStatus(
         holds: content.pinnedSites.roots().complete.map(formatCid),
       },
       domains: parts.domains(),
+      zoneSync: parts.zoneSync(),
       zones: zonesOf(parts.zones()),
       certificates: parts.certificates?.() ?? { held: 0, problems: [], letters: [] },
       ...parts.watched(),

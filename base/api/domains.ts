@@ -30,6 +30,17 @@ const unheard = about(
 )
 const owner = about(hex(20), 'The account that claimed the domain.')
 
+const preparedHost = v.object({
+  host: v.string(),
+  state: about(
+    v.picklist(['ordering', 'ready', 'failed', 'forbidden', 'impossible']),
+    '`forbidden`: by CAA records. `impossible`: the edges can order only after the change.',
+  ),
+  why: v.optional(v.string()),
+})
+
+export type PreparedHost = Infer<typeof preparedHost>
+
 export const domainApi = defineRoutes({
   read: {
     method: 'POST',
@@ -119,6 +130,20 @@ export const domainApi = defineRoutes({
     }),
     response: v.object({ ids: about(v.array(v.string()), 'The ids of all changes that the edge has now.') }),
   },
+  prepare: {
+    method: 'POST',
+    path: '/inxt/domains/<domain>/prepare',
+    summary: 'Orders certificates for the hosts that a change would move from another server to a site.',
+    caller: 'anybody',
+    needsKey: true,
+    rate: { perS: 20, burst: 100 },
+    bytesMax: 3 * changeBytesMax,
+    body: v.object({
+      owner,
+      proposed: about(signedChange, 'The edge verifies the change, and does not store it.'),
+    }),
+    response: v.object({ hosts: v.array(preparedHost) }),
+  },
   delegation: {
     method: 'GET',
     path: '/inxt/domains/<domain>/delegation',
@@ -134,12 +159,13 @@ export const domainApi = defineRoutes({
           v.object({
             host: v.string(),
             addresses: v.array(v.string()),
+            glue: v.optional(v.array(v.string())),
             isEdge: v.optional(v.boolean()),
             isPartner: v.optional(v.boolean()),
           }),
         ),
         'The name servers of the domain. In a private network, `isEdge` marks those that lead to its edges, and ' +
-          '`isPartner` those of its partners.',
+          '`isPartner` those of its partners. `glue` is what the referral has for a name of the pair in another domain.',
       ),
       ds: about(
         v.array(v.pipe(v.string(), v.regex(/^([0-9a-f]{2})+$/))),

@@ -257,6 +257,10 @@ const edgeStatus = v.object({
     }),
     'Custom domains, with a sample of the problems.',
   ),
+  zoneSync: about(
+    v.optional(v.object({ isRunning: v.boolean(), total: wholeNumber, missing: wholeNumber })),
+    'The zones of domains that the edge fetches after its start. DNS does not list the edge meanwhile.',
+  ),
   zones: about(
     v.object({ served: v.number(), problems: v.array(v.object({ site: v.string(), what: v.string() })) }),
     'The zones of owners, with a sample of the problems.',
@@ -363,6 +367,10 @@ export const edgeApi = defineRoutes({
       withdrawal: v.object({
         hasWrongClock: v.boolean(),
         hasOldChain: v.optional(v.boolean()),
+        lacksZones: about(
+          v.optional(v.boolean()),
+          'Whether `hasOldChain` is set only because the edge is fetching its zones.',
+        ),
         hasOldRights: about(
           v.optional(v.boolean()),
           'Whether its endpoints lag, so that it refuses uploads.',

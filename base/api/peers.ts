@@ -53,6 +53,15 @@ export const peerApi = defineRoutes({
     rate: { perS: 2, burst: 20 },
     response: v.object({ sites: v.pipe(v.array(label), v.maxLength(listedMax)) }),
   },
+  unsharedZones: {
+    method: 'GET',
+    path: '/inxt/copies/zones',
+    summary: 'Lists some domains of a private network whose records or keys no other edge has.',
+    caller: 'anybody',
+    needsKey: true,
+    rate: { perS: 2, burst: 20 },
+    response: v.object({ count: v.number(), domains: v.pipe(v.array(v.string()), v.maxLength(listedMax)) }),
+  },
   supply: {
     method: 'GET',
     path: '/inxt/supply',

@@ -16,7 +16,8 @@ export interface Parent {
   readonly isUnanswered?: boolean
   /** True if no edge has ever reached the parent of this added domain, as in a network without root servers. */
   readonly wasNeverFound?: boolean
-  readonly hosts: readonly NameServer[]
+  /** `glue` is what the referral has for a name of the pair that lies within another domain. */
+  readonly hosts: readonly (NameServer & { readonly glue?: readonly string[] | undefined })[]
   /** RDATA of the DS records. */
   readonly ds: readonly Uint8Array[]
   /** The hosts that lead to the edges for this owner: by its token, or in a private network by any name. */

@@ -73,9 +73,10 @@ export function recordChangeOf(
   return { domain, change: change?.id ?? null, difference, confirmed, unconfirmed, warnings }
 }
 
-export function unconfirmedWarnings({ unconfirmed }: ChangeResult): string[] {
-  if (unconfirmed.length === 0) return []
+export function unconfirmedWarnings({ unconfirmed, warnings = [] }: ChangeResult): string[] {
+  if (unconfirmed.length === 0) return [...warnings]
   return [
+    ...warnings,
     `These edges did not confirm the change: ${unconfirmed.join(', ')}. ` +
       'An edge that is down gets it when it is back. One of an earlier release never does.',
   ]

@@ -83,6 +83,7 @@ export async function openDomain(request: DomainRequest, names?: readonly string
   const zone = await RemoteZone.open(id, network.edges, {
     claimMs: file === undefined ? claimMs : 0,
     copies: request.copies,
+    onProgress: request.onProgress,
     part: names && { names, by: author?.by ?? 'owner', areEdgesOwn: isPrivateNetwork(addresses) },
     readOwners: async () => readOwners(await chain(), { name: domain, owner }),
   })

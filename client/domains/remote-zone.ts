@@ -30,8 +30,10 @@ import { Draft } from '../../resolver/changes/draft.ts'
 import { isProved, logOfExcerpt, logOfProof } from '../../resolver/changes/excerpt.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
 import { readFeatures, requireFeature } from '../edge-features.ts'
+import type { OnProgress } from '../progress.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import { graceMs, timeoutMs, withGrace } from './ask-with-grace.ts'
+import { awaitCertificates } from './await-certificates.ts'
 import { readExcerpts, readProof, type ZonePart } from './read-excerpt.ts'
 
 export interface ChangeResult {
@@ -41,6 +43,7 @@ export interface ChangeResult {
   readonly confirmed: readonly string[]
   /** Edges that are down or run an earlier release. An edge that was down fetches the change when it is back. */
   readonly unconfirmed: readonly string[]
+  readonly warnings?: readonly string[]
 }
 
 export type Edit = (draft: Draft) => void | Promise<void>
@@ -54,6 +57,7 @@ export interface ZoneOptions {
   readonly readOwners?: () => Promise<IsOwner>
   /** Limits `log` to what one change needs. */
   readonly part?: ZonePart | undefined
+  readonly onProgress?: OnProgress | undefined
 }
 
 /** What an edge says about itself with the changes of a domain. */
@@ -242,8 +246,9 @@ export class RemoteZone {
   }
 
   /**
-   * Faults: those of `edit` and of `Draft.sign`, dns/conflict, dns/too-few-copies, publish/too-few-copies, and
-   * those of the edge that refused the change. A change of more than `changeBytesMax` is sent in parts.
+   * Faults: those of `edit` and of `Draft.sign`, dns/conflict, dns/too-few-copies, publish/too-few-copies,
+   * certificate/refused, and those of the edge that refused the change. A change of more than `changeBytesMax` is
+   * sent in parts.
    */
   async change(author: Author, note: string, edit: Edit): Promise<ChangeResult> {
     const stored: Change[] = []
@@ -337,6 +342,7 @@ export class RemoteZone {
   /** Adds to `stored` each part that another one must follow. */
   async #change(author: Author, note: string, edit: Edit, stored: Change[]): Promise<ChangeResult> {
     const abandoned: string[] = []
+    const warnings = new Set<string>()
     for (let attempt = 1; ; attempt++) {
       if (this.#obstacle() !== undefined) await this.#readUntilClaimIsKnown()
       if (attempt === 1 && this.#isCompactionDue) await this.#readAll()
@@ -353,6 +359,7 @@ export class RemoteZone {
       if (bodies.length > 1) this.#requireRoom(bodies)
       for (const body of bodies) {
         const change = readChange(await draft.signBody(body, author))
+        for (const text of await this.#prepare(change)) warnings.add(text)
         const result = await this.#store(change).catch(error => {
           if (!isFault(error, 'dns/conflict') || attempt === attemptsMax) throw error
         })
@@ -363,6 +370,7 @@ export class RemoteZone {
         if (body === bodies.at(-1))
           return {
             ...result,
+            ...(warnings.size > 0 && { warnings: [...warnings] }),
             change: { ...change, writes: [...stored, change].flatMap(({ writes }) => writes) },
           }
         stored.push(change)
@@ -370,6 +378,14 @@ export class RemoteZone {
       await delay(Math.random() * 50 * attempt)
       await this.read()
     }
+  }
+
+  async #prepare(change: Change): Promise<string[]> {
+    if (!this.#log.hasZone) return []
+    // An edge that has missed a change would judge by old records.
+    const lag = (edge: EdgeEndpoint): number => this.#log.beyond(this.#held.get(edge)!).length
+    const edges = this.answering.sort((a, b) => lag(a) - lag(b))
+    return awaitCertificates(this.#log.id, change, edges, this.#options.onProgress)
   }
 
   /** If edges refuse a compaction, the change after it may still fit, or fails with its own reason. */

@@ -2,7 +2,13 @@
 
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { awaitSharedValues, copiesAt, handOverCopies, OnlyCopyFault } from '../hand-over-copies.ts'
+import {
+  awaitSharedValues,
+  awaitSharedZones,
+  copiesAt,
+  handOverCopies,
+  OnlyCopyFault,
+} from '../hand-over-copies.ts'
 import { createSteps } from '../progress.ts'
 import type { SignedRequest } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -31,5 +37,7 @@ export async function requireOtherCopies(
     await createSteps(onProgress).step(`other edges store every version that ${leaving.address} has`, () =>
       handOverCopies({ copies, others }),
     )
-  await awaitSharedValues(leaving, others.length === 0 ? 0 : undefined)
+  const patienceMs = others.length === 0 ? 0 : undefined
+  await awaitSharedValues(leaving, patienceMs)
+  await awaitSharedZones(leaving, patienceMs)
 }

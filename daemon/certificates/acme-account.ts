@@ -145,6 +145,10 @@ export class AcmeAccount {
     return certificate
   }
 
+  caaNames(): Promise<string[][]> {
+    return this.#orders!.caaNames()
+  }
+
   outageOf(host: string): Promise<string | undefined> {
     return this.#orders!.outageOf(host)
   }

@@ -192,6 +192,10 @@ export class AcmeOrders {
       await this.#addPause(host, bounded(pause))
   }
 
+  caaNames(): Promise<string[][]> {
+    return Promise.all([...this.#options.sessions.keys()].map(authority => this.#caaNamesOf(authority)))
+  }
+
   /** Marks an order as finished. It still counts for the hourly limit. */
   async stored(host: string): Promise<void> {
     const entry = this.#entries.get(host)
@@ -260,7 +264,8 @@ export class AcmeOrders {
     authority: string,
     inspecting: Promise<HostInDns> | undefined,
   ): Promise<IssuedCertificate> {
-    if (host.startsWith('*.') || (await inspecting)?.hasAlias)
+    const seen = host.startsWith('*.') ? undefined : await inspecting
+    if (host.startsWith('*.') || seen?.hasAlias || seen?.isExpected)
       return this.#finish(host, replaces, authority, ['dns-01'])
     const failures: string[] = []
     for (let types = this.#types; types.length > 0; ) {

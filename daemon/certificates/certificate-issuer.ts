@@ -43,6 +43,8 @@ export interface IssuerOptions {
   readonly edgesOf: (host: string) => readonly LiveEdge[]
   /** Returns the edges that DNS names for `host` now, to which the authority sends its challenges. */
   readonly namedFor: (host: string) => readonly LiveEdge[]
+  /** Whether `host` is about to show a site. */
+  readonly isExpected?: (host: string) => boolean
   readonly isPrivate: boolean
   readonly mayBeTestRestore: () => boolean
   readonly dnsChallenges: Pick<DnsChallenges, 'publish'>
@@ -82,6 +84,7 @@ export class CertificateIssuer {
       isEdge: address =>
         registry.edges().some(edge => edge.address === address || edge.ipv6 === address) ||
         options.partners?.isPartnerAddress(address) === true,
+      isExpected: host => options.isExpected?.(host) === true,
       isAuthorityPrivate: settings['certificates.trustFile'] !== '',
     })
     this.account = new AcmeAccount(options.context, {
@@ -276,8 +279,9 @@ export class CertificateIssuer {
     )
     if (type === 'dns-01') {
       const isOfSuffix = host.endsWith(`.${context.settings['edge.suffix']}`)
-      const hasAlias =
-        !host.startsWith('*.') || (!isOfSuffix && (await this.#dns.inspect(host)).hasAlias === true)
+      const hasAlias = host.startsWith('*.')
+        ? !isOfSuffix && (await this.#dns.inspect(host)).hasAlias === true
+        : !this.#options.isExpected?.(host)
       await dnsChallenges.publish(host, keyAuthorization, hasAlias)
     }
     return () => void this.#challenges.delete(host)

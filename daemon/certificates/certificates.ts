@@ -17,6 +17,7 @@ import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { Domains } from '../../services/domains/domains.ts'
+import type { Proposal, SwitchedHost } from '../../services/domains/switched-hosts.ts'
 import { createKeyAuthorization, labelBelow } from '../dns/edge-authorization.ts'
 import type { SealedCertificate } from '../earlier-releases/certificate-route.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -35,13 +36,17 @@ import { HostRules } from './host-rules.ts'
 import { localRootEnds } from './local-root-end.ts'
 import { openCertificateOffers } from './open-certificate-offers.ts'
 import { openDnsChallenges } from './open-dns-challenges.ts'
+import { HostPreparation } from './prepare-hosts.ts'
 
 export interface CertificateSources {
   readonly isPrivate: boolean
   readonly mayBeTestRestore: () => boolean
   readonly challenges: ChallengeTable
   readonly partners?: PartnerOrders | undefined
-  readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow' | 'serverAddressesOf'>
+  readonly domains: Pick<
+    Domains,
+    'labelOf' | 'announces' | 'showsSite' | 'logs' | 'hostsBelow' | 'serverAddressesOf'
+  >
   /** Returns the addresses of the edges that have a tunnel to a host, or mirror it for a partner. */
   readonly carriersOf: (host: string) => readonly string[]
   /** Returns the edges that DNS names for a host now. */
@@ -49,6 +54,7 @@ export interface CertificateSources {
   readonly subdomains: CidSubdomains | undefined
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
+  readonly switchedHosts: (proposal: Proposal) => Promise<readonly SwitchedHost[]>
   /** Whether the owner's zone for a host is not served yet. */
   readonly isPending: (host: string) => boolean
   /** Whether this edge has just started, and may still lack the records of a host's domain. */
@@ -151,6 +157,8 @@ export interface CertificatePart extends Certificates {
   accountRefusals(): string[]
   /** Absent with a local authority, whose keys never leave their server. */
   readonly exposedKeys?: ExposedKeys
+  /** Absent with a local authority, which issues nothing for domains. */
+  readonly preparation?: HostPreparation
 }
 
 /** Longer than a handshake waits, and shorter than the response timeout. */
@@ -170,6 +178,7 @@ async function openAuthority(
     mayBeTestRestore,
     namedFor,
     partners,
+    switchedHosts,
   }: CertificateSources,
 ): Promise<CertificatePart> {
   const { CertificateIssuer } = await import('./certificate-issuer.ts')
@@ -199,9 +208,11 @@ async function openAuthority(
   }
   let exchange: CertificateExchange | undefined
   const requestFrom = (edge: LiveEdge, host: string) => exchange!.request(edge, host)
+  const isExpected = (host: string): boolean => rules.isExpected(host)
   const dnsChallenges = openDnsChallenges(context, network, domains, {
     table: challenges,
     mayOrder: sharing.mayHave,
+    isExpected,
   })
   const issuer = new CertificateIssuer({
     context,
@@ -213,6 +224,7 @@ async function openAuthority(
     isPrivate,
     mayBeTestRestore,
     dnsChallenges,
+    isExpected,
     partners,
   })
   let offer: ReturnType<typeof openCertificateOffers> | undefined
@@ -237,8 +249,19 @@ async function openAuthority(
         accept: (host, edge) => manager.adopt(host, () => issuer.fetchFrom(edge, host)),
       })
     : undefined
+  const caaNames = () => issuer.account.caaNames()
   return {
     exposedKeys,
+    preparation: new HostPreparation({
+      network,
+      log,
+      isPrivate,
+      domains,
+      switchedHosts,
+      rules,
+      manager,
+      caaNames,
+    }),
     find: awaitZone(
       name => manager.find(name),
       isZoneLoading,

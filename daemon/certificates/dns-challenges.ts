@@ -1,4 +1,5 @@
-// DNS-01 challenges (RFC 8555 §8.4) for wildcards, and for hosts whose present DNS provider has an alias to the suffix.
+// DNS-01 challenges (RFC 8555 §8.4) for wildcards, for hosts that are about to show a site, and for hosts whose present
+// DNS provider has an alias to the suffix.
 //
 // An authority asks any name server of the zone, and one wrong answer fails the order. So the edge that orders sends
 // the value to all of them, and queries each one before the authority is told to validate. Answers to queries never
@@ -31,6 +32,8 @@ export interface DnsChallengesOptions {
   readonly serversOf: (host: string) => readonly NameServer[]
   /** Whether `peer` may have the key of `host`. Others could get a certificate with the help of this edge. */
   readonly mayOrder: (host: string, peer: PeerId) => boolean
+  /** Whether the owner has signed a change that will make `host` show a site. */
+  readonly isExpected?: (host: string) => boolean
   /** Passes the request to `receive` of another edge. */
   readonly send: (peer: PeerId, request: Uint8Array) => Promise<unknown>
   /** Returns the TXT values that a server answers, or undefined if it does not answer. */
@@ -66,7 +69,7 @@ export class DnsChallenges {
     const name = hasAlias ? challengeAlias(host, suffix) : challengeName(host)
     const confirmed = new Set<string>()
     const waiting = (): readonly NameServer[] =>
-      serversOf(hasAlias ? suffix : parentHost(host)).filter(({ address }) => !confirmed.has(address))
+      serversOf(hasAlias ? suffix : parentHost(name)).filter(({ address }) => !confirmed.has(address))
     const confirm = async (server: NameServer): Promise<void> => {
       if ((await this.#confirm(server, host, name, value)) || server.isLeftOut) confirmed.add(server.address)
     }
@@ -102,10 +105,11 @@ export class DnsChallenges {
     return values === undefined ? hasValue || server.peer === undefined : values.includes(value)
   }
 
-  /** Only the order of a wildcard writes into the zone of a domain, because that record validates the wildcard too. */
+  /** Other orders do not write into the zone of a domain, because that record validates the wildcard too. */
   #store(host: string, peer: PeerId, value: string): void {
-    const { suffix, table } = this.#options
-    const names = [challengeAlias(host, suffix), ...(host.startsWith('*.') ? [challengeName(host)] : [])]
+    const { suffix, table, isExpected } = this.#options
+    const isInZone = host.startsWith('*.') || isExpected?.(host)
+    const names = [challengeAlias(host, suffix), ...(isInZone ? [challengeName(host)] : [])]
     for (const name of names) table.set(parseName(parentHost(name)), `${peer} ${host}`, value)
   }
 }

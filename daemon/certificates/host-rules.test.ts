@@ -17,7 +17,12 @@ function rulesWith(changes: Partial<HostRulesOptions>): HostRules {
     isPrivate: false,
     usesWildcards: true,
     hasContent: label => label === 'bank' || label === 'blog',
-    domains: { labelOf: () => undefined, announces: () => false, hostsBelow: () => [] },
+    domains: {
+      labelOf: () => undefined,
+      announces: () => false,
+      showsSite: () => false,
+      hostsBelow: () => [],
+    },
     subdomains: { isPreviewHost: () => false },
     zones: () => zones,
     ...changes,

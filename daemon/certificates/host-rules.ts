@@ -2,6 +2,8 @@
 //
 // Hosts are in lower case, without a final dot. A wildcard such as `*.ipfs.<suffix>` counts as a host.
 
+import { LRUCache } from 'lru-cache'
+import { entriesUpTo } from '../../base/cache-bound.ts'
 import { parentHost } from '../../base/text/wildcard-names.ts'
 import { createEdgeAuthorization, type EdgeAddress } from '../../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
@@ -17,13 +19,21 @@ export interface HostRulesOptions {
   /** Returns the addresses of the edges that have a tunnel to a host. */
   readonly carriersOf?: (host: string) => readonly string[]
   readonly hasContent: (label: string) => boolean
-  readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'hostsBelow'>
+  readonly domains: Pick<Domains, 'labelOf' | 'announces' | 'showsSite' | 'hostsBelow'>
   readonly subdomains: Pick<CidSubdomains, 'isPreviewHost'> | undefined
   /** Returns the zones that DNS answers from. */
   readonly zones: () => readonly Zone[]
 }
 
+/** Longer than an order, which goes on after the command has been interrupted. */
+const expectedMs = 180_000
+const expectedMax = 10_000
+
 export class HostRules {
+  readonly #expected = new LRUCache<string, (edge: EdgeAddress) => boolean>({
+    ...entriesUpTo(expectedMax),
+    ttl: expectedMs,
+  })
   readonly #options: HostRulesOptions
   readonly #isNamedInDns: (host: string, edge: EdgeAddress) => boolean
 
@@ -32,10 +42,24 @@ export class HostRules {
     this.#isNamedInDns = createEdgeAuthorization(options.zones, host => this.#isOfSuffix(host))
   }
 
+  /** Allows a certificate for a host that is about to show a site, for a few minutes. */
+  expect(host: string, admits: (edge: EdgeAddress) => boolean): void {
+    this.#expected.set(host, admits)
+  }
+
+  /** Whether the host gets a certificate although DNS still names another server. */
+  isExpected(host: string): boolean {
+    return this.#expected.has(host) && !this.#options.domains.showsSite(host)
+  }
+
+  isOrderable(host: string): boolean {
+    return this.#options.usesWildcards || !host.startsWith('*.')
+  }
+
   /** Whether the host gets a certificate. Clients choose the host, so this is cheap. */
   hasCertificate(host: string): boolean {
-    if (host.startsWith('*.') && !this.#options.usesWildcards) return false
-    if (this.#isOfSuffix(host) || this.#carriersOf(host).length > 0) return true
+    if (!this.isOrderable(host)) return false
+    if (this.isExpected(host) || this.#isOfSuffix(host) || this.#carriersOf(host).length > 0) return true
     const label = this.#siteOf(host)
     return label !== undefined && this.#options.hasContent(label)
   }
@@ -44,7 +68,9 @@ export class HostRules {
   admits(host: string, edge: EdgeAddress): boolean {
     const carriers = this.#carriersOf(host)
     if (carriers.length > 0) return carriers.includes(edge.address)
-    if (!this.hasCertificate(host) || !this.#isNamedInDns(host, edge)) return false
+    if (!this.hasCertificate(host)) return false
+    if (this.isExpected(host)) return this.#expected.get(host)?.(edge) === true
+    if (!this.#isNamedInDns(host, edge)) return false
     if (!host.startsWith('*.') || this.#options.isPrivate) return true
     return this.#hostsAt(parentHost(host)).every(
       other => !this.hasCertificate(other) || this.#isNamedInDns(other, edge),

@@ -21,7 +21,7 @@ export function openDnsChallenges(
   { settings, log }: EdgeContext,
   network: Network,
   domains: Pick<Domains, 'serverAddressesOf'>,
-  { table, mayOrder }: Pick<DnsChallengesOptions, 'table' | 'mayOrder'>,
+  given: Pick<DnsChallengesOptions, 'table' | 'mayOrder' | 'isExpected'>,
 ): DnsChallenges {
   const mayQuery = allowedServers(settings['domains.roots'].split(','))
   const serversOf = (host: string): readonly NameServer[] => {
@@ -59,9 +59,8 @@ export function openDnsChallenges(
   const challenges: DnsChallenges = new DnsChallenges({
     self: network.overlay.peer,
     suffix: settings['edge.suffix'],
-    table,
     serversOf,
-    mayOrder,
+    ...given,
     send: (peer, request) => requests.ask(peer, request),
     query: queryTexts,
     now: realClock.now,

@@ -24,6 +24,8 @@ export interface HostInDns {
   readonly leadsHere: boolean | undefined
   /** Whether another DNS provider delegates the challenge to the edges by CNAME. */
   readonly hasAlias?: boolean | undefined
+  /** Whether the host is about to show a site, so that only DNS-01 can validate it. */
+  readonly isExpected?: boolean | undefined
   /** Hash of the CAA records that govern the host (RFC 8659 §3). */
   readonly caa: string | undefined
   /** Data of those CAA records, in zone file format. */
@@ -35,6 +37,7 @@ export interface PublicDnsOptions {
   readonly openLookup: () => Lookup
   readonly suffix: string
   readonly isEdge: (address: string) => boolean
+  readonly isExpected?: (host: string) => boolean
   /** Override from the settings. If false, the authority's address decides. */
   readonly isAuthorityPrivate: boolean
 }
@@ -54,17 +57,24 @@ export class PublicDns {
   /** `host` may be a wildcard. */
   inspect(host: string): Promise<HostInDns> {
     const { isEdge } = this.#options
+    const isExpected = this.#options.isExpected?.(host)
     const isWildcard = host.startsWith('*.')
     const base = isWildcard ? parentHost(host) : host
     return this.#withResolver(async (resolve, lookup) => {
       const found = await resolve(isWildcard ? challengeName(host) : host, types.A)
-      const leadsHere = found && [found.server, ...addressesIn(found)].some(isEdge)
+      const leadsHere = isExpected || (found && [found.server, ...addressesIn(found)].some(isEdge))
       const mayHaveAlias = found !== undefined && (isWildcard || !leadsHere)
       const hasAlias = mayHaveAlias && (await this.#hasAlias(host, resolve, lookup).catch(withoutFault))
       const caa = found && (await findCaa(resolve, base))
       const octets = caa?.map(({ data }) => dataOctets(data)).sort(Buffer.compare)
       const caaRecords = caa?.map(({ data }) => dataText(data, types.CAA))
-      return { leadsHere, hasAlias, caa: octets && hash('sha256', Buffer.concat(octets)), caaRecords }
+      return {
+        leadsHere,
+        hasAlias,
+        caa: octets && hash('sha256', Buffer.concat(octets)),
+        caaRecords,
+        ...(isExpected && { isExpected }),
+      }
     })
   }
 
@@ -87,11 +97,13 @@ export class PublicDns {
     namesOf: (authority: string) => Promise<readonly string[]>,
   ): Promise<string | undefined> {
     if (this.#options.isAuthorityPrivate) return undefined
-    const { leadsHere, hasAlias, caaRecords = [] } = await inspecting
+    const { leadsHere, hasAlias, isExpected, caaRecords = [] } = await inspecting
     const isElsewhere = leadsHere === false
     const names = () => Promise.all(authorities.map(namesOf))
     const refusal =
-      isElsewhere && !hasAlias ? undefined : await refusalByCaa(host, caaRecords, hasAlias, names)
+      isElsewhere && !hasAlias
+        ? undefined
+        : await refusalByCaa(host, caaRecords, hasAlias || isExpected, names)
     // The records and the method change with the name servers, so such a refusal is a wait for DNS too.
     const waiting = isElsewhere && (!hasAlias || refusal) && `${protocolPhrases.awaitsDns} for ${host} yet`
     const obstacle = [waiting, refusal].filter(Boolean).join(', and ')
@@ -117,10 +129,11 @@ export class PublicDns {
   }
 }
 
-async function refusalByCaa(
+/** Returns undefined if the records allow one of the authorities, or one does not say how they name it. */
+export async function refusalByCaa(
   host: string,
   records: readonly string[],
-  hasAlias: boolean | undefined,
+  usesDns: boolean | undefined,
   namesOfAuthorities: () => Promise<(readonly string[])[]>,
 ): Promise<string | undefined> {
   if (records.length === 0) return undefined
@@ -131,7 +144,7 @@ async function refusalByCaa(
   const tag = host.startsWith('*.') ? 'issuewild' : 'issue'
   const obstacles = names
     .flat()
-    .map(name => caaObstacle(issuers, tag, name, hasAlias ? ['dns-01'] : undefined))
+    .map(name => caaObstacle(issuers, tag, name, usesDns ? ['dns-01'] : undefined))
   return obstacles.includes(undefined) ? undefined : `the CAA records of ${host} ${obstacles[0]}`
 }
 
@@ -141,6 +154,8 @@ export const waitsForDns = (reason: string): boolean => reason.includes(protocol
 export function hasImproved(before: HostInDns | undefined, now: HostInDns | undefined): boolean {
   if (before === undefined || now === undefined) return false
   if ((now.leadsHere && !before.leadsHere) || (now.hasAlias && !before.hasAlias)) return true
+  // Other challenges are possible now.
+  if (before.isExpected !== now.isExpected) return true
   return before.caa !== undefined && now.caa !== undefined && before.caa !== now.caa
 }
 

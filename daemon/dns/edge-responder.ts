@@ -101,8 +101,8 @@ function edgesOf({ network, clients, named }: AnswerSources): EdgeSelection & Se
       return near.map(addresses())
     },
     scopeBits: clients.scopeBits,
-    servers: memoize(network.liveEdges, live =>
-      live.map(edge => ({
+    servers: memoize(network.readyEdges, ready =>
+      ready.map(edge => ({
         name: serverName(edge.peerKey),
         address: addresses()(edge),
         dnsPort: edge.dnsPort,

@@ -77,6 +77,7 @@ export class Health {
   #announcedAt = 0
   #isAnnounced = true
   #hasHttp3 = false
+  #lacksZones = (): boolean => false
   #unpaidSites: readonly string[] = []
   #published: Withdrawal
 
@@ -140,6 +141,12 @@ export class Health {
 
   setHttp3(isRunning: boolean): void {
     this.#hasHttp3 = isRunning
+    this.#publish()
+  }
+
+  /** Keeps the edge out of DNS while `lacksZones` returns true. */
+  watchZones(lacksZones: () => boolean): void {
+    this.#lacksZones = lacksZones
     this.#publish()
   }
 
@@ -233,9 +240,13 @@ export class Health {
     const incomplete = [...lost.map(({ label }) => label), ...versions.labelsOf(...partial)]
     const outdated = [...this.#outdated.list(), ...(network.standing.disputedSites ?? [])]
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
+    const hasOldChain =
+      this.#parts.chain.builtIn?.hasOldChain() ?? leavesDns(this.#settings, network.standing)
+    const lacksZones = !hasOldChain && this.#lacksZones()
     return {
       hasWrongClock: this.problems.has('clock'),
-      hasOldChain: this.#parts.chain.builtIn?.hasOldChain() ?? leavesDns(this.#settings, network.standing),
+      hasOldChain: hasOldChain || lacksZones,
+      lacksZones,
       hasOldRights: network.standing.isBehind,
       hasFullDisk: this.problems.has('disk'),
       hasHttp3: this.#hasHttp3,

@@ -153,9 +153,9 @@ export class Watch {
     const serving = new Set(network.liveEdges().map(({ peer }) => peer))
     const alive = new Set(network.members().map(({ peer }) => peer))
     const away = network.registered().filter(({ peer }) => {
-      const { hasWrongClock, hasOldChain } = network.withdrawals.of(peer) ?? {}
+      const { hasWrongClock, hasOldChain, lacksZones } = network.withdrawals.of(peer) ?? {}
       // An edge in this state reports the cause itself.
-      return !serving.has(peer) && !(alive.has(peer) && (hasWrongClock || hasOldChain))
+      return !serving.has(peer) && !(alive.has(peer) && (hasWrongClock || (hasOldChain && !lacksZones)))
     })
     this.#awaySince = new Map(away.map(({ peer }) => [peer, this.#awaySince.get(peer) ?? now]))
     const gone = away.filter(({ peer }) => now - this.#awaySince.get(peer)! >= awayMs)

@@ -119,9 +119,9 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
     const { closed, failing } = options.faultsOf(peer)
     if (closed.length > 0) return 'ports closed'
     if (failing.length > 0) return 'fails its probes'
-    const { hasWrongClock, hasOldChain } = options.withdrawals.of(peer) ?? {}
+    const { hasWrongClock, hasOldChain, lacksZones } = options.withdrawals.of(peer) ?? {}
     if (hasWrongClock) return 'wrong clock'
-    return hasOldChain ? 'behind the chain' : 'starting'
+    return hasOldChain && !lacksZones ? 'behind the chain' : 'starting'
   }
   return {
     name: host,

@@ -117,6 +117,7 @@ export async function openNaming(
     subdomains,
     zones,
     isPending,
+    switchedHosts: proposal => domainZones.switchedHosts(proposal),
     isZoneLoading: name => !domainZones.exchange.hasCaughtUp && domains.labelOf(name) !== undefined,
   })
   const privacy = openPrivacy({

@@ -61,7 +61,11 @@ export async function openReports(
   })
   const status = createStatus(context, network, content, {
     rulesHeight: () => Math.min(access.height, chain.teamHeight()),
-    hasOldChain: () => network.withdrawals.of(network.overlay.peer)?.hasOldChain,
+    hasOldChain() {
+      const { hasOldChain, lacksZones } = network.withdrawals.of(network.overlay.peer) ?? {}
+      return hasOldChain && !lacksZones
+    },
+    zoneSync: () => naming.domainZones.syncStatus(),
     changes: () => chain.builtIn?.changes(),
     closedPorts: reachability.own,
     hasPartners: () => naming.partners?.owning.hasPartners === true,

@@ -2,6 +2,7 @@
 
 import type { Routes } from '../../edge/dependencies.ts'
 import { partnersRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { preparationRoute } from '../certificates/prepare-hosts.ts'
 import { tlsKeyRoutes } from '../certificates/tls-key-routes.ts'
 import { reverseConnectionRoute } from '../content/open-reverse-connections.ts'
 import type { Dns } from '../dns/dns.ts'
@@ -68,6 +69,7 @@ export function partRoutes(
       publishers: sites.host.publishers,
       challengesOf: async host => (await naming.certificates?.pendingChallenges(host)) ?? [],
     }),
+    preparation: preparationRoute(naming.certificates?.preparation),
     tlsKeys: chain.builtIn && tlsKeyRoutes(core, naming.certificates),
     profile: profileRoute(context.settings, chain),
     chain: chain.builtIn?.routes({

@@ -262,6 +262,10 @@ export class CertificateManager implements Certificates {
     return failing.slice(0, countMax).map(([host, { failureReason }]) => ({ host, what: failureReason }))
   }
 
+  isOrdering(host: string): boolean {
+    return this.#hosts.get(host)?.running !== undefined
+  }
+
   /** Returns why the last attempt for `host` failed, if it did. */
   failureOf(host: string): string | undefined {
     const managed = this.#hosts.get(host)

@@ -10,6 +10,8 @@ export interface Withdrawal {
   readonly hasWrongClock: boolean
   /** The edge cannot take the last blocks of the chain and has wrong names, so DNS does not name it. */
   readonly hasOldChain?: boolean | undefined
+  /** The edge is fetching its zones. It sets `hasOldChain` too, which earlier releases obey. */
+  readonly lacksZones?: boolean | undefined
   /** Whether its endpoints lag. It serves visitors, but cannot check the grant of an upload. */
   readonly hasOldRights?: boolean | undefined
   /** With a full disk, the edge serves visitors and is given nothing to store. */
@@ -31,6 +33,7 @@ export interface Withdrawal {
 const flags = [
   'hasWrongClock',
   'hasOldChain',
+  'lacksZones',
   'hasOldRights',
   'hasFullDisk',
   'hasHttp3',

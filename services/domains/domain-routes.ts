@@ -69,7 +69,7 @@ export function domainRoutes(parts: RouteParts): Routes {
   const { logs, resolver } = domains
   const logOf = (claimant: Claimant): ChangeLog => {
     logs.requireIntact(claimant)
-    if (logs.find(claimant) === undefined) logs.requireClaim(claimant)
+    logs.requireReadable(claimant)
     return logs.get(claimant)
   }
   const unauthenticated = new RateLimiter(unauthenticatedRate)
@@ -80,9 +80,9 @@ export function domainRoutes(parts: RouteParts): Routes {
     const withAddresses = hosts.slice(0, hostsMax).map(async ({ name, addresses }) => {
       const host = nameText(name).slice(0, -1)
       const behind = domains.addressesBehindPair(host)
-      // A registry may add the glue of another domain, which says nothing about this one.
+      if (behind !== undefined && host.endsWith(`.${domain}`)) return { host, addresses: [...addresses] }
       if (behind !== undefined)
-        return { host, addresses: host.endsWith(`.${domain}`) ? [...addresses] : behind }
+        return { host, addresses: behind, ...(addresses.length > 0 && { glue: addresses }) }
       const found = addresses.length > 0 ? addresses : (await resolver.addresses(name))?.addresses
       return { host, addresses: found ?? [] }
     })

@@ -7,6 +7,7 @@
 // exists, the domain gets SERVFAIL: an answer from a later one would deny the owner's records.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { memoize } from '../../base/memoize.ts'
 import { serverHost } from '../../base/text/server-host.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -30,9 +31,12 @@ import { withAddresses } from './claimed-domains.ts'
 import { type CheckZoneFile, domainRoutes, type PartnerServers } from './domain-routes.ts'
 import { domainStateRoutes } from './domain-states.ts'
 import type { Domains } from './domains.ts'
+import { InitialSync } from './initial-sync.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import { LogExchange } from './log-exchange.ts'
 import { RecordHealth } from './record-health.ts'
+import { findSwitchedHosts, type Proposal, type SwitchedHost } from './switched-hosts.ts'
+import { unsharedZonesRoute } from './unshared-zones.ts'
 import { ZoneProtocols } from './zone-protocols.ts'
 import { ZoneSecrets } from './zone-secrets.ts'
 
@@ -51,6 +55,7 @@ export interface DomainZonesOptions {
 const roundIntervalMs = 1000
 /** Interval at which missing secrets are requested. */
 const repairIntervalMs = 5000
+const repairsAtOnce = 8
 const suffixServersMax = 13
 const suffixTtlS = 3600
 
@@ -74,6 +79,7 @@ export class DomainZones implements Service {
   readonly #lastRead = new Map<string, readonly unknown[]>()
   /** Targets of ALIAS records with new addresses. A zone with many of them is still built only once a round. */
   readonly #changedTargets = new Set<string>()
+  #sync: InitialSync | undefined
   #isStale = true
   #updateAt = 0
 
@@ -102,7 +108,12 @@ export class DomainZones implements Service {
           peers().has(edge) ? host.peers.rttMs(peers().get(edge)!, client) : undefined,
       },
     })
-    this.exchange = new LogExchange(host, logs, () => this.#invalidate())
+    this.exchange = new LogExchange(
+      host,
+      logs,
+      () => this.#invalidate(),
+      log => secrets.idsOf(log).held,
+    )
     const { exchange } = this
     this.protocols = new ZoneProtocols({
       host,
@@ -126,6 +137,7 @@ export class DomainZones implements Service {
         partnerServers: options.partnerServers,
       }),
       ...domainStateRoutes(domains.stateOf, options.keys),
+      ...unsharedZonesRoute(host, exchange),
       ...this.protocols.routes(),
     }
   }
@@ -152,6 +164,11 @@ export class DomainZones implements Service {
     published.onChange(() => zones.#postpone())
     host.every(roundIntervalMs, 'updating the zones of domains', async () => zones.#round())
     host.every(repairIntervalMs, 'fetching the secrets of domains', () => zones.#repair())
+    zones.#sync = new InitialSync(host, {
+      domains,
+      exchange: zones.exchange,
+      incomplete: () => zones.#incomplete(),
+    })
     return zones
   }
 
@@ -181,6 +198,19 @@ export class DomainZones implements Service {
     })
   }
 
+  syncStatus(): InitialSync['status'] {
+    return this.#sync!.status
+  }
+
+  switchedHosts(proposal: Proposal): Promise<SwitchedHost[]> {
+    const edges = this.#options.host.peers.registered()
+    return findSwitchedHosts(proposal, {
+      ...this.#options,
+      isEdge: address => edges.some(edge => edge.address === address || edge.ipv6 === address),
+      before: this.#built.get(proposal.domain)?.content,
+    })
+  }
+
   signatureEnds(): SignatureEnd[] {
     return this.#built.signatureEnds()
   }
@@ -188,6 +218,21 @@ export class DomainZones implements Service {
   /** Calls `action` when `zones` is about to change. */
   onChange(action: () => void): void {
     this.#actions.push(action)
+  }
+
+  #incomplete(): string[] {
+    const { host, domains } = this.#options
+    const zones = new Map(this.zones().map(zone => [zone.apex, zone]))
+    const isIncomplete = (domain: string): boolean => {
+      const built = this.#built.get(domain)
+      // An edge that the owner has not admitted never gets the keys.
+      if (built?.lacksKey) return built.log.admits(host.settings['edge.address'])
+      return built?.isLookingUp || zones.get(parseName(domain))?.isUnavailable === true
+    }
+    return domains
+      .confirmed()
+      .map(({ claim }) => claim.name)
+      .filter(isIncomplete)
   }
 
   #invalidate(): void {
@@ -384,9 +429,8 @@ export class DomainZones implements Service {
 
   async #repair(): Promise<void> {
     const { domains } = this.#options
-    for (const log of domains.logs.all()) {
-      if (domains.logs.isClaimed(log.id) && (await this.secrets.fetchMissing(log)))
-        this.#update(log.id.domain)
-    }
+    await mapConcurrently(domains.logs.all(), repairsAtOnce, async log => {
+      if (domains.logs.isKept(log.id) && (await this.secrets.fetchMissing(log))) this.#update(log.id.domain)
+    })
   }
 }

@@ -7,6 +7,7 @@
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
 import { type SignedChange, signedChange } from '../../base/api/domains.ts'
+import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { startInterval } from '../../base/io/interval.ts'
@@ -26,7 +27,7 @@ import { type ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 const claimant = { domain: v.string(), owner: v.string() }
 const request = v.variant('kind', [
   v.object({ kind: v.literal('take'), ...claimant, changes: v.array(signedChange) }),
-  v.object({ kind: v.literal('compare'), digest: v.string() }),
+  v.object({ kind: v.literal('compare'), digest: v.string(), withSecrets: v.optional(v.boolean()) }),
   v.object({
     kind: v.literal('give'),
     ...claimant,
@@ -35,7 +36,10 @@ const request = v.variant('kind', [
   }),
 ])
 const response = v.object({
-  logs: v.optional(v.array(v.object({ ...claimant, digest: v.string() }))),
+  /** Edges up to release 0.6.0 do not list the ids of their `secrets`. */
+  logs: v.optional(
+    v.array(v.object({ ...claimant, digest: v.string(), secrets: v.optional(v.array(v.string())) })),
+  ),
   changes: v.optional(v.array(signedChange)),
   next: v.optional(wholeNumber),
   /** Edges up to release 0.5.0 compact early only if all others send this. */
@@ -50,6 +54,7 @@ const partnersMax = 4
 const aloneMs = 15_000
 /** How long the sender of a change waits for the other edges. */
 const spreadMs = 2000
+const logsAtOnce = 8
 const unheardMax = 32
 const logBytesMax = settingDefinitions['zones.bytesMax'].max
 
@@ -62,17 +67,26 @@ export class LogExchange {
   readonly #logs: ChangeLogs
   readonly #host: BaseHost
   readonly #onCaughtUp: () => void
+  readonly #heldSecrets: (log: ChangeLog) => string[]
   readonly #ask: Ask<typeof request, typeof response>
   /** Members that were alive in the last round. */
   #known: ReadonlySet<PeerId> = new Set()
   /** Members that this edge has caught up with since it started. */
   readonly #heard = new Set<PeerId>()
+  /** Like `#heard`, but also with the members of which a log was refused. */
+  readonly #compared = new Set<PeerId>()
   #summary: Promise<Summary> | undefined
   #aloneSince: number | undefined
   #hasCaughtUp: boolean
 
   /** `onCaughtUp` is called when `hasCaughtUp` or `unheard` changes after a comparison. */
-  constructor(host: BaseHost, logs: ChangeLogs, onCaughtUp: () => void) {
+  constructor(
+    host: BaseHost,
+    logs: ChangeLogs,
+    onCaughtUp: () => void,
+    heldSecrets: (log: ChangeLog) => string[] = () => [],
+  ) {
+    this.#heldSecrets = heldSecrets
     this.#host = host
     this.#logs = logs
     this.#onCaughtUp = onCaughtUp
@@ -88,6 +102,7 @@ export class LogExchange {
       answer: async (asked, from) => {
         if (asked.kind === 'give') return logs.find(asked)?.page(asked.known, asked.from) ?? { changes: [] }
         if (asked.kind === 'compare') {
+          if (asked.withSecrets) return { logs: await this.#holdings() }
           const { digest, logs } = await this.#summarize()
           return { canCompact: true, ...(digest !== asked.digest && { logs }) }
         }
@@ -108,6 +123,36 @@ export class LogExchange {
   /** False after a start, until this edge knows which domains have changes. */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp
+  }
+
+  hasComparedWith(peer: PeerId): boolean {
+    return this.#compared.has(peer)
+  }
+
+  /** Returns the domains of which no other edge has both the changes and the secrets that this one has. */
+  async unshared(): Promise<string[]> {
+    const ofOthers = await mapConcurrently(this.#others(), partnersMax, peer =>
+      this.#ask(peer, { kind: 'compare', digest: '', withSecrets: true }).catch(withoutFault),
+    )
+    const copies = Map.groupBy(
+      ofOthers.flatMap(answer => answer?.logs ?? []),
+      logKey,
+    )
+    const unshared = (await this.#holdings()).filter(own => {
+      const isShared = copies
+        .get(logKey(own))
+        ?.some(
+          ({ digest, secrets }) =>
+            digest === own.digest && own.secrets.every(id => secrets?.includes(id) ?? true),
+        )
+      return !isShared && this.#logs.isKept(own)
+    })
+    return unshared.map(({ domain }) => domain)
+  }
+
+  async #holdings() {
+    const { logs } = await this.#summarize()
+    return logs.map(log => ({ ...log, secrets: this.#heldSecrets(this.#logs.get(log)) }))
   }
 
   /** Whether all registered edges are alive, and this edge has caught up with each. */
@@ -150,7 +195,10 @@ export class LogExchange {
 
   async round(): Promise<void> {
     // A network without claims has no logs, and the changes of a later claim are sent to this edge.
-    const expectsLogs = this.#host.registry.claims().length > 0 || this.#logs.rights.expectsKeyLogs()
+    const expectsLogs =
+      this.#host.registry.claims().length > 0 ||
+      this.#logs.rights.expectsKeyLogs() ||
+      this.#host.team().released().length > 0
     if (!expectsLogs && !this.#logs.hasDamage) {
       this.#hasCaughtUp = true
       for (const peer of this.#others()) this.#heard.add(peer)
@@ -163,7 +211,7 @@ export class LogExchange {
     const results = await Promise.all(partners.map(peer => this.#catchUpWith(peer)))
     if (this.#hasCaughtUp) return
     const { peers, clock } = this.#host
-    if (peers.live().some(({ peer }) => peer === peers.self)) this.#aloneSince ??= clock.now()
+    if (peers.members().some(({ peer }) => peer === peers.self)) this.#aloneSince ??= clock.now()
     const isAlone = clock.now() - (this.#aloneSince ?? Number.POSITIVE_INFINITY) > aloneMs
     this.#hasCaughtUp = isAlone || (results.length > 0 && results.every(Boolean))
     if (this.#hasCaughtUp) this.#onCaughtUp()
@@ -176,25 +224,12 @@ export class LogExchange {
         kind: 'compare',
         digest: (await this.#summarize()).digest,
       })
-      let isWhole = true
-      for (const { domain, owner, digest } of logs) {
-        const own = this.#logs.isDamaged({ domain, owner }) ? undefined : this.#logs.find({ domain, owner })
-        if (!this.#logs.isClaimed({ domain, owner })) {
-          this.#logs.dismissDamage({ domain, owner })
-          continue
-        }
-        if (own !== undefined && (await runInSlices(own.digestInSteps())) === digest) continue
-        const changes = await this.#fetch(peer, { domain, owner })
-        const taking = this.#logs.isDamaged({ domain, owner })
-          ? this.#logs.repair({ domain, owner }, changes)
-          : this.#take(peer, { domain, owner }, changes)
-        await taking.catch(error => {
-          // One log must not keep the others back. A signer may be a member in a block that this edge has yet to read.
-          if (!isFault(error)) throw error
-          if (error.code === 'access/denied') isWhole = false
-          else this.#host.meter.count('domains.unstored')
-        })
-      }
+      // In a random order, comparisons with several edges share the work.
+      const taken = await mapConcurrently(shuffle(this.#host.random, [...logs]), logsAtOnce, log =>
+        this.#catchUpOn(peer, log),
+      )
+      const isWhole = taken.every(Boolean)
+      this.#compared.add(peer)
       if (isWhole && !this.#heard.has(peer)) {
         this.#heard.add(peer)
         this.#onCaughtUp()
@@ -207,9 +242,30 @@ export class LogExchange {
     }
   }
 
+  /** Returns false if a signer is unknown, who may be a member in a block that this edge has yet to read. */
+  async #catchUpOn(peer: PeerId, { digest, ...claimant }: Summary['logs'][number]): Promise<boolean> {
+    const logs = this.#logs
+    if (!logs.isKept(claimant)) {
+      logs.dismissDamage(claimant)
+      return true
+    }
+    const own = logs.isDamaged(claimant) ? undefined : logs.find(claimant)
+    if (own !== undefined && (await runInSlices(own.digestInSteps())) === digest) return true
+    const changes = await this.#fetch(peer, claimant)
+    try {
+      await (logs.isDamaged(claimant) ? logs.repair(claimant, changes) : this.#take(peer, claimant, changes))
+    } catch (error) {
+      // One log must not keep the others back.
+      if (!isFault(error)) throw error
+      if (error.code === 'access/denied') return false
+      this.#host.meter.count('domains.unstored')
+    }
+    return true
+  }
+
   /** Returns the changes that this edge lacks. */
   async #fetch(peer: PeerId, { domain, owner }: Claimant): Promise<SignedChange[]> {
-    this.#logs.requireClaim({ domain, owner })
+    this.#logs.requireKept({ domain, owner })
     const known = this.#logs.find({ domain, owner })?.ids() ?? []
     const ask = (from: number) => this.#ask(peer, { kind: 'give', domain, owner, known, from })
     return (await readPages(logBytesMax, ask)).changes

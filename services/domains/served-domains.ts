@@ -158,6 +158,8 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
         (host === domain || host === `www.${domain}`) && !unimplied.get(domain)?.includes(host)
       return isImplied && served.get(domain)!.confirmed.claim.site !== noSite
     },
+    /** Whether the owner's zone answers for a host or a wildcard with a site. */
+    showsSite: (host: string): boolean => sites.get(domainOf(host) ?? '')?.byHost.has(host) === true,
     /** Returns the announced hosts directly below `parent`. */
     hostsBelow(parent: string): string[] {
       const named = [...(sites.get(domainOf(parent) ?? '')?.byHost.keys() ?? [])]

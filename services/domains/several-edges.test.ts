@@ -22,6 +22,7 @@ import { classes, types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
 import { HealthChecks } from '../health/health-checks.ts'
+import type { Peers } from '../host.ts'
 import { TestNetwork } from '../testing-host.ts'
 import { DomainZones, type DomainZonesOptions } from './domain-zones.ts'
 import { openDomains } from './domains.ts'
@@ -44,7 +45,8 @@ const sockets: DomainSockets = {
   requestTransfer: unused,
   notify: unused,
 }
-const names = { site: () => undefined, serial: () => 1 }
+const shop = { contentCid: 'bafkqaaa', hasDnslink: false, sequence: 1 }
+const names = { site: (label: string) => (label === 'shop' ? shop : undefined), serial: () => 1 }
 const none = () => []
 const published = { zones: none, zoneOf: () => undefined, awaits: () => false, awaited: none, onChange() {} }
 const soa = 'example.com. hostmaster.example.com. 0 60 60 60 60'
@@ -58,9 +60,10 @@ async function createNetwork(t: TestContext) {
     number: number,
     more = {},
     guards: Pick<DomainZonesOptions, 'checkZoneFile' | 'keys' | 'partnerServers'> = {},
+    peers: Partial<Peers> = {},
   ) => {
     const settings = { 'edge.address': `192.0.2.${number}`, ...more }
-    const host = network.start(number, { settings, folder: join(folder.path, `${number}`) })
+    const host = network.start(number, { settings, peers, folder: join(folder.path, `${number}`) })
     const domains = await openDomains(host, names, sockets)
     const checks = await HealthChecks.open(host)
     const zones = await DomainZones.open({ host, names, domains, published, sockets, checks, ...guards })
@@ -79,6 +82,7 @@ async function createNetwork(t: TestContext) {
         return createZoneLookup(domains.zones(zones.zones()))(question).kind
       },
       host,
+      zones,
       routes: zones.routes,
       entriesOf: (name: string, type: string) => domains.logs.get(claimant).entriesOf(name, type),
       hasCaughtUp: () => zones.exchange.hasCaughtUp,
@@ -299,4 +303,116 @@ test('only a reader of the zone learns of a partner that the parent does not nam
     )
   assert.match(await answerFor(member), /cdn.example.net/)
   assert.doesNotMatch(await answerFor('192.0.2.78'), /cdn.example.net/)
+})
+
+/** Starts a private network with one edge and one zone. A joining edge is registered only after its start. */
+async function createTeamNetwork(t: TestContext) {
+  const created = await createNetwork(t)
+  const { network, start, passUntil } = created
+  network.trustsEdges = true
+  const one = await start(1)
+  await one.add('old A 192.0.2.10')
+  await passUntil('the domain is served', () => one.answer('old') === 'answer')
+  const join = async (settings = {}) => {
+    let count = 1
+    const two = await start(
+      2,
+      settings,
+      {},
+      { registered: () => one.host.peers.registered().slice(0, count) },
+    )
+    count++
+    return two
+  }
+  return { ...created, one, join }
+}
+
+test('a joining edge is ready only with the zones, however long their edge is down', async t => {
+  const { network, start, passUntil, join } = await createTeamNetwork(t)
+  await network.stop(1)
+  const two = await join()
+  await network.pass(60_000)
+  assert.equal(two.zones.syncStatus().isRunning, true)
+  const restarted = await start(1)
+  assert.equal(restarted.zones.syncStatus().isRunning, false, 'an edge with all zones does not wait')
+  await passUntil('the new edge is ready', () => !two.zones.syncStatus().isRunning)
+  assert.deepEqual([two.answer('old'), two.zones.syncStatus().missing], ['answer', 0])
+})
+
+test('a zone file that no edge has delays a joining edge, but does not block it', async t => {
+  const { passUntil, one, join } = await createTeamNetwork(t)
+  const draft = new Draft(one.log())
+  draft.extras.published = 'lost'
+  const { signed } = (await draft.sign({ author, note: 'test', date: one.host.date() }))!
+  await one.zones.exchange.propose(claimant, [], signed)
+  const two = await join()
+  await passUntil('the logs are compared', two.hasCaughtUp)
+  assert.equal(two.zones.syncStatus().isRunning, true)
+  await passUntil('the wait ends', () => !two.zones.syncStatus().isRunning)
+  assert.deepEqual(two.zones.syncStatus(), { isRunning: false, total: 1, missing: 1 })
+})
+
+test('an edge without room for a zone does not get ready, and the other one has the only copy', async t => {
+  const { network, passUntil, one, join } = await createTeamNetwork(t)
+  const two = await join({ 'zones.bytesMax': 10 })
+  await passUntil('the logs are compared', two.hasCaughtUp)
+  await network.pass(60_000)
+  assert.equal(two.zones.syncStatus().isRunning, true)
+  assert.deepEqual(await one.zones.exchange.unshared(), ['example.com'])
+})
+
+test('a zone is shared only when another edge has its secrets too', async t => {
+  const { passUntil, one, join } = await createTeamNetwork(t)
+  const secret = Buffer.alloc(32, 7)
+  const { by: id } = keyAuthor(secret)
+  await one.add('mail A 192.0.2.25', draft => {
+    const { self: peer, seal } = one.host.peers
+    const box = Buffer.from(seal(peer, secret, secretPurpose(draft.log.id, id))).toString('base64')
+    draft.extras.edges = ['192.0.2.1']
+    draft.extras.grant = { id, name: 'router', names: ['home'], types: ['A'], boxes: [{ peer, box }] }
+  })
+  const two = await join()
+  await passUntil('the new edge is ready', () => !two.zones.syncStatus().isRunning)
+  assert.deepEqual(await one.zones.exchange.unshared(), ['example.com'])
+  assert.deepEqual(await two.zones.exchange.unshared(), [])
+  await one.add('new A 192.0.2.11', draft => {
+    draft.extras.edges = 'all'
+  })
+  await passUntil('the secret has arrived', () => two.zones.secrets.idsOf(two.log()).held.length > 0)
+  assert.deepEqual(await one.zones.exchange.unshared(), [])
+})
+
+test('a change switches only the hosts that lead to another server now', async t => {
+  const { one } = await createTeamNetwork(t)
+  for (const line of [
+    '@ CAA 0 issue "ca.example"',
+    'alias CNAME old',
+    '_sip CNAME old',
+    '*.apps A 192.0.2.80',
+    'hosted CNAME pages.example.net.',
+    '_acme-challenge.hosted CNAME acme.example.net.',
+    'here A 192.0.2.1',
+    'text.apps TXT only',
+  ])
+    await one.add(line)
+  const switched = async (name: string, site = 'shop', signer = author) => {
+    const draft = new Draft(one.log())
+    for (const type of ['A', 'CNAME']) draft.replace({ name, type, entries: [] })
+    adding(`${name} SITE ${site}`)(draft)
+    const { signed } = (await draft.sign({ author: signer, note: 'test', date: one.host.date() }))!
+    return one.zones.switchedHosts({ ...claimant, proposed: signed })
+  }
+  const entry = (name: string, obstacle?: string) => ({
+    host: `${name}.example.com`,
+    caa: ['0 issue "ca.example"'],
+    obstacle,
+  })
+  assert.deepEqual(await switched('old'), [entry('old'), entry('alias')])
+  for (const name of ['*.apps', 'one.apps']) assert.deepEqual(await switched(name), [entry(name)])
+  assert.deepEqual(await switched('hosted'), [entry('hosted', '_acme-challenge.hosted has a CNAME record')])
+  for (const name of ['new', 'new.old', 'here', 'text.apps']) assert.deepEqual(await switched(name), [], name)
+  assert.deepEqual(await switched('old', 'empty'), [])
+  const other = new Wallet(`0x${'22'.repeat(32)}`)
+  assert.deepEqual(await switched('old', 'shop', { by: 'owner', sign: text => other.signMessage(text) }), [])
+  assert.deepEqual(one.entriesOf('old', 'SITE'), [])
 })

@@ -1,9 +1,10 @@
-// A proxy before pebble for tests that need more than pebble 2.4 (Debian's) offers: renewalInfo (RFC 9773), and a
-// callback for each request, so that a client can be killed between two requests.
+// A proxy before pebble for tests that need more than pebble 2.4 (Debian's) offers: renewalInfo (RFC 9773), a CAA
+// name, and a callback for each request, so that a client can be killed between two requests.
 //
 // Pebble takes its own address from the Host header, so its URLs lead through the proxy. Started as a program (folder,
 // own port, pebble's port), the proxy suggests an immediate renewal of the first certificate that it is asked about,
-// once the folder has a file `renew`. It knows no other certificate, and prints a line for each order.
+// once the folder has a file `renew`. It knows no other certificate, and prints a line for each order. A further
+// argument is the address of both servers.
 
 import { once } from 'node:events'
 import { existsSync, readFileSync } from 'node:fs'
@@ -11,8 +12,10 @@ import type { IncomingHttpHeaders } from 'node:http'
 import { request as ask, createServer } from 'node:https'
 import { join } from 'node:path'
 import { poll } from '../../base/io/poll.ts'
+import { usualAuthority } from '../../resolver/zone/caa.ts'
 
 export interface ProxyOptions {
+  readonly address?: string | undefined
   readonly port: number
   readonly pebblePort: number
   readonly certificateFile: string
@@ -32,9 +35,17 @@ export interface Info {
 export const orderPath = '/order-plz'
 const infoPath = '/renewal-info'
 
-/** The port at 127.0.0.1 on which the proxy listens. */
+/** Returns the port on which the proxy listens. */
 export async function startProxy(options: ProxyOptions, stack: AsyncDisposableStack): Promise<number> {
-  const { port, pebblePort, certificateFile, keyFile, renewalInfo, onRequest } = options
+  const {
+    address = '127.0.0.1',
+    port,
+    pebblePort,
+    certificateFile,
+    keyFile,
+    renewalInfo,
+    onRequest,
+  } = options
   const tls = { cert: readFileSync(certificateFile), key: readFileSync(keyFile) }
   const server = createServer(tls, async (request, response) => {
     const path = `${request.url}`
@@ -46,7 +57,7 @@ export async function startProxy(options: ProxyOptions, stack: AsyncDisposableSt
       return
     }
     const { method, headers } = request
-    const onward = ask({ port: pebblePort, host: '127.0.0.1', path, method, headers, ca: tls.cert })
+    const onward = ask({ port: pebblePort, host: address, path, method, headers, ca: tls.cert })
     onward.on('error', () => response.destroy())
     onward.on('response', async answer => {
       const text = await whole(answer)
@@ -56,7 +67,7 @@ export async function startProxy(options: ProxyOptions, stack: AsyncDisposableSt
     })
     onward.end(body)
   })
-  server.listen(port, '127.0.0.1')
+  server.listen(port, address)
   await once(server, 'listening')
   stack.defer(async () => {
     server.closeAllConnections()
@@ -67,7 +78,7 @@ export async function startProxy(options: ProxyOptions, stack: AsyncDisposableSt
 
 function withInfo(directory: Buffer, { host }: IncomingHttpHeaders): Buffer {
   const json = { ...JSON.parse(directory.toString()), renewalInfo: `https://${host}${infoPath}` }
-  return Buffer.from(JSON.stringify(json))
+  return Buffer.from(JSON.stringify({ ...json, meta: { ...json.meta, caaIdentities: [usualAuthority] } }))
 }
 
 async function whole(parts: AsyncIterable<Buffer>): Promise<Buffer> {
@@ -83,7 +94,7 @@ function payloadOf(body: Buffer): Record<string, unknown> {
 }
 
 if (import.meta.main) {
-  const [folder, port, pebblePort] = process.argv.slice(2) as [string, string, string]
+  const [folder, port, pebblePort, address] = process.argv.slice(2) as [string, string, string, string?]
   let first: string | undefined
   const renewalInfo = async (certId: string): Promise<Info> => {
     first ??= certId
@@ -99,5 +110,5 @@ if (import.meta.main) {
   }
   const own = { certificateFile: join(folder, 'pebble.pem'), keyFile: join(folder, 'pebble.key') }
   const ports = { port: Number(port), pebblePort: Number(pebblePort) }
-  await startProxy({ ...own, ...ports, renewalInfo, onRequest }, new AsyncDisposableStack())
+  await startProxy({ ...own, ...ports, address, renewalInfo, onRequest }, new AsyncDisposableStack())
 }

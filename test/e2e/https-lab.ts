@@ -22,7 +22,7 @@ export async function startHttps(namespace: Namespace): Promise<Launch> {
   const web = `s_server -quiet -www -accept ${providerAddress}:443 -cert own.pem -key own.key`
   await namespace.start('old-web', 'openssl', web.split(' '))
   const pebble = {
-    listenAddress: `${authorityAddress}:14000`,
+    listenAddress: `${authorityAddress}:14001`,
     managementListenAddress: `${authorityAddress}:15000`,
     certificate: 'own.pem',
     privateKey: 'own.key',
@@ -32,8 +32,19 @@ export async function startHttps(namespace: Namespace): Promise<Launch> {
   const file = await namespace.file('pebble.json', JSON.stringify({ pebble }))
   const words = ['PEBBLE_VA_NOSLEEP=1', 'pebble', '-config', file, '-dnsserver', `${authorityResolver}:53`]
   await namespace.start('pebble', 'env', words)
+  // The proxy adds the name by which CAA records refer to the authority.
+  await namespace.run('sh', ['-c', 'cp own.pem pebble.pem && cp own.key pebble.key'])
+  const proxy = join(import.meta.dirname, '..', 'conformance', 'acme-proxy.ts')
+  await namespace.start('acme-proxy', process.execPath, [
+    proxy,
+    namespace.folder,
+    '14000',
+    '14001',
+    authorityAddress,
+  ])
   const root = `https://${authorityAddress}:15000/roots/0`
-  const trust = `curl -sS --cacert own.pem ${root} >roots.pem && cat own.pem >>roots.pem`
+  const fetch = 'curl -sS --cacert own.pem'
+  const trust = `${fetch} ${authorityUrl} && ${fetch} ${root} >roots.pem && cat own.pem >>roots.pem`
   await until(
     'the authority',
     60_000,

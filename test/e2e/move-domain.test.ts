@@ -185,6 +185,28 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await watcher.passed()
   })
 
+  test('a host and its alias have certificates when they change from an address to a site', async () => {
+    await lab.type(`inxt dns set example.com store A ${providerAddress} --ttl 3600`)
+    await lab.type('inxt dns set example.com www.store CNAME store')
+    // With the old address in this cache, only DNS-01 can succeed.
+    await lab.answered(authorityResolver, '+short www.store.example.com A', new RegExp(providerAddress))
+    await lab.type('inxt dns set example.com store SITE mysite')
+    for (const { address } of lab.network.edges)
+      for (const host of ['store.example.com', 'www.store.example.com']) {
+        const visit = `curl -fsS --noproxy '*' --cacert roots.pem --resolve ${host}:443:${address} https://${host}/`
+        assert.match(await lab.type(visit), /^home/)
+      }
+  })
+
+  test('a host keeps its address if CAA records forbid its certificate', async () => {
+    await lab.type(`inxt dns set example.com bank A ${providerAddress}`)
+    await lab.type('inxt dns set example.com bank CAA 0 issue other.example')
+    const { code, stderr } = await lab.try('inxt dns set example.com bank SITE mysite')
+    assert.equal(code, 1)
+    assert.match(stderr, /CAA records of bank\.example\.com allow no certificates/)
+    await lab.atEdges('+short bank.example.com A', new RegExp(providerAddress))
+  })
+
   test('nsupdate changes what its key allows, until the key is revoked', async () => {
     await lab.type('inxt dns key add example.com acme --name _acme-challenge --type TXT')
     const update = (record: string) => {

@@ -1,6 +1,7 @@
 // What an operator does with servers, by the guide: found the network, add a server, and retire one.
 
 import type { Host } from './host.ts'
+import { requireReadyWhenNamed } from './name-servers.ts'
 import { type NameServer, type Network, suffix } from './network.ts'
 import type { Soak } from './soak.ts'
 import { absence } from './troubles.ts'
@@ -37,7 +38,8 @@ export async function addServer(soak: Soak, losesPower = false): Promise<Host> {
     soak.log(`${server} has lost power, and boots`)
     await server.boot()
   }
-  await soak.insist(join)
+  // After a power cut, the others may still name the server from its first attempt.
+  await (losesPower ? soak.insist(join) : requireReadyWhenNamed(soak, server, soak.insist(join)))
   network.edges = [...network.edges, server]
   soak.backups.clear()
   end()

@@ -10,6 +10,7 @@ import { EndedKeys } from './ended-keys.ts'
 import type { Host } from './host.ts'
 import type { Messages } from './messages.ts'
 import { type Fact, Violation } from './model.ts'
+import { requireNamedServers } from './name-servers.ts'
 import type { Network } from './network.ts'
 import type { Origin } from './origin.ts'
 import { type Actor, isKey, type Member, mayChange } from './people.ts'
@@ -233,6 +234,7 @@ export class Soak {
       ...(which === 'all' ? others : sample(this.#setup.random, others, untouchedChecked)),
     ]
     await requireServed(network.edges, facts)
+    await requireNamedServers(this)
     this.messages.requireNoneRepeated()
     for (const check of this.furtherChecks) await check()
     this.troubles.forget()

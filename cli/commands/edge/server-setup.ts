@@ -204,7 +204,7 @@ export class ServerSetup {
     offerEdgeSecret(paths.data, settings)
     const serveAndReport = async (isChanged: boolean): Promise<void> => {
       await this.terminal.step(`the edge serves ${addresses.suffix}`, () =>
-        awaitServing(settings, peerKeyOf(prepared.key), this.#isService),
+        awaitServing(settings, peerKeyOf(prepared.key), this.#isService, this.terminal),
       )
       if (!hosting) return report(isChanged)
       const offered = this.terminal.step('this machine accepts applications', async () => {

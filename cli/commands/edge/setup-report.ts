@@ -6,6 +6,7 @@ import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { parseIpv6 } from '../../../base/ip-address.ts'
+import type { Steps } from '../../../client/progress.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { EdgeRpc } from '../../../registry-contract/built-in/io/edge-rpc.ts'
@@ -13,6 +14,7 @@ import { offerWalletFile } from '../../../registry-contract/built-in/io/offer-ke
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { createTerminal, printJson, printWarning, type Terminal } from '../../terminal.ts'
 import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
+import { awaitZones } from './await-zones.ts'
 import { warnOfSandbox } from './check-sandbox.ts'
 import type { DerivedSettings } from './derive-settings.ts'
 import { type Offer, volumesHint } from './hosting-offer.ts'
@@ -41,7 +43,12 @@ const servingMs = 180_000
 const selfTestMs = 60_000
 
 /** Resolves when DNS names the edge, and the registry has its present addresses. Fault net/unreachable. */
-export async function awaitServing(settings: Settings, peerKey: string, isService: boolean): Promise<void> {
+export async function awaitServing(
+  settings: Settings,
+  peerKey: string,
+  isService: boolean,
+  steps: Steps,
+): Promise<void> {
   const own = ownEndpoint(settings)
   const isRegistered = async (): Promise<boolean> => {
     const { edges = [] } = (await callEdge(own, edgeApi.edges).catch(withoutFault)) ?? {}
@@ -49,10 +56,19 @@ export async function awaitServing(settings: Settings, peerKey: string, isServic
     return address === settings['edge.address'] && isSameIpv6(ipv6, settings['edge.ipv6'])
   }
   let status: EdgeStatus | undefined
-  const serving = await poll({ withinMs: servingMs, pauseMs: 500 }, async () => {
-    status = await callEdge(own, edgeApi.status).catch(withoutFault)
-    return status?.serving.includes(settings['edge.address']) && (await isRegistered()) && status
-  })
+  const readStatus = async () => (status = await callEdge(own, edgeApi.status).catch(withoutFault))
+  const patience = { withinMs: servingMs, pauseMs: 500 }
+  const registered = await poll(
+    patience,
+    async () => (await readStatus()) && (await isRegistered()) && status,
+  )
+  if (registered !== undefined) await awaitZones(registered, readStatus, steps)
+  const serving =
+    registered &&
+    (await poll(
+      patience,
+      async () => (await readStatus())?.serving.includes(settings['edge.address']) && status,
+    ))
   if (serving !== undefined) {
     const tried = serving.sandbox
       ? serving
