@@ -3,12 +3,12 @@
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { isServerOfSuffix } from '../../base/name-server-pair.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { type NameServer, needsGlue } from '../../registry-contract/names/name-servers.ts'
 import { askParent, type Parent } from '../domains/ask-parent.ts'
 import type { DomainSession } from '../domains/domain-session.ts'
 import type { OwnDomain } from '../domains/own-domains.ts'
 import { listEdges } from '../registry-from-edges.ts'
-import { glueAdvice, glueChanges, glueFault } from './glue.ts'
+import { glueAdvice, glueChanges, glueFault, staleAddresses } from './glue.ts'
 
 interface Network {
   readonly edges: readonly Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>[]
@@ -34,7 +34,22 @@ export function checkGlueOf(
   { edges, suffix, admitted }: Network,
 ): DomainGlue {
   const able = edges.filter(({ addresses }) => !Array.isArray(admitted) || admitted.includes(addresses[0]))
-  const changes = parent.isDelegated ? glueChanges(claim, parent.hosts, able, suffix) : []
+  const referral = parent.hosts.map(server =>
+    isServerOfSuffix(server.host, suffix) && !needsGlue(claim.name, server)
+      ? { ...server, addresses: server.glue ?? [] }
+      : server,
+  )
+  const all = parent.isDelegated ? glueChanges(claim, referral, able, suffix) : []
+  const { changes = [], registered = [] } = Object.groupBy(all, ({ domain }) =>
+    domain === claim.name ? 'changes' : 'registered',
+  )
+  const ofRegistry =
+    registered.length === 0
+      ? []
+      : [
+          `the referral of the registry ${glueFault(registered, edges)}: ${registered.map(glueAdvice).join('; ')}`,
+        ]
+  const isStale = registered.some(change => staleAddresses(change, edges).length > 0)
   const ofPair = changes.filter(({ host }) => isServerOfSuffix(host, suffix))
   const addresses = own.flatMap(
     server => ofPair.find(({ host }) => host === server.host)?.wanted ?? server.addresses,
@@ -47,8 +62,9 @@ export function checkGlueOf(
     problems: [
       ...(ofPair.length > 0 ? [`${what}: ${ofPair.map(glueAdvice).join('; ')}`] : []),
       ...(isUnreachable ? others : []),
+      ...(isStale ? ofRegistry : []),
     ],
-    notes: isUnreachable ? [] : others,
+    notes: [...(isUnreachable ? [] : others), ...(isStale ? [] : ofRegistry)],
     isShared: ofPair.length > 0,
   }
 }

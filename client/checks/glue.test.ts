@@ -46,14 +46,17 @@ test('a domain that depends on one of several edges gets a second one', () => {
   assert.deepEqual(changes([], [[a], [b]]), [])
 })
 
-test('the pair needs new addresses only in the domain that contains the suffix', () => {
+test('the pair gets new addresses at the registrar of the domain that contains the suffix', () => {
   const edges = [1, 3].map(n => ({ peerKey: `0x0${n}`, dnsPort: 53, addresses: [`192.0.2.${n}`] }))
   const [a, b] = pairOf('cdn.example.com', undefined, edges)
   const servers = [a!, { ...b!, addresses: ['192.0.2.2'] }]
   assert.deepEqual(glueChanges(claim, servers, edges, 'cdn.example.com'), [
     { domain: 'example.com', host: 'b.ns.cdn.example.com', present: ['192.0.2.2'], wanted: b!.addresses },
   ])
-  assert.deepEqual(glueChanges({ ...claim, name: 'other.com' }, servers, edges, 'cdn.example.com'), [])
+  const ofOther = (hosts: typeof servers) =>
+    glueChanges({ ...claim, name: 'other.com' }, hosts, edges, 'cdn.example.com')
+  assert.deepEqual(ofOther(servers), glueChanges(claim, servers, edges, 'cdn.example.com'))
+  assert.deepEqual(ofOther(servers.map(({ host }) => ({ host, addresses: [] }))), [])
 })
 
 const edgesAt = (...numbers: number[]) =>
@@ -93,4 +96,21 @@ test('the check of a domain names wrong glue with its replacement, and does not 
   assert.deepEqual(stale.addresses.toSorted(), ['192.0.2.2', '192.0.2.3'])
   assert.match(check(pairWith([2], [2])).problems.join(), /only one of the edges/)
   assert.deepEqual(check(pairWith([2], [2]), 'other.com').problems, [])
+})
+
+test('the check of another domain of the registry compares its referral with the edges', () => {
+  const check = (...glue: number[][]) => {
+    const hosts = pairWith([2], [2]).map((host, i) => ({ ...host, glue: pairWith(...glue)[i]?.addresses }))
+    const network = { edges: edgesAt(2, 3), suffix: 'cdn.example.com', admitted: 'all' } as const
+    const { problems, notes } = checkGlueOf(
+      { ...claim, name: 'shop.com' },
+      { isDelegated: true, hosts },
+      hosts,
+      network,
+    )
+    return `${problems}|${notes}`
+  }
+  assert.deepEqual([check(), check([2], [3]), check([3], [2])], ['|', '|', '|'])
+  assert.match(check([1], [3]), /no edge \(192\.0\.2\.1\): at the registrar of example\.com, change a\..*\|$/)
+  assert.match(check([2], [2]), /^\|the referral of the registry leads to only one of the edges/)
 })

@@ -3,6 +3,7 @@
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { glueHolderOf } from '../../base/text/registered-hosts.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import {
   type NameServer,
@@ -17,6 +18,7 @@ type Claim = Pick<ClaimEntry, 'name' | 'token'>
 type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>
 
 export interface GlueChange {
+  /** The domain at whose registrar the addresses are changed. */
   readonly domain: string
   readonly host: string
   /** Empty if the registrar does not have the name server. */
@@ -56,12 +58,14 @@ export async function checkGlue(
     glue.push(...ofDomain.flatMap(claim => glueChanges(claim, servers, edges, suffix)))
   })
   return {
-    glue: glue.sort((a, b) => a.host.localeCompare(b.host)),
+    glue: [...new Map(glue.map(change => [change.host, change])).values()].sort((a, b) =>
+      a.host.localeCompare(b.host),
+    ),
     uncheckedDomains: uncheckedDomains.sort(),
   }
 }
 
-/** The pair needs glue only in the domain that contains the suffix. */
+/** The pair has glue in the domain that contains the suffix. Its registry repeats that for its other domains. */
 export function glueChanges(
   claim: Claim,
   servers: readonly NameServer[],
@@ -72,8 +76,8 @@ export function glueChanges(
   const isOfPair = ({ host }: NameServer): boolean => pairs.some(one => one.host === host)
   const ofPair = servers.flatMap(({ host, addresses: present }) => {
     const wanted = pairs.find(one => one.host === host)?.addresses ?? []
-    return needsGlue(claim.name, { host }) && wanted.length > 0
-      ? { domain: claim.name, host, present, wanted }
+    return (needsGlue(claim.name, { host }) || present.length > 0) && wanted.length > 0
+      ? { domain: glueHolderOf(claim.name, host), host, present, wanted }
       : []
   })
   return [
@@ -105,11 +109,13 @@ export function glueAdvice({ domain, host, present, wanted }: GlueChange): strin
   return `at the registrar of ${domain}, change ${host} from ${present.join(' and ')} to ${addresses}`
 }
 
+export function staleAddresses({ present }: GlueChange, edges: readonly Pick<Edge, 'addresses'>[]): string[] {
+  return present.filter(address => !edges.some(({ addresses }) => addresses.includes(address)))
+}
+
 /** Says what is wrong with glue that needs these changes, as a phrase that follows "the glue". */
 export function glueFault(changes: readonly GlueChange[], edges: readonly Pick<Edge, 'addresses'>[]): string {
-  const stale = changes
-    .flatMap(({ present }) => present)
-    .filter(address => !edges.some(({ addresses }) => addresses.includes(address)))
+  const stale = changes.flatMap(change => staleAddresses(change, edges))
   if (stale.length > 0) return `has addresses of no edge (${[...new Set(stale)].join(', ')})`
   return changes.some(({ present }) => present.length === 0) ? 'is missing' : 'leads to only one of the edges'
 }

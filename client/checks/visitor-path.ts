@@ -27,7 +27,7 @@ import {
 } from './delegation.ts'
 import { doctorHint } from './edges.ts'
 import { findFrontFault } from './front-fault.ts'
-import { glueAdvice, glueChanges } from './glue.ts'
+import { glueAdvice, glueChanges, staleAddresses } from './glue.ts'
 import { affecting, asWarning, summarise, unknown, visitorsFail } from './verdict.ts'
 import { checkPages, hasLocalIssuer, type Visit, visitHost } from './visit-host.ts'
 import type { NameServerAddress, Viewpoint, ZoneAnswers, ZonePath } from './zone-path.ts'
@@ -190,10 +190,9 @@ export class VisitorPath {
     const registered = (await this.#registeredEdges()) ?? []
     // The check of the delegation reports the glue of this zone.
     const above = ofSuffix && parentAtEdges(suffix, registered, ofSuffix)
-    const glue =
-      above?.domain === domain
-        ? []
-        : glueChanges({ name: domain, token: claim.token }, servers, registered, suffix)
+    const glue = glueChanges({ name: domain, token: claim.token }, servers, registered, suffix)
+      .filter(change => change.domain !== above?.domain)
+      .filter(change => change.domain === domain || staleAddresses(change, registered).length > 0)
     this.#results.push(
       glue.length === 0
         ? ok(name, domain)
@@ -205,7 +204,7 @@ export class VisitorPath {
     )
     const isOfSuffix = ({ host }: { readonly host: string }): boolean => isServerOfSuffix(host, suffix)
     const isEdge = (address: string): boolean => registered.some(edge => edge.addresses.includes(address))
-    // A registry adds the glue of another of its domains, which this one cannot correct.
+    // Wrong glue of another domain is reported above, with the registrar that can correct it.
     const hosts = servers.map(server =>
       isOfSuffix(server) && (!needsGlue(domain, server) || above?.domain === domain)
         ? { ...server, addresses: server.addresses.filter(isEdge) }

@@ -49,6 +49,9 @@ export async function parentFromEdge(
   )
   if (!told?.isClear) return undefined
   if (told.hosts.length === 0) return { kind: 'undelegated' }
-  const hosts = told.hosts.map(({ host, addresses }) => ({ name: parseName(host), addresses }))
+  const hosts = told.hosts.map(({ host, addresses, glue }) => ({
+    name: parseName(host),
+    addresses: glue ?? addresses,
+  }))
   return { kind: 'delegated', hosts, ttlS: 0, ds: told.ds.map(text => fromHex(text)!) }
 }

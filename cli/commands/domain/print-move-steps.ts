@@ -1,6 +1,7 @@
 // Prints what remains to do for new domains: first what they have in common, then the extra steps of each.
 
 import { counted } from '../../../base/text/counted.ts'
+import { registrationHints } from '../../../base/text/registered-hosts.ts'
 import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import type { AddedDomain } from '../../../client/domains/add-domains.ts'
 import type { MoveSteps } from '../../../client/domains/import-domain.ts'
@@ -33,6 +34,7 @@ export function printMoveSteps(
     for (const { domain } of done.filter(one => holdsNameServers(one, suffix)))
       line(`\n  They work only with their addresses (glue) at the registrar of ${domain}: see below.`)
   } else if (moving.length > 0) line(`\n  Change the name servers when ${check} finds no problem.`)
+  for (const hint of registrationHints(moving)) line(`\n  ${hint}`)
   const hint = secondServerHint(moving[0]?.servers ?? [])
   if (hint !== undefined) line(`\n  ${hint}`)
   for (const one of done) {

@@ -1,5 +1,6 @@
 // Prints what the owner of a domain enters at its registrar, or at its DNS provider.
 
+import { registrationHints } from '../../../base/text/registered-hosts.ts'
 import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import type { GlueChange } from '../../../client/checks/glue.ts'
 import type { HostRecord } from '../../../client/domains/host-records.ts'
@@ -29,10 +30,11 @@ export function printServers(
         '  Only this domain needs glue, because the names lie within it. Update it when a server changes.',
       )
   } else {
-    terminal.line(
-      `\n  Enter these name servers for ${name} at its registrar. They need no addresses (glue):\n`,
-    )
+    const [registration] = registrationHints([{ domain: name, servers }])
+    const noGlue = registration === undefined ? '. They need no addresses (glue)' : ''
+    terminal.line(`\n  Enter these name servers for ${name} at its registrar${noGlue}:\n`)
     for (const { host } of servers) terminal.line(`    ${host}`)
+    if (registration !== undefined) terminal.line(`\n  ${registration}`)
   }
   const hint = secondServerHint(servers)
   if (hint !== undefined) terminal.line(`${isPair ? '\n' : ''}  ${hint}`)
@@ -53,6 +55,7 @@ export function printServersOfMany(
       ['domain', 'name servers'],
       [...byHosts].flatMap(([hosts, same]) => same.map(({ domain }) => [domain, hosts])),
     )
+  for (const hint of registrationHints(domains)) terminal.line(`\n  ${hint}`)
   const glue = domains.flatMap(({ domain, servers }) =>
     servers
       .filter(server => needsGlue(domain, server))

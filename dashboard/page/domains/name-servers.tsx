@@ -1,5 +1,6 @@
 // The name servers to enter at a registrar.
 
+import { registrationHints } from '../../../base/text/registered-hosts.ts'
 import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import { Copyable } from '../controls/fields.tsx'
 import { Table } from '../controls/layout.tsx'
@@ -50,8 +51,10 @@ export function SharedGlue({ domains }: { readonly domains: readonly ListedDomai
   )
 }
 
-export function NameServers(props: NameServerProps) {
+/** `all` are the domains that the names are shown for, if there are several. */
+export function NameServers(props: NameServerProps & { readonly all?: readonly NameServerProps[] }) {
   const { servers } = props
+  const [registration] = registrationHints(props.all ?? [props])
   const hint = secondServerHint(servers)
   return (
     <div class="stack">
@@ -71,6 +74,7 @@ export function NameServers(props: NameServerProps) {
           ))}
         </div>
       )}
+      {registration && <small>{registration}</small>}
       {hint && <small>{hint}</small>}
     </div>
   )
