@@ -8,8 +8,14 @@ import { rcodeOf } from '../../resolver/wire/message.ts'
 import { lookUp } from '../harness/visitor.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
-import { suffix } from './network.ts'
-import type { Soak } from './soak.ts'
+import { type Network, suffix } from './network.ts'
+import type { Team } from './team.ts'
+
+interface Soak {
+  readonly team: Team
+  readonly network: Network
+  count(name: string): void
+}
 
 const pauseMs = 100
 
