@@ -2,7 +2,7 @@
 
 import type { Command } from 'commander'
 import { example } from './options.ts'
-import { publishing } from './publishing.ts'
+import { ifLiveOption, publishing } from './publishing.ts'
 
 const following = () => import('../commands/follow.ts')
 
@@ -11,6 +11,7 @@ export function addIpfs(program: Command): void {
     .description('let the edges publish each new version of an ENS name, a DNSLink or an IPNS key')
     .argument('<name>', 'name of the site, without suffix')
     .argument('[source]', 'ENS name, domain with a DNSLink record, or IPNS key (default: show the state)')
+    .option(...ifLiveOption)
     .option('--stop', 'keep the current version, and stop following', false)
     .action(async (name, source, options) => (await following()).follow(name, source, options))
 }

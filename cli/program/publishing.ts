@@ -47,6 +47,10 @@ export const skipTrialOption = [
   false,
 ] as const
 export const allowOption = repeatable('--allow <check>', 'publish although this check would stop the version')
+export const ifLiveOption = [
+  '--if-live <version>',
+  'ask first, or fail in a script, unless this version is live: its ID, its CID, or none',
+] as const
 const envOption = ['--env <name>', 'environment of Wrangler or Vercel, or context of Netlify'] as const
 
 export function addPublishing(program: Command): void {
@@ -158,13 +162,15 @@ function addVersions(program: Command): void {
     .action(async (name, options) => (await import('../commands/preview-link.ts')).previewLink(name, options))
 
   example(selecting(publishing(program.command('rollback'))).option(...folder), 'inxt rollback mysite 3')
+    .option(...ifLiveOption)
     .description('return to an earlier version of a site')
     .argument(...siteArg)
-    .argument('[version]', 'number in `inxt history`, CID or address (default: one version further back)')
+    .argument('[version]', 'number in `inxt history`, ID, CID or address (default: one version further back)')
     .action(async (name, version, options) => (await versions()).rollback(name, version, options))
 
   example(spending(program.command('unpublish')), 'inxt unpublish mysite')
     .option(...verboseOption)
+    .option(...ifLiveOption)
     .description('take a site off the network; the name and its history remain')
     .argument(...siteArg)
     .action(async (name, options) => (await import('../commands/name/name.ts')).unpublishSite(name, options))
