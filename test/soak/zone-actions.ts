@@ -49,6 +49,14 @@ export const zoneActions: Steps = {
       return zone === undefined ? impossible : releaseZone(soak, zone)
     },
   },
+  'undo a release': {
+    weight: 2,
+    async run(soak) {
+      const { zones, servedZones } = soak.team
+      const zone = soak.pick(servedZones.filter(one => !zones.some(({ parent }) => parent === one)))
+      return zone === undefined ? impossible : undoRelease(soak, zone)
+    },
+  },
   'remove an implied record': {
     weight: 1,
     async run(soak) {
@@ -134,6 +142,39 @@ async function releaseZone(soak: Soak, zone: Zone): Promise<void> {
       team.zones.splice(team.zones.indexOf(zone), 1)
     },
   )
+}
+
+/** Rule 27. The history has the changes that made the zone's keys, and rule 1 checks the records. */
+async function undoRelease(soak: Soak, zone: Zone): Promise<unknown> {
+  const { team } = soak
+  const asAnybody = <T>(line: string) => soak.as<T>(soak.pick(team.administrators)!, line)
+  const history = () => asAnybody<{ changes: { id: string }[] }>(`dns history ${zone.name} --count 1000`)
+  const [text, before] = [zone.content.value, await history()]
+  if (text === undefined || before.result !== 'confirmed') return impossible
+  zone.isServed = false
+  const records = recordLabels.map(label => team.record(zone, label))
+  for (const { name } of records) team.facts.delete(name)
+  let isReleased = false
+  const releaseAndAdd = async (): Promise<Outcome<unknown>> => {
+    if (!isReleased) {
+      const outcome = await changeZone(soak, zone, absent, () =>
+        asAnybody(`domain release ${zone.name} --drop-mx --yes`),
+      )
+      if (outcome.result !== 'confirmed') return outcome
+      isReleased = true
+    }
+    return changeZone(soak, zone, text, () => asAnybody(`domain add ${zone.name}`))
+  }
+  return finish(soak, releaseAndAdd, async () => {
+    for (const fact of records) team.facts.set(fact.name, Object.assign(fact, { isTouched: true }))
+    zone.isServed = true
+    const after = await history()
+    // During a fault, the two commands may read from edges with different changes.
+    if (after.result !== 'confirmed' || !soak.isBetweenFaults) return
+    const lost = before.json.changes.filter(({ id }) => !after.json.changes.some(one => one.id === id))
+    if (lost.length > 0)
+      throw new Violation(27, `${zone.name} has lost ${lost.length} changes by its release`)
+  })
 }
 
 /** Somebody repeats a failed command when the network is healthy. */
