@@ -169,7 +169,7 @@ export class Addition {
     const label = name ?? former?.label
     const site =
       label === undefined ? undefined : await planClaim(this.#chain, adder.wallet, { network }, domain, label)
-    const isAdded = former === undefined ? name === undefined : former.claim.isAdded === true
+    const isAdded = site === undefined || former?.claim.isAdded === true
     return { domain, site, isAdded, released }
   }
 
@@ -277,6 +277,7 @@ export class Addition {
       throw nothingToRestore(wanted.released)
     const review = await reviewImport(session, imported, request, true)
     const { stored } = await storeImport(session, parent, review, request)
+    if (wanted?.released?.sets) later.push(...(await rejectedKeys(session, parent)))
     outcome.changed = notableChanges(review.plan)
     outcome.warnings = [...new Set([...outcome.warnings, ...review.plan.warnings, ...later])]
     outcome.steps = stored
@@ -357,7 +358,7 @@ function requireSameRecords({ plan }: ImportReview, { claim, label }: OwnDomain,
   const { domain, difference } = plan
   if (difference.length === 0) return
   const command = typedLine(['inxt', 'domain', 'import', domain, file])
-  const claimed = ` It is claimed for the site ${label}, whose publishers can change it until you release it.`
+  const claimed = ` It is claimed for the site ${label}, whose publishers can change it. To end that, release it and add it again.`
   throw new Fault(
     'input/invalid',
     `${domain} exists already, and differs in ${counted(difference.length, 'record')}`,

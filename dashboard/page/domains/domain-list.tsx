@@ -71,7 +71,7 @@ function CommonServers({ domains }: ListProps) {
   return (
     <Card class="wide" title="Name servers" note={`Enter them at the registrar of each domain.${exception}`}>
       <div class="stack">
-        <NameServers {...common[0]!} />
+        <NameServers {...common[0]!} all={common} />
         <SharedGlue domains={domains} />
       </div>
     </Card>
