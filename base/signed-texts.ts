@@ -6,6 +6,7 @@
 export type Title =
   | 'INXT change of DNS records'
   | 'INXT command'
+  | 'INXT DNSSEC keys'
   | 'INXT hand-over of data'
   | 'INXT health'
   | 'INXT kept versions'

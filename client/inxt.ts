@@ -388,6 +388,9 @@ const signing = () => import('./domains/sign-domain.ts')
 export const signDomain = lazy(signing, 'signDomain')
 export const finishMoves = lazy(() => import('./domains/finish-moves.ts'), 'finishMoves')
 export const unsignDomain = lazy(signing, 'unsignDomain')
+const signingAll = () => import('./domains/sign-all-domains.ts')
+export const signAllDomains = lazy(signingAll, 'signAllDomains')
+export const unsignAllDomains = lazy(signingAll, 'unsignAllDomains')
 const dnsKeys = () => import('./domains/dns-key-requests.ts')
 export const listDnsKeys = lazy(dnsKeys, 'listDnsKeys')
 export const createDnsKey = lazy(dnsKeys, 'createDnsKey')
@@ -407,6 +410,7 @@ export type {
 } from './domains/dns-key-requests.ts'
 export type { FinishedMove, FinishMovesRequest } from './domains/finish-moves.ts'
 export type { SigningChoices, SigningRecords } from './domains/prepare-signing.ts'
+export type { DomainOutcome, SignAllRequest } from './domains/sign-all-domains.ts'
 export type { SignDomainRequest, SignedDomain } from './domains/sign-domain.ts'
 export type { NameServerRequest, PrimaryRequest, TransferServer } from './domains/zone-transfers.ts'
 
@@ -422,7 +426,7 @@ export const prepareZoneKeys = lazy(keysOfZones, 'prepareZoneKeys')
 export const rollZoneKey = lazy(keysOfZones, 'rollZoneKey')
 export type { CheckedZone } from './zone-files/check-zone-file.ts'
 export type { ZoneKeyRequest } from './zone-files/key-folder.ts'
-export type { RollRequest, ZoneKeyList, ZoneKeysRequest } from './zone-files/key-requests.ts'
+export type { RollChoices, RollRequest, ZoneKeyList, ZoneKeysRequest } from './zone-files/key-requests.ts'
 export type { PublishedZone, ZoneFileRequest } from './zone-files/publish-zone-file.ts'
 export type { SignedZone, SignZoneRequest } from './zone-files/sign-zone-file.ts'
 

@@ -22,6 +22,10 @@ const domainState = v.object({
     v.optional(v.boolean()),
     'Whether the served zone has keys, even if `dnssec` is `unclear`.',
   ),
+  needsKeyFolder: about(
+    v.optional(v.boolean()),
+    'Whether the edges sign the zone, and do not keep its key-signing key.',
+  ),
   hosts: about(v.array(v.string()), 'The name servers in the parent zone, if the edge has kept them.'),
   servers: about(
     v.array(v.object({ host: v.string(), addresses: v.array(v.string()) })),

@@ -196,7 +196,7 @@ function addDns(domain: Command): void {
   const dns = domain.command('dns').description('list and change the DNS records of a domain, and sign them')
   const records = () => import('../commands/dns/records.ts')
   const allRecords = () => import('../commands/dns/all-records.ts')
-  const signatures = () => import('../commands/dns/sign.ts')
+  const signatures = () => import('../commands/dns/sign-all.ts')
 
   example(forOneOrAll(dns.command('list')), 'inxt domain dns list example.com')
     .description('list the records')
@@ -250,7 +250,7 @@ function addDns(domain: Command): void {
     .action(async (domain, change, options) => (await records()).dnsUndo(domain, change, options))
 
   example(signing(withWallet(onChain(changing(dns.command('sign'))))), 'inxt domain dns sign example.com')
-    .description('let edges sign the zone and renew its signatures; the key-signing key stays here')
+    .description('turn DNSSEC on, or change the keys with which the edges sign the zone')
     .argument('[domain]', 'the domain, such as example.com (default with --alone: all that have moved)')
     .option('--days <count>', 'validity of your signature of the keys (default: ten years)', wholeNumber)
     .addOption(
@@ -259,15 +259,22 @@ function addDns(domain: Command): void {
       ),
     )
     .option('--alone', 'stop publishing the keys of another provider', false)
-    .action(async (domain, options) =>
-      domain === undefined
-        ? (await import('../commands/domain/finish-moves.ts')).signAllAlone(options)
-        : (await signatures()).dnsSign(domain, options),
+    .addOption(
+      new Option('--roll <role>', 'begin to replace the zone-signing or the key-signing key').choices([
+        'zsk',
+        'ksk',
+      ]),
     )
+    .option('--to-team', 'give the keys on this machine to the team of a private network', false)
+    .option('--from-team', 'move the keys of the team to this machine', false)
+    .option('--all', 'apply to all signed domains; without other options, continue their rollovers', false)
+    .action(async (domain, options) => (await signatures()).sign(domain, options))
 
-  example(asOwner(changing(dns.command('unsign'))), 'inxt domain dns unsign example.com')
+  example(withWallet(onChain(changing(dns.command('unsign')))), 'inxt domain dns unsign example.com')
     .description('stop signing the zone, after its DS record has left the caches')
-    .action(async (domain, options) => (await signatures()).dnsUnsign(domain, options))
+    .argument('[domain]', domainArg[1])
+    .option('--all', 'apply to all signed domains', false)
+    .action(async (domain, options) => (await signatures()).unsign(domain, options))
 
   addTransfers(dns)
 

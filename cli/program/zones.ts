@@ -97,7 +97,7 @@ export function addZones(domain: Command): void {
     .requiredOption('--zone <name>', 'name of the zone, such as example.com')
     .action(async (file, options) => (await import('../commands/zone/zone.ts')).zoneCheck(file, options))
 
-  example(withKeys(zone.command('keys')), 'inxt domain zone keys --zone example.com')
+  example(withKeys(onNetwork(zone.command('keys'))), 'inxt domain zone keys --zone example.com')
     .description('show the keys of a zone, their states, and the DS records for the registrar')
     .option('--make', 'create the first keys, for servers that sign online', false)
     .option('--split', 'with --make: create separate keys for the key set and the zone', false)
@@ -105,7 +105,7 @@ export function addZones(domain: Command): void {
     .option('--advance', 'advance keys that are ready; `inxt domain zone sign` does this too', false)
     .action(async options => (await import('../commands/zone/keys.ts')).showKeys(options))
 
-  example(withKeys(zone.command('roll')), 'inxt domain zone roll --zone example.com')
+  example(withKeys(onNetwork(zone.command('roll'))), 'inxt domain zone roll --zone example.com')
     .description('replace a key; every signing of the zone continues the rollover')
     .option('--role <role>', 'csk, ksk or zsk')
     .option('--method <method>', 'pre-publish, double-signature or double-ds')

@@ -18,6 +18,7 @@ import {
 } from './choose-hosts.ts'
 import { type DelegationCheck, isDelegable } from './delegation.ts'
 import { checkChanges, checkEdges } from './edges.ts'
+import { checkKeyFolders } from './key-folders.ts'
 import { agreedServing } from './named-edges.ts'
 import { checkPrivacy } from './privacy.ts'
 import { changesFail, unknown } from './verdict.ts'
@@ -117,6 +118,7 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
       ...unlisted,
       isCutOff ? changesFail('chain', chain.message, hint) : changes,
       ...(isFault(chain) || !isWhole ? [] : await checkPrivacy(chain)),
+      ...(isFault(chain) || !isWhole || !helper ? [] : await checkKeyFolders(chain, helper)),
     ],
     reports,
     delegation,

@@ -1,9 +1,10 @@
-// Says on whose machine the DNSSEC of a domain depends, until when, and how to go on without that machine.
+// Says who keeps the DNSSEC keys of a domain, until when they are valid, and how to go on without a member's machine.
 
 import { withoutFault } from '../../base/fault.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { isRevokedDevice, nameOf, stateOf } from '../../registry-contract/names/rights.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { isKeptByTeam } from '../../resolver/changes/kept-keys.ts'
 import { keyRecords } from '../../resolver/changes/key-records.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
@@ -13,7 +14,9 @@ import { dsTextsOf, entryKeyTextsOf } from './check-move.ts'
 import { keyOctets } from './guard-domain.ts'
 import { zoneOf } from './keep-records.ts'
 import { teamOf } from './open-zone.ts'
+import { rolloverSteps } from './rollover-steps.ts'
 import { fileOnChain, servedRecords } from './served-records.ts'
+import { ringIn } from './team-keys.ts'
 import { nowInS, timeText } from './zone-keys.ts'
 
 export interface Signer {
@@ -22,6 +25,7 @@ export interface Signer {
     readonly account?: string | undefined
     /** Whether the holder of the key-signing key was removed, or is a key that is no longer valid. */
     readonly hasLeft?: boolean
+    readonly isKeptByTeam?: boolean
     readonly endsAtS: number
     readonly ds?: readonly string[]
     readonly parentDnskey?: readonly string[]
@@ -48,12 +52,31 @@ export function signerOf(
       return file?.endsAtS === undefined ? undefined : ofFile(domain, file.endsAtS)
     }
     if (!log.settings.signing || isPresigned(log)) return undefined
-    const account = log.accountOf(log.changes.findLast(({ signing }) => signing)!, signerOfText)!
+    const { signing } = log.settings
+    const isOfTeam = isKeptByTeam(signing)
+    const changes = log.changes.filter(change => change.signing)
+    // Whoever prepares the replacement of lost keys does not have them.
+    const last = changes.findLast(change => isOfTeam || !change.signing!.team) ?? changes.at(-1)!
+    const account = log.accountOf(last, signerOfText)!
     const team = await teamOf(chain, owner)
     const { endsAtS } = lifetimeOf(spansOf(keyRecords(log)), nowInS())
-    const keys = keyOctets(log.settings.signing.keys)
+    const keys = keyOctets(signing.keys)
     const ds = dsTextsOf(log.apex, keys)
     const parentDnskey = entryKeyTextsOf(log.apex, keys)
+    const facts = { by: 'edges', account, endsAtS, ds, parentDnskey, isKeptByTeam: isOfTeam } as const
+    const linesWith = (keeper: string): string[] => [
+      `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
+      keeper,
+      ...ds.map(text => `Its DS record is ${text}`),
+      ...parentDnskey.map(text => `Its DNSKEY record is ${text}`),
+    ]
+    if (isOfTeam) {
+      const lines = [
+        ...linesWith('The team keeps the key-signing key.'),
+        ...rolloverSteps(ringIn(signing.team!), true),
+      ]
+      return { facts: { ...facts, hasLeft: false }, lines }
+    }
     const roster = team.rosterOf(owner) ?? team.people
     const member = roster?.member(account)
     const key = roster?.key(account)
@@ -64,10 +87,7 @@ export function signerOf(
       key || isRevokedDevice(roster, account) ? 'which is no longer valid' : 'who is no longer a member'
     const command = `inxt domain dns sign ${domain} --new-key`
     const lines = [
-      `The edges sign the zone. Their key is valid until ${timeText(endsAtS)}.`,
-      hasLeft ? `${holder}, ${end}.` : `${holder}.`,
-      ...ds.map(text => `Its DS record is ${text}`),
-      ...parentDnskey.map(text => `Its DNSKEY record is ${text}`),
+      ...linesWith(hasLeft ? `${holder}, ${end}.` : `${holder}.`),
       ...(hasLeft
         ? [
             'With that DS record at the registrar, resolvers trust whatever this key signs, so do not add it.',
@@ -75,7 +95,7 @@ export function signerOf(
           ]
         : [`To replace the key from another machine: ${command}`]),
     ]
-    return { facts: { by: 'edges', account, hasLeft, endsAtS, ds, parentDnskey }, lines }
+    return { facts: { ...facts, hasLeft }, lines }
   }
   return describe().catch(withoutFault)
 }

@@ -30,7 +30,7 @@ import { nowInS, timeText } from './zone-keys.ts'
 
 export interface FinishMovesRequest
   extends Omit<DomainRequest, 'domain' | 'keyFile'>,
-    Pick<SigningChoices, 'keyPassphrase'> {}
+    Pick<SigningChoices, 'keyPassphrase' | 'withoutFolder'> {}
 
 export interface FinishedMove {
   readonly domain: string

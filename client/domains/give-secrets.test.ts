@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Signing } from '../../resolver/changes/change.ts'
+import { runToEnd } from '../../base/work-in-steps.ts'
+import { readChange, type Signing } from '../../resolver/changes/change.ts'
 import { dnskeyText } from '../../resolver/changes/change-key.ts'
-import { deleteForm, dsTexts } from '../../resolver/changes/key-records.ts'
+import { deleteForm, dsTexts, keyRecords } from '../../resolver/changes/key-records.ts'
 import { edited, logWith } from '../../resolver/changes/testing-changes.ts'
 import {
   builtOf,
@@ -33,7 +34,7 @@ const signer = {
 function signingWith(request: Partial<SigningRequest> = {}): Signing {
   return signingOf(log.id, {
     keys: [{ ...entryKey, key: first!, isWanted: true }, signer],
-    ...{ otherKeys: [], inherited: [], recipients: [], parentDs: [], withdraws: false },
+    ...{ otherKeys: [], inherited: [], recipients: [], parentDs: [], withdraws: false, isRequested: true },
     ...{ ttlS: 3600, lifetimeS: 30 * 86_400, nowS, dsFromS: 0 },
     ...request,
   })
@@ -68,6 +69,28 @@ test('the key-signing keys sign CDS and CDNSKEY, which follow a rollover', async
     data: dataOf(second!),
     tags: [first!.tag, second!.tag],
   })
+})
+
+test('a zone asks for no first DS record until its owner does', async () => {
+  const unasked = signingWith({ isRequested: false })
+  assert.deepEqual((await requestOf(unasked, true)).data, [])
+  assert.deepEqual((await requestOf(unasked, false)).data, dataOf(first!))
+  assert.deepEqual((await requestOf(signingWith(), true)).data, dataOf(first!))
+  assert.deepEqual(unasked.forParent!.signatures, [], 'edges of release 0.6.0 would publish the sets')
+})
+
+test('a zone that release 0.6.0 signed by default has CDS records only beside a known DS record', () => {
+  const { isRequested: _, ...signing } = signingWith()
+  const hasCds = (note: string) => {
+    const body = JSON.stringify({ version: 1, sequence: 99, at: 0, by: 'owner', note, writes: [], signing })
+    const stored = runToEnd(log.withVerified([readChange({ body, signature: '' })]))
+    return [true, undefined, false].map(lacksDs =>
+      keyRecords(stored, lacksDs).some(({ type }) => type === types.CDS),
+    )
+  }
+  assert.deepEqual(hasCds('import'), [false, false, true])
+  assert.deepEqual(hasCds('import (part 2 of 2)'), [false, false, true])
+  assert.deepEqual(hasCds('sign'), [true, true, true])
 })
 
 test('a zone that stops signing asks for no DS record', async () => {

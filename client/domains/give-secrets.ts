@@ -82,7 +82,7 @@ export function sealSecret(
 }
 
 export interface SigningRequest {
-  /** Only a zone-signing key has a secret here. Every other key stays with the owner. */
+  /** Only a zone-signing key has a secret here. Edges sign with no other key. */
   readonly keys: readonly (KeyUse & { readonly secret: Uint8Array | undefined })[]
   readonly otherKeys: readonly string[]
   /** Keys from an earlier key folder that the edges keep signing with (replace-keys.ts). */
@@ -97,11 +97,13 @@ export interface SigningRequest {
   readonly parentDs: readonly string[]
   /** Asks the parent to remove its DS records. */
   readonly withdraws: boolean
+  /** Whether the owner has asked for DNSSEC. */
+  readonly isRequested: boolean
 }
 
 /** Signs the DNSKEY, CDS and CDNSKEY sets, and seals the keys that sign the zone. */
 export function signingOf(log: LogId, request: SigningRequest): Signing {
-  const { ttlS, recipients, inherited } = request
+  const { ttlS, recipients, inherited, isRequested } = request
   const own = request.keys.filter(({ isPublished }) => isPublished).map(({ key }) => dnskeyText(key))
   const keys = [...own, ...inherited.map(({ id }) => id)]
   const otherKeys = request.otherKeys.filter(text => !keys.includes(text))
@@ -110,7 +112,7 @@ export function signingOf(log: LogId, request: SigningRequest): Signing {
     signsZone && secret !== undefined ? sealSecret(log, dnskeyText(key), secret, recipients) : [],
   )
   const forParent = parentRecordsOf(log, { ...request, otherKeys })
-  return { ttlS, keys, otherKeys, signatures, secrets: [...secrets, ...inherited], forParent }
+  return { ttlS, keys, otherKeys, signatures, secrets: [...secrets, ...inherited], isRequested, forParent }
 }
 
 function parentRecordsOf(log: LogId, request: SigningRequest): Signing['forParent'] {
@@ -127,7 +129,8 @@ function parentRecordsOf(log: LogId, request: SigningRequest): Signing['forParen
     ...signaturesOf(log, request, 'CDS', ds),
     ...signaturesOf(log, request, 'CDNSKEY', keys),
   ]
-  return { ds, keys, signatures, fromS }
+  if (request.isRequested || parentDs.length > 0) return { ds, keys, signatures, fromS }
+  return { ds, keys, signatures: [], heldSignatures: signatures, fromS }
 }
 
 /** A parent accepts only sets that a key of its DS records has signed (RFC 7344 §4.1). */

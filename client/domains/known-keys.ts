@@ -6,8 +6,10 @@
 
 import { readdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
+import { equalBytes } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { fileLimits, readBytes } from '../../base/io/file.ts'
+import { securityOf } from '../../resolver/delegation/evaluate-claims.ts'
 import { keyTag } from '../../resolver/dnssec/dnskey.ts'
 import { fileNameOf } from '../../resolver/dnssec/key-file.ts'
 import { algorithmOf, type Keyring } from '../../resolver/dnssec/keyring.ts'
@@ -17,6 +19,9 @@ import { foldCase, type Name, nameText } from '../../resolver/wire/name.ts'
 import { dataOctets, type RecordData } from '../../resolver/wire/rdata.ts'
 import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import { readMaster } from '../../resolver/zone/parse-zone-file.ts'
+import type { Parent } from './ask-parent.ts'
+import { dsTextsOf } from './check-move.ts'
+import type { KeyChange } from './guard-domain.ts'
 import type { ZoneKeys } from './zone-keys.ts'
 
 /** Signers write the records of the zone's own name first, so the whole file need not be parsed. */
@@ -80,22 +85,47 @@ async function namesIn(folder: string): Promise<string[]> {
 }
 
 /** After a replacement, the old folder still has a served zone-signing key, so only keys with a DS record count. */
-export function hasKeysAtHand({ ring }: ZoneKeys, served: readonly Uint8Array[]): boolean {
+export function hasKeysAtHand({ ring }: Pick<ZoneKeys, 'ring'>, served: readonly Uint8Array[]): boolean {
   return served.length === 0 || entryPointsOf(served).some(rdata => isKnown(ring, rdata))
 }
 
 /** Throws Fault `dns/bogus` if the zone is served with keys of which the folder has none. */
 export function requireKeysAtHand(folder: ZoneKeys, served: readonly Uint8Array[]): void {
-  if (hasKeysAtHand(folder, served)) return
-  const { apex, keys } = folder
+  if (!hasKeysAtHand(folder, served)) throw missingKeys(folder, served)
+}
+
+export function missingKeys({ apex, keys }: ZoneKeys, served: readonly Uint8Array[]): Fault {
   const tags = served.map(keyTag).join(', ')
-  throw new Fault(
+  return new Fault(
     'dns/bogus',
     `${nameText(apex)} is signed with key ${tags}, which is not in ${keys.folder}`,
     {
-      hint: 'Copy the key folder from the machine that has it, or name it with --keys. If it is lost, use --new-key.',
+      hint:
+        'Copy the key folder from the machine that has it, or name it with --keys. If it is lost, use --new-key. ' +
+        'If a team keeps the keys, get them with `inxt domain dns sign DOMAIN --from-team`.',
     },
   )
+}
+
+/**
+ * Throws Fault `dns/bogus` if resolvers ask the edges, and no DS record matches the new keys. Keys that are online
+ * already pass, so that a wrong DS record blocks no other work. `remedy` is for keys that the command does not store.
+ */
+export function requireAcceptedKeys(
+  apex: Name,
+  { isDelegated, hosts, ds }: Parent,
+  { served, entryKeys }: Omit<KeyChange, 'zoneKeys'>,
+  remedy?: string,
+): void {
+  // The edges may not serve a domain yet that has just been added.
+  const isAsked = isDelegated || hosts.some(host => 'isEdge' in host && host.isEdge)
+  const isOnline = entryKeys.some(key => served.some(other => equalBytes(key, other)))
+  if (!isAsked || isOnline || entryKeys.length === 0 || securityOf(apex, ds, entryKeys) !== 'bogus') return
+  const domain = nameText(apex).slice(0, -1)
+  const other = remedy ?? `add this one there: ${domain}. IN DS ${dsTextsOf(apex, entryKeys)[0]}`
+  throw new Fault('dns/bogus', `the parent of ${domain} has a DS record that matches none of the new keys`, {
+    hint: `Use the old keys, or remove that record at the registrar, or ${other}`,
+  })
 }
 
 /** Returns the DNSKEY records of other signers. */

@@ -49,7 +49,7 @@ export function requireDsKnown(
       hint: 'Use an empty key folder and no --algorithm. `inxt domain zone roll` can change the algorithm afterwards.',
     })
   }
-  const meaning = 'The new keys are in the key folder. The zone is still signed with the old ones.'
+  const meaning = 'The new keys are stored. The zone is still signed with the old ones.'
   const seenAtS = keys.find(({ dsSeenAtS }) => dsSeenAtS !== undefined)?.dsSeenAtS
   if (seenAtS === undefined) {
     const [ds] = dsTextsOf(zone, entryKeys)

@@ -3,9 +3,9 @@
 import { domainApi } from '../../base/api/domains.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import type { Signing } from '../../resolver/changes/change.ts'
-import { deleteForm } from '../../resolver/changes/key-records.ts'
+import { isWithdrawn, wantedDs } from '../../resolver/changes/key-records.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
+import { waitsForDs } from '../../resolver/dnssec/rollover.ts'
 import { admissionOf, admit } from './admit-edges.ts'
 import { askParent, type Parent } from './ask-parent.ts'
 import { changeZone, type RecordChange } from './change-zone.ts'
@@ -16,11 +16,14 @@ import { parentForSigning } from './moving-parent.ts'
 import { describeParentZone, keepOldDs, type ParentZone } from './parent-zone.ts'
 import {
   type PreparedSigning,
+  type Purpose,
   prepareSigning,
+  requireSameKeys,
   type SigningChoices,
   type SigningRecords,
   signingRecords,
 } from './prepare-signing.ts'
+import { rolloverSteps } from './rollover-steps.ts'
 import { servedKeys, zoneOpener } from './served-records.ts'
 import { timeText } from './zone-keys.ts'
 
@@ -33,34 +36,78 @@ export interface SignedDomain extends RecordChange {
   readonly records: SigningRecords
   /** After `newKey`, the old DS record must stay until this time, in seconds since the epoch. */
   readonly inheritedUntilS: number | undefined
+  /** What the keys of a rollover wait for, as sentences. */
+  readonly rollover: readonly string[]
+  /** The sentences of `rollover`, and the records that others must publish. */
+  readonly nextSteps: readonly string[]
   /** Set if the parent is at the edges too. */
   readonly parentZone?: ParentZone | undefined
 }
 
 /** Turns DNSSEC on, or continues a rollover. Makes keys on first use. Faults: input/invalid, dns/bogus, config/*. */
 export async function signDomain(request: SignDomainRequest): Promise<SignedDomain> {
-  const { onWarning = () => {} } = request
   await using session = await openDomain(request)
+  const { alone, roll, newKey, toTeam, fromTeam } = request
+  const hasOtherTask = [request.with, alone, roll, newKey, toTeam, fromTeam].some(Boolean)
+  return await signZone(session, request, hasOtherTask ? 'maintain' : 'request')
+}
+
+type Choices = SigningChoices & Pick<SignDomainRequest, 'edges' | 'onWarning'>
+
+export async function signZone(
+  session: DomainSession,
+  request: Choices,
+  purpose: Purpose,
+): Promise<SignedDomain> {
+  const { onWarning = () => {} } = request
   const { zone } = session
   await session.author()
   if (zone.log.settings.primary && isPresigned(zone.log))
     throw new Fault('input/invalid', `the primary of ${session.domain} signs its zone`)
+  const present = zone.log.settings.signing
+  if (!present && (request.roll || request.fromTeam))
+    throw new Fault('input/invalid', `${session.domain} is not signed`, {
+      hint: `Sign it first: inxt domain dns sign ${session.domain}`,
+    })
   const edges = await admissionOf(session, request.edges, onWarning)
   if (edges === undefined)
     throw new Fault('input/invalid', 'no edge is admitted to sign', { hint: admissionHint })
   const begin = await zoneOpener(session)
   const parent = await parentForSigning(session, onWarning)
-  const { signing, commit, inheritedUntilS } = await prepareSigning(session, parent, edges, request)
+  const prepared = await prepareSigning(session, parent, edges, request, purpose)
+  const { signing, commit, inheritedUntilS } = prepared
+  if (request.newKey && `${signing.keys}` === `${present?.keys}`)
+    onWarning(`The keys of ${session.domain} are not lost, so they stay. --roll replaces a key.`)
+  const read = zone.log
   const result = await changeZone(session, 'sign', draft => {
+    requireSameKeys(draft, read)
     begin(draft)
     admit(draft, edges)
     draft.extras.signing = signing
   })
   await commit()
+  if (request.fromTeam && present?.team)
+    onWarning(
+      `The servers and their backups still know the keys of ${session.domain}. --roll ksk replaces the key-signing key.`,
+    )
   await keepOldDs(session, parent, onWarning)
   const parentZone = await describeParentZone(session)
   const records = signingRecords(session, parent, signing)
-  return { ...result, records, inheritedUntilS, ...(parentZone && { parentZone }) }
+  const rollover = rolloverSteps(prepared.ring, records.isKeptByTeam)
+  const nextSteps = [...rollover, ...stepsElsewhere(session.domain, prepared, records)]
+  return { ...result, records, inheritedUntilS, rollover, nextSteps, ...(parentZone && { parentZone }) }
+}
+
+function stepsElsewhere(domain: string, prepared: PreparedSigning, records: SigningRecords): string[] {
+  const { ring, signing, inheritedUntilS } = prepared
+  const steps: string[] = []
+  if (ring.keys.some(waitsForDs) || records.security === 'bogus')
+    steps.push(...wantedDs(ring.zone, signing).map(ds => `The parent needs: ${domain}. IN DS ${ds}`))
+  if (records.hasOtherProvider)
+    steps.push(...records.dnskey.map(key => `The other provider must publish: ${domain}. IN DNSKEY ${key}`))
+  if (inheritedUntilS !== undefined)
+    steps.push(`From ${timeText(inheritedUntilS)} on, remove the old DS record, and sign again.`)
+  return steps
 }
 
 /**
@@ -68,9 +115,13 @@ export async function signDomain(request: SignDomainRequest): Promise<SignedDoma
  * then asks the parent to remove it.
  */
 export async function unsignDomain(
-  request: DomainRequest & Pick<SigningChoices, 'keys' | 'keyPassphrase'>,
+  request: DomainRequest & Pick<SigningChoices, 'keys' | 'keyPassphrase' | 'withoutFolder'>,
 ): Promise<RecordChange> {
   await using session = await openDomain(request)
+  return await unsignZone(session, request)
+}
+
+export async function unsignZone(session: DomainSession, request: Choices): Promise<RecordChange> {
   const { zone, domain } = session
   const parent = await askParent(zone.answering, zone.log.id)
   try {
@@ -86,7 +137,8 @@ export async function unsignDomain(
   }
   await requireDsExpired(session)
   return await changeZone(session, 'unsign', draft => {
-    if (draft.log.settings.signing) draft.extras.signing = null
+    const { signing } = draft.log.settings
+    if (signing) Object.assign(draft.extras, { signing: null, unusedKeys: signing.team })
   })
 }
 
@@ -107,8 +159,6 @@ function stillSigned(domain: string, obstacle: string | undefined): Fault {
   })
 }
 
-const isWithdrawn = ({ forParent }: Signing): boolean => forParent?.ds[0] === deleteForm.ds
-
 /** Publishes the delete form of CDS and CDNSKEY (RFC 8078 §4). Returns why that is not possible, or undefined. */
 async function withdraw(
   session: DomainSession,
@@ -121,7 +171,7 @@ async function withdraw(
   if (isWithdrawn(signing)) return undefined
   let prepared: PreparedSigning
   try {
-    prepared = await prepareSigning(session, parent, edges, choices, true)
+    prepared = await prepareSigning(session, parent, edges, choices, 'withdraw')
   } catch (error) {
     if (!isFault(error)) throw error
     return error.message
@@ -129,6 +179,7 @@ async function withdraw(
   if (!prepared.signing.forParent?.signatures.length)
     return 'it still publishes the keys of another provider or of a lost key folder'
   await changeZone(session, 'ask the parent to remove the DS record', draft => {
+    requireSameKeys(draft, log)
     draft.extras.signing = prepared.signing
   })
   await prepared.commit()

@@ -10,8 +10,8 @@ import { algorithms } from '../../resolver/dnssec/algorithms.ts'
 import { readKeys } from '../../resolver/dnssec/io/key-folder.ts'
 import { keyFileName } from '../../resolver/dnssec/key-file.ts'
 import { timingOfUnknownZone } from '../../resolver/dnssec/rollover.ts'
+import { passphrasesOf } from './choose-keys.ts'
 import { requireNoOtherKeys } from './known-keys.ts'
-import { passphrasesOf } from './prepare-signing.ts'
 import { firstRing, openKeys } from './zone-keys.ts'
 
 test('keys that rested for 400 days open if the edges confirm the clock', async t => {

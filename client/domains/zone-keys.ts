@@ -10,7 +10,7 @@ import { settingsFolder } from '../../base/io/environment-variables.ts'
 import { makeFolder, unwritten } from '../../base/io/file.ts'
 import { lockFolder } from '../../base/io/folder-lock.ts'
 import { type Algorithm, algorithms } from '../../resolver/dnssec/algorithms.ts'
-import { type KeyFolder, openKeyFolder } from '../../resolver/dnssec/io/key-folder.ts'
+import { type KeyFolder, type KeyStore, openKeyFolder } from '../../resolver/dnssec/io/key-folder.ts'
 import { fileNameOf } from '../../resolver/dnssec/key-file.ts'
 import { clockErrorMaxS, clockLeapOf, type Keyring, requireZone } from '../../resolver/dnssec/keyring.ts'
 import { firstKey, type Role, type Timing } from '../../resolver/dnssec/rollover.ts'
@@ -18,12 +18,16 @@ import { foldCase, type Name, parseName } from '../../resolver/wire/name.ts'
 
 export type KeyPassphrases = Parameters<typeof openKeyFolder>[2]
 
-export interface ZoneKeys extends AsyncDisposable {
+export interface OpenKeys extends AsyncDisposable {
   readonly apex: Name
-  readonly keys: KeyFolder
+  readonly keys: KeyStore
   /** Undefined if the zone has no keys yet. */
   readonly ring: Keyring | undefined
   readonly nowS: number
+}
+
+export interface ZoneKeys extends OpenKeys {
+  readonly keys: KeyFolder
 }
 
 export function zoneOf(text: string): Name {
@@ -109,7 +113,7 @@ export function parseAlgorithm(text: string): Keyring['algorithm'] {
 
 /** The key ring is written at once, so that the keys are not lost if signing fails. */
 export async function firstRing(
-  { apex, keys, nowS }: ZoneKeys,
+  { apex, keys, nowS }: OpenKeys,
   algorithm: Keyring['algorithm'],
   isSplit: boolean,
   timing: Timing,

@@ -22,6 +22,7 @@ import { changeZone, type RecordChange } from './change-zone.ts'
 import { type DomainRequest, type DomainSession, openDomain, readTsigFile } from './domain-session.ts'
 import { admissionHint } from './give-secrets.ts'
 import { keyOctets, keysIn, requireStillValid } from './guard-domain.ts'
+import { requireAcceptedKeys } from './known-keys.ts'
 import { newGrant, requireNew } from './new-grant.ts'
 import { recordsOf, requireMailInZone, servedKeys } from './served-records.ts'
 
@@ -172,6 +173,8 @@ async function requireValidWith(session: DomainSession, sets: readonly RecordSet
   const { signing } = zone.log.settings
   const entryKeys = keysIn(sets) ?? keyOctets(signing?.keys ?? [])
   const parent = await askParent(zone.answering, zone.log.id)
-  requireStillValid(domain, parent, { served: await servedKeys(session), entryKeys, zoneKeys: entryKeys })
+  const served = await servedKeys(session)
+  requireStillValid(domain, parent, { served, entryKeys, zoneKeys: entryKeys })
+  requireAcceptedKeys(zone.log.apex, parent, { served, entryKeys })
   return parent
 }

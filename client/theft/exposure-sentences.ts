@@ -24,7 +24,10 @@ export function exposureWarnings(server: string, exposure: Exposure): string[] {
   return [
     serverKnowledge(server),
     ...about(secretsOf(exposure), list => `It could read the secrets of ${list}.`),
-    ...about(exposure.signedDomains, list => `It could get the zone-signing keys of ${list}.`),
+    ...about(
+      exposure.signedDomains,
+      list => `It could get the zone-signing keys of ${list}, and the key-signing keys that the team keeps.`,
+    ),
     ...about(exposure.keys, list => `It may have seen these keys: ${list}.`),
     ...about(exposure.members, list => `These members got their rights through it, and stay: ${list}.`),
     ...unreadOf(exposure),
@@ -55,7 +58,7 @@ export function tasksAfterTheft(exposure: Exposure, authorities: ReadonlySet<str
       exposure.signedDomains,
       list =>
         `Once the zone-signing keys are replaced, replace the key-signing keys and DS records of ${list} with ` +
-        '`inxt domain zone roll --zone DOMAIN --role ksk`. Until then, the thief can replay the old keys.',
+        '`inxt domain dns sign --all --roll ksk`. Until then, the thief can forge answers with the old keys.',
     ),
     ...(authorities.has('acme')
       ? ['Search Certificate Transparency logs for other certificates of your hosts, and have those revoked.']

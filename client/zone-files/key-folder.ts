@@ -49,7 +49,10 @@ export interface ParentRecords {
 }
 
 /** Returns the records for the registrar, of the keys that the parent should publish. */
-export async function parentRecords(keys: KeyFolder, ring: Keyring): Promise<ParentRecords> {
+export async function parentRecords(
+  keys: Pick<KeyFolder, 'readPublic'>,
+  ring: Keyring,
+): Promise<ParentRecords> {
   const ds: string[] = []
   const parentDnskey: string[] = []
   for (const state of ring.keys) {

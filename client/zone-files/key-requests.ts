@@ -18,7 +18,7 @@ import {
 } from '../../resolver/dnssec/rollover.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { requireNoOtherKeys } from '../domains/known-keys.ts'
-import { firstRing, parseAlgorithm, type ZoneKeys } from '../domains/zone-keys.ts'
+import { firstRing, type OpenKeys, parseAlgorithm, type ZoneKeys } from '../domains/zone-keys.ts'
 import { openZoneKeys, type ParentRecords, parentRecords, ringOf, type ZoneKeyRequest } from './key-folder.ts'
 
 export interface ZoneKeysRequest extends ZoneKeyRequest {
@@ -34,6 +34,7 @@ export interface ZoneKeysRequest extends ZoneKeyRequest {
 
 export interface ZoneKeyList extends ParentRecords {
   readonly zone: string
+  /** Empty if the team keeps the keys. */
   readonly folder: string
   readonly ring: Keyring
 }
@@ -67,7 +68,7 @@ export async function ringFor(session: ZoneKeys, request: ZoneKeysRequest): Prom
   return next
 }
 
-export interface RollRequest extends ZoneKeyRequest {
+export interface RollChoices {
   readonly role?: string
   readonly method?: string
   /** By default, the new key has the algorithm of the old one. */
@@ -75,6 +76,8 @@ export interface RollRequest extends ZoneKeyRequest {
   /** Confirms that the parent publishes the new DS record. */
   readonly dsSeen?: boolean
 }
+
+export interface RollRequest extends ZoneKeyRequest, RollChoices {}
 
 /** Begins or continues the replacement of a key. Faults: input/invalid, config/*. */
 export async function rollZoneKey(request: RollRequest): Promise<ZoneKeyList> {
@@ -85,16 +88,16 @@ export async function rollZoneKey(request: RollRequest): Promise<ZoneKeyList> {
 /** Begins a rollover, or records that the parent has the new DS. Returns the key ring as written. */
 export async function roll(session: ZoneKeys, request: RollRequest): Promise<Keyring> {
   const ring = ringOf(session)
-  const keys = request.dsSeen ? dsSeen(ring.keys, session.nowS) : await begin(session, ring, request)
+  const keys = request.dsSeen ? dsSeen(ring.keys, session.nowS) : await beginRollover(session, ring, request)
   const next = { ...ring, keys, usedAtS: session.nowS }
   await session.keys.writeRing(next)
   return next
 }
 
-async function begin(
-  { keys, nowS }: ZoneKeys,
+export async function beginRollover(
+  { keys, nowS }: OpenKeys,
   ring: Keyring,
-  request: RollRequest,
+  request: RollChoices,
 ): Promise<Keyring['keys']> {
   const role = roleOf(request, ring)
   const active = ring.keys.find(key => key.role === role && key.state === 'active')
@@ -113,7 +116,7 @@ async function begin(
 }
 
 /** May be left out for a zone with one key for both purposes. */
-function roleOf({ role: text, algorithm }: RollRequest, { keys }: Keyring): Role {
+function roleOf({ role: text, algorithm }: RollChoices, { keys }: Keyring): Role {
   if (text === 'csk' || text === 'ksk' || text === 'zsk') return text
   if (text === undefined && keys.some(({ role, state }) => role === 'csk' && state === 'active')) return 'csk'
   // A KSK and a ZSK change their algorithm together.

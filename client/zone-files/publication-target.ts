@@ -29,6 +29,7 @@ import { askParent, type Parent } from '../domains/ask-parent.ts'
 import { unconfirmedWarnings } from '../domains/change-zone.ts'
 import { keysAt } from '../domains/check-move.ts'
 import { keysIn, requireReadable, requireStillValid, uncheckedMail } from '../domains/guard-domain.ts'
+import { requireAcceptedKeys } from '../domains/known-keys.ts'
 import { nameServersToEnter } from '../domains/name-servers.ts'
 import { authorOf, openZone, teamOf } from '../domains/open-zone.ts'
 import type { PublishedFile } from '../domains/published-file.ts'
@@ -269,6 +270,7 @@ export class PublicationTarget {
       keys.filter(key => signatures.some(({ covers, tag }) => covers === type && tag === keyTag(key)))
     const entryKeys = signersOf(types.DNSKEY)
     requireStillValid(domain, parent, { served: this.#keys ?? [], entryKeys, zoneKeys: signersOf(types.SOA) })
+    requireAcceptedKeys(this.apex, parent, { served: this.#keys ?? [], entryKeys })
     if (securityOf(this.apex, parent.ds, entryKeys) === 'bogus')
       this.#site.onWarning(
         `No DS record of ${domain} matches this zone. \`inxt domain check ${domain}\` says what to do.`,

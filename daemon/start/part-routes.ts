@@ -14,6 +14,7 @@ import { selectionRoutes } from '../http/selection-routes.ts'
 import type { NotifyPart } from '../notify/notify.ts'
 import { healthRoutes } from '../targets/health-routes.ts'
 import { queryRoutes } from '../usage/query-routes.ts'
+import { zoneKeyRoutes } from '../zones/zone-key-routes.ts'
 import type { CoreParts } from './join-network.ts'
 import type { EarlyServices } from './open-early-services.ts'
 import type { NamingParts } from './open-naming.ts'
@@ -23,7 +24,10 @@ import type { SiteServices } from './open-site-services.ts'
 export interface RouteNeeds {
   readonly core: Omit<CoreParts, 'copy' | 'events' | 'overlay' | 'statements' | 'countries'>
   readonly early: Pick<EarlyServices, 'admission'>
-  readonly naming: Pick<NamingParts, 'privacy' | 'partners' | 'certificates' | 'otherVersions'>
+  readonly naming: Pick<
+    NamingParts,
+    'privacy' | 'partners' | 'certificates' | 'otherVersions' | 'domainZones'
+  >
   readonly reports: Pick<Reports, 'reachability'>
   readonly sites: Pick<SiteServices, 'host'>
   readonly notify: Pick<NotifyPart, 'routes'> | undefined
@@ -72,6 +76,7 @@ export function partRoutes(
     preparation: preparationRoute(naming.certificates?.preparation),
     tlsKeys: chain.builtIn && tlsKeyRoutes(core, naming.certificates),
     profile: profileRoute(context.settings, chain),
+    zoneKeys: chain.builtIn && zoneKeyRoutes(core, naming.domainZones.secrets),
     chain: chain.builtIn?.routes({
       keys,
       noteSignersOf: naming.otherVersions.noteSignersOf,

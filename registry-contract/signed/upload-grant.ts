@@ -53,6 +53,8 @@ export const notificationsRoot = 'notifications'
 export const partnersRoot = 'partnerships'
 /** The signer may replace the TLS keys of a private network. The name is `allSites`. */
 export const tlsKeysRoot = 'replacetlskeys'
+/** The signer may read the DNSSEC keys that a private network keeps. The name is `allSites`. */
+export const zoneKeysRoot = 'dnsseckeys'
 /** The signer may let an edge send one request to a sign-in service for the name. */
 export const signInTestRoot = 'testsignin'
 /** The signer may lift the bans of the name. */
@@ -80,6 +82,7 @@ const titlesOfWords = new Map<string, Title>([
   [notificationsRoot, 'INXT notifications'],
   [partnersRoot, 'INXT partners'],
   [tlsKeysRoot, 'INXT replace TLS keys'],
+  [zoneKeysRoot, 'INXT DNSSEC keys'],
   [signInTestRoot, 'INXT test of a sign-in service'],
   [liftBansRoot, 'INXT lift bans'],
 ])
@@ -104,7 +107,7 @@ export function grantText({ name, root, untilAt, holder }: Omit<Grant, 'signatur
 export function isGrantText(text: string): boolean {
   const kinds = 'upload|trial|statistics|logs|secret names|stored values|use of keys|read versions|command'
   const more = 'health|notifications|replace TLS keys|statements of use|test of a sign-in service|lift bans'
-  return new RegExp(`^INXT (${kinds}|${more}|partners)\n`).test(text)
+  return new RegExp(`^INXT (${kinds}|${more}|partners|DNSSEC keys)\n`).test(text)
 }
 
 /** Returns the value of an Authorization header. */
@@ -138,6 +141,7 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
       notificationsRoot,
       partnersRoot,
       tlsKeysRoot,
+      zoneKeysRoot,
     ].includes(root!)
   if (typeof name !== 'string' || !(isLabel(name) || isForAll)) return refuse('has no valid name')
   if (typeof root !== 'string' || !/^[a-z0-9]{10,120}$/.test(root)) return refuse('has no valid root')

@@ -13,7 +13,7 @@ import type { Rrset } from '../zone/rrset.ts'
 import type { Zone } from '../zone/zone.ts'
 import { type BuildOptions, buildServedZone } from './build-served-zone.ts'
 import type { Entry } from './change.ts'
-import { dnskeyText, zoneKeyOf } from './change-key.ts'
+import { dnskeyText, keyOfSecret } from './change-key.ts'
 import type { ChangeLog } from './change-log.ts'
 import type { Surroundings } from './surroundings.ts'
 import { date, edited, logWith } from './testing-changes.ts'
@@ -186,7 +186,7 @@ test('a secret that is not a valid key for its algorithm signs nothing', () => {
     [15, 1],
   ])
     assert.equal(
-      zoneKeyOf(`256 3 ${algorithm} AA==`, parseName('example.com'), new Uint8Array(bytes!)),
+      keyOfSecret(`256 3 ${algorithm} AA==`, parseName('example.com'), new Uint8Array(bytes!)),
       undefined,
     )
 })

@@ -77,11 +77,13 @@ export function dnskeyText({ flags, algorithm, bytes }: PublicKey): string {
   return `${flags} 3 ${algorithm} ${Buffer.from(bytes).toString('base64')}`
 }
 
-/** Returns undefined unless `secret` is the private part of the zone-signing key `id`. */
-export function zoneKeyOf(id: string, apex: Name, secret: Uint8Array): (SigningKey & KeyPair) | undefined {
+/** Returns undefined unless `secret` is the private part of the DNSKEY record `id`. */
+export function keyOfSecret(id: string, apex: Name, secret: Uint8Array): (SigningKey & KeyPair) | undefined {
   const algorithm = Number(id.split(' ')[2])
   try {
-    const key = isSupported(algorithm) ? signingKey(apex, false, algorithm, secret) : undefined
+    const key = isSupported(algorithm)
+      ? signingKey(apex, id.startsWith('257 '), algorithm, secret)
+      : undefined
     return key && dnskeyText(key) === id ? key : undefined
   } catch {
     return undefined // OpenSSL has errors of its own, such as for a scalar of zero

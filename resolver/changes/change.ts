@@ -74,6 +74,13 @@ const server = v.object({
   key: digest,
 })
 
+const keptKeys = v.object({
+  /** The text of a key ring (dnssec/keyring.ts). */
+  ring: text(8192),
+  /** All keys of the ring. The id is the DNSKEY record. */
+  secrets: list(v.object({ id: text(1024), boxes }), 16),
+})
+
 const signing = v.object({
   ttlS,
   /** The owner's DNSKEY records. */
@@ -84,6 +91,10 @@ const signing = v.object({
   signatures: list(text(2048), 8),
   /** Keys that edges sign with. The id is the DNSKEY record. */
   secrets: list(v.object({ id: text(1024), boxes }), 4),
+  /** The keys that the team keeps. Release 0.6.0 stores and ignores them. */
+  team: v.optional(keptKeys),
+  /** Whether the owner has asked for DNSSEC. If not, the zone has CDS records only while the parent has a DS record. */
+  isRequested: v.optional(v.boolean()),
   /** What the parent should publish. Absent in release 0.5.0. */
   forParent: v.optional(
     v.object({
@@ -92,6 +103,8 @@ const signing = v.object({
       keys: list(text(1024), 16),
       /** RRSIG records of the key-signing keys over both sets. Without any, the zone publishes neither. */
       signatures: list(text(2048), 16),
+      /** Replaces `signatures` where edges of release 0.6.0 would publish the sets unasked. */
+      heldSignatures: v.optional(list(text(2048), 16)),
       /** From this time on, no cache has answers from before the zone was signed. */
       fromS: wholeNumber,
     }),
@@ -145,6 +158,8 @@ const body = v.object({
   compaction: v.optional(v.object({ restated: wholeNumber, ended: wholeNumber })),
   writes: v.array(write),
   ...settings,
+  /** With `signing: null`, the keys of the team. A forgotten DS record may still need them. */
+  unusedKeys: v.optional(keptKeys),
   grant: v.optional(grant),
   /** Of the changes of the key, only those in `kept` still count. */
   revoke: v.optional(v.object({ id: digest, kept: v.array(digest) })),
@@ -156,6 +171,7 @@ export type Entry = Infer<typeof entry>
 export type Write = Infer<typeof write>
 export type Grant = Infer<typeof grant>
 export type Signing = Infer<typeof signing>
+export type KeptKeys = Infer<typeof keptKeys>
 export type Secret = Signing['secrets'][number]
 export type ChangeBody = Infer<typeof body>
 
@@ -190,7 +206,11 @@ export function* readChangeInSteps(signed: SignedChange): Work<Change> {
     yield
     writes.push(packed(parse(write, one, 'bytes/malformed', 'a write of the change')))
   }
-  return { ...content, writes, id: idOfSigned(signed), signed }
+  const change = { ...content, writes, id: idOfSigned(signed), signed }
+  // Up to release 0.6.0, only the note shows that an import has signed the zone by default.
+  return change.signing && change.note.startsWith('import')
+    ? { ...change, signing: { isRequested: false, ...change.signing } }
+    : change
 }
 
 const hasNewCheck = ({ check }: Entry): boolean => check !== undefined && !earlierCheckPattern.test(check)

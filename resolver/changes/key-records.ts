@@ -13,16 +13,20 @@ import { dataOfEntry, recordsOfSet } from './record-sets.ts'
 /** The records that ask the parent to remove its DS records (RFC 8078 §4). */
 export const deleteForm = { ds: '0 0 0 00', key: '0 3 0 AA==' } as const
 
-/** Returns the sets with the signatures of the owner. Throws a Fault for invalid data. */
-export function keyRecords({ apex, settings }: LogContent, lacksDs = false): ResourceRecord[] {
+export const isWithdrawn = ({ forParent }: Signing): boolean => forParent?.ds[0] === deleteForm.ds
+
+/** Returns the signed sets. `lacksDs` is undefined while the parent is unknown. Throws a Fault for invalid data. */
+export function keyRecords({ apex, settings }: LogContent, lacksDs?: boolean): ResourceRecord[] {
   if (!settings.signing) return []
-  const { ttlS, keys, otherKeys, signatures, forParent } = settings.signing
+  const { ttlS, keys, otherKeys, signatures, forParent, isRequested = true } = settings.signing
   const records = (type: string, texts: readonly string[]): ResourceRecord[] =>
     recordsOfSet({ name: '@', type, entries: texts.map(data => ({ ttlS, data })) }, apex)
   const all = [...records('DNSKEY', [...keys, ...otherKeys]), ...records('RRSIG', signatures)]
+  // Some registries turn DNSSEC on as soon as they see these sets.
+  if (!isRequested && lacksDs !== false) return all
   if (forParent !== undefined) {
-    if (forParent.signatures.length === 0) return all
-    const { ds, keys, signatures } = forParent
+    const { ds, keys, heldSignatures: signatures = forParent.signatures } = forParent
+    if (signatures.length === 0) return all
     return [...all, ...records('CDS', ds), ...records('CDNSKEY', keys), ...records('RRSIG', signatures)]
   }
   // Release 0.5.0 signed no such sets. Only for a first DS record may another key sign them (RFC 7344 §4.1).

@@ -17,7 +17,7 @@ export interface Surroundings {
   /** Names of the `hosts` that lead to a live edge. The SOA record names the first. */
   readonly liveHosts?: readonly Name[]
   /** Whether the parent is known to have no DS record. */
-  readonly lacksDs?: boolean
+  readonly lacksDs?: boolean | undefined
   readonly children?: readonly Child[]
   /** The few edges that represent the network in static records. */
   readonly edges: readonly EdgeAddress[]

@@ -219,16 +219,18 @@ export function rollTo(keys: readonly KeyState[], successor: Successor, nowS: nu
   return [...keys, { tag, role, ...fresh }, ...zsk]
 }
 
+export function waitsForDs({ role, state, dsSeenAtS }: KeyState): boolean {
+  return role !== 'zsk' && (state === 'ready' || state === 'announced') && dsSeenAtS === undefined
+}
+
 /** Records that the new DS was seen at the parent. Throws Fault `input/invalid` if no key waits for that. */
 export function dsSeen(keys: readonly KeyState[], nowS: number): KeyState[] {
-  const waits = (key: KeyState): boolean =>
-    key.role !== 'zsk' && (key.state === 'ready' || key.state === 'announced') && key.dsSeenAtS === undefined
-  if (!keys.some(waits)) {
+  if (!keys.some(waitsForDs)) {
     throw new Fault('input/invalid', 'no key waits for a DS at the parent', {
       hint: '`inxt domain zone keys` shows what each key waits for.',
     })
   }
-  return keys.map(key => (waits(key) ? { ...key, dsSeenAtS: nowS } : key))
+  return keys.map(key => (waitsForDs(key) ? { ...key, dsSeenAtS: nowS } : key))
 }
 
 /** Says in words what the key waits for. */

@@ -272,7 +272,7 @@ export class BuiltZones {
       hosts: delegation.hosts,
       hostsTtlS: delegation.ttlS,
       liveHosts: this.#liveHosts(delegation.hosts),
-      lacksDs: delegation.ds?.length === 0,
+      lacksDs: delegation.ds && delegation.ds.length === 0,
       children: children.map(child => this.#childOf(log, child)),
       edges: Array.isArray(edges)
         ? fixedEdges(

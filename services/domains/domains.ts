@@ -18,6 +18,7 @@ import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import { RecordResolver } from '../../resolver/changes/io/resolve-records.ts'
+import { needsKeyFolder } from '../../resolver/changes/kept-keys.ts'
 import {
   type Change,
   ClaimMonitor,
@@ -267,6 +268,7 @@ export async function openDomains(
         ...(state.isServed && { isSigned: served.isSigned(domain), sites: served.shownSites(domain) }),
         ...(!state.isServed && impliesNoSite && { sites: [] }),
         ...(parent !== undefined && { parent: parent.claim.name }),
+        ...(zone && needsKeyFolder(zone) && { needsKeyFolder: true }),
         ...(problem !== undefined && { problem }),
       }
     },

@@ -1,4 +1,4 @@
-// The secrets that owners gave to this edge: zone-signing keys and TSIG secrets.
+// The secrets that owners gave to this edge: DNSSEC keys and TSIG secrets.
 //
 // A change contains a box for each edge that was admitted then. An edge that joins or is admitted later asks the
 // others, which answer only if the log admits its address. The channel has proved that address.
@@ -10,14 +10,15 @@ import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { shuffle } from '../../base/random.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { type Secret, secretPurpose } from '../../resolver/changes/change.ts'
-import { keyAuthor, tsigIdentityOf, tsigKeyOf, zoneKeyOf } from '../../resolver/changes/change-key.ts'
+import { keyAuthor, keyOfSecret, tsigIdentityOf, tsigKeyOf } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
 import { accountOfKeyLog, tsigKeyOfAccount } from '../../resolver/changes/key-log.ts'
-import type { KeyPair, SigningKey } from '../../resolver/dnssec/dnskey.ts'
+import { isEntryPoint, type KeyPair, type SigningKey } from '../../resolver/dnssec/dnskey.ts'
 import type { TsigKey } from '../../resolver/transfer/tsig.ts'
 import type { BaseHost } from '../host.ts'
 import { type EncryptedFiles, openEncryptedFiles } from '../io/encrypted-files.ts'
-import type { ChangeLogs } from './change-logs.ts'
+import type { ChangeLogs, Claimant } from './change-logs.ts'
 
 const request = v.object({ domain: v.string(), owner: v.string(), id: v.string() })
 const response = v.object({ secret: v.string() })
@@ -30,6 +31,7 @@ export interface UpdateKey extends TsigKey {
 
 export class ZoneSecrets {
   readonly #host: BaseHost
+  readonly #logs: ChangeLogs
   readonly #files: EncryptedFiles
   readonly #ask: Ask<typeof request, typeof response>
   /** Secrets by file name; null if the sealed box holds no valid secret. */
@@ -38,6 +40,7 @@ export class ZoneSecrets {
   private constructor(host: BaseHost, logs: ChangeLogs) {
     const { peers } = host
     this.#host = host
+    this.#logs = logs
     const seal = {
       seal: (text: Uint8Array, purpose: string) => peers.seal(peers.self, text, purpose),
       open: peers.open,
@@ -73,9 +76,21 @@ export class ZoneSecrets {
   zoneKeys(log: ChangeLog): (SigningKey & KeyPair)[] | undefined {
     const keys = (log.settings.signing?.secrets ?? []).map(wanted => {
       const secret = this.#get(log, wanted)
-      return secret && zoneKeyOf(wanted.id, log.apex, secret)
+      const key = secret && keyOfSecret(wanted.id, log.apex, secret)
+      // Whoever may change the domain could list the team's key-signing key here.
+      return key && !isEntryPoint(key) ? key : undefined
     })
     return keys.length > 0 && keys.every(key => key !== undefined) ? keys : undefined
+  }
+
+  /** Returns the keys that this edge keeps for the team, with their secrets in base64. */
+  teamKeys(claimant: Claimant): { id: string; secret: string }[] {
+    const log = this.#logs.find(claimant)
+    if (log === undefined) return []
+    return (keptKeysOf(log)?.secrets ?? []).flatMap(wanted => {
+      const secret = this.#get(log, wanted)
+      return secret ? { id: wanted.id, secret: Buffer.from(secret).toString('base64') } : []
+    })
   }
 
   /** Returns the keys that are not revoked, by their id. */
@@ -156,11 +171,13 @@ export class ZoneSecrets {
 
 const nameOf = (log: ChangeLog, id: string): string => hash('sha256', secretPurpose(log.id, id))
 
-function secretsOf({ settings, keys }: ChangeLog): Secret[] {
-  return [...(settings.signing?.secrets ?? []), ...keys.filter(({ boxes }) => boxes.length > 0)]
+function secretsOf(log: ChangeLog): Secret[] {
+  const inUse = log.settings.signing?.secrets ?? []
+  const kept = keptKeysOf(log)?.secrets.filter(({ id }) => !inUse.some(one => one.id === id)) ?? []
+  return [...inUse, ...kept, ...log.keys.filter(({ boxes }) => boxes.length > 0)]
 }
 
 /** The id of a secret is its public key, so no edge can pass on a wrong one. */
 function isSecretOf({ apex }: ChangeLog, id: string, secret: Uint8Array): boolean {
-  return keyAuthor(secret).by === id || zoneKeyOf(id, apex, secret) !== undefined
+  return keyAuthor(secret).by === id || keyOfSecret(id, apex, secret) !== undefined
 }

@@ -40,6 +40,7 @@ import { type Application, applicationFile } from '../../services/hosting/applic
 import { until } from '../harness/processes.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 import { describeTeamRecords } from './team-records.ts'
+import { describeTeamKeys } from './team-zone-keys.ts'
 
 describe('operations of the dashboard', () => {
   const stack = new AsyncDisposableStack()
@@ -258,9 +259,16 @@ describe('operations of the dashboard', () => {
     return (await signerOf(claimed!, chain, network))!.lines.join('\n')
   }
 
-  test('the member who signs a domain has its key', async () => {
+  test('the member who signs a domain with a key folder has its key', async () => {
     const file = join(team.folder, 'zone')
-    await importDomain({ network, openWallet: async () => ben, domain, file, edges: 'all' })
+    await importDomain({
+      network,
+      openWallet: async () => ben,
+      domain,
+      file,
+      edges: 'all',
+      keys: join(team.folder, 'keys-of-ben'),
+    })
     assert.match(await signerText(), /on the machine of ben\.\n/)
   })
 
@@ -299,6 +307,8 @@ describe('operations of the dashboard', () => {
   test('the key of a removed member is to be replaced before its DS record is added', async () => {
     assert.match(await signerText(), /ben, who is no longer a member.*Replace the key first: .* --new-key/s)
   })
+
+  describeTeamKeys(() => ({ team, network, administrator: ada, member: dora }), perform)
 
   test('a zone file that cannot be read is replaced only with --drop-mx, or repaired by keep', async () => {
     const { data } = team.edges[0]!

@@ -1,7 +1,12 @@
 // Who may call the routes that name no action, in a private network that requires keys. The table is written by hand,
 // so that no new route is public by accident.
 
-import { notificationsRoot, partnersRoot, tlsKeysRoot } from '../../registry-contract/signed/upload-grant.ts'
+import {
+  notificationsRoot,
+  partnersRoot,
+  tlsKeysRoot,
+  zoneKeysRoot,
+} from '../../registry-contract/signed/upload-grant.ts'
 
 const paths = (text: string): string[] => text.trim().split(/\s+/)
 
@@ -22,6 +27,7 @@ export const administratorPaths: Readonly<Record<string, string>> = {
   '/inxt/partners/fetch': partnersRoot,
   '/inxt/partners/settle': partnersRoot,
   '/inxt/tls-keys': tlsKeysRoot,
+  '/inxt/zone-keys': zoneKeysRoot,
 }
 
 export const otherPaths = {

@@ -1,9 +1,12 @@
 // People add, change and release zones without a site, and remove implied records. Rule 1 checks their facts at every
-// edge. Rule 18: the statistics of a zone have no more queries than were sent.
+// edge. Rule 18: the statistics of a zone have no more queries than were sent. Rule 26: every administrator can use
+// the keys of every zone.
 
 import { writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import type { DomainQueries } from '../../client/domains/domain-queries.ts'
+import { dsTexts } from '../../resolver/changes/key-records.ts'
+import { parseName } from '../../resolver/wire/name.ts'
 import { dig } from '../e2e/tools.ts'
 import { lookUp } from '../harness/visitor.ts'
 import { changeRecord, recordLabels } from './actions.ts'
@@ -39,6 +42,13 @@ export const zoneActions: Steps = {
     async run(soak) {
       const zone = soak.pick(soak.team.servedZones)
       return zone === undefined ? impossible : changeRecord(soak, zone, soak.actorForAllSites())
+    },
+  },
+  'use the keys of a zone': {
+    weight: 2,
+    async run(soak) {
+      const zone = soak.pick(soak.team.servedZones)
+      return zone === undefined ? impossible : useKeys(soak, zone)
     },
   },
   'release a zone': {
@@ -127,6 +137,29 @@ async function addZone(soak: Soak, name: string, parent?: Zone): Promise<unknown
   return undefined
 }
 
+/** The DS record of each zone at the first use of its keys. */
+const knownDs = new WeakMap<Zone, string>()
+/** A rollover takes longer than a run, so a zone begins only one. */
+const rolled = new WeakSet<Zone>()
+
+async function useKeys(soak: Soak, zone: Zone): Promise<void> {
+  const sign = (option = '') =>
+    soak.as<{ ds: string[] }>(soak.pick(soak.team.administrators)!, `dns sign ${zone.name}${option}`)
+  const requireSameDs = ({ ds }: { ds: string[] }): void => {
+    const known = knownDs.get(zone) ?? `${ds}`
+    knownDs.set(zone, known)
+    if (known !== `${ds}`) throw new Violation(26, `the DS record of ${zone.name} was ${known}, and is ${ds}`)
+  }
+  const option = rolled.has(zone) ? '' : ' --roll zsk'
+  rolled.add(zone)
+  const { result, json } = await sign(option)
+  if (result === 'confirmed') requireSameDs(json)
+  // The present fault may replace or restore the servers that had the keys.
+  soak.later(async () => {
+    if (zone.isServed) requireSameDs(await soak.insist(sign))
+  })
+}
+
 async function releaseZone(soak: Soak, zone: Zone): Promise<void> {
   const { team, network } = soak
   zone.isServed = false
@@ -206,13 +239,25 @@ function changeZone<T>(
  */
 async function readDelegation(address: string, child: string): Promise<string> {
   const nextName = child.replace('.', '-.')
-  const { stdout } = await dig(address, 53, '+dnssec', '+nosplit', nextName, 'A', child, 'DS', child, 'CDS')
+  const { stdout } = await dig(
+    address,
+    53,
+    '+dnssec',
+    '+nosplit',
+    nextName,
+    'A',
+    child,
+    'DS',
+    child,
+    'DNSKEY',
+  )
   const dataOf = (type: string) =>
     new RegExp(`^${child}\\.\\s+\\d+\\s+IN\\s+${type}\\s+(.*)`, 'm').exec(stdout)?.[1]
   if (stdout.match(/status: (NOERROR|NXDOMAIN|REFUSED)/g)?.length !== 3)
     throw new Error(`no answer for ${child}`)
-  if (dataOf('DS') !== dataOf('CDS'))
-    return `the DS record ${dataOf('DS')} for the CDS record ${dataOf('CDS')}`
+  const wanted = dsTexts(parseName(child), stdout.match(/(?<=\sDNSKEY\s+)257 \d+ \d+ \S+/g) ?? [])
+  if (dataOf('DS') !== wanted[0]?.toUpperCase())
+    return `the DS record ${dataOf('DS')} in place of ${wanted[0]}`
   return dataOf('NSEC')?.replace(/^\S+ | RRSIG NSEC$/g, '') ?? absent
 }
 

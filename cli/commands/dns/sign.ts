@@ -8,21 +8,36 @@ import { readPassphrase } from '../../passphrase-prompt.ts'
 import { resultTerminal, type Terminal } from '../../terminal.ts'
 import { type DnsOptions, domainRequest, printResult } from './session.ts'
 
-export interface SignOptions extends DnsOptions, SigningChoices {
+export interface SignOptions extends DnsOptions, Omit<SigningChoices, 'roll'> {
   readonly edges?: string
+  readonly roll?: string
+  readonly all?: boolean
 }
 
 export const keyPassphrase = (file: string): Promise<string> => readPassphrase({ file: undefined }, file)
 
+export function signingRequest({ roll: role, ...options }: SignOptions) {
+  const { algorithm } = options
+  return { ...options, keyPassphrase, roll: role ? { role, ...(algorithm && { algorithm }) } : undefined }
+}
+
 export async function dnsSign(domain: string, options: SignOptions): Promise<void> {
-  const { records, inheritedUntilS, parentZone, ...result } = await signDomain({
-    ...options,
+  const {
+    records,
+    inheritedUntilS,
+    parentZone,
+    rollover,
+    nextSteps: _,
+    ...result
+  } = await signDomain({
+    ...signingRequest(options),
     ...(await domainRequest(domain, options)),
-    keyPassphrase,
   })
   const terminal = resultTerminal(options)
-  printResult(result, options, { ...signingJson(records), parentZone })
+  printResult(result, options, { ...signingJson(records), parentZone, rollover })
   printSigningSteps(terminal, result.domain, records, parentZone)
+  if (rollover.length > 0)
+    terminal.line(`\n  ${rollover.join('\n  ')}\n  Then run \`inxt domain dns sign ${result.domain}\`.`)
   if (inheritedUntilS === undefined) return
   const place = parentZone ? `if ${parentZone.domain} still has it` : 'at the registrar'
   terminal.line(
@@ -42,7 +57,10 @@ export function printSigningSteps(
   parentZone: ParentZone | undefined,
 ): void {
   const { ds, parentDnskey, dnskey, hasOtherProvider, hasCds, security } = records
-  terminal.line('\n  The edges sign the zone. Back up the folder that `inxt domain zone keys` shows.')
+  const keeper = records.isKeptByTeam
+    ? 'The team keeps its keys.'
+    : 'Back up the folder that `inxt domain zone keys` shows.'
+  terminal.line(`\n  The edges sign the zone. ${keeper}`)
   const print = (title: string, type: string, texts: readonly string[]): void => {
     terminal.line(`\n  ${title}\n`)
     for (const text of texts) terminal.line(`  ${domain}. IN ${type} ${text}`)
@@ -74,7 +92,7 @@ export function printSigningSteps(
       ds,
     )
   print('Some registrars take the key instead of the DS record:', 'DNSKEY', parentDnskey)
-  if (hasCds) terminal.line('\n  A registry that reads CDS records needs no entry.')
+  if (hasCds) terminal.line('\n  A registry that reads CDS records adds the DS record by itself.')
 }
 
 export async function dnsUnsign(domain: string, options: DnsOptions): Promise<void> {

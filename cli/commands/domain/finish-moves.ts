@@ -9,10 +9,10 @@ import { failedLine, type OutcomeLine, printOutcomes } from './print-outcomes.ts
 
 /** Exits with 1 if a domain fails. */
 export async function signAllAlone(options: SignOptions): Promise<void> {
-  const { alone, edges, keys, algorithm, newKey, days, copies } = options
-  if (!alone || [edges, keys, algorithm, newKey, days].some(Boolean))
+  const { roll, toTeam, fromTeam, edges, keys, algorithm, newKey, days, copies } = options
+  if ([roll, toTeam, fromTeam, edges, keys, algorithm, newKey, days].some(Boolean))
     throw new Fault('input/invalid', 'the domain is missing', {
-      hint: 'Only `inxt domain dns sign --alone`, without options for keys, applies to all domains.',
+      hint: 'For all domains, `inxt domain dns sign --alone` takes no options for keys.',
     })
   const domains = await finishMoves({ ...(await requestFor(options)), copies, keyPassphrase })
   if (domains.some(({ error }) => error)) process.exitCode = 1

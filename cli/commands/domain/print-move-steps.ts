@@ -105,9 +105,10 @@ function earlySteps(moving: Moving, suffix: string): string[][] {
 function printSigningHints({ line }: Terminal, done: readonly Moving[], keys: string | undefined): void {
   const signed = done.flatMap(({ signing }) => signing ?? [])
   if (signed.length === 0) return
-  line(
-    `\n  The edges sign ${counted(signed.length, 'zone')}. Back up the keys in ${keys ?? keyFoldersRoot()}.`,
-  )
+  const keeper = signed.every(({ isKeptByTeam }) => isKeptByTeam)
+    ? 'The team keeps the keys.'
+    : `Back up the keys in ${keys ?? keyFoldersRoot()}.`
+  line(`\n  The edges sign ${counted(signed.length, 'zone')}. ${keeper}`)
   // The edges keep the DS record of a subdomain in its parent.
   if (done.some(({ parent, signing }) => parent === undefined && signing?.security === 'island'))
     line('  To turn DNSSEC on after the move, enter the DS record that `inxt domain dns sign DOMAIN` prints.')

@@ -1,5 +1,6 @@
 // All domains that the visitor may see, with their name servers, delegation and DNSSEC state.
 
+import { AllDnssec } from './dnssec-buttons.tsx'
 import { useState } from 'preact/hooks'
 import { Field, Search } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
@@ -58,6 +59,7 @@ export function DomainList({
           )}
         </section>
         <ReleasedDomains released={released} />
+        <AllDnssec domains={domains} />
       </div>
     </>
   )

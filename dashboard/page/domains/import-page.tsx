@@ -110,9 +110,8 @@ export function ImportPage({ domains }: { readonly domains: readonly ListedDomai
             <Warnings texts={outcomes.site === undefined ? [] : [claimedForText(outcomes.site)]} />
             {countOf('added') > 0 && (
               <p class="notice info">
-                The new zones are not signed. If a domain uses DNSSEC today, run{' '}
-                <code>inxt domain dns sign DOMAIN</code> on your own computer before you change its name
-                servers.
+                The new zones are not signed. If a domain uses DNSSEC today, sign it before you change its
+                name servers. Its page shows how.
               </p>
             )}
             {readyCount === 0 && <SharedGlue domains={domains} />}

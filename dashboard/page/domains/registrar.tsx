@@ -4,8 +4,10 @@ import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { lineOf } from '../controls/command-line.ts'
 import { Copyable } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
+import { OnChange } from '../controls/on-change.tsx'
 import { Warnings } from '../controls/states.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
+import { DnssecButtons, useIsAdministrator } from './dnssec-buttons.tsx'
 import { domainLink, type ListedDomain } from './domain-state.tsx'
 import { NameServers, needsGlue } from './name-servers.tsx'
 
@@ -13,8 +15,9 @@ type Entries = ResultOf<'domain.registrar'>
 
 export function Registrar(listed: ListedDomain) {
   const entries = useOperation('domain.registrar', { domain: listed.domain })
+  const isAdministrator = useIsAdministrator()
   return (
-    <>
+    <OnChange reload={entries.reload}>
       <Card title="Name servers">
         <div class="stack">
           <Warnings texts={listed.problem === undefined ? [] : [`${listed.domain} ${listed.problem}`]} />
@@ -26,11 +29,14 @@ export function Registrar(listed: ListedDomain) {
           {({ signer }) => (
             <div class="stack">
               {signer ? <Signed {...listed} signer={signer} /> : <Unsigned {...listed} />}
+              {isAdministrator && signer?.facts.by !== 'file' && (
+                <DnssecButtons domain={listed.domain} isSigned={Boolean(signer)} />
+              )}
             </div>
           )}
         </Read>
       </Card>
-    </>
+    </OnChange>
   )
 }
 
@@ -100,7 +106,7 @@ function Unsigned({ domain, dnssec, isSigned }: ListedDomain) {
           answers of the edges. Sign the zone, or remove that record at the registrar.
         </p>
       )}
-      <p>To turn DNSSEC on, sign the zone on your own computer, which then keeps its key-signing key.</p>
+      <p>To turn DNSSEC on, sign the zone.</p>
       <Command command="domain dns sign" domain={domain} />
     </>
   )

@@ -1,6 +1,7 @@
 // Everything that the page can ask for. The page takes the types of inputs and results from here.
 
 import type { InferInput } from '../../../base/schema.ts'
+import { dnssecOperations } from './dnssec.ts'
 import { domainImportOperations } from './domain-imports.ts'
 import { domainOperations } from './domains.ts'
 import { edgeOperations } from './edges.ts'
@@ -22,6 +23,7 @@ export const operations = {
   ...ruleOperations,
   ...domainOperations,
   ...domainImportOperations,
+  ...dnssecOperations,
   ...storageOperations,
   ...monitoringOperations,
   ...partnerOperations,

@@ -1,7 +1,6 @@
 // Operations that add domains and import their records.
 //
-// None of them signs a zone. Its key-signing key would be made on this machine, which may be an edge, where its owner
-// could neither back it up nor keep it from others.
+// None of them signs a zone. That is a separate step (dnssec.ts), which shows the records for the registrar.
 
 import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'

@@ -46,6 +46,13 @@ const publicFileBytesMax = 4096
 const unfinished = '.unfinished'
 
 export type KeyFolder = ReturnType<typeof openKeyFolder>
+/** What signing and rollovers need, wherever the keys are. */
+export type KeyStore = Pick<KeyFolder, 'readKey' | 'readSecret' | 'makeKey' | 'writeRing'>
+
+/** Counts the files of other signers too. Fault config/unreadable. */
+export async function hasKeyFiles(folder: string): Promise<boolean> {
+  return (await filesIn(folder)).some(name => /(keyring\.json|\.key|\.private|\.pem)$/.test(name))
+}
 
 export function openKeyFolder(folder: string, zone: Name, passphrases: Passphrases) {
   const ringFile = join(folder, `${fileNameOf(zone)}keyring.json`)
@@ -127,6 +134,20 @@ export function openKeyFolder(folder: string, zone: Name, passphrases: Passphras
         return key
       }
     },
+    /** Stores an existing key. Fault config/invalid if another key has its file name. */
+    async addKey(key: PublicKey, secret: Uint8Array, role: Role, ttlS: number): Promise<void> {
+      const { algorithm, tag } = key
+      const name = keyFileName(zone, algorithm, tag)
+      const file = join(folder, name)
+      if (!(await filesIn(folder)).includes(`${name}.private`))
+        await writeWhole(`${file}.private`, privateFile(algorithm, secret), { file: 0o600 })
+      const stored = signingKey(zone, role !== 'zsk', algorithm, (await openKey(algorithm, tag)).open)
+      if (Buffer.compare(stored.bytes, key.bytes) !== 0)
+        throw new Fault('config/invalid', `${file}.private contains another key`, {
+          hint: 'Use an empty folder.',
+        })
+      await writeWhole(`${file}.key`, publicFile(key, role, ttlS), { file: 0o600 })
+    },
     /** Needs no passphrase. Faults: config/unreadable, config/invalid. */
     async readPublic(algorithm: Algorithm, tag: number): Promise<PublicKey> {
       const file = join(folder, `${keyFileName(zone, algorithm, tag)}.key`)
@@ -191,7 +212,7 @@ async function readKeyFiles(folder: string, zone: Name, name: string): Promise<K
   return { key: parsePublicFile(text, zone, file), text: `${text}\n${privateText}` }
 }
 
-function generateSecret(algorithm: Algorithm): Promise<Uint8Array> {
+export function generateSecret(algorithm: Algorithm): Promise<Uint8Array> {
   const { type, options } = keyPairOptions(algorithm)
   return new Promise((resolve, reject) => {
     const done = (error: Error | null, _publicKey: KeyObject, privateKey: KeyObject): void =>
@@ -202,7 +223,7 @@ function generateSecret(algorithm: Algorithm): Promise<Uint8Array> {
 
 /** Reads the keys of a ring that are not removed, each with its state. */
 export async function readKeys(
-  keys: KeyFolder,
+  keys: KeyStore,
   ring: Keyring,
 ): Promise<{ state: KeyState; key: SigningKey }[]> {
   const found: { state: KeyState; key: SigningKey }[] = []
