@@ -24,6 +24,7 @@ const sharing = [
   'proxy',
   'browser',
   'publishing',
+  'gate',
   'projects',
   'sale',
   'ipfs',

@@ -2,10 +2,12 @@
 
 import { existsSync, statSync } from 'node:fs'
 import { utf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { messageLengthMax } from '../../base/limits/version-message.ts'
 import { smokeTestFile } from '../../base/smoke-test-paths.ts'
-import { findNetwork } from '../../client/io/find-network.ts'
+import { liveContenthash } from '../../client/gate/live-site.ts'
+import { findEdges, findNetwork, walletFileOf } from '../../client/io/find-network.ts'
+import { openToRead } from '../../client/open-to-read.ts'
 import { environmentOf, prepareFolder } from '../../client/project/folder-request.ts'
 import { gitSource } from '../../client/project/git-source.ts'
 import { type Project, requireSupported } from '../../client/project/project.ts'
@@ -13,11 +15,14 @@ import { siteLabel } from '../../client/project/read-project.ts'
 import type { ImportOptions } from '../../client/publish/import-site.ts'
 import { browserUrl, siteUrls } from '../../client/publish/site-urls.ts'
 import { branchHost } from '../../client/publish/version-notes.ts'
+import { readRights } from '../../client/rights.ts'
 import { noteSkippedBuild, type OpenedProject, openProject } from '../project.ts'
+import { exceptionsOf } from './gate-options.ts'
 import type { PublishingOptions } from './publication-options.ts'
 
 export interface PublishOptions extends PublishingOptions, ImportOptions {
   include: string[]
+  allow?: string[]
   skipUnsupported: boolean
   hidden: boolean
   preview: boolean
@@ -72,6 +77,7 @@ export async function siteOf(
     return {
       folder: typedFolder!,
       name,
+      allow: await exceptionsOf(name, options.allow),
       first: undefined,
       builtFor: undefined,
       encrypt: false,
@@ -97,13 +103,20 @@ export async function siteOf(
   const site = options.build && build && project && { name, encrypt, project, build }
   const isBuilt = site ? dependsOnAddress(site.project) : project?.isWorker
   if (project && isBuilt && !skipUnsupported) requireSupported(await project.refusals())
-  const built = site ? await buildFor(site, options) : undefined
+  const allow = await exceptionsOf(name, options.allow)
+  const goesLive = !options.preview && !options.dryRun
+  const [liveBeforeBuild, built] = await Promise.all([
+    // A network that does not answer is reported after the build.
+    site && goesLive ? readLive(name, options).catch(withoutFault) : undefined,
+    site ? buildFor(site, options) : undefined,
+  ])
+  const repository = project?.root ?? folder!
   // Somebody may have registered the name during the build.
   await first?.requireUnused()
   const [prepared, git] = await Promise.all([
     prepareFolder(project, folder, { skipUnsupported, encrypt }),
     // Everybody can read the name of a branch.
-    encrypt ? {} : gitSource(project?.root ?? folder!),
+    encrypt ? {} : gitSource(repository),
   ])
   return {
     ...prepared,
@@ -113,11 +126,20 @@ export async function siteOf(
     name,
     first,
     encrypt,
+    allow,
+    repository,
+    liveBeforeBuild,
     ignore: file.ignore ?? [],
     publicValues: [...(file.publicValues ?? []), ...options.publicValue],
     source: { ...git, ...built?.source, ...typedSource },
     builtFor: project && isBuilt && options.preview ? environmentOf(project) : undefined,
   }
+}
+
+async function readLive(name: string, options: PublishOptions): Promise<string> {
+  const network = await findEdges(options)
+  await using chain = await openToRead({ ...network, walletFile: walletFileOf(options, network) })
+  return liveContenthash(await readRights(chain, name))
 }
 
 function dependsOnAddress(project: Project): boolean {

@@ -33,6 +33,7 @@ import { type AccountOptions, openChainFor } from '../open-chain.ts'
 import { openProject } from '../project.ts'
 import { requestFor, requestOn } from '../request-for.ts'
 import { createTerminal, printJson, type Terminal } from '../terminal.ts'
+import { exceptionsOf } from './gate-options.ts'
 import { printChanges } from './print-file-changes.ts'
 import { changesText, commandText, printLiveOutcome } from './print-outcome.ts'
 import { type PublishingOptions, sessionOptions, timeText } from './publication-options.ts'
@@ -41,6 +42,7 @@ import { warnOfExpiry } from './warn-of-expiry.ts'
 
 interface SwitchOptions extends PublishingOptions {
   folder?: string
+  allow?: string[]
 }
 
 /** `site` is a name, or the preview itself if this user published it. */
@@ -89,6 +91,8 @@ async function promoteTo(
   const changed = await operations.promote({
     ...(await switchRequest(name, network, options, terminal)),
     version,
+    repository: '.',
+    allow: await exceptionsOf(name, options.allow),
   })
   await printSwitch(changed, network, options, `Promoted the preview of ${name}`)
 }

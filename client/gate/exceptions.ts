@@ -1,6 +1,6 @@
 // The checks of the gate, and the exceptions that an owner states as `CHECK` or `CHECK:PATTERN`.
 
-const fileChecks = ['ignored-files', 'image-secrets', 'lfs-pointers'] as const
+const fileChecks = ['ignored-files', 'image-secrets', 'leftover-files', 'lfs-pointers'] as const
 const checks = [...fileChecks, 'project-root', 'no-start-page', 'older-commit'] as const
 
 export type Check = (typeof checks)[number]

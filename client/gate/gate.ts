@@ -48,7 +48,11 @@ export async function passGate(findings: readonly Finding[], options: GateOption
   })
 }
 
-function withoutAllowed(finding: Finding, allow: readonly string[]): Finding | undefined {
+/** Returns undefined if nothing of the finding remains. */
+export function withoutAllowed<Found extends Finding>(
+  finding: Found,
+  allow: readonly string[],
+): Found | undefined {
   if (allow.includes(finding.check)) return undefined
   if (finding.paths === undefined) return finding
   const allowed = ignorePackage

@@ -4,11 +4,12 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import { graceMs } from '../../base/text/name-expiry.ts'
 import { amountText } from '../../base/text/token-amount.ts'
-import { parseCid } from '../../content/dag/cid.ts'
+import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { estimateCommit, estimateGas, readGasPrice } from '../../registry-contract/io/wallet/fees.ts'
 import { readPrice } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
+import { checkCommit, checkFiles } from '../gate/check-version.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { openToRead } from '../open-to-read.ts'
 import { createSteps } from '../progress.ts'
@@ -24,6 +25,7 @@ import { liveVersion } from './follow-source.ts'
 import { type FolderRequest, type FolderSummary, importFor, summaryOf } from './hash-and-upload.ts'
 import { cidOf, pointingExpense, registrationExpense } from './point-name.ts'
 import { localTree } from './read-local-folder.ts'
+import { readNotes } from './version-notes.ts'
 
 export interface PublicationPlan extends FolderSummary {
   /** `unknown` if there is no wallet whose address can be read without its passphrase. */
@@ -64,6 +66,10 @@ export async function planPublication(
   if (isFree) await requireReleased(chain, name, record)
   const live = isFree ? undefined : await liveVersion(edges, name, record.contenthash)
   using blocks = readBlocksFrom(edges, chain)
+  const next = { ...localTree(imported), root: imported.root, flaws: imported.flaws }
+  const site = { name, chain, edges, rights, get: blocks.get, notes: () => readNotes(chain, edges, name) }
+  await checkFiles(site, next, isLive, request)
+  if (isLive) await checkCommit(site, { root: formatCid(next.root), commit: request.source?.commit }, request)
   const changes = await compareVersions(
     { root: live === undefined ? undefined : parseCid(live), get: blocks.get },
     localTree(imported),
@@ -75,7 +81,6 @@ export async function planPublication(
   }
   const isPointed = isLive && (isFree || cidOf(record.contenthash) !== summaryOf(name, imported).root)
   const isSearched = request.findsRemovedPages && isPointed && live !== undefined && !request.siteKey
-  const next = { ...localTree(imported), root: imported.root }
   if (isLive) await warnOfChangedImmutable(changes, next, request.onWarning)
   const removedPages = isSearched ? await planRemovedPages(request, edges, name, next) : []
   const expenses = await expensesOf(chain, name, isFree, isPointed)

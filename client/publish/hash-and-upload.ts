@@ -8,6 +8,9 @@ import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { normalizeLabel } from '../../registry-contract/names/normalize-label.ts'
 import { requireProgress } from '../checks/chain-progress.ts'
 import type { SiteKey } from '../encryption/site-key.ts'
+import { checkFiles } from '../gate/check-version.ts'
+import { liveSiteOf } from '../gate/live-site.ts'
+import type { CommitOptions } from '../gate/older-commit.ts'
 import type { PrivateValueOptions } from '../gate/private-values.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network-profile.ts'
 import { openToRead } from '../open-to-read.ts'
@@ -25,7 +28,11 @@ import type { StoredSite } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import type { VersionSource } from './version-notes.ts'
 
-export interface FolderRequest extends SessionOptions, SelectionOptions, PrivateValueOptions {
+export interface FolderRequest
+  extends SessionOptions,
+    SelectionOptions,
+    PrivateValueOptions,
+    Omit<CommitOptions, 'onWarning'> {
   readonly folder: string
   readonly name: string
   /** Site already imported as blocks, published instead of the folder. */
@@ -42,6 +49,8 @@ export interface FolderRequest extends SessionOptions, SelectionOptions, Private
   readonly publicCode?: boolean | undefined
   /** Shown by `inxt history`. */
   readonly source?: VersionSource | undefined
+  /** Content hash of the site when the build began. */
+  readonly liveBeforeBuild?: string | undefined
   /** Called before the upload if this publication has registered a new name. */
   readonly onRegistered?: () => Promise<void>
   /** Called when the edges store the content and before the name changes. Throw an error to cancel. */
@@ -96,6 +105,7 @@ export async function prepareUpload(
   const summary = summaryOf(name, imported)
   const statuses = session.reports.flatMap(({ status }) => status ?? [])
   if (isLive) await requireProgress(session.account.chain, statuses, session.copies)
+  await checkFiles(liveSiteOf(session, name), { ...localTree(imported), ...imported }, isLive, request)
   const sameKey = request.newKey ? undefined : request.siteKey
   const owned = await session.prepareName({ name, version: imported, sameKey }, isLive)
   if (owned.isNew) await request.onRegistered?.()

@@ -26,6 +26,7 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules, rulesText } from '../../edge/sites/io/check-rules.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseEdgePolicy, policyFile } from '../../resolver/selection/edge-policy.ts'
+import type { Flaw } from '../gate/flaw.ts'
 import { type PrivateValueOptions, refusePrivateValues } from '../gate/private-values.ts'
 import { refuseServerCode } from '../gate/server-code.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
@@ -72,6 +73,8 @@ export type SiteBlocks = Pick<Imported, 'root' | 'blocks' | 'earlier'>
 export interface ImportedSite extends Imported {
   readonly hasFunctions: boolean
   readonly hasOrigins: boolean
+  /** Findings for the gate. Absent for content from IPFS. */
+  readonly flaws?: readonly Flaw[]
   /** Undefined if all files are public. */
   readonly sealed: PrivateFiles | undefined
 }
@@ -84,7 +87,8 @@ export async function importSite(
   folder: string,
   selection: SelectionOptions &
     PrivateValueOptions &
-    SiteCheckOptions & { readonly sender?: string | undefined },
+    SiteCheckOptions &
+    Pick<ImportedSite, 'flaws'> & { readonly sender?: string | undefined },
   steps: Steps,
   isCodePrivate: () => Promise<boolean> = async () => false,
   isTeam?: () => Promise<boolean>,
@@ -96,7 +100,13 @@ export async function importSite(
     })
   }
   const rules = await checkRules(folder, new Set(scanned.files.keys()), selection.generated, isTeam)
-  const { checkSite } = await import('../site-checks/check-site.ts')
+  const [{ checkSite }, { inspectFolder }] = await Promise.all([
+    import('../site-checks/check-site.ts'),
+    import('../gate/inspect-folder.ts'),
+  ])
+  // Git runs while the files are hashed.
+  const inspecting = Promise.resolve(selection.flaws ?? inspectFolder(folder, scanned, selection))
+  inspecting.catch(() => {})
   const plain = await checkSite(folder, scanned, rules, selection)
   // Edges ignore a policy with errors.
   parseEdgePolicy(Buffer.from((await bytesOfFile(plain, policyFile)) ?? []).toString())
@@ -122,7 +132,15 @@ export async function importSite(
     const folders = [...imported.blocks].flatMap(([cid, { from }]) => ('cid' in from ? cid : []))
     await cache?.save(formatCid(imported.root), folders)
     const hasOrigins = rules.redirects.origins.length > 0
-    return { ...imported, ruleNotes: rules.notes, earlier: cache?.earlier, hasFunctions, hasOrigins, sealed }
+    return {
+      ...imported,
+      ruleNotes: rules.notes,
+      earlier: cache?.earlier,
+      hasFunctions,
+      hasOrigins,
+      sealed,
+      flaws: await inspecting,
+    }
   })
 }
 

@@ -8,6 +8,9 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { requireProgress } from '../checks/chain-progress.ts'
+import { checkPromotion } from '../gate/check-version.ts'
+import { liveSiteOf } from '../gate/live-site.ts'
+import type { CommitOptions } from '../gate/older-commit.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
@@ -27,7 +30,11 @@ import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
 import { versionHost } from './version-notes.ts'
 
-export interface SwitchRequest extends SessionOptions, VersionFiles, UndoOptions {
+export interface SwitchRequest
+  extends SessionOptions,
+    VersionFiles,
+    Omit<CommitOptions, 'onWarning'>,
+    UndoOptions {
   /** Name without the suffix. */
   readonly name: string
   /** CID of the version. */
@@ -71,6 +78,7 @@ export async function switchVersion(
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
   await requireSupported(request, blocks.get, cid)
+  if (!isReturn) await checkPromotion(liveSiteOf(session, name), next, request)
   if (!isReturn) await confirmPreviewBuild(request, name, versionFiles(blocks.get, cid))
   const { keyId } = await readAccess(blocks.get, cid)
   if (keyId !== undefined) await version.ensureCodeKey(keyId)

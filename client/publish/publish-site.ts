@@ -4,6 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import { refuseEmpty } from '../optional-lists.ts'
 import { createSteps } from '../progress.ts'
 import { environmentOf, prepareFolder } from '../project/folder-request.ts'
+import { gitSource } from '../project/git-source.ts'
 import { Project } from '../project/project.ts'
 import type { SignedRequest } from '../signed-request.ts'
 import type { PublicationPlan } from './dry-run.ts'
@@ -19,7 +20,10 @@ import {
 import { type Publication, type PublishRequest, publishFolder } from './publish.ts'
 
 export interface PublishOptions
-  extends Omit<PublishRequest, 'folder' | 'name' | 'siteKey' | 'generated' | 'omitted' | 'bundled'>,
+  extends Omit<
+      PublishRequest,
+      'folder' | 'name' | 'siteKey' | 'generated' | 'omitted' | 'bundled' | 'liveBeforeBuild'
+    >,
     SiteChoices {
   /** Skip features of another host's project that edges cannot run, instead of failing the publication. */
   readonly skipUnsupported?: boolean
@@ -83,5 +87,9 @@ async function prepare(
   const steps = createSteps(options.onProgress)
   for (const note of notes) await steps.note(note)
   const builtFor = isPreview && project?.isWorker ? environmentOf(project) : undefined
-  return { ...site, ...options, name, builtFor, onNote: note => void steps.note(note) }
+  const repository = options.repository ?? project?.root ?? folder
+  const isKnown = options.encrypt || options.source?.commit !== undefined
+  const { commit, isModified } = isKnown ? {} : await gitSource(repository)
+  const source = commit ? { ...(isModified && { isModified }), ...options.source, commit } : options.source
+  return { ...site, ...options, repository, source, name, builtFor, onNote: note => void steps.note(note) }
 }

@@ -2,7 +2,10 @@
 // files, own the name, upload missing blocks, wait until two edges store all of them, run the smoke test, change the
 // chain, wait until every live edge answers with the new CID. Another run continues where the last one stopped.
 
+import { formatCid } from '../../content/dag/cid.ts'
 import type { DataChanges } from '../databases/data-changes.ts'
+import { checkCommit } from '../gate/check-version.ts'
+import { liveSiteOf } from '../gate/live-site.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
@@ -19,7 +22,7 @@ export interface Publication extends FolderSummary, StoredSite, StoredCode, Test
  * chain/*, net/unreachable.
  */
 export async function publishFolder(request: PublishRequest, changes?: DataChanges): Promise<Publication> {
-  const { source, dropEarlier, newKey } = request
+  const { source, dropEarlier, newKey, liveBeforeBuild } = request
   await using stack = new AsyncDisposableStack()
   const { session, owned, imported, upload } = await prepareUpload(request, true, stack)
   const { root } = imported
@@ -27,7 +30,11 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
   using replaced = new ReplacedVersion(owned, session.blocks.get, { ...localTree(imported), root })
   using test = new PublicationTest(session, request, next)
   const originWarning = await replaced.keepOrigin(request)
+  const commit = { root: formatCid(root), commit: source?.commit, liveBeforeBuild }
+  const checking = checkCommit(liveSiteOf(session, owned.label), commit, request)
+  checking.catch(() => {})
   const summary = await upload()
+  await checking
   const live = await test.deploy({
     holders: summary.holders,
     changes,

@@ -47,20 +47,6 @@ test('nothing is missing if a file, a rule, a function or another host answers',
   for (const files of rows) assert.deepEqual(await warningsOf(files), [], JSON.stringify(files))
 })
 
-test('a folder without a start page is warned of if a subfolder has one', async () => {
-  const project = { 'app/index.html': '', 'dist/index.html': '' }
-  assert.match((await warningsOf(project)).join(), /no start page, .* publish dist\/ instead.*inxt init/)
-  assert.match((await warningsOf({ 'html/index.html': '' })).join(), /publish html\/ instead/)
-  const rows: Files[] = [
-    {},
-    { 'de/index.html': '', 'en/index.html': '' },
-    { ...project, 'index.html': '' },
-    { ...project, _redirects: '/ /app/' },
-    { ...project, _redirects: '/* https://a.example/:splat 200' },
-  ]
-  for (const files of rows) assert.deepEqual(await warningsOf(files), [], JSON.stringify(files))
-})
-
 test('a large page of unfinished markup is read to its end', () => {
   for (const piece of ['<a', '<a b="', '<!--', ' ', '<script>', ' b ', '/'])
     assert.deepEqual(pageLinks(`<a href="x"><p ${piece.repeat(200_000)}`).all, ['x'])

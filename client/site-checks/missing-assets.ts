@@ -1,4 +1,4 @@
-// Finds a start page, or its scripts and style sheets, that the site would not serve, and the likely cause.
+// Finds the scripts and style sheets of the start page that the site would not serve, and the likely cause.
 
 import { isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
@@ -7,7 +7,6 @@ import { canBeIncluded, type FolderScan, skipText } from '../../content/io/scan-
 import { addressOfUrl, type FoundFile, locate } from '../../edge/sites/find-file.ts'
 import type { Source } from '../../edge/sites/path-pattern.ts'
 import type { SiteRules } from '../../edge/sites/rule-files.ts'
-import { finishedFolders } from '../project/find-output.ts'
 import { type FunctionPaths, functionPaths, ownOrigin, pathOfLink, resolveIn } from './local-site.ts'
 import { type PageLinks, readPageLinks } from './page-links.ts'
 
@@ -28,8 +27,7 @@ const urlCharactersMax = 2000
 export async function missingAssetsWarning(scan: FolderScan, rules: SiteRules): Promise<string | undefined> {
   const site = { scan, rules, functions: await functionPaths(scan) }
   const start = await answerFor(site, new URL(ownOrigin))
-  if (start === 'missing') return subfolderWarning(scan)
-  if (start === 'elsewhere' || !isHtml(start.file)) return undefined
+  if (typeof start === 'string' || !isHtml(start.file)) return undefined
   const links = readPageLinks(scan.files.get(start.file.segments.join('/'))!)
   if (links === undefined) return undefined
   const base = URL.parse(links.base ?? '', start.url.href) ?? start.url
@@ -43,18 +41,6 @@ export async function missingAssetsWarning(scan: FolderScan, rules: SiteRules): 
   const named = listed(missing.map(({ pathname }) => pathname))
   const what = `The start page loads scripts or styles that the site lacks: ${named}.`
   return printableText(`${what} ${causeOf(scan, missing)}`)
-}
-
-/** The root of a project is easily published in place of its output. */
-function subfolderWarning({ root, files }: FolderScan): string | undefined {
-  const withIndex = [...root.entries.keys()].filter(name => files.has(`${name}/index.html`))
-  const only = withIndex.length === 1 ? withIndex[0] : undefined
-  const folder = finishedFolders.find(name => withIndex.includes(name)) ?? only
-  if (folder === undefined) return undefined
-  return printableText(
-    `The folder has no start page, but ${folder}/ has an index.html. If that is the site, publish ${folder}/ ` +
-      'instead, or describe the project once with `inxt init`.',
-  )
 }
 
 const isHtml = ({ mediaType }: FoundFile): boolean => mediaType.startsWith('text/html')

@@ -5,6 +5,7 @@ import { Readable } from 'node:stream'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { readAs } from '../../base/io/key-proofs.ts'
+import type { GateOptions } from '../../client/gate/gate.ts'
 import { findNetwork } from '../../client/io/find-network.ts'
 import { addressesOf, type Network } from '../../client/network-profile.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
@@ -240,7 +241,13 @@ export class VisitorRoutes implements AsyncDisposable {
       await this.#folders.add({ account, id }, policyFile, Readable.from([utf8(edgeRules)]))
     // The plan is for the plain files, also if they will be encrypted.
     const makePublic = isEncrypted === true || isPublic === true
-    const request = { network: await this.#findNetwork(), name, makePublic, openWallet }
+    // The plan shows what the gate has found, and the publication asks.
+    const findings: string[] = []
+    const askToAllow: GateOptions['askToAllow'] = async ({ details = [] }) => {
+      findings.push(...details)
+      return true
+    }
+    const request = { network: await this.#findNetwork(), name, makePublic, openWallet, askToAllow }
     const plan = await this.#folders.use({ account, id, isLocal }, sent =>
       planPublication({ ...request, ...sent }, true, account),
     )
@@ -256,9 +263,11 @@ export class VisitorRoutes implements AsyncDisposable {
       rentWei: `${rentWei}`,
       changes: changes.slice(0, changesShown),
       changed: changes.length,
-      skipped: skipped.flatMap(({ path }) => (path === ignoreFile ? [] : path)).slice(0, changesShown),
+      skipped: skipped
+        .flatMap(({ path }) => ([ignoreFile, '.gitignore'].includes(path) ? [] : path))
+        .slice(0, changesShown),
       foldersWithoutIndex,
-      ruleNotes,
+      ruleNotes: [...findings, ...ruleNotes],
     }
   }
 

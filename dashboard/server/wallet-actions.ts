@@ -189,6 +189,6 @@ function sessionOf(context: ActionContext, shownCost?: unknown): SessionOptions 
     openWallet: walletOf(context),
     confirm: confirmShownCost(context.page, shownCost),
     // Callers of earlier releases send no cost, and would never answer.
-    ...(shownCost !== undefined && { ask, askFirst: ask, onWarning }),
+    ...(shownCost !== undefined && { ask, askFirst: ask, askToAllow: ask, onWarning }),
   }
 }

@@ -473,6 +473,26 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.equal(await statusAt('/office/a'), 404)
   })
 
+  test('asks before it publishes a file that git ignores', async () => {
+    const site = join(folder, 'club')
+    await mkdir(site)
+    const files = { 'index.html': 'Club', '.gitignore': '*.sql', 'backup.sql': 'members' }
+    for (const [name, text] of Object.entries(files)) await writeFile(join(site, name), text)
+    await visit(owner, 'sites/_new')
+    await owner.getByLabel('Name of the site').fill('club')
+    await owner.locator('input[type=file]').setInputFiles(site)
+    await click('Show changes')
+    await owner.getByText('git ignores: backup.sql').waitFor()
+    for (const answer of ['Cancel', 'Yes, continue']) {
+      await click('Publish')
+      await owner.locator('.question').getByText('git ignores: backup.sql').waitFor()
+      assert.notEqual(await textAt('club'), 'Club')
+      await click(answer)
+    }
+    await owner.getByText('The site is live').waitFor()
+    assert.equal(await textAt('club'), 'Club')
+  })
+
   test('the output of a function has most of the width, and a sampled log says so', async () => {
     const site = join(folder, 'api')
     const text = 'The order was not stored, because the basket is empty'

@@ -7,6 +7,7 @@ import { cacheFolder } from '../../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile, unreadable } from '../../../base/io/file.ts'
 import type { ScannedFile } from '../../../content/io/scan-folder.ts'
 import { noRules } from '../../../edge/sites/rule-files.ts'
+import { inspectFolder } from '../../gate/inspect-folder.ts'
 import { createSteps } from '../../progress.ts'
 import type { FolderRequest } from '../../publish/hash-and-upload.ts'
 import { missingAssetsWarning } from '../../site-checks/missing-assets.ts'
@@ -45,6 +46,7 @@ export async function withEncryptedFolder<Request extends FolderRequest, Result>
     omitted: [],
     generated: new Map(),
     secretFolders: [],
+    flaws: await inspectFolder(request.folder, scan, request),
   }
   return await action({ ...request, ...selection, folder, isTemporary: true, siteKey: key }, notes)
 }

@@ -11,8 +11,9 @@ export interface SiteFile {
 /** Requests at a time. Browsers open six connections to a server. */
 const sentAtOnce = 5
 
-/** Other names that begin with a dot are not published, so they are not sent either. */
-const isHidden = (path: string): boolean => /(^|\/)\.(?!well-known(\/|$)|inxtignore$)/.test(path)
+/** Other names that begin with a dot are not published, so they are not sent either. The gate reads .gitignore. */
+const isHidden = (path: string): boolean =>
+  /(^|\/)\.(?!well-known(\/|$)|inxtignore$)/.test(path) && path !== '.gitignore'
 
 /** The files of an input with `webkitdirectory`, whose paths begin with the folder's own name. */
 export function chosenFiles(list: FileList): SiteFile[] {

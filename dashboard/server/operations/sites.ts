@@ -91,7 +91,7 @@ export const siteOperations = {
   }),
   'version.promote': operation({
     input: { site, version: cid },
-    run: (input, { request }) => promote({ ...input, ...request }),
+    run: (input, { request }) => promote({ ...input, ...request, askToAllow: request.ask }),
   }),
   'version.rollback': operation({
     input: { site, version: cid },

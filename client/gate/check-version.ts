@@ -1,0 +1,98 @@
+// Compares a version with the live one, and takes the findings to the gate.
+
+import type { CID } from 'multiformats/cid'
+import { withoutFault } from '../../base/fault.ts'
+import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
+import { isEncrypted } from '../encryption/keep-encrypted.ts'
+import { versionFiles } from '../smoke-test/version-files.ts'
+import type { Flaw } from './flaw.ts'
+import { type Finding, type GateOptions, passGate, withoutAllowed } from './gate.ts'
+import { type LiveSite, liveContenthash } from './live-site.ts'
+import { type CommitOptions, commitOf, findOlderCommit, type NextCommit } from './older-commit.ts'
+import { hasStartPage } from './start-page.ts'
+
+interface Version {
+  readonly root: CID
+  readonly get: GetBlock
+  readonly flaws?: readonly Flaw[] | undefined
+}
+
+const lookupsAtOnce = 16
+
+/** Call it before any block is sent. `isLive` is false for a preview. Faults: those of `passGate`. */
+export async function checkFiles(
+  site: LiveSite,
+  next: Version,
+  isLive: boolean,
+  options: GateOptions,
+): Promise<void> {
+  await passGate(await compareFiles(site, next, isLive, options), options)
+}
+
+/** May run during the upload, because an older commit discloses nothing. Faults: publish/*, chain/*. */
+export async function checkCommit(site: LiveSite, next: NextCommit, options: CommitOptions): Promise<void> {
+  await passGate(await findOlderCommit(site, next, options.repository), options)
+}
+
+/** The folder of a preview was inspected before its upload. Faults: publish/stopped, chain/*. */
+export async function checkPromotion(site: LiveSite, next: Version, options: CommitOptions): Promise<void> {
+  const root = formatCid(next.root)
+  const findings = await Promise.all([
+    compareFiles(site, next, true, options),
+    site
+      .notes()
+      .then(notes => findOlderCommit(site, { root, commit: commitOf(notes, root) }, options.repository)),
+  ])
+  await passGate(findings.flat(), options)
+}
+
+async function compareFiles(
+  site: LiveSite,
+  next: Version,
+  isLive: boolean,
+  { allow = [] }: GateOptions,
+): Promise<Finding[]> {
+  const host = `${site.name}.${site.chain.addresses.suffix}`
+  const answers = (files: VersionFiles) => hasStartPage(files, host).catch(withoutFault)
+  const lacksStartPage = isLive && (await answers(versionFiles(next.get, next.root))) === false
+  const flaws = (next.flaws ?? []).flatMap(flaw => withoutAllowed(flaw, allow) ?? [])
+  if (flaws.length === 0 && !lacksStartPage) return []
+  const root = await liveRootOf(site)
+  if (root === undefined) return flaws
+  // An encrypted site hides its paths, so nobody can tell whether a flaw is new.
+  if ((await isEncrypted(next.root, next.get)) && (await isEncrypted(root, site.get)))
+    return flaws.map(flaw => ({ ...flaw, isWarning: true }))
+  const live = versionFiles(site.get, root)
+  const findings = (await Promise.all(flaws.map(flaw => splitByLive(flaw, live)))).flat()
+  if (lacksStartPage && (await answers(live)))
+    findings.push({
+      check: 'no-start-page',
+      what: 'The version has no start page, but the live one has',
+      advice: 'Check that the build is complete, and that the folder has an index.html.',
+    })
+  return findings
+}
+
+async function liveRootOf({ edges, name, rights }: LiveSite): Promise<CID | undefined> {
+  const { liveVersion } = await import('../publish/follow-source.ts')
+  const root = await liveVersion(edges, name, liveContenthash(rights)).catch(withoutFault)
+  return root === undefined ? undefined : parseCid(root)
+}
+
+/** Turns the part of a flaw that is live already into a warning. What cannot be read counts as new. */
+async function splitByLive(flaw: Flaw, live: VersionFiles): Promise<Finding[]> {
+  const isLive = (path: string) => flaw.isIn(live, path).catch(withoutFault)
+  const advice = `The same is true of the live version. ${flaw.advice}`
+  const warning = { ...flaw, advice, isWarning: true }
+  const { paths } = flaw
+  if (paths === undefined) return [(await isLive('')) ? warning : flaw]
+  const areLive: (boolean | undefined)[] = []
+  for (let i = 0; i < paths.length; i += lookupsAtOnce)
+    areLive.push(...(await Promise.all(paths.slice(i, i + lookupsAtOnce).map(isLive))))
+  return [
+    { ...warning, paths: paths.filter((_, i) => areLive[i]) },
+    { ...flaw, paths: paths.filter((_, i) => !areLive[i]) },
+  ]
+}

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { parseProject } from '../project/project-file.ts'
+import { type Finding, passGate } from './gate.ts'
+
+const ignored = (...paths: string[]): Finding[] => [
+  { check: 'ignored-files', what: 'Ignored', paths, advice: 'Remove them.' },
+]
+
+test('the printed exception allows the named files, and no others', async () => {
+  const found = ignored('a.sql', 'private/', '[id]*.js', 'a: "b" ')
+  const { hint } = await passGate(found, {}).catch(error => error)
+  const { allow } = parseProject(`{${/"allow": .*\]/.exec(hint)![0]}}`, 'inxt.json')
+  await passGate(found, { allow })
+  await assert.rejects(passGate(ignored('private/a', 'old/a.sql', 'i.js'), { allow }), {
+    code: 'publish/stopped',
+    message: 'Ignored: old/a.sql, i.js',
+  })
+})
+
+test('an exception applies to one check, and a mistyped one is an error', async () => {
+  await passGate(ignored('a'), { allow: ['ignored-files'] })
+  for (const entry of ['lfs-pointers', 'lfs-pointers:a', 'ignored-files:'])
+    await assert.rejects(passGate(ignored('a'), { allow: [entry] }), { code: 'publish/stopped' })
+  await assert.rejects(passGate([], { allow: ['ignored'] }), { code: 'input/invalid' })
+  assert.throws(() => parseProject('{"allow":["project-root:a"]}', 'inxt.json'), /takes no path/)
+})
+
+test('a caller that can ask gets the findings, and decides', async () => {
+  await passGate(ignored('a'), {
+    askToAllow: async ({ details }) => details?.[0] === 'Ignored: a. Remove them.',
+  })
+  await assert.rejects(passGate(ignored('a'), { askToAllow: async () => false }), { code: 'publish/stopped' })
+})

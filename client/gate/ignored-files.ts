@@ -1,0 +1,107 @@
+// Finds the files that git ignores in a site that is kept in git. A host that builds a clean checkout never sees them.
+//
+// The results of a build are ignored too. So an output folder is not searched, and what a page refers to is public.
+
+import { join, relative, sep } from 'node:path'
+import ignorePackage from 'ignore'
+import { readOptionalText } from '../../base/io/file.ts'
+import { isAsset } from '../../base/smoke-test-paths.ts'
+import { createSelection, type SelectionOptions } from '../../content/io/excluded-files.ts'
+import { type FolderScan, requireFolder, type ScannedFile } from '../../content/io/scan-folder.ts'
+import { serverOnlyFiles } from '../../content/io/server-only-files.ts'
+import { ruleFiles } from '../../edge/sites/rule-files.ts'
+import { repositoryOf } from '../project/repository.ts'
+import { git } from '../project/run-git.ts'
+import { type Flaw, hasFile } from './flaw.ts'
+
+/** Takes a relative path, which ends with '/' for a folder. */
+type IsIgnored = (path: string) => boolean
+
+/** Edges and crawlers read these without a link. */
+const publicFiles = new Set<string>([...ruleFiles, 'robots.txt', 'sitemap.xml', 'favicon.ico'])
+/** Number of an ignored folder's files that are looked up in the live version. */
+const samplesMax = 20
+
+/** Fault config/unreadable. */
+export async function findIgnoredFiles(
+  folder: string,
+  scan: FolderScan,
+  options: SelectionOptions,
+): Promise<Flaw | undefined> {
+  const top = requireFolder(folder)
+  // The configuration of a repository that somebody has sent could make git run a program.
+  const isIgnored = options.isConfined ? await readIgnoreFile(top) : await askGit(top, scan)
+  if (isIgnored === undefined) return undefined
+  const { isIncluded } = createSelection(top, options)
+  const entries = Map.groupBy(scan.files.values(), ({ path, source, content }) => {
+    const prefixes = prefixesOf(path)
+    if (content || publicFiles.has(path) || prefixes.some(one => isIncluded(one.replace(/\/$/, ''))))
+      return ''
+    const isLink = source !== top + sep + path
+    const leadsToIgnored = isLink && prefixesOf(relative(top, source).replaceAll(sep, '/')).some(isIgnored)
+    return prefixes.find(isIgnored) ?? (leadsToIgnored ? path : '')
+  })
+  entries.delete('')
+  if (entries.size === 0) return undefined
+  const unused = await serverOnlyFiles(
+    scan.files,
+    [...entries.values()].flat().map(({ source }) => source),
+  )
+  const paths = [...entries].flatMap(([entry, files]) => privatePaths(entry, files, unused))
+  if (paths.length === 0) return undefined
+  return {
+    check: 'ignored-files',
+    what: 'The version has files that git ignores',
+    paths,
+    advice: 'To keep them private, list them in .inxtignore.',
+    async isIn(live, path) {
+      for (const file of entries.get(path)?.slice(0, samplesMax) ?? [{ path }])
+        if (await hasFile(live, file.path)) return true
+      return false
+    },
+  }
+}
+
+/** `entry` is an ignored file or folder, and `files` are those in it. */
+function privatePaths(entry: string, files: readonly ScannedFile[], unused: ReadonlySet<string>): string[] {
+  const paths = files.map(({ path }) => path)
+  if (paths.every(path => unused.has(path))) return [entry]
+  // A bundle computes the names of its chunks and images.
+  const hasBundle = paths.some(path => !unused.has(path) && /\.(m?js|css)$/.test(path))
+  return paths.filter(path => unused.has(path) && !(hasBundle && isAsset(path)))
+}
+
+/** Returns `a/`, `a/b/` and `a/b/c` for `a/b/c`. */
+function prefixesOf(path: string): string[] {
+  return Array.from(path.matchAll(/\/|$/g), ({ index }) => path.slice(0, index + 1))
+}
+
+/** Returns undefined if nothing is ignored, or if the folder is the output of a build. */
+async function askGit(top: string, scan: FolderScan): Promise<IsIgnored | undefined> {
+  const repository = repositoryOf(top)
+  if (repository === undefined) return undefined
+  const ignored = await listFiles(top, '--others', '--ignored', '--exclude-standard', '--directory')
+  // Git may be missing, or refuse the repository of another user.
+  if (ignored === undefined) return readIgnoreFile(top)
+  if (ignored.size === 0 || ignored.has('./')) return undefined
+  if (repository !== top) {
+    const tracked = ignored.has('index.html') ? undefined : await listFiles(top, '--cached')
+    if (tracked === undefined || tracked.isDisjointFrom(scan.files)) return undefined
+  }
+  return path => ignored.has(path.normalize())
+}
+
+/** Returns paths in NFC, because git and the file system of macOS may disagree. */
+async function listFiles(folder: string, ...filters: string[]): Promise<Set<string> | undefined> {
+  // The tag of -t protects a space at the start of the first name.
+  const text = await git(folder, '-c', 'core.fsmonitor=', 'ls-files', '-z', '-t', ...filters)
+  if (text === undefined) return undefined
+  return new Set(text.split('\0').flatMap(line => line.slice(2).normalize() || []))
+}
+
+async function readIgnoreFile(top: string): Promise<IsIgnored | undefined> {
+  const text = await readOptionalText(join(top, '.gitignore'))
+  if (text === undefined) return undefined
+  const rules = ignorePackage.default({ allowRelativePaths: true }).add(text)
+  return rules.ignores('index.html') ? undefined : path => rules.ignores(path)
+}

@@ -1,0 +1,130 @@
+import assert from 'node:assert/strict'
+import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import type { SelectionOptions } from '../../content/io/excluded-files.ts'
+import { scanFolder } from '../../content/io/scan-folder.ts'
+import { inspectFolder } from './inspect-folder.ts'
+import { commit, type Files, gitIn, lfsPointer, write } from './testing-repository.ts'
+
+function folderWith(t: TestContext, files: Files, add: typeof write = write): string {
+  const folder = mkdtempSync(join(tmpdir(), 'inxt-gate-'))
+  t.after(() => rmSync(folder, { recursive: true }))
+  add(folder, files)
+  return folder
+}
+
+async function flawsOf(folder: string, options: SelectionOptions = {}): Promise<string> {
+  const flaws = await inspectFolder(folder, await scanFolder(folder, options), options)
+  return flaws.map(({ check, paths, isWarning }) => (isWarning ? 'warning' : (paths ?? check))).join()
+}
+
+const empty = (paths: string): Files => Object.fromEntries(paths.split(' ').map(path => [path, '']))
+const club = { '.gitignore': '*.sql\nprivate/', ...empty('index.html backup.sql private/a.csv') }
+const bundled = {
+  '.gitignore': 'js/',
+  'index.html': '<script src="js/app.js">',
+  ...empty('js/app.js js/7.js'),
+}
+
+test('files that git ignores are found', async t => {
+  const rows: [Files, string, folder?: string][] = [
+    [club, 'backup.sql,private/'],
+    [{ ...club, 'README.md': 'Restore "backup.sql"', 'dump.js': '"backup.sql"' }, 'backup.sql,private/'],
+    [
+      { ...club, 'index.html': '<img src=private/a.png>', ...empty('private/a.png private/b.png') },
+      'backup.sql,private/a.csv,private/b.png',
+    ],
+    [{ '.gitignore': '*.sql', 'index.html': '', ' é\n.sql': '' }, ' é\n.sql'],
+    [{ '.gitignore': '*.sql', ...empty('www/index.html www/a.sql') }, 'a.sql', 'www'],
+    [{ 'a/.gitignore': 'draft.html', ...empty('index.html a/draft.html') }, 'a/draft.html'],
+    [{ '.gitignore': '*.html\n*.sql', ...empty('index.md index.html a.sql') }, 'a.sql'],
+    [{ ...bundled, 'js/users.csv': '' }, 'js/users.csv'],
+  ]
+  for (const [files, expected, folder = ''] of rows)
+    assert.equal(await flawsOf(join(folderWith(t, files, commit), folder)), expected)
+})
+
+test('they are found before the first commit, in a new folder, and behind a link', async t => {
+  const folder = folderWith(t, { ...club, ...empty('new/a.html new/a.sql'), '.inxtignore': 'private/' })
+  gitIn(folder, ['init'])
+  symlinkSync('private/a.csv', join(folder, 'link.csv'))
+  assert.equal(await flawsOf(folder), 'backup.sql,link.csv,new/a.sql')
+})
+
+test('the results of a build are no private files', async t => {
+  const output = empty('dist/index.html dist/a.json dist/b/index.html dist/b/a.json')
+  const rows: [Files, folder?: string][] = [
+    [{ '.gitignore': 'dist', ...output }, 'dist'],
+    [{ '.gitignore': 'dist', ...output }, 'dist/b'],
+    [{ 'dist/.gitignore': '*\n!.gitignore', ...output }, 'dist'],
+    [{ '.gitignore': 'dist/*\n!dist/a.json', ...output }, 'dist'],
+    [bundled],
+    [
+      {
+        '.gitignore': 'app.*',
+        'index.html': '<script src=/app.js?1>',
+        'app.js': '//# sourceMappingURL=app.js.map',
+        'app.js.map': '',
+      },
+    ],
+    [{ '.gitignore': '_*\n*.xml', ...empty('index.html _headers sitemap.xml') }],
+    [{ '.gitignore': 'node_modules\n.env', ...empty('index.html node_modules/a.js .env') }],
+  ]
+  for (const [files, folder = ''] of rows)
+    assert.equal(await flawsOf(join(folderWith(t, files, commit), folder)), '', JSON.stringify(files))
+})
+
+test('tracked, included and excluded files pass, and so does a folder without git', async t => {
+  assert.equal(await flawsOf(folderWith(t, club)), '')
+  const folder = folderWith(t, club, commit)
+  gitIn(folder, ['add', '--force', 'backup.sql'])
+  assert.equal(await flawsOf(folder, { include: ['private'] }), '')
+  assert.equal(await flawsOf(folder, { ignore: ['private'] }), '')
+})
+
+test('.gitignore decides if git fails, and for a folder that was sent to the dashboard', async t => {
+  assert.equal(await flawsOf(folderWith(t, { ...club, '.git': 'damaged' })), 'backup.sql,private/')
+  assert.equal(await flawsOf(folderWith(t, club), { isConfined: true }), 'backup.sql,private/')
+})
+
+test('git runs no program that the repository names', async t => {
+  const folder = folderWith(t, club, commit)
+  gitIn(folder, ['config', 'core.fsmonitor', 'touch ran; false'])
+  assert.equal(await flawsOf(folder), 'backup.sql,private/')
+  assert.ok(!existsSync(join(folder, 'ran')))
+})
+
+test('the root of a project is told from a site', async t => {
+  const output = empty('app/index.html dist/index.html')
+  const npm = { 'package.json': '{"scripts":{"build":"vite build"}}' }
+  const start = empty('index.html')
+  const rows: [Files, string][] = [
+    [output, 'project-root'],
+    [npm, 'project-root'],
+    [{ ...npm, ...output, ...start }, 'project-root'],
+    [{ 'inxt.json': '{"folder":"./app/"}', ...output, ...start }, 'project-root'],
+    [empty('html/index.html'), 'warning'],
+    [empty('a.zip'), ''],
+    [empty('de/index.html en/index.html'), ''],
+    [{ ...output, ...start }, ''],
+    [{ ...npm, ...start }, ''],
+    [{ ...npm, ...output, ...start, 'inxt.json': '{"folder":"."}' }, ''],
+    [{ ...npm, ...output, _redirects: '/ /app/' }, ''],
+    [{ ...output, _redirects: '/* https://a.example/:splat 200' }, ''],
+    [{ 'inxt.json': '{"folder":"_site"}', ...start }, ''],
+    [{ 'inxt.json': 'null', 'package.json': '{{ template }}' }, ''],
+  ]
+  for (const [files, expected] of rows)
+    assert.equal(await flawsOf(folderWith(t, files)), expected, JSON.stringify(files))
+})
+
+test('LFS pointers are found, but not a text about them', async t => {
+  const files = {
+    'a.png': lfsPointer,
+    'b.png': lfsPointer.replaceAll('\n', '\r\n'),
+    'c.md': `\`${lfsPointer}\``,
+  }
+  assert.equal(await flawsOf(folderWith(t, files)), 'a.png,b.png')
+})

@@ -1,0 +1,140 @@
+// The checks before going live, with real repositories on a devnet (docs/publishing/checks.md).
+
+import assert from 'node:assert/strict'
+import { rm } from 'node:fs/promises'
+import { join } from 'node:path'
+import { describe, test } from 'node:test'
+import { commit, gitIn, lfsPointer, write } from '../../client/gate/testing-repository.ts'
+import { planPublish, publish, publishPreview } from '../../client/publish/publish-site.ts'
+import { promote, rollback } from '../../client/publish/site-versions.ts'
+import { inxtPath, outputOf, ran } from '../harness/processes.ts'
+import { fetchSite } from '../harness/visitor.ts'
+import { shareDevnet } from './suite-devnet.ts'
+
+describe('the gate', () => {
+  const shared = shareDevnet('gate')
+  const stopped = (message: RegExp) => ({ code: 'publish/stopped', message })
+  const page = (text: string) => ({ 'index.html': text })
+
+  function siteCalled(name: string) {
+    const warnings: string[] = []
+    const options = {
+      network: shared.network,
+      site: name,
+      onWarning: (text: string) => void warnings.push(text),
+    }
+    const folder = join(shared.folder, name)
+    const clone = (to: string, ...args: string[]): string => {
+      gitIn(shared.folder, ['clone', ...args, `file://${folder}`, to])
+      return join(shared.folder, to)
+    }
+    const live = async () => (await fetchSite(shared.network.edges[0]!, `${name}.inxt`, '/')).body.toString()
+    return { name, folder, options, clone, live, takeWarnings: () => warnings.splice(0).join('\n') }
+  }
+
+  function inxt(cwd: string, args: string, meanwhile = '') {
+    const variables = [
+      `PATH=${process.env['PATH']}`,
+      `HOME=${shared.folder}`,
+      `INXT_NETWORK=${shared.data}`,
+      `MEANWHILE=${meanwhile}`,
+    ]
+    return ran('env', ['-i', ...variables, process.execPath, inxtPath, ...args.split(' '), '--yes'], { cwd })
+  }
+
+  test('a private file stops every kind of publication, until it is allowed or live', async () => {
+    const { name, folder, options, takeWarnings } = siteCalled('gate-club')
+    commit(folder, { ...page('club'), '.gitignore': '*.sql', 'a.sql': 'members', 'a.png': lfsPointer })
+    for (const run of [publish, publishPreview, planPublish])
+      await assert.rejects(run(folder, name, options), stopped(/ignores: a.sql\n.*LFS.*: a.png$/))
+    assert.match((await inxt(folder, `publish . ${name} --encrypt`)).stderr, /ignores: a.sql/)
+    const allow = ['ignored-files:/a.sql', 'lfs-pointers']
+    assert.equal((await planPublish(folder, name, { ...options, allow })).ownership, 'free')
+    write(folder, { 'inxt.json': JSON.stringify({ name, folder: '.', allow }) })
+    assert.match((await inxt(folder, 'publish . gate-other')).stderr, /ignores: a.sql/)
+    outputOf(await inxt(folder, 'publish'), 'publish')
+    write(folder, page('changed'))
+    await planPublish(folder, name, options)
+    assert.match(takeWarnings(), /a.sql. The same is true of the live.*\n.*a.png. The same/)
+    write(folder, { 'b.sql': 'more members' })
+    await assert.rejects(publish(folder, name, options), stopped(/ignores: b.sql$/))
+  })
+
+  test('a page of a preview that cannot be deleted stops the live version', async () => {
+    const { name, folder } = siteCalled('gate-news')
+    const project = JSON.stringify({ name, folder: 'dist', build: 'mkdir -p dist && cp *.html dist' })
+    commit(folder, { 'inxt.json': project, '.gitignore': 'dist', ...page('news'), 'embargo.html': 'secret' })
+    outputOf(await inxt(folder, 'publish --preview --dry-run'), 'publish')
+    await rm(join(folder, 'embargo.html'))
+    write(folder, { 'dist/embargo.html': 'edited by hand' })
+    assert.match((await inxt(folder, 'publish')).stderr, /did not write: embargo.html/)
+  })
+
+  test('a site keeps its start page, and may go on without one', async () => {
+    const { name, folder, options, live, takeWarnings } = siteCalled('gate-shop')
+    const output = join(folder, 'dist')
+    write(output, { ...page('shop'), 'robots.txt': '' })
+    await publish(output, name, options)
+    await assert.rejects(publish(folder, name, options), stopped(/root of a project.*dist\//))
+    await rm(join(output, 'index.html'))
+    await assert.rejects(publish(output, name, options), stopped(/no start page/))
+    const { cid } = await publishPreview(output, name, options)
+    await assert.rejects(promote({ ...options, version: cid }), stopped(/no start page/))
+    assert.equal(await live(), 'shop')
+    write(output, page('shop'))
+    await publish(folder, name, { ...options, allow: ['project-root', 'no-start-page'] })
+    write(output, page('changed'))
+    await planPublish(folder, name, options)
+    assert.match(takeWarnings(), /root of a project.*The same is true of the live/)
+  })
+
+  test('an older commit does not replace a newer one, whatever the clone knows', async () => {
+    const { name, folder, options, clone, live, takeWarnings } = siteCalled('gate-prices')
+    commit(folder, page('0'), '2020-01-01T00:00:00Z')
+    const stale = clone('stale')
+    const first = commit(folder, page('1'))
+    const firstJob = clone('first-job', '--depth=1')
+    await publish(firstJob, name, options)
+    commit(folder, page('2'))
+    const preview = { ...options, version: (await publishPreview(folder, name, options)).cid }
+    commit(folder, page('3'))
+    const lastJob = clone('last-job', '--depth=1')
+    await publish(lastJob, name, options)
+    assert.equal(takeWarnings(), '')
+
+    await assert.rejects(publish(firstJob, name, options), stopped(/first published before/))
+    await assert.rejects(publish(stale, name, options), stopped(/which this clone lacks/))
+    await assert.rejects(promote(preview), stopped(/first published before/))
+    assert.match((await inxt(folder, `promote ${name} ${preview.version}`)).stderr, /is an ancestor/)
+    gitIn(folder, ['checkout', first])
+    for (const run of [publish, planPublish])
+      await assert.rejects(run(folder, name, options), stopped(/is an ancestor/))
+    assert.equal(await live(), '3')
+
+    for (const diverged of [folder, stale]) {
+      commit(diverged, page('rewritten'))
+      await planPublish(diverged, name, options)
+      assert.match(takeWarnings(), /does not contain the live commit/)
+    }
+    await rollback(options)
+    assert.equal(await live(), '1')
+    await publish(lastJob, name, options)
+    outputOf(await inxt(folder, `promote ${name} ${preview.version} --allow older-commit`), 'promote')
+    assert.equal(await live(), '2')
+  })
+
+  test('a slow build replaces what was published meanwhile only with a later commit', async () => {
+    const { name, folder, clone, live } = siteCalled('gate-slow')
+    const project = JSON.stringify({ name, folder: 'site', build: 'sh -c "$MEANWHILE"' })
+    commit(folder, { 'inxt.json': project, 'site/index.html': '1' })
+    const colleague = clone('colleague')
+    const theirs = `cd '${colleague}' && '${process.execPath}' '${inxtPath}' publish --no-build`
+    commit(folder, { 'site/index.html': '2' })
+    outputOf(await inxt(folder, 'publish', theirs), 'publish')
+    assert.equal(await live(), '2')
+    gitIn(colleague, ['pull'])
+    commit(colleague, { 'site/index.html': '3' })
+    assert.match((await inxt(folder, 'publish', theirs)).stderr, /was changed during the build/)
+    assert.equal(await live(), '3')
+  })
+})
