@@ -14,6 +14,7 @@ import { DamagedFiles } from '../base/io/damaged-files.ts'
 import { silentLog } from '../base/io/log.ts'
 import { createMeter } from '../base/meter.ts'
 import { settingsFrom } from '../config/merge-settings.ts'
+import { preparationRoute } from '../daemon/certificates/prepare-hosts.ts'
 import { callRoute } from '../edge/testing-routes.ts'
 import { ChangeLogs } from '../services/domains/change-logs.ts'
 import { domainRoutes } from '../services/domains/domain-routes.ts'
@@ -29,7 +30,7 @@ export async function startZoneEdge(t: TestContext, address: string, domain: str
   const damage = DamagedFiles.ofCaches(silentLog)
   const logs = await ChangeLogs.open({ ...context, damage, network: 'test', standingOf: () => 'served' })
   const exchange: Partial<LogExchange> = { unheard: () => [], propose: (...all) => logs.add(...all) }
-  const routes = domainRoutes({
+  const ofDomains = domainRoutes({
     domains: { logs } as Domains,
     exchange: exchange as LogExchange,
     suffix: 'cdn.test',
@@ -37,6 +38,7 @@ export async function startZoneEdge(t: TestContext, address: string, domain: str
     checkZoneFile: undefined,
     now: Date.now,
   })
+  const routes = { ...ofDomains, ...preparationRoute(undefined) }
   const edge = {
     address,
     httpPort: 0,

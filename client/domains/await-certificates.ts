@@ -6,6 +6,7 @@ import { Fault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { Change, LogId, Write } from '../../resolver/changes/change.ts'
+import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import { addressKinds } from '../../resolver/changes/record-sets.ts'
 import { missingFeature, readFeatures } from '../edge-features.ts'
 import { createSteps, type OnProgress } from '../progress.ts'
@@ -57,9 +58,10 @@ export async function awaitCertificates(
   )
 }
 
-/** Only edges have the whole zone. A removal counts, because it may uncover the site of the claim. */
-function mayLeadToSite({ type, after }: Write): boolean {
-  return type === 'A' || type === 'AAAA' ? after.length === 0 : addressKinds.includes(type)
+/** Only edges have the whole zone. Some removals count, because they may uncover the site of the claim. */
+function mayLeadToSite({ name, type, after }: Write): boolean {
+  if (!addressKinds.includes(type)) return false
+  return after.length === 0 ? [...impliedNames, '*'].includes(name) : type !== 'A' && type !== 'AAAA'
 }
 
 async function prepareAtAny(edges: readonly EdgeEndpoint[], { domain, owner }: LogId, { signed }: Change) {
