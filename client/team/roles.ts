@@ -5,7 +5,7 @@ import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import type { Reach } from '../../registry-contract/names/roster.ts'
+import type { Reach, Roster } from '../../registry-contract/names/roster.ts'
 import { listMax, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
 import { devicesLinkedBy } from './describe-devices.ts'
 import {
@@ -87,13 +87,14 @@ export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRo
   const { sites, domains } = reachAfter(before, wanted)
   const after = { ...before, role, sites, domains }
   const textOf = (some: Sites = []): string => JSON.stringify(some === 'all' ? some : some.toSorted())
+  const roster = (await readTeam(chain.rpc, chain.addresses))!.people
   const keepsDomains = before.domains!.every(domain => domains.includes(domain))
   // A change of the role takes all domains away until they are granted again.
   if (before.role === role && textOf(before.sites) === textOf(sites) && keepsDomains) {
-    const added = domains.filter(domain => !before.domains!.includes(domain))
+    const granted = grantedDomains(roster, account)
+    const added = domains.filter(domain => !granted.has(domain))
     return { ...unchanged, after, block: await sendGrants(wallet, account, { domains: added }) }
   }
-  const roster = (await readTeam(chain.rpc, chain.addresses))!.people
   const { blockNumber } = await wallet.send(teamCall({ kind: 'role', account, role, sites }))
   const block = (await sendGrants(wallet, account, { domains })) ?? blockNumber
   const demoted = role === 'administrator' ? [] : roster.withDevices(account)
@@ -102,6 +103,18 @@ export async function setRole(chain: TeamChain, wallet: Wallet, wanted: WantedRo
   )
   const endedDevices = devicesLinkedBy(roster, demoted, wallet.address.toLowerCase())
   return { before, after, endedInvitations, endedDevices, block }
+}
+
+/** Leaves out the domains of the member's invitation, which release 0.6.0 ignores, so that `setRole` grants them. */
+function grantedDomains({ history }: Roster, account: string): Set<string> {
+  const granted = new Set<string>()
+  for (const event of history) {
+    const change = event.kind === 'changed' ? event.change : event
+    if (!('account' in change) || change.account !== account) continue
+    if (change.kind === 'joined' || change.kind === 'role') granted.clear()
+    if (change.kind === 'granted') for (const domain of change.domains) granted.add(domain)
+  }
+  return granted
 }
 
 /** Fault input/invalid. */
