@@ -8,7 +8,7 @@ import { readPrivateNetwork, type Unsupported } from './unsupported-in-050.ts'
 /** Faults: config/unreadable, state/*, store/full. */
 export async function findUnsupportedIn060(data: string, settings: Settings): Promise<Unsupported[]> {
   using scratch = await openScratchFolder()
-  await copyState(data, scratch.path, ['chain'])
+  await copyState(data, scratch.path, ['identity.pem', 'chain'])
   const network = await readPrivateNetwork(scratch.path, settings['chain.addresses'])
   const names = network?.team.restoredDomains() ?? []
   return names.length === 0 ? [] : [{ effect: 'It does not answer for these restored domains', names }]
