@@ -693,6 +693,8 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   })
 
   test('a publisher of one domain sees only that, and must confirm the loss of its last MX record', async () => {
+    await visit(owner, 'history')
+    await owner.getByRole('heading', { name: 'History' }).waitFor()
     await visit(owner, 'members')
     await rowOf(owner, 'Ben').getByRole('button', { name: 'Change role' }).click()
     await owner.getByRole('dialog').getByLabel('Role').selectOption('publisher')
