@@ -49,7 +49,9 @@ export async function findOlderCommit(
   const finding = (relation: string, more = ''): Finding => ({
     check: 'older-commit',
     what: `Commit ${short(commit)} ${relation} the live commit ${short(live)}${more}`,
-    advice: `Publish a commit that contains ${short(live)}, for example after \`git pull\`. To go back, use \`inxt rollback ${site.name}\`.`,
+    advice:
+      `Publish a commit that contains ${short(live)}, for example after \`git pull\`. ` +
+      `To go back, use \`inxt rollback ${site.name}\`.`,
   })
   const diverged = {
     ...finding('does not contain'),
