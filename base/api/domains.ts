@@ -165,7 +165,7 @@ export const domainApi = defineRoutes({
           }),
         ),
         'The name servers of the domain. In a private network, `isEdge` marks those that lead to its edges, and ' +
-          '`isPartner` those of its partners. `glue` is what the referral has for a name of the pair in another domain.',
+          '`isPartner` those of its partners. `glue` is what the referral has for the pair in another domain.',
       ),
       ds: about(
         v.array(v.pipe(v.string(), v.regex(/^([0-9a-f]{2})+$/))),
