@@ -20,6 +20,7 @@ import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { idOfSigned } from '../../resolver/changes/change.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
 import type { BaseHost } from '../host.ts'
 import { type ChangeLogs, type Claimant, logKey } from './change-logs.ts'
@@ -131,19 +132,21 @@ export class LogExchange {
 
   /** Returns the domains of which no other edge has both the changes and the secrets that this one has. */
   async unshared(): Promise<string[]> {
-    const ofOthers = await mapConcurrently(this.#others(), partnersMax, peer =>
-      this.#ask(peer, { kind: 'compare', digest: '', withSecrets: true }).catch(withoutFault),
-    )
-    const copies = Map.groupBy(
-      ofOthers.flatMap(answer => answer?.logs ?? []),
-      logKey,
-    )
+    const ofOthers = await mapConcurrently(this.#others(), partnersMax, async peer => {
+      const answer = await this.#ask(peer, { kind: 'compare', digest: '', withSecrets: true }).catch(
+        withoutFault,
+      )
+      return (answer?.logs ?? []).map(log => ({
+        ...log,
+        secrets: log.secrets ?? presumedSecrets(this.#logs.get(log), peer),
+      }))
+    })
+    const copies = Map.groupBy(ofOthers.flat(), logKey)
     const unshared = (await this.#holdings()).filter(own => {
       const isShared = copies
         .get(logKey(own))
         ?.some(
-          ({ digest, secrets }) =>
-            digest === own.digest && own.secrets.every(id => secrets?.includes(id) ?? true),
+          ({ digest, secrets }) => digest === own.digest && own.secrets.every(id => secrets.includes(id)),
         )
       return !isShared && this.#logs.isKept(own)
     })
@@ -295,6 +298,12 @@ export class LogExchange {
     const self = this.#host.peers.self
     return this.#host.peers.members().flatMap(({ peer }) => (peer === self ? [] : peer))
   }
+}
+
+/** An edge of release 0.6.0 fetches the secrets in use. It has a key of the team only if that was sealed for it. */
+function presumedSecrets(log: ChangeLog, edge: PeerId): string[] {
+  const sealed = keptKeysOf(log)?.secrets.filter(({ boxes }) => boxes.some(({ peer }) => peer === edge)) ?? []
+  return [...(log.settings.signing?.secrets ?? []), ...log.keys, ...sealed].map(({ id }) => id)
 }
 
 function* summaryOf(all: readonly ChangeLog[]): Work<Summary> {
