@@ -56,7 +56,7 @@ for (const startsEmpty of [true, false]) {
   })
 
   for (const repository of ['base', 'folder'] as const)
-  test(`${kind}: a built file stays if it was edited, or is tracked by a repository in the ${repository}`, async t => {
+    test(`${kind}: a built file stays if it was edited, or is tracked by a repository in the ${repository}`, async t => {
       const site = await siteWith(t, { startsEmpty })
       await site.build('index edited tracked', 'embargo')
       await site.write('edited')
@@ -65,7 +65,7 @@ for (const startsEmpty of [true, false]) {
       await site.build('index')
       assert.deepEqual(await site.state(), ['edited index tracked', 'edited'])
       assert.equal(await git(site.folder, 'ls-files'), 'tracked')
-  })
+    })
 
   test(`${kind}: a killed build loses no file, and its pages are reported`, async t => {
     const { write, begin, build, files, folder } = await siteWith(t, { startsEmpty })
@@ -99,19 +99,29 @@ test('a generator finds an empty folder, and other files come back as leftovers'
   assert.deepEqual(await state(), ['files/manual index link', 'files/manual link'])
 })
 
-test('an incremental script keeps the files of the live site, and those that it only changed', async t => {
+test('an incremental script loses no file that a preview only changed, and the gate hears of those', async t => {
   const { write, build, state } = await siteWith(t, {})
   await write('manual minified')
-  await build('index about')
+  await build('index about contact')
   await build('about minified deal', 'embargo')
   await build('index')
-  assert.deepEqual(await state(), ['about index manual minified', 'minified'])
+  assert.deepEqual(await state(), ['about contact index manual minified', 'about minified'])
+})
+
+test('the page of a preview is reported if another branch is built outside INXT', async t => {
+  const { base, write, build, state } = await siteWith(t, {})
+  await git(base, 'init', '--initial-branch=embargo')
+  await build('index deal', 'name of the preview')
+  assert.deepEqual(await state(), ['deal index', ''])
+  await git(base, 'checkout', '-b', 'main')
+  await write('index')
+  assert.deepEqual(await state(), ['deal index', 'deal'])
 })
 
 test("the drafts of Hugo's server leave the site without being deleted", async t => {
   const { folder, write, build, state } = await siteWith(t, { startsEmpty: true, hidesLeftovers: true })
-  await write('index draft')
+  await write('index draft .well-known/key')
   await build('index')
-  assert.deepEqual(await state(), ['index', ''])
+  assert.deepEqual(await state(), ['.well-known/key index', '.well-known/key'])
   assert.equal(await readFile(join(folder, '.inxt/draft'), 'utf8'), 'x')
 })

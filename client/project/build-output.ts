@@ -6,7 +6,14 @@
 import { lstatSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { listed } from '../../base/text/counted.ts'
-import { type BuiltFile, readBuildRecord, stampOf, writeBuildRecord } from './build-record.ts'
+import {
+  type BuildRecord,
+  type BuiltFile,
+  readBuildRecord,
+  stampOf,
+  writeBuildRecord,
+} from './build-record.ts'
+import { currentBranch } from './git-checkout.ts'
 import { filesIn, moveFile, privateFolder, putBack, removeEmptyParents, setAside } from './output-files.ts'
 import { repositoryOf } from './repository.ts'
 import { git } from './run-git.ts'
@@ -39,6 +46,7 @@ export class BuildOutput {
   #before = new Map<string, string | undefined>()
   #aside = new Set<string>()
   #isEmptied = false
+  #checkout: BuildRecord['checkout']
 
   constructor(folder: string, options: OutputOptions) {
     this.folder = folder
@@ -102,11 +110,14 @@ export class BuildOutput {
   /** Returns false if git cannot say which files it tracks. */
   async #load(): Promise<boolean> {
     const { folder } = this
+    const { base, draft } = this.#options
     const top = repositoryOf(folder)
-    const [{ files, unfinished }, tracked] = await Promise.all([
+    const [{ files, unfinished }, tracked, branch] = await Promise.all([
       readBuildRecord(folder),
       top === undefined ? '' : git(top, '--literal-pathspecs', 'ls-files', '-z', '--', folder),
+      draft === undefined ? undefined : currentBranch(base),
     ])
+    this.#checkout = branch === undefined ? undefined : { base, branch }
     this.#tracked = new Set(
       tracked?.split('\0').flatMap(path => pathWithin(folder, join(top ?? '', path)) ?? []),
     )
@@ -124,10 +135,10 @@ export class BuildOutput {
 
   #remember(path: string, draft: string | undefined, isNew: boolean): void {
     const earlier = this.#built.get(path)
-    // A preview that changes a file of the live site does not make that file its own.
-    const isLive = earlier !== undefined && earlier.draft === undefined
-    const isCreated = isNew || earlier?.isCreated === true
-    this.#built.set(path, { path, stamp: this.#stamp(path), draft: isLive ? undefined : draft, isCreated })
+    // If a preview only changes a file, the live site may need it. The gate finds that out.
+    const isCreated =
+      isNew || (earlier?.isCreated === true && (draft === undefined || earlier.draft !== undefined))
+    this.#built.set(path, { path, stamp: this.#stamp(path), draft, isCreated })
   }
 
   #isOfOtherDraft(path: string): boolean {
@@ -137,7 +148,10 @@ export class BuildOutput {
 
   #hide(paths: readonly string[]): void {
     const { folder } = this
-    const moved = paths.filter(path => moveFile(join(folder, path), join(folder, privateFolder, path)))
+    // Hugo's own cleaning spares hidden folders too, such as .well-known.
+    const moved = paths.filter(
+      path => !path.startsWith('.') && moveFile(join(folder, path), join(folder, privateFolder, path)),
+    )
     removeEmptyParents(folder, moved)
     this.#note(
       `moved to its unpublished folder ${privateFolder}, because the build did not write them`,
@@ -150,6 +164,7 @@ export class BuildOutput {
       files: this.#files().flatMap(path => this.#built.get(path) ?? []),
       leftovers: leftovers.map(path => ({ path, stamp: this.#stamp(path) })),
       unfinished,
+      checkout: this.#checkout,
     }).catch(({ message }) => {
       if (!unfinished) this.#options.onNote(`files of other builds may go live unnoticed: ${message}`)
     })

@@ -8,6 +8,7 @@ import { withoutFault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import { type Infer, parseJson } from '../../base/schema.ts'
+import { currentBranch } from './git-checkout.ts'
 
 /** Branch of a build that is not for the live site. */
 const draft = v.optional(v.string())
@@ -22,6 +23,8 @@ const buildRecord = v.object({
   files: v.array(builtFile),
   leftovers: v.array(v.object({ path: v.string(), stamp: v.string() })),
   unfinished: v.optional(v.object({ draft, startedAt: v.number() })),
+  /** The project and its git branch, if the last build was a draft. */
+  checkout: v.optional(v.object({ base: v.string(), branch: v.string() })),
 })
 
 export type BuiltFile = Infer<typeof builtFile>
@@ -32,8 +35,9 @@ export function realFolder(path: string): string {
   return existsSync(path) ? realpathSync(path) : join(realFolder(dirname(resolve(path))), basename(path))
 }
 
-const recordFile = (folder: string): string =>
-  join(cacheFolder(), 'builds', `${hash('sha256', realFolder(folder)).slice(0, 32)}.json`)
+export const recordFolder = (folder: string): string =>
+  join(cacheFolder(), 'builds', hash('sha256', realFolder(folder)).slice(0, 32))
+const recordFile = (folder: string): string => join(recordFolder(folder), 'files.json')
 
 export async function readBuildRecord(folder: string): Promise<BuildRecord> {
   const file = recordFile(folder)
@@ -57,8 +61,14 @@ export function stampOf(path: string): string | undefined {
   }
 }
 
-/** Returns the paths in `folder` that do not belong to its last build, but could not safely be removed. */
+/** Returns the paths in `folder` that belong to another build or branch, and have not changed since. */
 export async function leftoversIn(folder: string): Promise<string[]> {
-  const { leftovers } = await readBuildRecord(folder)
-  return leftovers.filter(({ path, stamp }) => stampOf(join(folder, path)) === stamp).map(({ path }) => path)
+  const { files, leftovers, checkout } = await readBuildRecord(folder)
+  // After a preview, another branch may be built outside INXT, or be published without a build.
+  const hasSwitched = checkout !== undefined && checkout.branch !== (await currentBranch(checkout.base))
+  const drafts = hasSwitched ? files.filter(({ draft }) => draft !== undefined) : []
+  const unchanged = [...leftovers, ...drafts].filter(
+    ({ path, stamp }) => stampOf(join(folder, path)) === stamp,
+  )
+  return [...new Set(unchanged.map(({ path }) => path))]
 }
