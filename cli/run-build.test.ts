@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdir, mkdtemp, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -34,4 +34,14 @@ test('a failed build is repeated after those of the unbuilt workspace packages t
   await assert.rejects(order(), { code: 'ENOENT' }, "the author's own command is not repeated")
   await runBuild(project, project.build!)
   assert.equal(await order(), 'core\ntheme\n')
+})
+
+test('the build for the live site does not find the page of a preview', async t => {
+  const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-preview-')))
+  t.after(() => rm(top, { recursive: true }))
+  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: top })
+  const folder = join(top, 'www')
+  await runBuild(await Project.open(top, { isPreview: true }), 'mkdir www && touch www/deal.html', { folder })
+  await runBuild(await Project.open(top), 'test ! -e www/deal.html && touch www/index.html', { folder })
+  assert.deepEqual(await readdir(folder), ['index.html'])
 })

@@ -118,7 +118,7 @@ async function checkSitemaps(page: Page, origin: string): Promise<string> {
 let working = 0
 for (const folder of folders) {
   try {
-    const { kind, framework } = await findProject(folder)
+    const { kind = 'plain HTML', framework } = await findProject(folder)
     const origin = await publish(folder)
     await using page = await browser.newPage({ ignoreHTTPSErrors: true, bypassCSP: true })
     const assets = await checkStartPage(page, origin, URL.parse(framework.generator?.address ?? '')?.host)
