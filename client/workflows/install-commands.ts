@@ -40,7 +40,8 @@ const releases = {
     versionArg: '--version',
     fallback: '0.4.52',
     url: (version: string) =>
-      `https://github.com/rust-lang/mdBook/releases/download/v${version}/mdbook-v${version}-x86_64-unknown-linux-gnu.tar.gz`,
+      `https://github.com/rust-lang/mdBook/releases/download/v${version}/` +
+      `mdbook-v${version}-x86_64-unknown-linux-gnu.tar.gz`,
   },
   zola: {
     versionArg: '--version',
