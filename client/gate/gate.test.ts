@@ -26,6 +26,11 @@ test('an exception applies to one check, and a mistyped one is an error', async 
   assert.throws(() => parseProject('{"allow":["project-root:a"]}', 'inxt.json'), /takes no path/)
 })
 
+test('no permanent exception is suggested for an older commit', async () => {
+  const found = (['no-start-page', 'older-commit'] as const).map(check => ({ check, what: '', advice: '' }))
+  await assert.rejects(passGate(found, {}), { hint: /add --allow no-start-page --allow older-commit\.$/ })
+})
+
 test('a caller that can ask gets the findings, and decides', async () => {
   await passGate(ignored('a'), {
     askToAllow: async ({ details }) => details?.[0] === 'Ignored: a. Remove them.',

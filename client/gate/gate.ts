@@ -72,8 +72,8 @@ function paragraphOf(finding: Finding): string {
 
 function howToAllow(stops: readonly Finding[]): string {
   // A permanent exception would let every later mistake through.
-  if (stops.every(({ check }) => check === 'older-commit'))
-    return 'If it is intended, add --allow older-commit.'
+  if (stops.some(({ check }) => check === 'older-commit'))
+    return `If it is intended, add ${stops.map(({ check }) => `--allow ${check}`).join(' ')}.`
   const entries = stops.flatMap(({ check, paths }) => {
     if (paths === undefined) return check
     return paths.length > exceptionsShown ? `${check}:PATTERN` : paths.map(path => exceptionFor(check, path))

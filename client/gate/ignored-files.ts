@@ -1,8 +1,8 @@
 // Finds the files that git ignores in a site that is kept in git. A host that builds a clean checkout never sees them.
 //
-// The results of a build are ignored too. So an output folder is not searched, and what a page refers to is public.
+// The results of a build are ignored too. So an output folder is not searched, and what a page loads is public.
 
-import { join, relative, sep } from 'node:path'
+import { join, sep } from 'node:path'
 import ignorePackage from 'ignore'
 import { readOptionalText } from '../../base/io/file.ts'
 import { isAsset } from '../../base/smoke-test-paths.ts'
@@ -19,6 +19,11 @@ type IsIgnored = (path: string) => boolean
 
 /** Edges and crawlers read these without a link. */
 const publicFiles = new Set<string>([...ruleFiles, 'robots.txt', 'sitemap.xml', 'favicon.ico'])
+/** Endings of the files that bundlers write beside a script or style sheet. */
+const companionEnding = /(?<=\.(m?js|css))\.(map|gz|br|LICENSE\.txt)$/
+const isPage = (path: string): boolean => /\.html?$/i.test(path)
+/** A page may also name a private file, as in `action="config.php"`. */
+const isForBrowsers = (path: string): boolean => isAsset(path) || isPage(path)
 /** Number of an ignored folder's files that are looked up in the live version. */
 const samplesMax = 20
 
@@ -30,16 +35,17 @@ export async function findIgnoredFiles(
 ): Promise<Flaw | undefined> {
   const top = requireFolder(folder)
   // The configuration of a repository that somebody has sent could make git run a program.
-  const isIgnored = options.isConfined ? await readIgnoreFile(top) : await askGit(top, scan)
+  const isIgnored = options.isConfined ? await readIgnoreFile(top) : await askGit(top)
   if (isIgnored === undefined) return undefined
   const { isIncluded } = createSelection(top, options)
+  const entryOf = outermostMatch(isIgnored)
+  const inclusionOf = outermostMatch(path => isIncluded(path.replace(/\/$/, '')))
   const entries = Map.groupBy(scan.files.values(), ({ path, source, content }) => {
-    const prefixes = prefixesOf(path)
-    if (content || publicFiles.has(path) || prefixes.some(one => isIncluded(one.replace(/\/$/, ''))))
-      return ''
-    const isLink = source !== top + sep + path
-    const leadsToIgnored = isLink && prefixesOf(relative(top, source).replaceAll(sep, '/')).some(isIgnored)
-    return prefixes.find(isIgnored) ?? (leadsToIgnored ? path : '')
+    if (content || publicFiles.has(path)) return ''
+    // The target of a symbolic link may be the ignored one.
+    const target = source.slice(top.length + 1).replaceAll(sep, '/')
+    const entry = entryOf(path) || (target !== path && entryOf(target) ? path : '')
+    return entry && !inclusionOf(path) ? entry : ''
   })
   entries.delete('')
   if (entries.size === 0) return undefined
@@ -47,7 +53,9 @@ export async function findIgnoredFiles(
     scan.files,
     [...entries.values()].flat().map(({ source }) => source),
   )
-  const paths = [...entries].flatMap(([entry, files]) => privatePaths(entry, files, unused))
+  const isLoaded = (path: string) => scan.files.has(path) && !unused.has(path) && isForBrowsers(path)
+  const isUsed = (path: string) => isLoaded(path) || isLoaded(path.replace(companionEnding, ''))
+  const paths = [...entries].flatMap(([entry, files]) => privatePaths(entry, files, isUsed))
   if (paths.length === 0) return undefined
   return {
     check: 'ignored-files',
@@ -63,21 +71,30 @@ export async function findIgnoredFiles(
 }
 
 /** `entry` is an ignored file or folder, and `files` are those in it. */
-function privatePaths(entry: string, files: readonly ScannedFile[], unused: ReadonlySet<string>): string[] {
+function privatePaths(
+  entry: string,
+  files: readonly ScannedFile[],
+  isUsed: (path: string) => boolean,
+): string[] {
   const paths = files.map(({ path }) => path)
-  if (paths.every(path => unused.has(path))) return [entry]
+  if (!paths.some(isUsed)) return [entry]
   // A bundle computes the names of its chunks and images.
-  const hasBundle = paths.some(path => !unused.has(path) && /\.(m?js|css)$/.test(path))
-  return paths.filter(path => unused.has(path) && !(hasBundle && isAsset(path)))
+  const hasBundle = paths.some(path => isUsed(path) && /\.(m?js|css)$/.test(path))
+  return paths.filter(path => !isUsed(path) && !(hasBundle && isAsset(path)))
 }
 
-/** Returns `a/`, `a/b/` and `a/b/c` for `a/b/c`. */
-function prefixesOf(path: string): string[] {
-  return Array.from(path.matchAll(/\/|$/g), ({ index }) => path.slice(0, index + 1))
+/** Returns a function that gives the first of `a/`, `a/b/` and `a/b/c` that matches, or else ''. */
+function outermostMatch(matches: (path: string) => boolean): (path: string) => string {
+  const ofFolders = new Map([['', '']])
+  return function find(path): string {
+    const parent = path.slice(0, path.lastIndexOf('/', path.length - 2) + 1)
+    if (!ofFolders.has(parent)) ofFolders.set(parent, find(parent))
+    return ofFolders.get(parent) || (matches(path) ? path : '')
+  }
 }
 
 /** Returns undefined if nothing is ignored, or if the folder is the output of a build. */
-async function askGit(top: string, scan: FolderScan): Promise<IsIgnored | undefined> {
+async function askGit(top: string): Promise<IsIgnored | undefined> {
   const repository = repositoryOf(top)
   if (repository === undefined) return undefined
   const ignored = await listFiles(top, '--others', '--ignored', '--exclude-standard', '--directory')
@@ -86,7 +103,7 @@ async function askGit(top: string, scan: FolderScan): Promise<IsIgnored | undefi
   if (ignored.size === 0 || ignored.has('./')) return undefined
   if (repository !== top) {
     const tracked = ignored.has('index.html') ? undefined : await listFiles(top, '--cached')
-    if (tracked === undefined || tracked.isDisjointFrom(scan.files)) return undefined
+    if (![...(tracked ?? [])].some(isPage)) return undefined
   }
   return path => ignored.has(path.normalize())
 }

@@ -40,6 +40,7 @@ test('files that git ignores are found', async t => {
     [{ '.gitignore': '*.sql', ...empty('www/index.html www/a.sql') }, 'a.sql', 'www'],
     [{ 'a/.gitignore': 'draft.html', ...empty('index.html a/draft.html') }, 'a/draft.html'],
     [{ '.gitignore': '*.html\n*.sql', ...empty('index.md index.html a.sql') }, 'a.sql'],
+    [{ ...club, 'index.html': '<form action="private/a.csv">--file=backup.sql' }, 'backup.sql,private/'],
     [{ ...bundled, 'js/users.csv': '' }, 'js/users.csv'],
   ]
   for (const [files, expected, folder = ''] of rows)
@@ -61,6 +62,8 @@ test('the results of a build are no private files', async t => {
     [{ 'dist/.gitignore': '*\n!.gitignore', ...output }, 'dist'],
     [{ '.gitignore': 'dist/*\n!dist/a.json', ...output }, 'dist'],
     [bundled],
+    [{ ...bundled, ...empty('js/app.js.LICENSE.txt js/app.js.br') }],
+    [{ '.gitignore': 'build', ...empty('public/logo.png public/build/a.js') }, 'public'],
     [
       {
         '.gitignore': 'app.*',
