@@ -421,7 +421,7 @@ export const publishZoneFile = lazy(zoneFiles, 'publishZoneFile')
 export const keepZoneFile = lazy(zoneFiles, 'keepZoneFile')
 export const signZoneFile = lazy(() => import('./zone-files/sign-zone-file.ts'), 'signZoneFile')
 export const checkZoneFile = lazy(() => import('./zone-files/check-zone-file.ts'), 'checkZoneFile')
-const keysOfZones = () => import('./zone-files/key-requests.ts')
+const keysOfZones = () => import('./zone-files/locate-keys.ts')
 export const prepareZoneKeys = lazy(keysOfZones, 'prepareZoneKeys')
 export const rollZoneKey = lazy(keysOfZones, 'rollZoneKey')
 export type { CheckedZone } from './zone-files/check-zone-file.ts'

@@ -3,6 +3,8 @@
 import { domainApi } from '../../base/api/domains.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import type { Signing } from '../../resolver/changes/change.ts'
+import { isKeptByTeam } from '../../resolver/changes/kept-keys.ts'
 import { isWithdrawn, wantedDs } from '../../resolver/changes/key-records.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { waitsForDs } from '../../resolver/dnssec/rollover.ts'
@@ -25,6 +27,7 @@ import {
 } from './prepare-signing.ts'
 import { rolloverSteps } from './rollover-steps.ts'
 import { servedKeys, zoneOpener } from './served-records.ts'
+import { ringIn } from './team-keys.ts'
 import { timeText } from './zone-keys.ts'
 
 export interface SignDomainRequest extends DomainRequest, SigningChoices {
@@ -74,7 +77,14 @@ export async function signZone(
     throw new Fault('input/invalid', 'no edge is admitted to sign', { hint: admissionHint })
   const begin = await zoneOpener(session)
   const parent = await parentForSigning(session, onWarning)
-  const prepared = await prepareSigning(session, parent, edges, request, purpose)
+  const prepared = await prepareSigning(session, parent, edges, request, purpose).catch(error => {
+    const onlyAsks =
+      purpose === 'request' && request.days === undefined && `${edges}` === `${zone.log.settings.edges}`
+    return (
+      (isFault(error, 'access/denied') && onlyAsks && present && requestWithoutKeys(present)) ||
+      Promise.reject(error)
+    )
+  })
   const { signing, commit, inheritedUntilS } = prepared
   if (request.newKey && `${signing.keys}` === `${present?.keys}`)
     onWarning(`The keys of ${session.domain} are not lost, so they stay. --roll replaces a key.`)
@@ -96,6 +106,18 @@ export async function signZone(
   const rollover = rolloverSteps(prepared.ring, records.isKeptByTeam)
   const nextSteps = [...rollover, ...stepsElsewhere(session.domain, prepared, records)]
   return { ...result, records, inheritedUntilS, rollover, nextSteps, ...(parentZone && { parentZone }) }
+}
+
+/** The CDS records are signed in advance, so asking for DNSSEC needs no administrator. Undefined if more is to do. */
+function requestWithoutKeys(present: Signing): PreparedSigning | undefined {
+  const { team, forParent, secrets } = present
+  if (!team || !forParent || isWithdrawn(present) || secrets.length > 1 || !isKeptByTeam(present))
+    return undefined
+  const ring = ringIn(team)
+  if (ring.keys.some(({ state }) => state !== 'active')) return undefined
+  const { heldSignatures: signatures = forParent.signatures, ...records } = forParent
+  const signing = { ...present, isRequested: true, forParent: { ...records, signatures } }
+  return { ring, signing, inheritedUntilS: undefined, commit: async () => {} }
 }
 
 function stepsElsewhere(domain: string, prepared: PreparedSigning, records: SigningRecords): string[] {

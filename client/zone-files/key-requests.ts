@@ -19,9 +19,16 @@ import {
 import { nameText } from '../../resolver/wire/name.ts'
 import { requireNoOtherKeys } from '../domains/known-keys.ts'
 import { firstRing, type OpenKeys, parseAlgorithm, type ZoneKeys } from '../domains/zone-keys.ts'
+import type { NetworkOptions } from '../io/find-network.ts'
 import { openZoneKeys, type ParentRecords, parentRecords, ringOf, type ZoneKeyRequest } from './key-folder.ts'
 
-export interface ZoneKeysRequest extends ZoneKeyRequest {
+interface KeysAnywhere extends ZoneKeyRequest {
+  /** Selects the private network whose team may keep the keys. By default, the one that commands use. */
+  readonly team?: NetworkOptions
+  readonly onWarning?: (text: string) => void
+}
+
+export interface ZoneKeysRequest extends KeysAnywhere {
   /** Makes the first keys, for servers that sign online. */
   readonly make?: boolean
   /** Creates separate key-signing and zone-signing keys. */
@@ -39,8 +46,7 @@ export interface ZoneKeyList extends ParentRecords {
   readonly ring: Keyring
 }
 
-/** Returns the keys of a zone, after it has made or advanced them on request. Faults: input/invalid, config/*. */
-export async function prepareZoneKeys(request: ZoneKeysRequest): Promise<ZoneKeyList> {
+export async function prepareInFolder(request: ZoneKeysRequest): Promise<ZoneKeyList> {
   await using session = await openZoneKeys(request)
   return await listOf(session, await ringFor(session, request))
 }
@@ -77,10 +83,9 @@ export interface RollChoices {
   readonly dsSeen?: boolean
 }
 
-export interface RollRequest extends ZoneKeyRequest, RollChoices {}
+export interface RollRequest extends KeysAnywhere, RollChoices {}
 
-/** Begins or continues the replacement of a key. Faults: input/invalid, config/*. */
-export async function rollZoneKey(request: RollRequest): Promise<ZoneKeyList> {
+export async function rollInFolder(request: RollRequest): Promise<ZoneKeyList> {
   await using session = await openZoneKeys(request)
   return await listOf(session, await roll(session, request))
 }

@@ -554,6 +554,27 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     }
   })
 
+  test('an administrator signs a domain, and rolls the keys of all', async () => {
+    await visit(operator, 'domains')
+    for (const Domain of ['signed.test', 'plain.test']) {
+      await confirm(operator, 'Add a domain', { Domain }, 'Add')
+      await rowOf(operator, Domain).waitFor()
+    }
+    await visit(operator, 'domains/signed.test')
+    await operator.getByText('To turn DNSSEC on').waitFor()
+    await confirm(operator, 'Manage DNSSEC', {}, 'Apply')
+    await operator.getByText('signed.test is updated.').waitFor()
+    await operator.getByRole('button', { name: 'Close' }).click()
+    await operator.getByRole('button', { name: 'Turn DNSSEC off' }).waitFor()
+    await visit(operator, 'domains')
+    await operator.getByTitle('DNSSEC of all signed domains').click()
+    await operator.getByLabel('Task').selectOption('zsk')
+    await inspect(operator, 'dnssec')
+    await operator.getByRole('button', { name: 'Apply' }).click()
+    await operator.getByText(/waits for the new DNSKEY set/).waitFor()
+    await operator.getByRole('button', { name: 'Close' }).click()
+  })
+
   test('the operator checks the edge and refuses a site', async () => {
     await visit(operator, `network/${edge.address}`)
     await operator.getByText('the built-in chain answers').waitFor()

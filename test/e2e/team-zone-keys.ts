@@ -103,7 +103,7 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
       await serves(2, 'DNSKEY')
       assert.equal(existsSync(folder()), false)
       assert.doesNotMatch(await doctor(), /kept\.test/)
-      for (const choice of [{}, { fromTeam: true }, { newKey: true }])
+      for (const choice of [{ days: 7 }, { roll: { role: 'zsk' } }, { fromTeam: true }, { newKey: true }])
         await assert.rejects(signDomain({ ...as('member'), ...choice }), /is not an administrator/)
     })
 
@@ -142,7 +142,7 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
     })
 
     test('the old key-signing key stays until the parent has the DS record of the new one', async () => {
-      await perform('dns.sign', { domain })
+      await signDomain(as('member'))
       await serves(1, 'CDS')
       const oldDs = await served('CDS')
       await setDs(domain, oldDs)
