@@ -74,6 +74,7 @@ export type { ImportOptions } from './publish/import-site.ts'
 export type { PublishedPreview } from './publish/prepared-site.ts'
 export type { Publication } from './publish/publish.ts'
 export type { PublishOptions } from './publish/publish-site.ts'
+export type { UndoOptions } from './publish/undo.ts'
 export type { EdgeReport } from './status.ts'
 export type { SitesRequest } from './team/team-requests.ts'
 

@@ -1,8 +1,8 @@
 // The transactions of a publication: registers a free name and points it to the new content, after consent to the cost.
 //
 // Two people may publish under one name at once. A publication remembers the content that the name had when it began,
-// and ends with a Fault if somebody else has changed it since, so that no version is replaced by accident. The sequencer
-// of a private network refuses such a change. Ethereum cannot, so there the publication looks at its block afterwards.
+// and ends with a Fault if somebody else has changed it since, so that no version is replaced by accident. The
+// sequencer of a private network refuses such a change. On Ethereum, the publication looks at its block afterwards.
 
 import type { CID } from 'multiformats/cid'
 import { fromHex, toHex } from '../../base/bytes.ts'
