@@ -1,4 +1,6 @@
 import assert from 'node:assert/strict'
+import { spawn } from 'node:child_process'
+import { once } from 'node:events'
 import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -44,4 +46,28 @@ test('the build for the live site does not find the page of a preview', async t 
   await runBuild(await Project.open(top, { isPreview: true }), 'mkdir www && touch www/deal.html', { folder })
   await runBuild(await Project.open(top), 'test ! -e www/deal.html && touch www/index.html', { folder })
   assert.deepEqual(await readdir(folder), ['index.html'])
+})
+
+test('a build waits until another process has finished with its output', async t => {
+  const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-two-builds-')))
+  t.after(() => rm(top, { recursive: true }))
+  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: top })
+  const publication = `
+    import { writeFileSync } from 'node:fs'
+    import { Project } from '${import.meta.resolve('../client/project/project.ts')}'
+    import { runBuild } from '${import.meta.resolve('./run-build.ts')}'
+    await runBuild(await Project.open('.'), 'mkdir www', { folder: 'www' })
+    process.stdin.resume().on('end', () => writeFileSync('uploaded', ''))
+    console.log('built')`
+  const first = spawn(process.execPath, ['--input-type=module', '-e', publication], {
+    cwd: top,
+    env: process.env,
+  })
+  t.after(() => first.kill())
+  await once(first.stdout, 'data')
+  t.mock.method(process.stderr, 'write', (text: string) => {
+    if (text.includes(`waiting for process ${first.pid}`)) first.stdin.end()
+    return true
+  })
+  await runBuild(await Project.open(top), 'test -e uploaded', { folder: join(top, 'www') })
 })

@@ -12,6 +12,7 @@ import { BuildOutput } from '../client/project/build-output.ts'
 import { realFolder } from '../client/project/build-record.ts'
 import type { Deployment } from '../client/project/build-variables.ts'
 import { gitBranch } from '../client/project/git-source.ts'
+import { lockOutput } from '../client/project/output-lock.ts'
 import { packageManagerOf } from '../client/project/package-manager.ts'
 import { type BuildPlan, planBuild, planOutput, prerequisitesOf } from '../client/project/plan-build.ts'
 import type { Project } from '../client/project/project.ts'
@@ -40,6 +41,10 @@ export async function runBuild(project: Project, command: string, options: Build
     ])
   }
   const output = await outputOf(project, command, options)
+  const unlock = output && (await lockOutput(output.folder, printBuildNote))
+  using stack = new DisposableStack()
+  // A publication still has to read the output.
+  if (unlock && project.target.isWatched) stack.defer(unlock)
   await output?.prepare()
   const startedAt = Date.now()
   const interrupt = (signal: NodeJS.Signals) =>

@@ -108,6 +108,14 @@ test('an incremental script loses no file that a preview only changed, and the g
   assert.deepEqual(await state(), ['about contact index manual minified', 'about minified'])
 })
 
+test('a page that its author saves during a build is not deleted', async t => {
+  const { write, build, state } = await siteWith(t, {})
+  await write('index.html')
+  await build('style.css saved.html', 'embargo')
+  await build('style.css')
+  assert.deepEqual(await state(), ['index.html saved.html style.css', 'saved.html'])
+})
+
 test('the page of a preview is reported if another branch is built outside INXT', async t => {
   const { base, write, build, state } = await siteWith(t, {})
   await git(base, 'init', '--initial-branch=embargo')

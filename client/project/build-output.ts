@@ -87,8 +87,14 @@ export class BuildOutput {
   async finish(isComplete: boolean): Promise<void> {
     const { startsEmpty, isWatched, draft } = this.#options
     const written = new Set(this.#files().filter(path => this.#before.get(path) !== this.#stamp(path)))
+    // In a folder with handwritten pages, a new file may have been saved by its author during the build.
+    const isEdited =
+      isWatched ||
+      [...this.#tracked, ...this.#before.keys()].some(
+        path => path.endsWith('.html') && !written.has(path) && !this.#built.has(path),
+      )
     for (const path of written)
-      this.#remember(path, draft, !this.#before.has(path) && (startsEmpty || !isWatched))
+      this.#remember(path, draft, !this.#before.has(path) && (startsEmpty || !isEdited))
     const obsolete = [...this.#aside].filter(
       path => isComplete && !written.has(path) && this.#built.get(path)?.isCreated,
     )
