@@ -80,7 +80,7 @@ function privatePaths(
   if (!paths.some(isUsed)) return [entry]
   // A bundle computes the names of its chunks and images.
   const hasBundle = paths.some(path => isUsed(path) && /\.(m?js|css)$/.test(path))
-  return paths.filter(path => !isUsed(path) && !(hasBundle && isAsset(path)))
+  return paths.filter(path => !isUsed(path) && !(hasBundle && isAsset(path.replace(companionEnding, ''))))
 }
 
 /** Returns a function that gives the first of `a/`, `a/b/` and `a/b/c` that matches, or else ''. */

@@ -62,7 +62,7 @@ test('the results of a build are no private files', async t => {
     [{ 'dist/.gitignore': '*\n!.gitignore', ...output }, 'dist'],
     [{ '.gitignore': 'dist/*\n!dist/a.json', ...output }, 'dist'],
     [bundled],
-    [{ ...bundled, ...empty('js/app.js.LICENSE.txt js/app.js.br') }],
+    [{ ...bundled, ...empty('js/app.js.LICENSE.txt js/app.js.br js/7.js.LICENSE.txt') }],
     [{ '.gitignore': 'build', ...empty('public/logo.png public/build/a.js') }, 'public'],
     [
       {
