@@ -137,7 +137,6 @@ async function startParts(
 
   const early = await openEarlyServices(context, core)
   const naming = await openNaming(context, core, early)
-  core.health.watchZones(() => naming.domainZones.syncStatus().isRunning)
   const countryOfClient = await openCountries(context, context.folder)
   const reports = await openReports(context, { core, early, naming, countryOfClient, checkSuffix })
   reportToAdmin(context, lifecycle, core, reports.status)
@@ -149,6 +148,8 @@ async function startParts(
   await early.siteRules.start()
   watchDamage(context, problems)
 
+  naming.domainZones.beginSync()
+  core.health.watchZones(() => naming.domainZones.syncStatus().isRunning)
   await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify })
   await registerEdge(context, chain, overlay, problems)
   chain.builtIn?.watch(problems)

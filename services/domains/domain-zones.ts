@@ -112,7 +112,7 @@ export class DomainZones implements Service {
       host,
       logs,
       () => this.#invalidate(),
-      log => secrets.idsOf(log).held,
+      log => secrets.storedIds(log),
     )
     const { exchange } = this
     this.protocols = new ZoneProtocols({
@@ -196,6 +196,10 @@ export class DomainZones implements Service {
         problems.push('has changes that this edge cannot store or read: see its disk and zones.totalBytesMax')
       return problems.map(what => ({ domain, site: domains.labelOf(domain) ?? '', what }))
     })
+  }
+
+  beginSync(): void {
+    this.#sync!.begin()
   }
 
   syncStatus(): InitialSync['status'] {

@@ -25,19 +25,25 @@ export class InitialSync {
   readonly #sources: SyncSources
   /** Whether the edge was not registered when it started. */
   readonly #isNew: boolean
-  #status: NonNullable<EdgeStatus['zoneSync']>
-  #progressAt: number
+  #status = { isRunning: false, total: 0, missing: 0 }
+  #progressAt = 0
 
   constructor(host: BaseHost, sources: SyncSources) {
     const { self, registered } = host.peers
     this.#host = host
     this.#sources = sources
     this.#isNew = !registered().some(({ peer }) => peer === self)
-    this.#progressAt = host.clock.now()
-    const isRunning = host.isPrivateNetwork && registered().some(({ peer }) => peer !== self)
+    this.begin()
+    if (host.isPrivateNetwork) host.every(checkMs, 'waiting for the zones', async () => this.#check())
+  }
+
+  /** Judges anew by the present claims. Those on the disk of a restarted or restored edge may have been fewer. */
+  begin(): void {
+    const { isPrivateNetwork, peers, clock } = this.#host
+    const isRunning = isPrivateNetwork && peers.registered().some(({ peer }) => peer !== peers.self)
     this.#status = { isRunning, total: 0, missing: 0 }
+    this.#progressAt = clock.now()
     this.#check()
-    if (this.#status.isRunning) host.every(checkMs, 'waiting for the zones', async () => this.#check())
   }
 
   get status(): NonNullable<EdgeStatus['zoneSync']> {

@@ -1,7 +1,7 @@
 // Edges on a virtual clock. Their logs are real files, and the parent zone always names them.
 
 import assert from 'node:assert/strict'
-import { glob, mkdtempDisposable, truncate } from 'node:fs/promises'
+import { glob, mkdtempDisposable, rm, truncate, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -339,6 +339,20 @@ test('a joining edge is ready only with the zones, however long their edge is do
   assert.deepEqual([two.answer('old'), two.zones.syncStatus().missing], ['answer', 0])
 })
 
+test('a restored edge waits for a zone that is newer than its backup', async t => {
+  const { network, start, passUntil } = await createTeamNetwork(t)
+  const { claims } = network
+  network.claims = []
+  const two = await start(2)
+  assert.equal(two.zones.syncStatus().isRunning, false)
+  network.claims = claims
+  network.changed()
+  two.zones.beginSync()
+  assert.equal(two.zones.syncStatus().isRunning, true)
+  await passUntil('the edge is ready', () => !two.zones.syncStatus().isRunning)
+  assert.equal(two.answer('old'), 'answer')
+})
+
 test('a zone file that no edge has delays a joining edge, but does not block it', async t => {
   const { passUntil, one, join } = await createTeamNetwork(t)
   const draft = new Draft(one.log())
@@ -361,7 +375,7 @@ test('an edge without room for a zone does not get ready, and the other one has 
   assert.deepEqual(await one.zones.exchange.unshared(), ['example.com'])
 })
 
-test('a zone is shared only when another edge has its secrets too', async t => {
+test('a zone is shared only when another edge has stored its secrets too', async t => {
   const { passUntil, one, join } = await createTeamNetwork(t)
   const secret = Buffer.alloc(32, 7)
   const { by: id } = keyAuthor(secret)
@@ -375,10 +389,15 @@ test('a zone is shared only when another edge has its secrets too', async t => {
   await passUntil('the new edge is ready', () => !two.zones.syncStatus().isRunning)
   assert.deepEqual(await one.zones.exchange.unshared(), ['example.com'])
   assert.deepEqual(await two.zones.exchange.unshared(), [])
+  const obstacle = `${two.host.folder}/domains/secrets`
+  await writeFile(obstacle, '')
   await one.add('new A 192.0.2.11', draft => {
     draft.extras.edges = 'all'
   })
-  await passUntil('the secret has arrived', () => two.zones.secrets.idsOf(two.log()).held.length > 0)
+  await passUntil('the secret has arrived', () => two.zones.secrets.tsigKeys(two.log()).has(id))
+  assert.deepEqual(await one.zones.exchange.unshared(), ['example.com'])
+  await rm(obstacle)
+  await passUntil('the secret is written', () => two.zones.secrets.storedIds(two.log()).includes(id))
   assert.deepEqual(await one.zones.exchange.unshared(), [])
 })
 

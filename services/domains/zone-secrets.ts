@@ -36,6 +36,8 @@ export class ZoneSecrets {
   readonly #ask: Ask<typeof request, typeof response>
   /** Secrets by file name; null if the sealed box holds no valid secret. */
   readonly #secrets = new Map<string, Uint8Array | null>()
+  /** Names of the secrets that have a file. */
+  readonly #written = new Set<string>()
 
   private constructor(host: BaseHost, logs: ChangeLogs) {
     const { peers } = host
@@ -67,8 +69,10 @@ export class ZoneSecrets {
   /** Fault config/unreadable. */
   static async open(host: BaseHost, logs: ChangeLogs): Promise<ZoneSecrets> {
     const secrets = new ZoneSecrets(host, logs)
-    for (const [name, text] of await secrets.#files.read())
+    for (const [name, text] of await secrets.#files.read()) {
       secrets.#secrets.set(name, Buffer.from(String(text), 'base64'))
+      secrets.#written.add(name)
+    }
     return secrets
   }
 
@@ -115,11 +119,9 @@ export class ZoneSecrets {
     return secret && { ...tsigKeyOfAccount(accountOfKeyLog(log.id)!, secret), certificate: grant.certificate }
   }
 
-  /** Returns the ids of the secrets of a log, by whether this edge has them. */
-  idsOf(log: ChangeLog): { held: string[]; missing: string[] } {
-    const all = secretsOf(log)
-    const held = all.filter(wanted => this.#get(log, wanted) !== undefined).map(({ id }) => id)
-    return { held, missing: all.map(({ id }) => id).filter(id => !held.includes(id)) }
+  /** Returns the ids of the secrets that this edge would still have after a restart. */
+  storedIds(log: ChangeLog): string[] {
+    return secretsOf(log).flatMap(one => (this.#get(log, one) && this.#isOnDisk(log, one) ? one.id : []))
   }
 
   /** Asks other edges for the secrets that this one may have and lacks. Returns whether it got one. */
@@ -127,7 +129,19 @@ export class ZoneSecrets {
     if (!this.#isAdmitted(log)) return false
     const missing = secretsOf(log).filter(wanted => this.#get(log, wanted) === undefined)
     const results = await Promise.all(missing.map(({ id }) => this.#fetch(log, id)))
+    for (const wanted of secretsOf(log)) await this.#write(log, wanted).catch(withoutFault)
     return results.includes(true)
+  }
+
+  async #write(log: ChangeLog, wanted: Secret): Promise<void> {
+    const secret = this.#isOnDisk(log, wanted) ? undefined : this.#get(log, wanted)
+    if (secret === undefined) return
+    await this.#files.write(nameOf(log, wanted.id), Buffer.from(secret).toString('base64'))
+    this.#written.add(nameOf(log, wanted.id))
+  }
+
+  #isOnDisk(log: ChangeLog, { id, boxes }: Secret): boolean {
+    return boxes.some(({ peer }) => peer === this.#host.peers.self) || this.#written.has(nameOf(log, id))
   }
 
   async #fetch(log: ChangeLog, id: string): Promise<boolean> {
@@ -141,7 +155,6 @@ export class ZoneSecrets {
       const secret = answer && Buffer.from(answer.secret, 'base64')
       if (secret === undefined || !isSecretOf(log, id, secret)) continue
       this.#secrets.set(nameOf(log, id), secret)
-      await this.#files.write(nameOf(log, id), secret.toString('base64')).catch(withoutFault)
       return true
     }
     return false
