@@ -265,6 +265,7 @@ function addDns(domain: Command): void {
         'ksk',
       ]),
     )
+    .option('--advance', 'only take the next step of a rollover', false)
     .option('--to-team', 'give the keys on this machine to the team of a private network', false)
     .option('--from-team', 'move the keys of the team to this machine', false)
     .option('--all', 'apply to all signed domains; without other options, continue their rollovers', false)

@@ -1,9 +1,12 @@
 // Decides whether a command signs with the keys of the team or with those of a folder, and who keeps them afterwards.
-// Existing keys change their place only on request.
+// Existing keys change their place only on request. Only administrators can fetch keys, so anybody else who makes
+// keys for the team keeps a copy in a folder.
 
 import { Fault, isFault } from '../../base/fault.ts'
+import { may } from '../../registry-contract/names/rights.ts'
 import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
 import { hasKeyFiles } from '../../resolver/dnssec/io/key-folder.ts'
+import type { Keyring } from '../../resolver/dnssec/keyring.ts'
 import { missingFeature, readFeatures } from '../edge-features.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { DomainSession } from './domain-session.ts'
@@ -42,28 +45,35 @@ export async function chooseKeys(
   const { keys, newKey, toTeam = false, fromTeam = false, withoutFolder } = choices
   if (toTeam && fromTeam) throw new Fault('input/invalid', '--to-team and --from-team exclude each other')
   const kept = keptKeysOf(zone.log)
-  const ofTeam = async (): Promise<ChosenKeys> => {
-    const open = await openTeamKeys(session, kept).catch(error => {
-      // Signing an unsigned zone needs no administrator, because new keys serve as well as the unused ones.
-      if (served.length > 0 || !isFault(error, 'access/denied')) throw error
-      return openTeamKeys(session, undefined)
-    })
-    return { ...open, isFromTeam: true, isForTeam: !fromTeam }
-  }
+  const path = keys || defaultKeyFolder(zone.log.apex)
+  const hasFiles = !withoutFolder && (await hasKeyFiles(path))
+  const ofTeam = async () => ({
+    ...(await openTeamKeys(session, kept)),
+    isFromTeam: true,
+    isForTeam: !fromTeam,
+  })
   const startsAnew = keys && !fromTeam && (newKey || served.length === 0)
   if (kept && hasKeysAtHand({ ring: ringIn(kept) }, served) && !startsAnew) {
-    if (!keys || toTeam || fromTeam) return ofTeam()
-    throw new Fault('input/invalid', `the team keeps the keys of ${domain}`, {
-      hint: 'Leave --keys out, or add --from-team to move the keys into that folder.',
-    })
+    if (keys && !toTeam && !fromTeam)
+      throw new Fault('input/invalid', `the team keeps the keys of ${domain}`, {
+        hint: 'Leave --keys out, or add --from-team to move the keys into that folder.',
+      })
+    try {
+      return await ofTeam()
+    } catch (error) {
+      if (!isFault(error, 'access/denied')) throw error
+      const copy = hasFiles ? await openCopy(session, choices, ringIn(kept)) : undefined
+      if (copy !== undefined) return { ...copy, isFromTeam: false, isForTeam: !fromTeam }
+      // For an unsigned zone, new keys serve as well as the unused ones.
+      if (served.length > 0) throw error
+    }
   }
   const obstacle = await obstacleForTeam(session)
   if (obstacle !== undefined && (toTeam || withoutFolder)) throw obstacle
-  const path = keys || defaultKeyFolder(zone.log.apex)
-  const hasFiles = !withoutFolder && (await hasKeyFiles(path))
-  if (obstacle === undefined && !keys && !fromTeam && !hasFiles) {
-    if (served.length === 0 || newKey) return ofTeam()
-    throw keysElsewhere(domain, withoutFolder ? undefined : path)
+  const isNewForTeam = obstacle === undefined && !keys && !fromTeam && !hasFiles
+  if (isNewForTeam) {
+    if (served.length > 0 && !newKey) throw keysElsewhere(domain, withoutFolder ? undefined : path)
+    if (withoutFolder || (await isAdministrator(session))) return ofTeam()
   }
   await using stack = new AsyncDisposableStack()
   const folder = stack.use(await openFolder(session, choices))
@@ -71,7 +81,30 @@ export async function chooseKeys(
     throw obstacle ? missingKeys(folder, served) : keysElsewhere(domain, path)
   if (folder.ring === undefined) await requireNoOtherKeys(folder.apex, path)
   stack.move()
-  return { ...folder, isFromTeam: false, isForTeam: toTeam }
+  return { ...folder, isFromTeam: false, isForTeam: toTeam || isNewForTeam }
+}
+
+async function isAdministrator({ chain, wallet, zone }: DomainSession): Promise<boolean> {
+  const { owner } = zone.log.id
+  return may(
+    await teamOf(await chain(), owner),
+    (await wallet()).address,
+    'administer',
+    { owner },
+    Date.now(),
+  )
+}
+
+/** Returns the folder with the team's `ring`, or undefined if it lacks one of those keys. */
+async function openCopy(
+  session: DomainSession,
+  choices: KeyChoices,
+  ring: Keyring,
+): Promise<OpenKeys | undefined> {
+  const folder = await openFolder(session, choices)
+  if (ring.keys.every(({ tag }) => folder.ring?.keys.some(key => key.tag === tag))) return { ...folder, ring }
+  await folder[Symbol.asyncDispose]()
+  return undefined
 }
 
 export function openFolder({ domain, zone }: DomainSession, choices: KeyChoices): Promise<ZoneKeys> {

@@ -172,7 +172,7 @@ export async function prepareSigning(
   }
 }
 
-/** Throws Fault dns/conflict if the keys have changed since `read`. A repeated edit would drop a colleague's new key. */
+/** Throws Fault dns/conflict if the keys have changed since `read`. A repeated edit would drop a new key. */
 export function requireSameKeys({ log }: Draft, read: ChangeLog): void {
   if (JSON.stringify(log.settings.signing) === JSON.stringify(read.settings.signing)) return
   throw new Fault('dns/conflict', `the keys of ${log.id.domain} have just been changed`, {
@@ -309,7 +309,13 @@ export function signingRecords({ zone }: DomainSession, parent: Parent, signing:
   return {
     ds: dsTextsOf(apex, keys),
     parentDnskey: entryKeyTextsOf(apex, keys),
-    dnskey: signing.secrets.map(({ id }) => id),
+    // The next zone-signing key must be known there before it signs.
+    dnskey: [
+      ...new Set([
+        ...signing.secrets.map(({ id }) => id),
+        ...signing.keys.filter(key => key.startsWith('256 ')),
+      ]),
+    ],
     hasOtherProvider: signing.otherKeys.length > 0,
     security: securityOf(apex, parent.ds, keys),
     hasCds: Boolean(signing.forParent?.signatures.length),

@@ -3,8 +3,6 @@
 import { domainApi } from '../../base/api/domains.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import type { Signing } from '../../resolver/changes/change.ts'
-import { isKeptByTeam } from '../../resolver/changes/kept-keys.ts'
 import { isWithdrawn, wantedDs } from '../../resolver/changes/key-records.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { waitsForDs } from '../../resolver/dnssec/rollover.ts'
@@ -27,12 +25,13 @@ import {
 } from './prepare-signing.ts'
 import { rolloverSteps } from './rollover-steps.ts'
 import { servedKeys, zoneOpener } from './served-records.ts'
-import { ringIn } from './team-keys.ts'
 import { timeText } from './zone-keys.ts'
 
 export interface SignDomainRequest extends DomainRequest, SigningChoices {
   /** Admits edges to the secrets of the domain: `all`, or addresses separated by commas. */
   readonly edges?: string | undefined
+  /** Only continue a rollover, and ask no registry for DNSSEC. */
+  readonly advance?: boolean | undefined
 }
 
 export interface SignedDomain extends RecordChange {
@@ -50,12 +49,12 @@ export interface SignedDomain extends RecordChange {
 /** Turns DNSSEC on, or continues a rollover. Makes keys on first use. Faults: input/invalid, dns/bogus, config/*. */
 export async function signDomain(request: SignDomainRequest): Promise<SignedDomain> {
   await using session = await openDomain(request)
-  const { alone, roll, newKey, toTeam, fromTeam } = request
-  const hasOtherTask = [request.with, alone, roll, newKey, toTeam, fromTeam].some(Boolean)
+  const { advance, alone, roll, newKey, toTeam, fromTeam } = request
+  const hasOtherTask = [request.with, advance, alone, roll, newKey, toTeam, fromTeam].some(Boolean)
   return await signZone(session, request, hasOtherTask ? 'maintain' : 'request')
 }
 
-type Choices = SigningChoices & Pick<SignDomainRequest, 'edges' | 'onWarning'>
+type Choices = SigningChoices & Pick<SignDomainRequest, 'advance' | 'edges' | 'onWarning'>
 
 export async function signZone(
   session: DomainSession,
@@ -68,7 +67,7 @@ export async function signZone(
   if (zone.log.settings.primary && isPresigned(zone.log))
     throw new Fault('input/invalid', `the primary of ${session.domain} signs its zone`)
   const present = zone.log.settings.signing
-  if (!present && (request.roll || request.fromTeam))
+  if (!present && (request.advance || request.roll || request.fromTeam))
     throw new Fault('input/invalid', `${session.domain} is not signed`, {
       hint: `Sign it first: inxt domain dns sign ${session.domain}`,
     })
@@ -77,14 +76,7 @@ export async function signZone(
     throw new Fault('input/invalid', 'no edge is admitted to sign', { hint: admissionHint })
   const begin = await zoneOpener(session)
   const parent = await parentForSigning(session, onWarning)
-  const prepared = await prepareSigning(session, parent, edges, request, purpose).catch(error => {
-    const onlyAsks =
-      purpose === 'request' && request.days === undefined && `${edges}` === `${zone.log.settings.edges}`
-    return (
-      (isFault(error, 'access/denied') && onlyAsks && present && requestWithoutKeys(present)) ||
-      Promise.reject(error)
-    )
-  })
+  const prepared = await prepareSigning(session, parent, edges, request, purpose)
   const { signing, commit, inheritedUntilS } = prepared
   if (request.newKey && `${signing.keys}` === `${present?.keys}`)
     onWarning(`The keys of ${session.domain} are not lost, so they stay. --roll replaces a key.`)
@@ -97,27 +89,13 @@ export async function signZone(
   })
   await commit()
   if (request.fromTeam && present?.team)
-    onWarning(
-      `The servers and their backups still know the keys of ${session.domain}. --roll ksk replaces the key-signing key.`,
-    )
+    onWarning(`The servers and their backups still know the keys of ${session.domain}. --roll replaces them.`)
   await keepOldDs(session, parent, onWarning)
   const parentZone = await describeParentZone(session)
   const records = signingRecords(session, parent, signing)
   const rollover = rolloverSteps(prepared.ring, records.isKeptByTeam)
   const nextSteps = [...rollover, ...stepsElsewhere(session.domain, prepared, records)]
   return { ...result, records, inheritedUntilS, rollover, nextSteps, ...(parentZone && { parentZone }) }
-}
-
-/** The CDS records are signed in advance, so asking for DNSSEC needs no administrator. Undefined if more is to do. */
-function requestWithoutKeys(present: Signing): PreparedSigning | undefined {
-  const { team, forParent, secrets } = present
-  if (!team || !forParent || isWithdrawn(present) || secrets.length > 1 || !isKeptByTeam(present))
-    return undefined
-  const ring = ringIn(team)
-  if (ring.keys.some(({ state }) => state !== 'active')) return undefined
-  const { heldSignatures: signatures = forParent.signatures, ...records } = forParent
-  const signing = { ...present, isRequested: true, forParent: { ...records, signatures } }
-  return { ring, signing, inheritedUntilS: undefined, commit: async () => {} }
 }
 
 function stepsElsewhere(domain: string, prepared: PreparedSigning, records: SigningRecords): string[] {

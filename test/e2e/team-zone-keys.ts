@@ -98,13 +98,22 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
     })
     after(() => stack.disposeAsync())
 
-    test('a new zone leaves no key file, and only administrators can use its keys', async () => {
-      await addDomains({ ...as('member'), domains: [{ domain }] })
+    test('a new zone leaves no key file, and only administrators can fetch its keys', async () => {
+      await addDomains({ ...as('administrator'), domains: [{ domain }] })
       await serves(2, 'DNSKEY')
       assert.equal(existsSync(folder()), false)
       assert.doesNotMatch(await doctor(), /kept\.test/)
-      for (const choice of [{ days: 7 }, { roll: { role: 'zsk' } }, { fromTeam: true }, { newKey: true }])
+      for (const choice of [{}, { roll: { role: 'zsk' } }, { fromTeam: true }, { newKey: true }])
         await assert.rejects(signDomain({ ...as('member'), ...choice }), /is not an administrator/)
+    })
+
+    test('a publisher goes on with the keys that it has made, until an administrator replaces one', async () => {
+      const [member, administrator] = [as('member', 'made.test'), as('administrator', 'made.test')]
+      await addDomains({ ...member, domains: [{ domain: member.domain }] })
+      const { records } = await signDomain({ ...member, roll: { role: 'zsk' } })
+      assert.deepEqual([records.isKeptByTeam, records.dnskey.length], [true, 2])
+      await signDomain({ ...administrator, roll: { role: 'ksk' } })
+      await assert.rejects(signDomain(member), /is not an administrator/)
     })
 
     test('keys move to a folder and back, and doctor lists the domain in between', async () => {
@@ -135,6 +144,7 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
       await serves(3, 'DNSKEY')
       await perform('dns.sign', {})
       await perform('dns.sign', { domain })
+      await perform('dns.sign', { domain, advance: true })
       await serves(2, 'DNSKEY')
       const keys = await served('DNSKEY')
       assert.deepEqual([keys.includes(zoneKey!), keys.includes(entryKey!)], [false, true])
@@ -142,7 +152,7 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
     })
 
     test('the old key-signing key stays until the parent has the DS record of the new one', async () => {
-      await signDomain(as('member'))
+      await perform('dns.sign', { domain })
       await serves(1, 'CDS')
       const oldDs = await served('CDS')
       await setDs(domain, oldDs)

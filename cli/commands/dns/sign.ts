@@ -37,7 +37,9 @@ export async function dnsSign(domain: string, options: SignOptions): Promise<voi
   printResult(result, options, { ...signingJson(records), parentZone, rollover })
   printSigningSteps(terminal, result.domain, records, parentZone)
   if (rollover.length > 0)
-    terminal.line(`\n  ${rollover.join('\n  ')}\n  Then run \`inxt domain dns sign ${result.domain}\`.`)
+    terminal.line(
+      `\n  ${rollover.join('\n  ')}\n  Then run \`inxt domain dns sign ${result.domain} --advance\`.`,
+    )
   if (inheritedUntilS === undefined) return
   const place = parentZone ? `if ${parentZone.domain} still has it` : 'at the registrar'
   terminal.line(
@@ -58,7 +60,7 @@ export function printSigningSteps(
 ): void {
   const { ds, parentDnskey, dnskey, hasOtherProvider, hasCds, security } = records
   const keeper = records.isKeptByTeam
-    ? 'The team keeps its keys.'
+    ? 'The team keeps its keys. Back up a server before you enter a new DS record.'
     : 'Back up the folder that `inxt domain zone keys` shows.'
   terminal.line(`\n  The edges sign the zone. ${keeper}`)
   const print = (title: string, type: string, texts: readonly string[]): void => {

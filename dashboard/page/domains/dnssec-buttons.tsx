@@ -13,6 +13,7 @@ export function useIsAdministrator(): boolean {
 }
 
 const keyTasks = [
+  ['advance', 'Continue a rollover'],
   ['alone', "Finish the move: drop the old provider's keys"],
   ['zsk', 'Roll the zone-signing key'],
   ['ksk', 'Roll the key-signing key, which needs a new DS record'],
@@ -21,7 +22,9 @@ const keyTasks = [
 
 function choicesOf({ task, server = '' }: FormValues): InputOf<'dns.sign'> {
   if (task === 'zsk' || task === 'ksk') return { roll: task }
-  return task === 'with' ? { with: server.trim() } : { alone: task === 'alone', newKey: task === 'newKey' }
+  return task === 'with'
+    ? { with: server.trim() }
+    : { advance: task === 'advance', alone: task === 'alone', newKey: task === 'newKey' }
 }
 
 export function DnssecButtons({
@@ -35,7 +38,7 @@ export function DnssecButtons({
   const args = domain === undefined ? [] : [domain]
   const all = domain === undefined
   const tasks = [
-    ['sign', all ? 'Continue the rollovers' : `Turn DNSSEC on${isSigned ? ', or continue a rollover' : ''}`],
+    ...(all ? [] : [['sign', 'Turn DNSSEC on'] as const]),
     ...(isSigned ? keyTasks : []),
     ['newKey', 'Replace lost keys'],
   ] as const
@@ -58,7 +61,7 @@ export function DnssecButtons({
         done={outcomesOf}
       >
         {!all && <p>Once you turn DNSSEC on, some registries add the DS record by themselves.</p>}
-        <Field label="Task" name="task" value="sign" choices={tasks} />
+        <Field label="Task" name="task" value={isSigned ? 'advance' : 'sign'} choices={tasks} />
         {isSigned && (
           <Field
             label="Name server of the new provider"

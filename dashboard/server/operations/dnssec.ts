@@ -27,6 +27,7 @@ export const dnssecOperations = {
   'dns.sign': operation({
     input: {
       domain: v.optional(domain),
+      advance: flag,
       alone: flag,
       newKey: flag,
       with: v.optional(v.pipe(text(64), v.ip('must be an IP address'))),
