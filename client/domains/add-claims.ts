@@ -103,7 +103,7 @@ export class ClaimAdder {
       missing &&
       new Fault('edge/failed', missing.what, {
         meaning: `${released!.claim.name} would lose the records that it had before its release. Nothing was changed.`,
-        hint: `${missing.hint} Or let ${nameOf(this.team!.people, owner)} run the command, or add the domain with an export.`,
+        hint: `${missing.hint} Or let ${nameOf(this.team!.people, owner)} run the command, or name an export.`,
       })
     )
   }

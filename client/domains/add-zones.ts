@@ -10,6 +10,7 @@ import { retry } from '../../base/io/poll.ts'
 import { typedLine } from '../../base/io/shell.ts'
 import { counted } from '../../base/text/counted.ts'
 import { noSite } from '../../registry-contract/names/domain-claims.ts'
+import { needsNoToken } from '../../registry-contract/names/name-servers.ts'
 import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import type { RecordSet } from '../../resolver/changes/record-sets.ts'
 import { securityOf } from '../../resolver/delegation/evaluate-claims.ts'
@@ -98,7 +99,7 @@ export class Addition {
     const adder = await ClaimAdder.open(this.#chain, request)
     const { team, wallet } = adder
     const site = await planClaim(this.#chain, wallet, request, domain, label)
-    // An existing claim keeps its rules: it ends with its TXT record or delegation, and may show every site of the team.
+    // An existing claim keeps its rules: it ends with its TXT record or delegation, and may show any site of the team.
     const isNew = site.before === undefined && team !== undefined
     const released = isNew ? await findReleasedZone(this.#chain, request.network, team, domain) : undefined
     const fault = await adder.restoreFault(released)
@@ -160,10 +161,7 @@ export class Addition {
   async #planClaim({ domain, zone }: Job, adder: ClaimAdder, name: string | undefined): Promise<WantedClaim> {
     const { network, released: isUndo } = this.#request
     adder.requireRight(domain)
-    const found = await findReleasedZone(this.#chain, network, adder.team, domain)
-    const fault = await adder.restoreFault(found)
-    if (fault !== undefined && zone === undefined) throw fault
-    const released = fault === undefined ? found : undefined
+    const released = await this.#zoneToRestore(domain, zone !== undefined, adder)
     // Any publisher can claim a domain, and must not get the right to it because an administrator adds it later.
     const former = zone === undefined && (isUndo || released?.claim.isAdded) ? released : undefined
     const label = name ?? former?.label
@@ -173,13 +171,38 @@ export class Addition {
     return { domain, site, isAdded, released }
   }
 
+  /** A file can take the place of a zone that must not or cannot return. */
+  async #zoneToRestore(
+    domain: string,
+    hasFile: boolean,
+    adder: ClaimAdder,
+  ): Promise<ReleasedZone | undefined> {
+    const { network, released: isUndo, dropMx } = this.#request
+    const found = await findReleasedZone(this.#chain, network, adder.team, domain)
+    if (found === undefined) return undefined
+    if (isUndo && (found.sets ?? found.label) === undefined) throw nothingToRestore(found)
+    if (!isUndo && found.sets !== undefined && !needsNoToken(adder.team!, found.claim)) {
+      if (hasFile || dropMx) return undefined
+      throw new Fault(
+        'input/invalid',
+        `${domain} was released with records of a member with limited rights`,
+        {
+          hint: 'Restore them with --released, or name an export. With --drop-mx, the domain gets an empty zone.',
+        },
+      )
+    }
+    const fault = await adder.restoreFault(found)
+    if (fault !== undefined && !hasFile) throw fault
+    return fault === undefined ? found : undefined
+  }
+
   #parentOf(domain: string): string | undefined {
     return parentAmong(domain, {
       has: name => this.#own.has(name) || this.#pending().some(one => one.domain === name),
     })
   }
 
-  /** Returns warnings. With `mustRead`, an unreadable parent is a Fault. Fault input/invalid if answers would be lost. */
+  /** Returns warnings. With `mustRead`, the parent must be readable. Fault input/invalid if answers would be lost. */
   async #checkPlace(domain: string, sets: readonly RecordSet[], mustRead = false): Promise<string[]> {
     const children = [...this.#own.keys()].filter(
       one => one.endsWith(`.${domain}`) && this.#parentOf(one) === domain,
@@ -340,7 +363,7 @@ function nothingToRestore({ claim: { name }, label }: ReleasedZone): Fault {
       : `\`inxt domain claim ${name} ${label}\` shows its site again`
   return new Fault('dns/drops-mail', `${name} was released, and the edges have no records of it`, {
     meaning: 'Resolvers may still ask the edges, and an empty zone would deny its mail and its hosts.',
-    hint: `${way}. With --drop-mx, it gets an empty zone.`,
+    hint: `${way}. \`inxt domain add ${name} --drop-mx\` gives it an empty zone.`,
   })
 }
 
@@ -358,7 +381,7 @@ function requireSameRecords({ plan }: ImportReview, { claim, label }: OwnDomain,
   const { domain, difference } = plan
   if (difference.length === 0) return
   const command = typedLine(['inxt', 'domain', 'import', domain, file])
-  const claimed = ` It is claimed for the site ${label}, whose publishers can change it. To end that, release it and add it again.`
+  const claimed = ` It is claimed for the site ${label}, whose publishers can change it until you release it.`
   throw new Fault(
     'input/invalid',
     `${domain} exists already, and differs in ${counted(difference.length, 'record')}`,

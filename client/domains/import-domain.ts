@@ -226,12 +226,16 @@ export async function storeImport(
   else if (lostRules.length > 0) warn(lostRules.join('\n'))
   if (author === undefined) return { ...plan, warnings: [...plan.warnings, ...later], stored: undefined }
   await publishOrigins(session, origins, { ...request, onWarning: warn })
-  const prepared = isToSign ? await prepareSigning(session, parent, edges!, request) : undefined
+  let prepared = isToSign ? await prepareSigning(session, parent, edges!, request) : undefined
   const result = await zone.change(author, 'import', next => {
     edit(next)
+    const { signing } = next.log.settings
+    // A colleague may have signed the zone meanwhile, and may be entering that DS record.
+    if (signing && next.log.hasZone && `${signing.keys}` !== `${prepared?.signing.keys}`) prepared = undefined
     if (prepared !== undefined || request.edges !== undefined) admit(next, edges)
     if (prepared !== undefined) next.extras.signing = prepared.signing
-    else if (next.log.settings.signing && !next.log.hasZone) next.extras.signing = null
+    else if (signing && !next.log.hasZone)
+      Object.assign(next.extras, { signing: null, unusedKeys: signing.team })
   })
   for (const text of unconfirmedWarnings(result)) warn(text)
   await prepared?.commit()

@@ -218,6 +218,21 @@ describe('operations of the dashboard', () => {
     for (const domain of [mail.domain, reverseZone]) await perform('domain.release', { domain, dropMx: true })
   })
 
+  test("a limited member's zone does not return unasked, and no empty zone stands in for a missing one", async () => {
+    const future = { domain: 'future.test' }
+    await perform('domain.claim', { ...future, site: 'shop' }, dora)
+    const content = Buffer.from('@ 60 TXT squatted\n')
+    await importDomain({ ...future, network, openWallet: async () => dora, file: 'zone', content })
+    await perform('domain.release', future)
+    await assert.rejects(perform('domain.add', future), /limited rights/)
+    await perform('domain.addFiles', { files: [upload('future.test.zone', '@ 60 TXT real\n')] })
+    assert.equal((await perform('dns.history', future)).changes.length, 1)
+    await perform('domain.release', future)
+    for (const kind of ['domainsAdded', 'domainsRemoved'] as const)
+      await team.change({ kind, domains: ['lost.test'] })
+    await assert.rejects(perform('domain.restore', { domain: 'lost.test' }), /have no records/)
+  })
+
   test('an import gives its warnings although a later step fails', async () => {
     const file = join(team.folder, 'zone')
     await writeFile(file, `$ORIGIN ${domain}.\n@ 60 SOA ns1 hostmaster 1 60 60 60 60\nnote 60 TXT imported\n`)
