@@ -229,8 +229,8 @@ describe('operations of the dashboard', () => {
     assert.equal((await perform('dns.history', future)).changes.length, 1)
     await perform('domain.release', future)
     for (const kind of ['domainsAdded', 'domainsRemoved'] as const)
-      await team.change({ kind, domains: ['lost.test'] })
-    await assert.rejects(perform('domain.restore', { domain: 'lost.test' }), /have no records/)
+      await team.change({ kind, domains: ['gone.test'] })
+    await assert.rejects(perform('domain.restore', { domain: 'gone.test' }), /have no records/)
   })
 
   test('an import gives its warnings although a later step fails', async () => {
