@@ -10,7 +10,9 @@ import { refuseEmpty } from '../optional-lists.ts'
 import { type OwnSite, ownSites } from '../own-sites.ts'
 import { createSteps } from '../progress.ts'
 import { openChainOf } from '../publish/publication-session.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
 import { labelOf, type SignedRequest, withWallet } from '../signed-request.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 import { type History, readHistory } from './history.ts'
 import * as invitations from './invitations.ts'
 import * as members from './members.ts'
@@ -70,13 +72,16 @@ export async function listMembers(request: SignedRequest): Promise<TeamList> {
 export async function inviteMember(request: InviteRequest): Promise<invitations.MadeInvitation> {
   refuseEmpty('sites', request.sites, 'all sites')
   refuseEmpty('domains', request.domains, 'the domains of the sites')
-  if (request.domains !== undefined) await requireDomainInvitations(request)
   const sites = await Promise.all((request.sites ?? []).map(labelOf))
-  return withWallet(request, (chain, wallet) => invitations.invite(chain, wallet, { ...request, sites }))
+  return withWallet(request, async (chain, wallet) => {
+    if (request.domains !== undefined) await requireDomainInvitations(chain)
+    return invitations.invite(chain, wallet, { ...request, sites })
+  })
 }
 
-async function requireDomainInvitations({ network }: SignedRequest): Promise<void> {
-  requireFeature(await readFeatures(network.edges), 'domain-invitations', {
+/** Asks the registry for the edges, because a profile lacks those that joined after the member. */
+async function requireDomainInvitations(chain: OpenChain): Promise<void> {
+  requireFeature(await readFeatures(await edgesInRegistry(chain)), 'domain-invitations', {
     meaning: 'The member would have no right to the domains there, so nothing was changed.',
   })
 }
@@ -92,10 +97,10 @@ export async function setRole(request: RoleRequest): Promise<ChangedRole> {
   const isList = typed !== 'all' && typed !== 'keep'
   if (typeof request.sites === 'object') refuseEmpty('sites', request.sites, 'all sites')
   refuseEmpty('domains', domains, 'the domains of the sites')
-  if (role === 'viewer' && domains !== undefined) await requireDomainInvitations(request)
   const wanted = isList ? await Promise.all(typed.map(labelOf)) : typed
   const sites = wanted === 'keep' ? undefined : wanted
   return withWallet(request, async (chain, wallet) => {
+    if (role === 'viewer' && domains !== undefined) await requireDomainInvitations(chain)
     const { block, ...change } = await roles.setRole(chain, wallet, { ...request, sites })
     if (block === undefined) return { ...change, isChanged: false }
     return {
