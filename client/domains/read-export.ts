@@ -84,9 +84,13 @@ const dnsimpleSoa = /^[^;\n]{0,300}\sSOA\s[^;\n]{0,300}\.dnsimple(-edge)?\.(com|
 /** `inxt domain dns export` writes the types that other servers lack in comments. */
 const ownLine = /^; inxt: (\S+) (\d{1,9}) (SITE|ALIAS) (\S+)(.*)/
 const removalLine = /^; inxt: (@|www) has no implied record\s*$/
-/** The parts of a comment that the import converts: the marks of `standardLine`, and the settings of providers. */
-const convertedComment =
-  /; unquoted |; alias=\w* evaluate=\w*|; (?:inxt |AWS routing=)[^;]*|cf_tags=|cf-(?:proxied:\w+|flatten-cname|ipv[46]-only)(?::true)?/g
+const standardLineMarks = /; unquoted |; alias=\w* evaluate=\w*/.source
+const cloudflareTags = /cf_tags=|cf-(?:proxied:\w+|flatten-cname|ipv[46]-only)(?::true)?/.source
+/** The parts of a comment that the import converts. */
+const convertedComment = new RegExp(
+  `${standardLineMarks}|${cloudflareTags}|; (?:inxt |AWS routing=)[^;]*`,
+  'g',
+)
 
 /** Returns the lines of `changed` that are particular to this import. */
 export function notableChanges({ changed, routine }: Pick<ImportedZone, 'changed' | 'routine'>): string[] {

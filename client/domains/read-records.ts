@@ -60,7 +60,7 @@ async function delegatedIn(session: DomainSession, { file }: ServedRecords): Pro
 const recordsIn = (sets: readonly RecordSet[]): DnsRecord[] =>
   sets.flatMap(({ name, type, entries }) => entries.map(entry => ({ name, type, ...entry })))
 
-/** Lists the records of a domain, or those of one name. Faults: input/invalid, content/missing, net/unreachable, chain/*. */
+/** Lists the records of a domain, or those of one name. Faults: input/invalid, content/missing, net/*, chain/*. */
 export async function listRecords(
   request: DomainRequest & { readonly name?: string | undefined },
 ): Promise<RecordList> {

@@ -25,7 +25,7 @@ export interface RoleRequest extends SignedRequest {
   /** The name or the account of a member. */
   readonly member: string
   readonly role: TeamRole
-  /** Default: `all`, or none with `domains`. With `keep`, a publisher or viewer keeps the same sites. An empty list is refused. */
+  /** Default: `all`, or none with `domains`. With `keep`, the sites stay the same. An empty list is refused. */
   readonly sites?: readonly string[] | 'all' | 'keep' | undefined
   /** Domains in addition to those of the sites. Default: none, or the same with `keep`. An empty list is refused. */
   readonly domains?: readonly string[] | undefined
