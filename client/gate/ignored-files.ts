@@ -21,6 +21,8 @@ type IsIgnored = (path: string) => boolean
 const publicFiles = new Set<string>([...ruleFiles, 'robots.txt', 'sitemap.xml', 'favicon.ico'])
 /** Endings of the files that bundlers write beside a script or style sheet. */
 const companionEnding = /(?<=\.(m?js|css))\.(map|gz|br|LICENSE\.txt)$/
+/** Webpack's names for the parts of a bundle, which no file spells out. */
+const chunkName = /((^|\/)\d+(\.[\w-]+)*|\.chunk)\.(m?js|css)$/
 const isPage = (path: string): boolean => /\.html?$/i.test(path)
 /** A page may also name a private file, as in `action="config.php"`. */
 const isForBrowsers = (path: string): boolean => isAsset(path) || isPage(path)
@@ -53,7 +55,9 @@ export async function findIgnoredFiles(
     scan.files,
     [...entries.values()].flat().map(({ source }) => source),
   )
-  const isLoaded = (path: string) => scan.files.has(path) && !unused.has(path) && isForBrowsers(path)
+  const isLoaded = (path: string) =>
+    scan.files.has(path) &&
+    (unused.has(path) ? entries.has(path) && chunkName.test(path) : isForBrowsers(path))
   const isUsed = (path: string) => isLoaded(path) || isLoaded(path.replace(companionEnding, ''))
   const paths = [...entries].flatMap(([entry, files]) => privatePaths(entry, files, isUsed))
   if (paths.length === 0) return undefined
@@ -63,9 +67,12 @@ export async function findIgnoredFiles(
     paths,
     advice: 'To keep them private, list them in .inxtignore.',
     async isIn(live, path) {
-      for (const file of entries.get(path)?.slice(0, samplesMax) ?? [{ path }])
-        if (await hasFile(live, file.path)) return true
-      return false
+      const inside = entries.get(path)?.map(file => file.path) ?? [path]
+      // A build adds pages and renames assets. Any other new file may be private.
+      const others = inside.filter(one => !isForBrowsers(one.replace(companionEnding, '')))
+      for (const one of others) if (!(await hasFile(live, one))) return false
+      for (const one of inside.slice(0, samplesMax)) if (await hasFile(live, one)) return true
+      return others.length > 0
     },
   }
 }

@@ -4,7 +4,9 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
-import { scanFolder } from '../../content/io/scan-folder.ts'
+import { bytesOfFile, scanFolder } from '../../content/io/scan-folder.ts'
+import { BuildOutput } from '../project/build-output.ts'
+import { resolveIn } from '../site-checks/local-site.ts'
 import { inspectFolder } from './inspect-folder.ts'
 import { commit, type Files, gitIn, lfsPointer, write } from './testing-repository.ts'
 
@@ -62,6 +64,7 @@ test('the results of a build are no private files', async t => {
     [{ 'dist/.gitignore': '*\n!.gitignore', ...output }, 'dist'],
     [{ '.gitignore': 'dist/*\n!dist/a.json', ...output }, 'dist'],
     [bundled],
+    [{ '.gitignore': '*.js', 'index.html': '<script src=app.js>', ...empty('app.js 7.app.js a.chunk.js') }],
     [{ ...bundled, ...empty('js/app.js.LICENSE.txt js/app.js.br js/7.js.LICENSE.txt') }],
     [{ '.gitignore': 'build', ...empty('public/logo.png public/build/a.js') }, 'public'],
     [
@@ -130,4 +133,36 @@ test('LFS pointers are found, but not a text about them', async t => {
     'c.md': `\`${lfsPointer}\``,
   }
   assert.equal(await flawsOf(folderWith(t, files)), 'a.png,b.png')
+})
+
+/** Tells whether a live version with these files has the first flaw of `folder`. */
+async function isLive(t: TestContext, folder: string, files: Files): Promise<boolean> {
+  const [flaw] = await inspectFolder(folder, await scanFolder(folder, {}), {})
+  const live = await scanFolder(folderWith(t, files), {})
+  return flaw!.isIn(
+    { resolve: path => resolveIn(live, path), read: path => bytesOfFile(live, path) },
+    flaw!.paths![0]!,
+  )
+}
+
+test('an ignored folder that is live may get new images, but no new data', async t => {
+  const live = empty('index.html files/a.txt')
+  const folder = folderWith(t, { ...live, '.gitignore': 'files', 'files/b.png': '' }, commit)
+  assert.equal(await isLive(t, folder, live), true)
+  write(folder, empty('files/salaries.csv'))
+  assert.equal(await isLive(t, folder, live), false)
+})
+
+test("a page of another branch's preview is live only if its content is", async t => {
+  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: folderWith(t, {}) })
+  const base = folderWith(t, {}, commit)
+  const script = { startsEmpty: false, hidesLeftovers: false, isWatched: false, onNote() {} }
+  const output = new BuildOutput(join(base, 'dist'), { ...script, base, draft: 'sale' })
+  gitIn(base, ['checkout', '-b', 'sale'])
+  await output.prepare()
+  write(output.folder, { 'index.html': 'new' })
+  await output.finish(true)
+  gitIn(base, ['checkout', 'main'])
+  assert.equal(await isLive(t, output.folder, { 'index.html': 'old' }), false)
+  assert.equal(await isLive(t, output.folder, { 'index.html': 'new' }), true)
 })

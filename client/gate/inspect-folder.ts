@@ -20,5 +20,5 @@ export async function inspectFolder(
     findLeftovers(folder, scan),
     findLfsPointers(scan),
   ])
-  return flaws.filter(flaw => flaw !== undefined)
+  return flaws.flat().filter(flaw => flaw !== undefined)
 }

@@ -38,7 +38,13 @@ async function siteWith(t: TestContext, common: Partial<OutputOptions>, output =
     await output.finish(isComplete)
   }
   const files = () => filesIn(folder).sort().join(' ')
-  const state = async () => [files(), (await leftoversIn(folder)).sort().join(' ')]
+  const state = async () => [
+    files(),
+    Object.values(await leftoversIn(folder))
+      .flat()
+      .sort()
+      .join(' '),
+  ]
   return { base, folder, notes, write, begin, build, files, state }
 }
 
@@ -56,7 +62,7 @@ for (const startsEmpty of [true, false]) {
   })
 
   for (const repository of ['base', 'folder'] as const)
-    test(`${kind}: a built file stays if it was edited, or is tracked by a repository in the ${repository}`, async t => {
+    test(`${kind}: a built file stays if it was edited, or is tracked by git in the ${repository}`, async t => {
       const site = await siteWith(t, { startsEmpty })
       await site.build('index edited tracked', 'embargo')
       await site.write('edited')
@@ -74,7 +80,7 @@ for (const startsEmpty of [true, false]) {
     await write('deal')
     await build('index')
     assert.equal(files(), 'deal index manual')
-    assert.ok((await leftoversIn(folder)).includes('deal'))
+    assert.ok((await leftoversIn(folder)).unwritten.includes('deal'))
   })
 
   test(`${kind}: nothing is removed from the project itself`, async t => {

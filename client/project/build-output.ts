@@ -6,13 +6,7 @@
 import { lstatSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { listed } from '../../base/text/counted.ts'
-import {
-  type BuildRecord,
-  type BuiltFile,
-  readBuildRecord,
-  stampOf,
-  writeBuildRecord,
-} from './build-record.ts'
+import { type BuiltFile, readBuildRecord, stampOf, writeBuildRecord } from './build-record.ts'
 import { currentBranch } from './git-checkout.ts'
 import { filesIn, moveFile, privateFolder, putBack, removeEmptyParents, setAside } from './output-files.ts'
 import { repositoryOf } from './repository.ts'
@@ -46,7 +40,7 @@ export class BuildOutput {
   #before = new Map<string, string | undefined>()
   #aside = new Set<string>()
   #isEmptied = false
-  #checkout: BuildRecord['checkout']
+  #checkout: string | undefined
 
   constructor(folder: string, options: OutputOptions) {
     this.folder = folder
@@ -123,7 +117,7 @@ export class BuildOutput {
       top === undefined ? '' : git(top, '--literal-pathspecs', 'ls-files', '-z', '--', folder),
       draft === undefined ? undefined : currentBranch(base),
     ])
-    this.#checkout = branch === undefined ? undefined : { base, branch }
+    this.#checkout = branch
     this.#tracked = new Set(
       tracked?.split('\0').flatMap(path => pathWithin(folder, join(top ?? '', path)) ?? []),
     )
@@ -144,7 +138,7 @@ export class BuildOutput {
     // If a preview only changes a file, the live site may need it. The gate finds that out.
     const isCreated =
       isNew || (earlier?.isCreated === true && (draft === undefined || earlier.draft !== undefined))
-    this.#built.set(path, { path, stamp: this.#stamp(path), draft, isCreated })
+    this.#built.set(path, { path, stamp: this.#stamp(path), draft, checkout: this.#checkout, isCreated })
   }
 
   #isOfOtherDraft(path: string): boolean {
@@ -170,7 +164,7 @@ export class BuildOutput {
       files: this.#files().flatMap(path => this.#built.get(path) ?? []),
       leftovers: leftovers.map(path => ({ path, stamp: this.#stamp(path) })),
       unfinished,
-      checkout: this.#checkout,
+      base: this.#options.base,
     }).catch(({ message }) => {
       if (!unfinished) this.#options.onNote(`files of other builds may go live unnoticed: ${message}`)
     })

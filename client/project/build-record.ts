@@ -16,6 +16,8 @@ const builtFile = v.object({
   path: v.string(),
   stamp: v.string(),
   draft,
+  /** Git branch on which a draft was built. `--branch` may give the draft another name. */
+  checkout: v.optional(v.string()),
   /** False if a build only changed the file, which may then be somebody's only copy. */
   isCreated: v.boolean(),
 })
@@ -23,8 +25,8 @@ const buildRecord = v.object({
   files: v.array(builtFile),
   leftovers: v.array(v.object({ path: v.string(), stamp: v.string() })),
   unfinished: v.optional(v.object({ draft, startedAt: v.number() })),
-  /** The project and its git branch, if the last build was a draft. */
-  checkout: v.optional(v.object({ base: v.string(), branch: v.string() })),
+  /** Folder of the project. */
+  base: v.optional(v.string()),
 })
 
 export type BuiltFile = Infer<typeof builtFile>
@@ -61,14 +63,20 @@ export function stampOf(path: string): string | undefined {
   }
 }
 
-/** Returns the paths in `folder` that belong to another build or branch, and have not changed since. */
-export async function leftoversIn(folder: string): Promise<string[]> {
-  const { files, leftovers, checkout } = await readBuildRecord(folder)
-  // After a preview, another branch may be built outside INXT, or be published without a build.
-  const hasSwitched = checkout !== undefined && checkout.branch !== (await currentBranch(checkout.base))
-  const drafts = hasSwitched ? files.filter(({ draft }) => draft !== undefined) : []
-  const unchanged = [...leftovers, ...drafts].filter(
-    ({ path, stamp }) => stampOf(join(folder, path)) === stamp,
-  )
-  return [...new Set(unchanged.map(({ path }) => path))]
+export interface Leftovers {
+  /** Paths that the last build did not write. */
+  readonly unwritten: string[]
+  /** Paths whose content was built for a preview, on another branch than the current one. */
+  readonly previewed: string[]
+}
+
+/** Leaves out the files that have changed since, as in a build outside INXT. */
+export async function leftoversIn(folder: string): Promise<Leftovers> {
+  const { files, leftovers, base = folder } = await readBuildRecord(folder)
+  const unchanged = (list: typeof leftovers) =>
+    list.flatMap(({ path, stamp }) => (stampOf(join(folder, path)) === stamp ? path : []))
+  const drafts = files.filter(({ checkout }) => checkout !== undefined)
+  const branch = drafts.length > 0 ? await currentBranch(base) : undefined
+  const previewed = new Set(unchanged(drafts.filter(({ checkout }) => checkout !== branch)))
+  return { unwritten: unchanged(leftovers).filter(path => !previewed.has(path)), previewed: [...previewed] }
 }
