@@ -14,6 +14,7 @@ import {
   partnerZone,
   providerHosts,
   signedZone,
+  signedZones,
   subdomain,
 } from './zones.ts'
 
@@ -73,7 +74,7 @@ export class Internet extends DnsLab {
     }
     await this.#serve('provider', hosted)
     for (const zone of registeredZones) this.#registrations.set(zone, { ns: nsRecords(zone, providerHosts) })
-    this.#enter(signedZone, { ds: [await this.dsOf(signedZone)] })
+    for (const zone of signedZones) this.#enter(zone, { ds: [await this.dsOf(zone)] })
     await this.#serveParents([partnerZone])
     this.#enter(partnerZone, { ds: [await this.dsOf(partnerZone)] })
     await this.#serveParents(topZones)
@@ -89,15 +90,19 @@ export class Internet extends DnsLab {
     await this.#serveParents([...new Set(Object.keys(changes).map(parentOf))])
   }
 
-  /** Serves a zone at the old provider with records that its export lacks. */
-  async addAtProvider(zone: string, added: readonly string[]): Promise<void> {
-    const { records } = companyZones.find(({ name }) => name === zone)!
-    const text = this.#zoneText(zone, providerHosts, [...records, ...added])
-    await this.#serve('provider', new Map([[zone, await this.#providerFile(zone, text)]]))
+  /** Serves zones at the old provider with records that their exports lack. After a stop, it has only these. */
+  async addAtProvider(added: Readonly<Record<string, readonly string[]>>): Promise<void> {
+    const files = new Map<string, string>()
+    for (const { name, records } of companyZones.filter(({ name }) => name in added)) {
+      const text = this.#zoneText(name, providerHosts, [...records, ...added[name]!])
+      files.set(name, await this.#providerFile(name, text))
+    }
+    await this.#serve('provider', files)
   }
 
   async stopProvider(): Promise<void> {
     await this.type('kill $(cat provider.pid)')
+    this.#running.delete('provider')
     await this.answered(providerAddress, `${signedZone} SOA`, /no servers could be reached/)
   }
 
@@ -113,9 +118,9 @@ export class Internet extends DnsLab {
     this.#registrations.set(zone, { ...this.#registrations.get(zone), ...change })
   }
 
-  /** Only this zone is signed. A slash cannot be in the name of a file. */
+  /** A slash cannot be in the name of a file. */
   #providerFile(zone: string, text: string): Promise<string> {
-    if (zone === signedZone) return this.sign(zone, text)
+    if (signedZones.includes(zone)) return this.sign(zone, text)
     return this.namespace.file(`${zone.replace('/', '-')}.zone`, text)
   }
 

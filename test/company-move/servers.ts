@@ -3,8 +3,8 @@
 import { join } from 'node:path'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { authorityUrl } from '../e2e/https-lab.ts'
-import { invitationFor, startPrivateEdge } from '../harness/launcher.ts'
-import type { Started } from '../harness/processes.ts'
+import { invitationFor, resumePrivateEdge, startPrivateEdge } from '../harness/launcher.ts'
+import { inxtPath, type Started } from '../harness/processes.ts'
 import { type Internet, nsRecords } from './internet.ts'
 
 /** No zone of the company is in `net`, so a change of this delegation leaves their parent zones alone. */
@@ -17,19 +17,34 @@ export class Servers {
   readonly #stack: AsyncDisposableStack
   readonly #env: NodeJS.ProcessEnv
   readonly #started = new Map<ServerNumber, Started>()
+  #program: string
 
-  /** `env` makes edges trust the authority. */
-  constructor(internet: Internet, stack: AsyncDisposableStack, env: NodeJS.ProcessEnv | undefined) {
+  /** `env` makes edges trust the authority. They run `program` until the first upgrade. */
+  constructor(
+    internet: Internet,
+    stack: AsyncDisposableStack,
+    env: NodeJS.ProcessEnv | undefined,
+    program: string,
+  ) {
+    this.#program = program
     this.#internet = internet
     this.#stack = stack
     this.#env = { ...env, XDG_CONFIG_HOME: join(internet.namespace.folder, 'operator') }
   }
 
-  /** Creates the network on the first server. The default machine of the lab joins as an administrator. */
-  async create(): Promise<void> {
+  /** Creates the network on the first server. Returns an invitation for an administrator. */
+  async create(): Promise<string> {
     const founder = await this.#start(0, `network create --domain ${suffix} --authority ${authorityUrl}`)
     await this.#delegate()
-    await this.#internet.type(`inxt network join ${await invitationFor('administrator', founder)} --as ada`)
+    return await invitationFor('administrator', founder)
+  }
+
+  /** Starts the server again with this release. */
+  async upgrade(server: ServerNumber): Promise<void> {
+    this.#program = inxtPath
+    await this.#started.get(server)!.stop()
+    const launch = { ...this.#internet.namespace.launch, env: this.#env }
+    this.#started.set(server, this.#stack.use(await resumePrivateEdge(`server${server}`, launch)))
   }
 
   /** Returns what the command printed. */
@@ -57,13 +72,17 @@ export class Servers {
       // All servers share one loopback interface.
       set: [`admin.port=948${server}`],
       env: this.#env,
+      program: this.#program,
     })
     this.#started.set(server, this.#stack.use(started))
     return started
   }
 
   #on(server: ServerNumber, words: string): Promise<string> {
-    return this.#internet.type(`inxt ${words} --data server${server}`, 'operator')
+    return this.#internet.type(
+      `${process.execPath} ${this.#program} ${words} --data server${server}`,
+      'operator',
+    )
   }
 
   async #delegate(): Promise<void> {

@@ -13,8 +13,14 @@ export interface CompanyZone {
 export const providerHosts = ['ns1.provider.net', 'ns2.provider.net']
 export const mainZone = 'example.com'
 export const subdomain = `dev.${mainZone}`
-/** The only zone that the old provider signs. */
 export const signedZone = 'example.org'
+export const earlierSignedZone = 'example.de'
+/** The zones that the old provider signs. */
+export const signedZones = [signedZone, earlierSignedZone]
+/** The zones that release 0.6.0 adds. */
+export const earlierZones = [earlierSignedZone, 'example-mail.com', 'example-news.org', '1.1.60.in-addr.arpa']
+/** The zones that somebody releases by mistake: one that release 0.6.0 adds, and another one. */
+export const releasedZones = ['example-mail.com', 'example-billing.de']
 /** Stays with a third party, and delegates one of its names to the company. */
 export const partnerZone = 'partner.org'
 export const classlessZone = '0/26.2.1.60.in-addr.arpa'
@@ -50,7 +56,7 @@ export const companyZones: readonly CompanyZone[] = [
   zone(mainZone, [...web, ...mail, ...services, ...delegation], ['@ HTTPS', 'mail TXT', 'any.apps AAAA']),
   zone(subdomain, ['git A 60.1.1.4', 'ci CNAME git', '*.review A 60.1.1.5'], noWebsite),
   zone(signedZone, [...web, ...mail, ...services], ['missing A', 'mail TXT', 'any.apps AAAA']),
-  zone('example.de', [...web, ...mail], ['missing A'], 'db.example.de'),
+  zone(earlierSignedZone, [...web, ...mail], ['missing A'], 'db.example.de'),
   zone('example-shop.com', [...web, 'checkout A 60.1.1.6'], ['@ MX'], 'example-shop.com.txt'),
   zone('example-blog.org', ['@ A 60.1.1.7', 'www A 60.1.1.7'], ['@ AAAA', 'www AAAA']),
   zone('example-app.com', ['@ A 60.1.1.8'], ['@ AAAA', 'www A']),

@@ -273,9 +273,9 @@ export const suites: Readonly<Record<string, Suite>> = {
   },
   'company-move': {
     summary:
-      '20 zones move with five commands, and a server is replaced, while Unbound validates all answers',
+      '20 zones move in, their administrator leaves, and a colleague takes over, while Unbound validates all answers',
     command: 'test/company-move/main.ts',
-    usualS: 208,
+    usualS: 603,
     covers: ['cli/commands/domain', 'client/domains', 'resolver', 'services/domains', 'docs/domains.md'],
   },
   partners: {
