@@ -18,7 +18,7 @@ import { edgeReports } from '../client/status.ts'
 import { cidOf, formatCid, rawCodec } from '../content/dag/cid.ts'
 import { edgeUrls } from '../registry-contract/built-in/edge-urls.ts'
 import { startEdge } from '../registry-contract/built-in/io/testing-edge.ts'
-import { TestNetwork } from '../registry-contract/built-in/io/testing-network.ts'
+import { newPrivateKey, TestNetwork } from '../registry-contract/built-in/io/testing-network.ts'
 import { accessMethod } from '../registry-contract/built-in/public-methods.ts'
 import { type RpcRequest, rpcText, signText } from '../registry-contract/built-in/signatures.ts'
 
@@ -133,6 +133,19 @@ describe('a publication session', () => {
       assert.equal((await account.registrar.record('news')).contenthash, contenthashOf(version(winner)))
     }
     assert.deepEqual(await race(5, 5), [5, 5])
+  })
+
+  test('the slower of two first publications is told of the other one', async t => {
+    const options = await serve(t)
+    const wallet = await chain.edges[0]!.wallet(newPrivateKey())
+    await chain.members(wallet).join(wallet, chain.invitations.publisher, 'publisher', 'ben')
+    await using theirs = await openSession({ ...options, openWallet: async () => wallet }, 'jobs')
+    await using session = await openSession(options, 'jobs')
+    const { account, confirm, steps, rights } = session
+    await theirs.account.registrar.register('jobs', {})
+    await assert.rejects(ownName(account, 'jobs', version(1), confirm, steps, { known: rights }), {
+      code: 'publish/conflict',
+    })
   })
 
   test('the name is not changed if the note fails, or if a colleague publishes while it is signed', async t => {

@@ -4,8 +4,8 @@ import { git } from '../project/run-git.ts'
 
 export type CommitOrder =
   | { readonly kind: 'newer' | 'older' | 'diverged' | 'unknown' }
-  /** The clone has its whole history, but not the live commit. */
-  | { readonly kind: 'unfetched'; readonly committedAt: number }
+  /** `unfetched`: the clone has its whole history, but not the live commit. */
+  | { readonly kind: 'unfetched' | 'shallow'; readonly committedAt: number }
 
 const isHash = (text: string): boolean => /^[0-9a-f]{40,64}$/.test(text)
 
@@ -23,11 +23,11 @@ export async function compareCommits(
   const base = await git(folder, 'merge-base', commit, live)
   if (base === live) return { kind: 'newer' }
   if (base === commit) return { kind: 'older' }
-  if ((await git(folder, 'rev-parse', '--is-shallow-repository')) !== 'false') return { kind: 'unknown' }
-  if ((await git(folder, 'cat-file', '-e', live)) !== undefined) return { kind: 'diverged' }
+  const isShallow = (await git(folder, 'rev-parse', '--is-shallow-repository')) !== 'false'
+  if (!isShallow && (await git(folder, 'cat-file', '-e', live)) !== undefined) return { kind: 'diverged' }
   // Git rounds the time down to seconds.
   return {
-    kind: 'unfetched',
+    kind: isShallow ? 'shallow' : 'unfetched',
     committedAt: (Number(/^committer .* (\d+) \S+$/m.exec(header)?.[1]) + 1) * 1000,
   }
 }

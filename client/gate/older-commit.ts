@@ -43,6 +43,7 @@ export async function findOlderCommit(
       `${site.name} was changed during the build${live ? `, to commit ${short(live)}` : ''}`,
       {
         meaning: 'This version may lack that change, so it was not made live.',
+        hint: `See \`inxt history ${site.name}\`. Merge that change, and publish again.`,
       },
     )
   if (!commit || !live || !order) return []
@@ -59,12 +60,16 @@ export async function findOlderCommit(
     isWarning: true,
   }
   if (order.kind === 'older') return [finding('is an ancestor of')]
-  if (order.kind === 'diverged') return [diverged]
   if (await wasPublishedBefore(site, notes, commit, live)) return [finding('was first published before')]
-  if (order.kind !== 'unfetched') return []
+  if (order.kind === 'diverged') return [diverged]
+  if (!('committedAt' in order)) return []
   // A commit that was made after the live one was published cannot be its ancestor.
   const mayBeAncestor = order.committedAt <= firstNotedAt(notes, live)
-  return [mayBeAncestor ? finding('does not contain', ', which this clone lacks') : diverged]
+  if (order.kind === 'unfetched')
+    return [mayBeAncestor ? finding('does not contain', ', which this clone lacks') : diverged]
+  // Stopping would also fail the later of two quick pushes.
+  const advice = 'A shallow clone cannot tell. Fetch the whole history, so that an older commit is stopped.'
+  return mayBeAncestor ? [{ ...finding('may be older than'), advice, isWarning: true }] : []
 }
 
 export function commitOf(notes: readonly VersionNote[], root: string | undefined): string | undefined {

@@ -173,6 +173,8 @@ export async function ownName(
       // Another publication with the same wallet may have registered the name meanwhile.
       if (!isFault(error)) throw error
       const now = await registrar.record(name)
+      if (now.owner !== registrar.address && roster !== undefined && error.code === 'name/taken')
+        throw new Fault('publish/conflict', `${name} was registered during this publication`)
       if (now.owner !== registrar.address || now.expiresAt === expiresAt) throw error
       rename(allowed)
       return false

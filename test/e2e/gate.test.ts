@@ -92,11 +92,19 @@ describe('the gate', () => {
     const { name, folder, options, clone, live, takeWarnings } = siteCalled('gate-prices')
     commit(folder, page('0'), '2020-01-01T00:00:00Z')
     const stale = clone('stale')
+    const lateJob = clone('late-job', '--depth=1')
     const first = commit(folder, page('1'))
     const firstJob = clone('first-job', '--depth=1')
     await publish(firstJob, name, options)
     commit(folder, page('2'))
     const preview = { ...options, version: (await publishPreview(folder, name, options)).cid }
+    const branch = clone('branch')
+    commit(branch, page('draft'))
+    const draft = {
+      ...options,
+      repository: branch,
+      version: (await publishPreview(branch, name, options)).cid,
+    }
     commit(folder, page('3'))
     const lastJob = clone('last-job', '--depth=1')
     await publish(lastJob, name, options)
@@ -106,6 +114,10 @@ describe('the gate', () => {
     await assert.rejects(publish(stale, name, options), stopped(/which this clone lacks/))
     await assert.rejects(promote(preview), stopped(/first published before/))
     assert.match((await inxt(folder, `promote ${name} ${preview.version}`)).stderr, /is an ancestor/)
+    gitIn(branch, ['fetch'])
+    await assert.rejects(promote(draft), stopped(/first published before/))
+    await planPublish(lateJob, name, options)
+    assert.match(takeWarnings(), /may be older than the live commit.*shallow clone/)
     gitIn(folder, ['checkout', first])
     for (const run of [publish, planPublish])
       await assert.rejects(run(folder, name, options), stopped(/is an ancestor/))
