@@ -8,6 +8,18 @@ export interface Flaw extends Finding {
   readonly isIn: (live: VersionFiles, path: string) => Promise<boolean>
 }
 
+/** Lets a flaw find its files also under their encrypted paths, which stay the same while a file does. */
+export function withStoredPaths(flaw: Flaw, storedPaths: ReadonlyMap<string, string>): Flaw {
+  const renamed = (live: VersionFiles): VersionFiles => ({
+    ...live,
+    resolve: path => live.resolve(storedPaths.get(path) ?? path),
+  })
+  return {
+    ...flaw,
+    isIn: async (live, path) => (await flaw.isIn(renamed(live), path)) || flaw.isIn(live, path),
+  }
+}
+
 export async function hasFile(files: VersionFiles, path: string): Promise<boolean> {
   return (await files.resolve(path)).kind === 'file'
 }

@@ -91,7 +91,7 @@ function privatePaths(
 }
 
 /** Returns a function that gives the first of `a/`, `a/b/` and `a/b/c` that matches, or else ''. */
-function outermostMatch(matches: (path: string) => boolean): (path: string) => string {
+export function outermostMatch(matches: (path: string) => boolean): (path: string) => string {
   const ofFolders = new Map([['', '']])
   return function find(path): string {
     const parent = path.slice(0, path.lastIndexOf('/', path.length - 2) + 1)
@@ -104,7 +104,7 @@ function outermostMatch(matches: (path: string) => boolean): (path: string) => s
 async function askGit(top: string): Promise<IsIgnored | undefined> {
   const repository = repositoryOf(top)
   if (repository === undefined) return undefined
-  const ignored = await listFiles(top, '--others', '--ignored', '--exclude-standard', '--directory')
+  const ignored = await listIgnored(top)
   // Git may be missing, or refuse the repository of another user.
   if (ignored === undefined) return readIgnoreFile(top)
   if (ignored.size === 0 || ignored.has('./')) return undefined
@@ -115,8 +115,12 @@ async function askGit(top: string): Promise<IsIgnored | undefined> {
   return path => ignored.has(path.normalize())
 }
 
+export function listIgnored(folder: string): Promise<Set<string> | undefined> {
+  return listFiles(folder, '--others', '--ignored', '--exclude-standard', '--directory')
+}
+
 /** Returns paths in NFC, because git and the file system of macOS may disagree. */
-async function listFiles(folder: string, ...filters: string[]): Promise<Set<string> | undefined> {
+export async function listFiles(folder: string, ...filters: string[]): Promise<Set<string> | undefined> {
   // The tag of -t protects a space at the start of the first name.
   const text = await git(folder, '-c', 'core.fsmonitor=', 'ls-files', '-z', '-t', ...filters)
   if (text === undefined) return undefined

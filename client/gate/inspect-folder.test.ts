@@ -5,8 +5,12 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { bytesOfFile, scanFolder } from '../../content/io/scan-folder.ts'
+import { createSteps } from '../progress.ts'
 import { BuildOutput } from '../project/build-output.ts'
+import { importSite } from '../publish/hash-folder.ts'
+import { localTree } from '../publish/read-local-folder.ts'
 import { resolveIn } from '../site-checks/local-site.ts'
+import { versionFiles } from '../smoke-test/version-files.ts'
 import { inspectFolder } from './inspect-folder.ts'
 import { commit, type Files, gitIn, lfsPointer, write } from './testing-repository.ts'
 
@@ -54,6 +58,40 @@ test('they are found before the first commit, in a new folder, and behind a link
   gitIn(folder, ['init'])
   symlinkSync('private/a.csv', join(folder, 'link.csv'))
   assert.equal(await flawsOf(folder), 'backup.sql,link.csv,new/a.sql')
+})
+
+test('ignored data is found in the output to which a build has copied it', async t => {
+  const rows: [ignored: string, files: string, expected: string][] = [
+    ['*.sql', 'static/logo.png static/a.sql out/a.sql', 'a.sql'],
+    ['*.sql', 'static/a.sql out/a.sql', 'a.sql'],
+    ['private', 'private/a.csv out/private/a.csv', 'private/a.csv'],
+    ['*.sql', 'static/a.csv out/a.csv out/generated.sql', ''],
+    ['.cache', 'static/a.csv .cache/a.csv out/a.csv', ''],
+    ['static/*', 'static/app.css out/app.css static/feed.xml out/feed.xml', ''],
+  ]
+  for (const [ignored, files, expected] of rows) {
+    const folder = folderWith(
+      t,
+      { '.gitignore': `out\n${ignored}`, ...empty(`out/index.html ${files}`) },
+      commit,
+    )
+    assert.equal(await flawsOf(join(folder, 'out')), expected, files)
+  }
+})
+
+test('an ignored file behind a middleware counts as live until it changes', async t => {
+  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: folderWith(t, {}) })
+  const guard = {
+    '_functions.json': '{}',
+    'functions/_middleware.js': 'export const onRequest = c => c.next()',
+  }
+  const folder = folderWith(t, { ...guard, '.gitignore': '*.sql', ...empty('index.html a.sql') }, commit)
+  const read = () => importSite(folder, { isTemporary: true }, createSteps(undefined), async () => true)
+  const first = await read()
+  const live = versionFiles(localTree(first).get, first.root)
+  assert.equal(await (await read()).flaws![0]!.isIn(live, 'a.sql'), true)
+  write(folder, { 'a.sql': 'more members' })
+  assert.equal(await (await read()).flaws![0]!.isIn(live, 'a.sql'), false)
 })
 
 test('the results of a build are no private files', async t => {

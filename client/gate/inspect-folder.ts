@@ -3,6 +3,7 @@
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import type { FolderScan } from '../../content/io/scan-folder.ts'
 import type { Flaw } from './flaw.ts'
+import { findIgnoredCopies } from './ignored-copies.ts'
 import { findIgnoredFiles } from './ignored-files.ts'
 import { findLeftovers } from './leftover-files.ts'
 import { findLfsPointers } from './lfs-pointers.ts'
@@ -17,6 +18,7 @@ export async function inspectFolder(
   const flaws = await Promise.all([
     findProjectRoot(scan),
     findIgnoredFiles(folder, scan, options),
+    findIgnoredCopies(folder, scan, options),
     findLeftovers(folder, scan),
     findLfsPointers(scan),
   ])

@@ -17,7 +17,7 @@ export async function findLeftovers(folder: string, scan: FolderScan): Promise<F
     },
     {
       check: 'leftover-files',
-      what: 'The version has files from the preview of another branch',
+      what: 'The version has files that were built on another branch',
       paths: previewed.filter(path => scan.files.has(path)),
       advice: 'Build the site again, and delete those that remain.',
       async isIn(live, path) {

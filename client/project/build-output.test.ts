@@ -4,6 +4,7 @@ import { mkdir, mkdtemp, readdir, readFile, realpath, rm, symlink, writeFile } f
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { commit } from '../gate/testing-repository.ts'
 import { BuildOutput, type OutputOptions } from './build-output.ts'
 import { leftoversIn } from './build-record.ts'
 import { filesIn } from './output-files.ts'
@@ -130,6 +131,18 @@ test('the page of a preview is reported if another branch is built outside INXT'
   await git(base, 'checkout', '-b', 'main')
   await write('index')
   assert.deepEqual(await state(), ['deal index', 'deal'])
+})
+
+test('the page of a branch is reported also if it was no preview, but those of main are not', async t => {
+  const { base, build, state } = await siteWith(t, {})
+  commit(base, { '.gitignore': 'out' })
+  await build('index about')
+  await git(base, 'checkout', '-b', 'embargo')
+  await build('index deal')
+  assert.deepEqual(await state(), ['about deal index', ''])
+  await git(base, 'checkout', 'main')
+  await build('index')
+  assert.deepEqual(await state(), ['about deal index', 'deal'])
 })
 
 test("the drafts of Hugo's server leave the site without being deleted", async t => {

@@ -7,7 +7,7 @@ import { lstatSync } from 'node:fs'
 import { join, relative } from 'node:path'
 import { listed } from '../../base/text/counted.ts'
 import { type BuiltFile, readBuildRecord, stampOf, writeBuildRecord } from './build-record.ts'
-import { currentBranch } from './git-checkout.ts'
+import { currentBranch, defaultBranch } from './git-checkout.ts'
 import { filesIn, moveFile, privateFolder, putBack, removeEmptyParents, setAside } from './output-files.ts'
 import { repositoryOf } from './repository.ts'
 import { git } from './run-git.ts'
@@ -112,12 +112,13 @@ export class BuildOutput {
     const { folder } = this
     const { base, draft } = this.#options
     const top = repositoryOf(folder)
-    const [{ files, unfinished }, tracked, branch] = await Promise.all([
+    const [{ files, unfinished }, tracked, branch, main] = await Promise.all([
       readBuildRecord(folder),
       top === undefined ? '' : git(top, '--literal-pathspecs', 'ls-files', '-z', '--', folder),
-      draft === undefined ? undefined : currentBranch(base),
+      currentBranch(base),
+      defaultBranch(base),
     ])
-    this.#checkout = branch
+    this.#checkout = draft !== undefined || branch !== main ? branch : undefined
     this.#tracked = new Set(
       tracked?.split('\0').flatMap(path => pathWithin(folder, join(top ?? '', path)) ?? []),
     )

@@ -16,7 +16,7 @@ const builtFile = v.object({
   path: v.string(),
   stamp: v.string(),
   draft,
-  /** Git branch on which a draft was built. `--branch` may give the draft another name. */
+  /** Git branch of the build, unless that was the default branch and for the live site. */
   checkout: v.optional(v.string()),
   /** False if a build only changed the file, which may then be somebody's only copy. */
   isCreated: v.boolean(),
@@ -66,7 +66,7 @@ export function stampOf(path: string): string | undefined {
 export interface Leftovers {
   /** Paths that the last build did not write. */
   readonly unwritten: string[]
-  /** Paths whose content was built for a preview, on another branch than the current one. */
+  /** Paths whose content was built on another branch than the current one. */
   readonly previewed: string[]
 }
 

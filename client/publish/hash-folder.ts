@@ -26,7 +26,7 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules, rulesText } from '../../edge/sites/io/check-rules.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseEdgePolicy, policyFile } from '../../resolver/selection/edge-policy.ts'
-import type { Flaw } from '../gate/flaw.ts'
+import { type Flaw, withStoredPaths } from '../gate/flaw.ts'
 import { type PrivateValueOptions, refusePrivateValues } from '../gate/private-values.ts'
 import { refuseServerCode } from '../gate/server-code.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
@@ -139,7 +139,7 @@ export async function importSite(
       hasFunctions,
       hasOrigins,
       sealed,
-      flaws: await inspecting,
+      flaws: (await inspecting).map(flaw => (sealed ? withStoredPaths(flaw, sealed.storedPaths) : flaw)),
     }
   })
 }

@@ -39,6 +39,8 @@ import { policyFile } from '../../resolver/selection/edge-policy.ts'
 export interface PrivateFiles {
   /** Key given only to the site's edges. */
   readonly key: Uint8Array
+  /** Path of each encrypted file in the version, by its path in the folder. */
+  readonly storedPaths: ReadonlyMap<string, string>
   readonly codeFiles: number
   readonly guardedFiles: number
   /** URL path of one guarded file, preferably a page. */
@@ -73,6 +75,7 @@ export async function sealPrivateFiles(
   const own = await machineSecret()
   const secret = sender === undefined ? own : createHmac('sha256', own).update(`sender ${sender}`).digest()
   const encrypted: ScannedFile[] = []
+  const storedPaths = new Map<string, string>()
   for (const path of paths) {
     const list = alwaysPublic.has(path)
       ? undefined
@@ -88,6 +91,7 @@ export async function sealPrivateFiles(
       .update(path)
       .digest()
     list.push({ path, key: key.toString('base64url'), sizeBytes: file.sizeBytes })
+    storedPaths.set(path, privatePathOf(key))
     encrypted.push({ ...file, path: privatePathOf(key), key })
   }
   const index = utf8(JSON.stringify({ version: 1, code, guarded }))
@@ -102,10 +106,15 @@ export async function sealPrivateFiles(
   ]
   const detours = guarded.flatMap(({ path }) => detoursTo(path, routes))
   if (detours.length > 0) added.push(generatedFile('_redirects', utf8(`${detours.join('\n')}\n${redirects}`)))
-  const removed = new Set([...code, ...guarded].map(({ path }) => path))
   return {
-    scan: replaceFiles(scan, path => removed.has(path), added),
-    sealed: { key, codeFiles: code.length, guardedFiles: guarded.length, guardedPath: sampleOf(guarded) },
+    scan: replaceFiles(scan, path => storedPaths.has(path), added),
+    sealed: {
+      key,
+      storedPaths,
+      codeFiles: code.length,
+      guardedFiles: guarded.length,
+      guardedPath: sampleOf(guarded),
+    },
   }
 }
 
