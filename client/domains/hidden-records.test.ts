@@ -27,6 +27,13 @@ test('a delegated subdomain needs its own records, and not the glue', () => {
   assert.deepEqual(add(parent, 'app A 192.0.2.2\n'), [])
 })
 
+test('the DS record that outlasts the old NS records does not keep a subdomain from returning', () => {
+  const moving = zoneOf('example.com', `dev NS ns.example.net.\ndev DS 1 13 2 ${'ab'.repeat(32)}\n`)
+  const parent = { ...moving, sets: moving.sets.filter(({ type }) => type === 'DS') }
+  assert.equal(parent.sets.length, 1)
+  assert.deepEqual(requireNothingHidden(parent, zoneOf('dev.example.com', '@ A 192.0.2.2\n')), [])
+})
+
 test('the end of a wildcard is named', () => {
   assert.match(add('* A 192.0.2.1\n', '').join(), /^\*\.example\.com no longer answers for dev\.example\.com/)
 })

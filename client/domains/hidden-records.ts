@@ -26,6 +26,8 @@ export function hiddenRecords(parent: ZoneSets, child: ZoneSets): string[] {
   // The domain itself can replace a CNAME only by addresses or an ALIAS.
   const kindOf = (type: string): string => (addressKinds.includes(type) ? 'A' : type)
   const kept = new Set(child.sets.map(({ name, type }) => `${hostOf(name, child.domain)} ${kindOf(type)}`))
+  // The parent still answers with the DS records (RFC 4035 §3.1.4.1).
+  kept.add(`${child.domain} DS`)
   return parent.sets
     .filter(set => !isMadeByEdges(set))
     .flatMap(({ name, type }) => {
