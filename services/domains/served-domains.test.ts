@@ -4,6 +4,7 @@ import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-cl
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
+import { createUnavailableZone } from '../../resolver/zone/zone.ts'
 import { createServedDomains } from './served-domains.ts'
 
 const delegation = { kind: 'delegated', hosts: [], ttlS: 60, ds: [] } as const
@@ -59,4 +60,16 @@ test('news from the parent of one domain concern no other', () => {
   assert.notEqual(served.zones(own)[0], zones[0])
   served.change([{ domain: 'example.com', before: after, after: undefined }])
   assert.deepEqual(heard, ['example.com', 'all'])
+})
+
+test('a DS record is called wrong only when the edge has the zone', () => {
+  const { served, add } = setUp()
+  const domain = 'example.com'
+  const securityFor = (site: string) => {
+    const confirmed = { ...add(domain, site), delegation: { ...delegation, ds: [new Uint8Array(36)] } }
+    return served.securityOf({ domain, confirmed, result: undefined, resultKind: undefined, checkedAt: 0 })
+  }
+  assert.deepEqual([noSite, 'shop'].map(securityFor), ['unclear', 'bogus'])
+  served.zones([createUnavailableZone(parseName(domain))])
+  assert.deepEqual([noSite, 'shop'].map(securityFor), ['unclear', 'unclear'])
 })

@@ -5,7 +5,12 @@ import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-cl
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import type { Change, ClaimStatus, ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
-import { type Security, securityOf, signingKeys } from '../../resolver/delegation/evaluate-claims.ts'
+import {
+  type Delegation,
+  type Security,
+  securityOf,
+  signingKeys,
+} from '../../resolver/delegation/evaluate-claims.ts'
 import { withSource } from '../../resolver/replica/zone-sources.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
@@ -107,10 +112,15 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     const set = setAt(ownByApex.get(apex)?.node(apex, apex), types.DNSKEY)
     return signingKeys(keysOf(apex), set?.signatures.map(dataOctets) ?? [])
   }
-  const securityAtEdges = ({ domain, confirmed }: ClaimStatus, ds = confirmed?.delegation.ds): Security => {
+  /** The keys of a zone that has not arrived are unknown, so its DS record may well be right. */
+  const securityWith = (keys: typeof keysOf, domain: string, ds: Delegation['ds']): Security => {
     const apex = parseName(domain)
-    return confirmed === undefined ? 'unclear' : securityOf(apex, ds, signingKeysOf(apex))
+    const zone = ownByApex.get(apex) ?? served.get(domain)?.zone
+    const security = securityOf(apex, ds, keys(apex))
+    return security === 'bogus' && (zone === undefined || zone.isUnavailable) ? 'unclear' : security
   }
+  const securityAtEdges = ({ domain, confirmed }: ClaimStatus, ds = confirmed?.delegation.ds): Security =>
+    confirmed === undefined ? 'unclear' : securityWith(signingKeysOf, domain, ds)
   return {
     change(changes: readonly Change<ClaimEntry>[]): void {
       const isOnlyDelegations = changes.every(keepsSite)
@@ -209,8 +219,7 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     /** Before the move, the DS record of the other provider is enough. */
     securityOf(status: ClaimStatus): Security {
       const { pending, ds } = status.confirmed?.delegation ?? {}
-      const apex = parseName(status.domain)
-      return pending ? securityOf(apex, ds, keysOf(apex)) : securityAtEdges(status)
+      return pending ? securityWith(keysOf, status.domain, ds) : securityAtEdges(status)
     },
     isSigned: (domain: string) => keysOf(parseName(domain)).length > 0,
   }
