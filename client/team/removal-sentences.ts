@@ -52,7 +52,9 @@ export function teamWarnings(
     ...sentenceIf(
       wording,
       role === 'edge' ? [] : plan.signedDomains,
-      list => `${list} stays signed. \`inxt domain show\` says who has its keys, and how to replace them.`,
+      list =>
+        `The team lacks the DNSSEC keys of ${list}. If \`inxt domain show\` says that ${name} has them, ` +
+        'get the key folder, and run `inxt domain dns sign DOMAIN --to-team --keys FOLDER`.',
     ),
     ...sentenceIf(
       wording,

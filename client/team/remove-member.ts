@@ -12,6 +12,7 @@ import { may, nameOf, stateOf } from '../../registry-contract/names/rights.ts'
 import type { Roster, TeamKey } from '../../registry-contract/names/roster.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { needsKeyFolder } from '../../resolver/changes/kept-keys.ts'
 import { serversWith } from '../domains/domain-keys.ts'
 import { adoptKeyInLog, fromLogs } from '../domains/list-domains.ts'
 import { expiringZones, type NamedFile, readPublishedFile } from '../domains/published-file.ts'
@@ -128,8 +129,8 @@ async function readDomains(chain: OpenChain, team: Team, leavers: readonly strin
     root,
   }))
   const { found, unread } = await fromLogs(chain, team.readableClaims(), async (log, claim) => {
-    const { signing, published } = log.settings
-    if (signing) signedDomains.push(claim.name)
+    const { published } = log.settings
+    if (needsKeyFolder(log)) signedDomains.push(claim.name)
     if (log.hasZone || published) servedByLog.push(claim.name)
     if (!log.hasZone && published) {
       const by = log.accountOf(log.changes.findLast(change => change.published === published)!, signerOfText)
