@@ -103,7 +103,7 @@ export function deniedByTeam(refusal: string, roster?: Roster, account = ''): Fa
     meaning: 'Nothing was changed.',
     hint:
       hintForEnded(roster, account.toLowerCase(), Date.now()) ??
-      'An administrator gives rights to a site with `inxt network role` (on an open network: ' +
+      'An administrator gives rights to a site or domain with `inxt network role` (on an open network: ' +
         '`inxt team role`), and `inxt key new` creates keys.',
   })
 }

@@ -116,8 +116,8 @@ function keysElsewhere(domain: string, folder: string | undefined): Fault {
   return new Fault('dns/bogus', folder ? `${what}, and it is not in ${folder}` : what, {
     meaning: 'Nothing was changed.',
     hint:
-      `Run \`inxt domain dns sign ${domain} --to-team\` on the machine that has it. ` +
-      `If it is lost, run \`inxt domain dns sign ${domain} --new-key\`.`,
+      `Run \`inxt domain dns sign ${domain} --to-team\` on the machine that has it, with --keys if it is in ` +
+      `another folder. If it is lost, run \`inxt domain dns sign ${domain} --new-key\`.`,
   })
 }
 

@@ -117,8 +117,8 @@ export function isOwnKeyLog({ team, accounts }: View, domain: string): boolean {
 /** `subject` is a site, a domain, or words such as "the whole chain". */
 export function outsideView({ who }: View, subject: string): Fault {
   return new Fault('access/denied', `${who} has no right to ${subject}`, {
-    meaning: 'A member or key with named sites sees only these sites and their domains.',
-    hint: 'An administrator gives rights to a site with `inxt network role`.',
+    meaning: 'A member or key with named sites or domains sees only these, and the domains of its sites.',
+    hint: 'An administrator gives rights to a site or domain with `inxt network role`.',
   })
 }
 

@@ -22,6 +22,8 @@ export async function sign(domain: string | undefined, options: SignOptions): Pr
     records.isKeptByTeam ? 'the team keeps its keys' : 'this machine keeps its keys',
     ...nextSteps,
   ])
+  if (!options.json && domains.some(({ result }) => result?.rollover.length))
+    createTerminal().line('\n  When a wait is over, run `inxt domain dns sign --all --advance`.')
 }
 
 export async function unsign(domain: string | undefined, options: SignOptions): Promise<void> {

@@ -67,7 +67,8 @@ export function printSigningSteps(
     terminal.line(`\n  ${title}\n`)
     for (const text of texts) terminal.line(`  ${domain}. IN ${type} ${text}`)
   }
-  if (hasOtherProvider) print('The other provider must publish this record too:', 'DNSKEY', dnskey)
+  const shared = dnskey.length === 1 ? 'this record' : 'these records'
+  if (hasOtherProvider) print(`The other provider must publish ${shared} too:`, 'DNSKEY', dnskey)
   if (parentZone !== undefined) {
     const { domain: parent, hasMoved, removals } = parentZone
     if (!hasMoved && security !== 'island')
@@ -84,8 +85,8 @@ export function printSigningSteps(
     return
   }
   if (security === 'secure' && ds.length === 1) return
-  if (security !== 'island')
-    print('Add this DS record at the registrar, alongside the existing ones:', 'DS', ds)
+  const wanted = ds.length === 1 ? 'this DS record' : 'the DS record of the new key'
+  if (security !== 'island') print(`Add ${wanted} at the registrar, alongside the existing ones:`, 'DS', ds)
   else
     print(
       'The domain works, but resolvers do not validate it yet. As the next step, enter this DS record\n' +

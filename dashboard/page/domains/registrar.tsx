@@ -121,9 +121,10 @@ function Signed(props: ListedDomain & { readonly signer: NonNullable<Entries['si
     </p>
   ))
   if (by === 'file' || hasLeft) return <div class="notice">{lines}</div>
+  const step = dnssec === 'secure' && ds.length > 1 ? rolloverStep : dsSteps[dnssec]
   return (
     <>
-      <p>{parent === undefined ? dsSteps[dnssec] : `The edges keep its DS record in ${parent}.`}</p>
+      <p>{parent === undefined ? step : `The edges keep its DS record in ${parent}.`}</p>
       {ds.map(text => (
         <Copyable key={text} text={text} />
       ))}
@@ -135,6 +136,10 @@ function Signed(props: ListedDomain & { readonly signer: NonNullable<Entries['si
     </>
   )
 }
+
+const rolloverStep =
+  'The key-signing key is being replaced. Add the new DS record at the registrar, beside the old one, ' +
+  'and continue the rollover with "Manage DNSSEC".'
 
 const dsSteps: Readonly<Record<ListedDomain['dnssec'], string>> = {
   secure: 'Resolvers validate the zone. This is its DS record.',
