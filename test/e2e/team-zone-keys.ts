@@ -13,6 +13,8 @@ import { signAllDomains } from '../../client/domains/sign-all-domains.ts'
 import { signDomain, signZone } from '../../client/domains/sign-domain.ts'
 import { defaultKeyFolder, zoneOf } from '../../client/domains/zone-keys.ts'
 import type { Network } from '../../client/network-profile.ts'
+import { findMember, listMembers } from '../../client/team/members.ts'
+import { planRemoval } from '../../client/team/remove-member.ts'
 import type { InputOf, OperationName, ResultOf } from '../../dashboard/server/operations/all-operations.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { startInxt } from '../harness/launcher.ts'
@@ -82,6 +84,13 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
     return JSON.stringify(await checkKeyFolders(await session.chain(), suite().network.edges[0]!))
   }
 
+  async function isNamedAtRemoval(): Promise<boolean> {
+    await using session = await openDomain(as('administrator'))
+    const chain = await session.chain()
+    const member = findMember((await listMembers(chain)).members, suite().member.address)
+    return (await planRemoval(chain, member)).signedDomains.includes(domain)
+  }
+
   describe('DNSSEC keys of the team', () => {
     before(async () => {
       const { team, member } = suite()
@@ -116,11 +125,12 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
       await assert.rejects(signDomain(member), /is not an administrator/)
     })
 
-    test('keys move to a folder and back, and doctor lists the domain in between', async () => {
+    test('keys move to a folder and back, and doctor and removals list the domain in between', async () => {
       const keys = await served('DNSKEY')
       await signDomain({ ...as('administrator'), fromTeam: true })
       await signDomain({ ...as('administrator'), alone: true })
       assert.match(await doctor(), /kept\.test/)
+      assert.equal(await isNamedAtRemoval(), true)
       await assert.rejects(perform('dns.sign', { domain }), /the team does not have the key-signing key/)
       // The rollovers below need not wait for caches.
       const file = join(folder(), `${domain}.keyring.json`)
@@ -128,6 +138,7 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
       await writeFile(file, ring.replace(/(TtlS|TtlMaxS|ropagationS)": \d+/g, '$1": 0'))
       await signAllDomains({ ...as('administrator'), toTeam: true })
       await rm(folder(), { recursive: true })
+      assert.equal(await isNamedAtRemoval(), false)
       assert.doesNotMatch(await doctor(), /kept\.test/)
       assert.deepEqual(await served('DNSKEY'), keys)
     })
