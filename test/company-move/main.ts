@@ -8,10 +8,10 @@ import { readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { ListedDomain } from '../../client/domains/domain-overview.ts'
-import { checkOutEarlier, previousRelease } from '../earlier-checkout.ts'
 import { AnswerWatcher, askAll } from '../e2e/answer-watcher.ts'
 import { providerAddress, recordIn, resolverAddress } from '../e2e/domain-lab.ts'
 import { authorityAddress, authorityResolver, startHttps } from '../e2e/https-lab.ts'
+import { checkOutEarlier, previousRelease } from '../earlier-checkout.ts'
 import { projectRoot, until } from '../harness/processes.ts'
 import { searchPath } from '../tools.ts'
 import { useBuild } from '../use-build.ts'
@@ -20,16 +20,16 @@ import { rollKey, servedKeys, shortenRollovers } from './rollover.ts'
 import { Servers, serverAddresses, suffix } from './servers.ts'
 import {
   companyZones,
+  earlierSignedZone,
+  earlierZones,
   isWithin,
   mainZone,
   missingQuestions,
+  providerHosts,
   recordQuestions,
+  releasedZones,
   signedZone,
   signedZones,
-  earlierZones,
-  earlierSignedZone,
-  releasedZones,
-  providerHosts,
   subdomain,
 } from './zones.ts'
 
@@ -233,7 +233,7 @@ describe('a company moves all its domains', () => {
     const onLaptops = async () => {
       const { stdout } = await internet.try('inxt doctor')
       assert.match(stdout, /2 of 2 edges answer/)
-      return /only a member's machine has the keys of (.*)/.exec(stdout)?.[1]!.split(', ') ?? []
+      return /only a member's machine has the keys of (.*)/.exec(stdout)?.[1]?.split(', ') ?? []
     }
     assert.deepEqual(await onLaptops(), earlierZones.toSorted())
     console.log(await internet.type('inxt domain dns sign --all --to-team', 'ada'))

@@ -8,9 +8,9 @@ import type { Host } from './host.ts'
 import { absent } from './model.ts'
 import { type NameServer, parentZone, suffix } from './network.ts'
 import type { Actor } from './people.ts'
+import { privateKeyOf } from './private-key.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { type Domain, hostOf, readVersion, type Site, writeVersion, type Zone } from './team.ts'
-import { privateKeyOf } from './team-actions.ts'
 
 /** The default of two minutes would leave little time for anything else. */
 const patience = '--timeout 25'

@@ -73,6 +73,7 @@ const firstActions = [
   'release a zone',
   'add a reverse zone',
   'change a zone',
+  'use the keys of a zone',
   'undo a release',
   'add a zone',
   'add a subdomain',

@@ -1,9 +1,6 @@
 // What administrators do with members, devices and keys, and what those try who lack a right.
 
-import { readdirSync, readFileSync } from 'node:fs'
-import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
-import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import { changeRecord } from './actions.ts'
 import type { Outcome } from './commands.ts'
 import { type Credential, probe, revocationMs } from './ended-keys.ts'
@@ -18,6 +15,7 @@ import {
   memberOf,
   type Role,
 } from './people.ts'
+import { privateKeyOf } from './private-key.ts'
 import { requireSteady } from './served.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { writeVersion } from './team.ts'
@@ -256,10 +254,4 @@ async function end(soak: Soak, actor: Actor, command: () => Promise<Outcome>): P
     facts,
     change().then(() => delay(revocationMs)),
   )
-}
-
-export function privateKeyOf(soak: Soak, actor: Actor): string {
-  if (isKey(actor)) return readKeyToken(actor.token)!.privateKey
-  const folder = join(soak.network.laptop.mountPoint, 'home', actor.name, 'inxt', 'members')
-  return JSON.parse(readFileSync(join(folder, readdirSync(folder)[0]!), 'utf8')).privateKey
 }

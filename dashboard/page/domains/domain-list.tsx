@@ -1,6 +1,5 @@
 // All domains that the visitor may see, with their name servers, delegation and DNSSEC state.
 
-import { AllDnssec } from './dnssec-buttons.tsx'
 import { useState } from 'preact/hooks'
 import { Field, Search } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
@@ -8,6 +7,7 @@ import { Card, Heading, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Empty } from '../controls/states.tsx'
 import { countText } from '../format-text.ts'
+import { AllDnssec } from './dnssec-buttons.tsx'
 import {
   DelegationBadge,
   DnssecBadge,
