@@ -106,7 +106,7 @@ function printSigningHints({ line }: Terminal, done: readonly Moving[], keys: st
   const signed = done.flatMap(({ signing }) => signing ?? [])
   if (signed.length === 0) return
   const keeper = signed.every(({ isKeptByTeam }) => isKeptByTeam)
-    ? 'The team keeps the keys.'
+    ? 'The team keeps the keys. Back up a server before you enter a DS record.'
     : `Back up the keys in ${keys ?? keyFoldersRoot()}.`
   line(`\n  The edges sign ${counted(signed.length, 'zone')}. ${keeper}`)
   // The edges keep the DS record of a subdomain in its parent.
