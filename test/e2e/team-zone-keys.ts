@@ -9,6 +9,8 @@ import { checkKeyFolders } from '../../client/checks/key-folders.ts'
 import { addDomains } from '../../client/domains/add-domains.ts'
 import { askParent } from '../../client/domains/ask-parent.ts'
 import { openDomain } from '../../client/domains/domain-session.ts'
+import { reviewImport, storeImport } from '../../client/domains/import-domain.ts'
+import { importRecords } from '../../client/domains/read-export.ts'
 import { signAllDomains } from '../../client/domains/sign-all-domains.ts'
 import { signDomain, signZone } from '../../client/domains/sign-domain.ts'
 import { defaultKeyFolder, zoneOf } from '../../client/domains/zone-keys.ts'
@@ -206,6 +208,22 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
       await assert.rejects(replace(), /may not know the new DS record/)
       assert.deepEqual(await served('DNSKEY', lost), before)
       assert.match(await doctor(), /lost\.test/)
+    })
+
+    test("the later of two imports keeps the colleague's keys, and reports their DS record", async () => {
+      const request = as('administrator', 'twice.test')
+      await suite().team.change({ kind: 'domainsAdded', domains: [request.domain] })
+      await using late = await openDomain(request)
+      const parent = await askParent(late.zone.answering, late.zone.log.id)
+      const review = await reviewImport(late, importRecords([], late.zone.log.apex), request, true)
+      const { domains } = await addDomains({ ...request, domains: [{ domain: request.domain }] })
+      const { stored } = await storeImport(late, parent, review, request)
+      assert.deepEqual(stored!.signing!.ds, domains[0]!.steps!.signing!.ds)
+    })
+
+    test('the other provider is told of the next zone-signing key before that signs', async () => {
+      const { records } = await signDomain({ ...as('administrator', 'twice.test'), roll: { role: 'zsk' } })
+      assert.equal(records.dnskey.length, 2)
     })
 
     test('keys that the DS record of the parent rejects do not go online', async () => {
