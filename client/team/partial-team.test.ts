@@ -44,5 +44,5 @@ test('a check of the network leaves out the domains of other sites', async () =>
 })
 
 test('an empty list of domains says that it may be incomplete', async () => {
-  assert.deepEqual(await domainsOf(chain, gus), { domains: [], isPartial: true, warnings: [] })
+  assert.deepEqual(await domainsOf(chain, gus), { domains: [], released: [], isPartial: true, warnings: [] })
 })

@@ -1,20 +1,12 @@
 // What administrators do with members, devices and keys, and what those try who lack a right.
 
+import { join } from 'node:path'
 import { delay } from '../../base/io/clock.ts'
 import { changeRecord } from './actions.ts'
 import type { Outcome } from './commands.ts'
 import { type Credential, probe, revocationMs } from './ended-keys.ts'
 import { Violation } from './model.ts'
-import {
-  type Actor,
-  covers,
-  type Device,
-  isKey,
-  type Member,
-  mayChange,
-  memberOf,
-  type Role,
-} from './people.ts'
+import { type Actor, covers, type Device, type Member, mayChange, memberOf, type Role } from './people.ts'
 import { privateKeyOf } from './private-key.ts'
 import { requireSteady } from './served.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
