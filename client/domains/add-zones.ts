@@ -30,6 +30,7 @@ import {
   reviewImport,
   storeImport,
 } from './import-domain.ts'
+import { requireAcceptedKeys } from './known-keys.ts'
 import { parentForSigning } from './moving-parent.ts'
 import {
   domainErrorOf,
@@ -268,6 +269,9 @@ export class Addition {
     if (isNew && log.count > 0) await untilClaimIsKnown(session)
     const later: string[] = []
     const parent = await parentForSigning(session, text => later.push(text))
+    // The registrar may have got another DS record since the release. Edges look it up only for a claimed domain.
+    if (wanted?.released)
+      requireAcceptedKeys(log.apex, parent, { served: [], entryKeys: await servedKeys(session) })
     const request: ImportRequest = {
       ...this.#request,
       domain,
@@ -317,7 +321,8 @@ export class Addition {
 
   async #takeBack(adder: ClaimAdder): Promise<void> {
     const failed = this.#jobs.filter(
-      ({ wanted, outcome }) => wanted && !outcome.isRestored && outcome.status === 'failed',
+      ({ wanted, outcome }) =>
+        wanted && (outcome.isRestored ? outcome.error?.code === 'dns/bogus' : outcome.status === 'failed'),
     )
     const claims = failed.flatMap(({ domain }) => this.#own.get(domain) ?? [])
     await adder.takeBack(claims).catch(error => {
@@ -344,7 +349,7 @@ async function untilClaimIsKnown({ domain, zone }: DomainSession): Promise<void>
   await retry(claimWait, ask, error => isFault(error))
 }
 
-/** The registrar may have got another DS record since the release. */
+/** Warns of a returning zone that `requireAcceptedKeys` does not stop, such as an unsigned one. */
 async function rejectedKeys(session: DomainSession, parent: Parent): Promise<string[]> {
   if (
     !parent.isDelegated ||

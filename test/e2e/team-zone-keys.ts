@@ -221,9 +221,18 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
       assert.deepEqual(stored!.signing!.ds, domains[0]!.steps!.signing!.ds)
     })
 
-    test('the other provider is told of the next zone-signing key before that signs', async () => {
-      const { records } = await signDomain({ ...as('administrator', 'twice.test'), roll: { role: 'zsk' } })
-      assert.equal(records.dnskey.length, 2)
+    test('a released zone returns only when the DS record of the parent accepts its keys', async () => {
+      const keys = await served('DNSKEY')
+      await setDs(domain, [foreignDs])
+      await perform('domain.release', { domain, dropMx: true })
+      const restore = () => perform('domain.restore', { domain })
+      const hint: string = await restore().catch(error => error.hint)
+      await serves(0, 'DNSKEY')
+      parentDs[domain] = [/ IN DS (.*)/.exec(hint)![1]!]
+      await writeRoot()
+      await eventually('the zone is restored', async () => void (await restore()))
+      await serves(2, 'DNSKEY')
+      assert.deepEqual(await served('DNSKEY'), keys)
     })
 
     test('keys that the DS record of the parent rejects do not go online', async () => {
