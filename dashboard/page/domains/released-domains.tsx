@@ -11,7 +11,7 @@ export function ReleasedDomains({ released }: ReleasedProps) {
   if (released.length === 0) return null
   return (
     <Card class="wide" title="Released domains" note="The edges keep their zones for 30 days.">
-      <Table class="rows" heads={['Domain', 'Released', '']}>
+      <Table class="rows" heads={['Domain', 'Released', 'Actions']}>
         {released.map(({ domain, releasedAt }) => (
           <tr key={domain}>
             <td class="breaks">{domain}</td>
