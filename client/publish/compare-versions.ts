@@ -91,6 +91,7 @@ export async function compareVersions(before: SiteTree, after: SiteTree): Promis
       changes.push({ path, change, bytes: sizeOf(right), bytesBefore: sizeOf(left) })
     }
     const [oldFolder, newFolder] = [left, right].map(entry => (entry && 'links' in entry ? entry : undefined))
+    if (oldFolder === undefined && newFolder === undefined) return
     const [old, current] = await Promise.all([
       entriesOf(before.get, oldFolder, newFolder),
       entriesOf(after.get, newFolder, oldFolder),

@@ -2,13 +2,16 @@
 
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
+import { fileEncoding } from '../../base/bytes.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import { createYield } from '../../base/io/yield.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import type { FolderScan } from '../../content/io/scan-folder.ts'
+import { chunkBytes } from '../../content/dag/build-dag.ts'
+import { ChunkReader, chunkCount } from '../../content/io/file-chunks.ts'
+import type { FolderScan, ScannedFile } from '../../content/io/scan-folder.ts'
 import { readPage, startTags } from './page-links.ts'
 
 export const formAdvice = 'Send the form to a function, as docs/publishing/forms.md shows.'
@@ -24,6 +27,14 @@ export function hasNetlifyForm(html: string): boolean {
   )
 }
 
+/** Most pages lack the word, and searching their bytes is much faster than decoding them. */
+function mayNameNetlify(page: ScannedFile, reader: ChunkReader): boolean {
+  if (chunkCount(page) > 1) return true
+  const { buffer, byteOffset, length } = reader.read(page, 0)
+  const bytes = Buffer.from(buffer, byteOffset, length)
+  return fileEncoding(bytes) !== 'utf-8' || bytes.includes('lify') || bytes.includes('LIFY')
+}
+
 /** With `folder`, a real path, unchanged pages without a form are not read again. Fault config/unreadable. */
 export async function netlifyFormsWarning(
   { files }: FolderScan,
@@ -36,8 +47,9 @@ export async function netlifyFormsWarning(
   const unchecked = pages.filter(({ stamp }) => !checked.has(stamp))
   const found = new Set<string>()
   const pause = createYield()
+  using reader = new ChunkReader(new Uint8Array(chunkBytes))
   for (const page of unchecked) {
-    if (hasNetlifyForm(readPage(page) ?? '')) found.add(page.path)
+    if (mayNameNetlify(page, reader) && hasNetlifyForm(readPage(page) ?? '')) found.add(page.path)
     await pause()
   }
   if (cache && unchecked.length - found.size >= rememberedMin) {

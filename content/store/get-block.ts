@@ -164,7 +164,8 @@ export function createBlocks(options: BlocksOptions): Blocks {
       await options.store.put({ cid, bytes })
       // The store verifies only the blocks that it lacks, and wrong bytes must not be accepted as a stored block.
       verifiedBlock(cid, bytes)
-      here.remember(formatCid(cid), bytes, true)
+      // The end of the upload reads the folders again. Files enter the memory when a visitor requests them.
+      if (cid.code !== rawCodec) here.remember(formatCid(cid), bytes, true)
     },
     forget: here.forget,
     usage: () => ({ memoryBytes: here.cache.usedBytes, fetching: fetches.size() }),
