@@ -105,6 +105,7 @@ export async function siteOf(
   if (project && isBuilt && !skipUnsupported) requireSupported(await project.refusals())
   const allow = await exceptionsOf(name, options.allow)
   const goesLive = !options.preview && !options.dryRun
+  const buildStartedAt = site ? Date.now() : undefined
   const [liveBeforeBuild, built] = await Promise.all([
     // A network that does not answer is reported after the build.
     site && goesLive ? readLive(name, options).catch(withoutFault) : undefined,
@@ -129,6 +130,7 @@ export async function siteOf(
     allow,
     repository,
     liveBeforeBuild,
+    buildStartedAt,
     ignore: file.ignore ?? [],
     publicValues: [...(file.publicValues ?? []), ...options.publicValue],
     source: { ...git, ...built?.source, ...typedSource },

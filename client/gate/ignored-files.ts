@@ -2,6 +2,7 @@
 //
 // The results of a build are ignored too. So an output folder is not searched, and what a page loads is public.
 
+import { existsSync } from 'node:fs'
 import { join, sep } from 'node:path'
 import ignorePackage from 'ignore'
 import { readOptionalText } from '../../base/io/file.ts'
@@ -18,7 +19,7 @@ import { type Flaw, hasFile } from './flaw.ts'
 type IsIgnored = (path: string) => boolean
 
 /** Edges and crawlers read these without a link. */
-const publicFiles = new Set<string>([...ruleFiles, 'robots.txt', 'sitemap.xml', 'favicon.ico'])
+export const publicFiles = new Set<string>([...ruleFiles, 'robots.txt', 'sitemap.xml', 'favicon.ico'])
 /** Endings of the files that bundlers write beside a script or style sheet. */
 const companionEnding = /(?<=\.(m?js|css))\.(map|gz|br|LICENSE\.txt)$/
 /** Webpack's names for the parts of a bundle, which no file spells out. */
@@ -115,8 +116,18 @@ async function askGit(top: string): Promise<IsIgnored | undefined> {
   return path => ignored.has(path.normalize())
 }
 
-export function listIgnored(folder: string): Promise<Set<string> | undefined> {
-  return listFiles(folder, '--others', '--ignored', '--exclude-standard', '--directory')
+/** Includes what submodules ignore, which `git ls-files` cannot list together with the rest. */
+export async function listIgnored(folder: string): Promise<Set<string> | undefined> {
+  const ignored = await listFiles(folder, '--others', '--ignored', '--exclude-standard', '--directory')
+  if (ignored === undefined || !existsSync(join(repositoryOf(folder) ?? folder, '.gitmodules')))
+    return ignored
+  for (const line of (await listFiles(folder, '--stage')) ?? []) {
+    // This mode marks a submodule.
+    const submodule = /^160000 .*?\t(.+)$/s.exec(line)?.[1]
+    if (submodule === undefined || !existsSync(join(folder, submodule, '.git'))) continue
+    for (const path of (await listIgnored(join(folder, submodule))) ?? []) ignored.add(`${submodule}/${path}`)
+  }
+  return ignored
 }
 
 /** Returns paths in NFC, because git and the file system of macOS may disagree. */

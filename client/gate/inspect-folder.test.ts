@@ -3,7 +3,6 @@ import { existsSync, mkdtempSync, rmSync, symlinkSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { bytesOfFile, scanFolder } from '../../content/io/scan-folder.ts'
 import { createSteps } from '../progress.ts'
 import { BuildOutput } from '../project/build-output.ts'
@@ -11,6 +10,7 @@ import { importSite } from '../publish/hash-folder.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { resolveIn } from '../site-checks/local-site.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
+import type { CopyOptions } from './ignored-copies.ts'
 import { inspectFolder } from './inspect-folder.ts'
 import { commit, type Files, gitIn, lfsPointer, write } from './testing-repository.ts'
 
@@ -21,7 +21,7 @@ function folderWith(t: TestContext, files: Files, add: typeof write = write): st
   return folder
 }
 
-async function flawsOf(folder: string, options: SelectionOptions = {}): Promise<string> {
+async function flawsOf(folder: string, options: CopyOptions = {}): Promise<string> {
   const flaws = await inspectFolder(folder, await scanFolder(folder, options), options)
   return flaws.map(({ check, paths, isWarning }) => (isWarning ? 'warning' : (paths ?? check))).join()
 }
@@ -77,6 +77,34 @@ test('ignored data is found in the output to which a build has copied it', async
     )
     assert.equal(await flawsOf(join(folder, 'out')), expected, files)
   }
+})
+
+test('a copied file of any type is found, unless the pages use it or the build wrote it', async t => {
+  const rows: [ignored: string, files: string, page: string, expected: string][] = [
+    ['a.*', 'a.html a.jpg a.json a.pdf a.xml', '', 'a.html,a.jpg,a.json,a.pdf,a.xml'],
+    ['a.*', 'a.csv a.jpg a.pdf', '<a href=a.csv><a href=a.pdf><img src="https://b.example/a.jpg">', 'a.csv'],
+    ['up', 'up/a.png up/a-2x.png up/offer.pdf', '<img src=up/a.png>', 'up/offer.pdf'],
+    ['search', 'search/ui.js search/index/1.bin', '<script src=search/ui.js>', ''],
+    ['old', 'old/ui.js old/users.json', '', 'old/users.json'],
+    ['static/*', 'robots.txt sitemap-0.xml sw.js sw.js.map', '', ''],
+    ['static/*', 'index.html thanks.html', '', ''],
+  ]
+  for (const [ignored, files, page, expected] of rows) {
+    const both = empty(files.replaceAll(/\S+/g, 'static/$& out/$&'))
+    const folder = folderWith(t, { '.gitignore': `out\n${ignored}`, ...both, 'out/index.html': page }, commit)
+    const output = join(folder, 'out')
+    assert.equal(await flawsOf(output, { buildStartedAt: Date.now() + 60_000 }), expected, files)
+    assert.equal(await flawsOf(output, { buildStartedAt: Date.now() - 60_000 }), '', files)
+  }
+})
+
+test('what a submodule ignores is found', async t => {
+  const wiki = folderWith(t, { '.gitignore': '*.sql', 'index.html': '' }, commit)
+  const folder = folderWith(t, empty('index.html'), commit)
+  gitIn(folder, ['-c', 'protocol.file.allow=always', 'submodule', 'add', wiki, 'our wiki'])
+  assert.equal(await flawsOf(folder), '')
+  write(folder, { 'our wiki/backup.sql': '' })
+  assert.equal(await flawsOf(folder), 'our wiki/backup.sql')
 })
 
 test('an ignored file behind a middleware counts as live until it changes', async t => {

@@ -1,20 +1,15 @@
 // Looks for private and incomplete files in a folder. Nothing here uses the network.
 
-import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import type { FolderScan } from '../../content/io/scan-folder.ts'
 import type { Flaw } from './flaw.ts'
-import { findIgnoredCopies } from './ignored-copies.ts'
+import { type CopyOptions, findIgnoredCopies } from './ignored-copies.ts'
 import { findIgnoredFiles } from './ignored-files.ts'
 import { findLeftovers } from './leftover-files.ts'
 import { findLfsPointers } from './lfs-pointers.ts'
 import { findProjectRoot } from './project-root.ts'
 
 /** `scan` is not encrypted yet. Fault config/unreadable. */
-export async function inspectFolder(
-  folder: string,
-  scan: FolderScan,
-  options: SelectionOptions,
-): Promise<Flaw[]> {
+export async function inspectFolder(folder: string, scan: FolderScan, options: CopyOptions): Promise<Flaw[]> {
   const flaws = await Promise.all([
     findProjectRoot(scan),
     findIgnoredFiles(folder, scan, options),
