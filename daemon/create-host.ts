@@ -4,6 +4,7 @@ import { join } from 'node:path'
 import { isFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
 import { startInterval } from '../base/io/interval.ts'
+import { realClockHistory } from '../base/io/real-clock-history.ts'
 import { realRandom } from '../base/io/secure-random.ts'
 import { openStateFile } from '../base/io/state-file.ts'
 import { createClientLimits } from '../base/limits/client-limits.ts'
@@ -82,6 +83,7 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     memory: new ProcessMemory(realClock, measureMemory, context.limits),
     clock: realClock,
     date: Date.now,
+    clockHistory: realClockHistory,
     isClockRight: () => parts.health.isClockRight(),
     setProblem: (kind, findings) => parts.health.problems.setAll(kind, findings),
     mayBeTestRestore: () => parts.copy.isUnconfirmed,

@@ -7,6 +7,7 @@
 import type { Duplex } from 'node:stream'
 import type { CID } from 'multiformats/cid'
 import type { ProblemKind } from '../base/api/edge.ts'
+import type { ClockHistory } from '../base/clock-history.ts'
 import type { Clock } from '../base/io/clock.ts'
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { Log } from '../base/io/log.ts'
@@ -76,6 +77,8 @@ export interface BaseHost {
   readonly clock: Clock
   /** Returns the system time in ms since the epoch, for dates that other machines read. */
   date(): number
+  /** The measure of age for whatever is deleted by age, because `date` may jump. */
+  readonly clockHistory: ClockHistory
   /** False while other edges disagree with `date`, or have not confirmed it since the clock was set. */
   isClockRight(): boolean
   /**

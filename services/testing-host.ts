@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { toHex } from '../base/bytes.ts'
+import { ClockHistory } from '../base/clock-history.ts'
 import { Fault } from '../base/fault.ts'
 import { DamagedFiles } from '../base/io/damaged-files.ts'
 import { startInterval } from '../base/io/interval.ts'
@@ -132,6 +133,7 @@ export class TestNetwork {
       memory: new ProcessMemory(clock, () => ({ totalBytes: 2 ** 32, freeBytes: 2 ** 32 })),
       clock,
       date: clock.now,
+      clockHistory: new ClockHistory(clock.now, clock.now),
       isClockRight: () => true,
       mayBeTestRestore: () => false,
       hasOldEdges: async () => false,

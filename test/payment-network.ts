@@ -7,6 +7,7 @@ import { AbiCoder } from 'ethers/abi'
 import { keccak256 } from 'ethers/crypto'
 import { edgeApi, type WhyResponse } from '../base/api/edge.ts'
 import { toHex } from '../base/bytes.ts'
+import { ClockHistory } from '../base/clock-history.ts'
 import { silentLog } from '../base/io/log.ts'
 import { createMeter } from '../base/meter.ts'
 import { readSettings } from '../config/io/read-settings.ts'
@@ -253,8 +254,10 @@ export class BillingEdge {
     })
     const ownerOf = (site: string) => network.owners.get(site)
     this.ledger = new Ledger(database, periodS)
+    const date = (): number => 1000 * this.#network.now
     this.billing = new Billing({
       peerKey,
+      clockHistory: new ClockHistory(date, date),
       periodS,
       prices: changes.isFree ? {} : prices,
       ledger: this.ledger,

@@ -12,6 +12,7 @@ import { domainApi } from '../base/api/domains.ts'
 import { Fault, isFault } from '../base/fault.ts'
 import { DamagedFiles } from '../base/io/damaged-files.ts'
 import { silentLog } from '../base/io/log.ts'
+import { realClockHistory } from '../base/io/real-clock-history.ts'
 import { createMeter } from '../base/meter.ts'
 import { settingsFrom } from '../config/merge-settings.ts'
 import { preparationRoute } from '../daemon/certificates/prepare-hosts.ts'
@@ -26,7 +27,14 @@ export type ZoneEdge = Awaited<ReturnType<typeof startZoneEdge>>
 /** The edge exchanges nothing with others, so it has only what clients send. */
 export async function startZoneEdge(t: TestContext, address: string, domain: string) {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-zone-edge-'))
-  const context = { settings: settingsFrom([]), folder, log: silentLog, meter: createMeter(), date: Date.now }
+  const context = {
+    settings: settingsFrom([]),
+    folder,
+    log: silentLog,
+    meter: createMeter(),
+    date: Date.now,
+    clockHistory: realClockHistory,
+  }
   const damage = DamagedFiles.ofCaches(silentLog)
   const logs = await ChangeLogs.open({ ...context, damage, network: 'test', standingOf: () => 'served' })
   const exchange: Partial<LogExchange> = { unheard: () => [], propose: (...all) => logs.add(...all) }

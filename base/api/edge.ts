@@ -94,6 +94,7 @@ export const problemKinds = [
   'file',
   'partner',
   'engine',
+  'jump',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 

@@ -42,8 +42,8 @@ export const keepAliveClock: Pick<Clock, 'after'> = {
  * Caches `now` for each event loop turn. Reading the clock can take a tenth of the time of a DNS answer, and one turn
  * answers many queries.
  */
-export function oncePerTurn(now: () => number): () => number {
-  let time: number | undefined
+export function oncePerTurn<Time>(now: () => Time): () => Time {
+  let time: Time | undefined
   const forget = (): void => {
     time = undefined
   }

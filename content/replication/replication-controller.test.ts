@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import type { CID } from 'multiformats/cid'
 import { utf8 } from '../../base/bytes.ts'
+import { ClockHistory } from '../../base/clock-history.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createMeter } from '../../base/meter.ts'
 import { buildDirectory, buildFile } from '../dag/build-dag.ts'
@@ -65,7 +66,10 @@ function createSetup(
     retract: root => lines.push(`-${root}`),
     hasOtherCopies: async () => world.hasOtherCopies,
     mayRelease: () => world.mayRelease,
-    date: () => world.now + world.clockErrorMs,
+    clockHistory: new ClockHistory(
+      () => world.now,
+      () => world.now + world.clockErrorMs,
+    ),
     uploadTtlMs: 1000,
     unreferencedTtlMs: 100,
     startDelayMs,

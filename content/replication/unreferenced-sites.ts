@@ -4,6 +4,7 @@
 // gone while the edge has an old or empty copy of the chain, or a wrong date. Those states begin with a start or with a
 // jump of the clock, so sites that lose their name then stay for a week, unless their space is needed.
 
+import type { ClockHistory } from '../../base/clock-history.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import type { BlockStore } from '../store/block-store.ts'
 import type { PinnedSites } from './pinned-sites.ts'
@@ -15,13 +16,11 @@ export interface UnreferencedOptions {
   readonly named: { has(root: string): boolean }
   /** How long a root is kept after the last name stopped referring to it. */
   readonly unreferencedTtlMs: number
-  /** Returns the system time. */
-  readonly date?: () => number
+  readonly clockHistory?: ClockHistory
 }
 
 const dayMs = 86_400_000
 const doubtfulTtlMs = 7 * dayMs
-const jumpMsMin = 600_000
 /** named-roots.ts notices within a minute that a name has expired. */
 const noticedMs = 120_000
 /** Unreferenced sites are released while more than this share of the store is pinned. */
@@ -35,9 +34,7 @@ export class UnreferencedSites {
   /** Named roots that are pinned or being fetched. */
   readonly #watched = new Set<string>()
   readonly #restored: string[]
-  #offsetMs: number | undefined
   #isSpaceNeeded = false
-  #jumpedAt = Number.NEGATIVE_INFINITY
 
   constructor(options: UnreferencedOptions) {
     this.#options = options
@@ -56,17 +53,15 @@ export class UnreferencedSites {
 
   /** Releases nothing unless `mayRelease`. */
   update(now: number, mayRelease: boolean): void {
-    const { pinnedSites, named, unreferencedTtlMs, date } = this.#options
+    const { pinnedSites, named, unreferencedTtlMs, clockHistory } = this.#options
     const pinned = pinnedSites.roots().pinned.map(formatCid)
-    const offsetMs = date === undefined ? 0 : date() - now
-    if (Math.abs(offsetMs - (this.#offsetMs ?? offsetMs)) > jumpMsMin) this.#jumpedAt = now
+    const dates = clockHistory?.dates(noticedMs)
     for (const root of this.#restored.splice(0)) this.#doubtful.set(root, now + doubtfulTtlMs)
-    this.#offsetMs = offsetMs
     for (const root of this.#watched) {
       if (named.has(root)) continue
       this.#watched.delete(root)
       if (!pinnedSites.wasComplete(parseCid(root))) continue
-      if (now < this.#jumpedAt + noticedMs) this.#doubtful.set(root, now + doubtfulTtlMs)
+      if (dates?.earliest !== dates?.latest) this.#doubtful.set(root, now + doubtfulTtlMs)
       else this.#replaced.set(root, now + unreferencedTtlMs)
     }
     for (const root of pinned) if (named.has(root)) this.#watched.add(root)

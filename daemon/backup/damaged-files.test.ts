@@ -15,6 +15,7 @@ import { markNameOf, marksIn, salvagePart } from '../../base/io/damage-marks.ts'
 import { DamageFault } from '../../base/io/damaged-files.ts'
 import { suspicionFileOf } from '../../base/io/database.ts'
 import { silentLog as log } from '../../base/io/log.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { damageFile, damageKinds } from '../../base/io/testing-damage.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -96,6 +97,7 @@ const openRecords: Open = async context => {
     settings,
     meter: createMeter(),
     date: Date.now,
+    clockHistory: realClockHistory,
     network: 'test',
     standingOf: () => 'served',
   })

@@ -59,9 +59,10 @@ const mirrored = [
 const rebuildable = [
   'chosen-addresses.json',
   'format.json',
+  'peer-features.json',
   // Without it, the defaults of release 0.5.0 apply
   'earlier-release.json',
-  // Copies of the statements that release 0.5.0 deletes
+  // Release 0.6.0 wrote these, and the edge migrates them
   'newer-rules.json',
   'device-previews.json',
   'certificates',
@@ -97,6 +98,7 @@ const rebuildable = [
   'partner-zones.json',
   'partner-sites.json',
   // Waiting times and statistics, which begin again
+  'clock.json',
   'health.json',
   'former-values.json',
   'former-objects.json',

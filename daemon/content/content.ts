@@ -7,6 +7,7 @@ import { isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { Shell } from '../../base/io/shell.ts'
 import { inSlice, runInSlices } from '../../base/io/yield.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -378,7 +379,7 @@ function startReplication(
       network.standing.isCurrent &&
       !network.withdrawals.of(network.overlay.peer)?.hasWrongClock &&
       !isDiskFull(context.folder),
-    date: Date.now,
+    clockHistory: realClockHistory,
     startDelayMs,
     retryMs: 5 * reconcileMs,
     meter,

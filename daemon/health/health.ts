@@ -9,10 +9,11 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { isDiskFull } from '../../content/io/disk-space.ts'
 import type { Route, Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import { clockErrorText, clockToleranceMs } from '../../overlay/health/clock-vote.ts'
+import { clockErrorText, clockJumpText, clockToleranceMs } from '../../overlay/health/clock-vote.ts'
 import { ReadSchedule } from '../../overlay/health/read-schedule.ts'
 import type { Withdrawal } from '../../overlay/health/withdrawals.ts'
 import type { RestoredCopy } from '../backup/restored-copy.ts'
@@ -69,8 +70,9 @@ export class Health {
   readonly #ipv6: Ipv6Presence
   readonly #outdated: OutdatedSites
   readonly #schedule = new ReadSchedule()
-  /** The difference between the system clock and the monotonic one at the last vote. Setting the clock changes it. */
-  #votedDriftMs = driftMs()
+  #votedJumpCount = realClockHistory.jumpCount()
+  /** The problem `clock` covers the jump that begins it and the one that ends it. */
+  #reportedJumpCount: number | undefined
   #votedAt = 0
   #isClockInDoubt = false
   #hasJumped = false
@@ -156,12 +158,15 @@ export class Health {
   }
 
   #wasClockSet(): boolean {
-    return Math.abs(driftMs() - this.#votedDriftMs) > clockToleranceMs
+    return realClockHistory.jumpCount() !== this.#votedJumpCount
   }
 
   async #checkClock(): Promise<void> {
     const isInDoubt = this.#isClockInDoubt || this.problems.has('clock')
     if (this.#wasClockSet() || (isInDoubt && realClock.now() >= this.#votedAt + voteMs)) await this.#vote()
+    const jumpMs = realClockHistory.recentJumpMs()
+    const isReported = this.#reportedJumpCount === this.#votedJumpCount
+    this.problems.set('jump', jumpMs === 0 || isReported ? undefined : clockJumpText(jumpMs))
   }
 
   async #vote(): Promise<void> {
@@ -170,7 +175,7 @@ export class Health {
     const members = network.members().filter(isOther)
     const voters =
       members.length > 0 ? members : network.follower.registry.edges().map(withPeer).filter(isOther)
-    const drift = driftMs()
+    const jumpCount = realClockHistory.jumpCount()
     const wasSet = this.#wasClockSet()
     this.#isClockInDoubt = false
     const own = { hasJumped: this.#hasJumped || wasSet, wasWrong: this.problems.has('clock') }
@@ -179,8 +184,9 @@ export class Health {
     // Without a vote, the verdict holds until somebody sets the clock.
     if (errorMs !== undefined || wasSet)
       this.problems.set('clock', errorMs ? clockErrorText(errorMs) : undefined)
+    if (own.wasWrong || errorMs) this.#reportedJumpCount = jumpCount
     this.#votedAt = realClock.now()
-    this.#votedDriftMs = drift
+    this.#votedJumpCount = jumpCount
     this.#publish()
   }
 
@@ -273,5 +279,3 @@ export class Health {
     await Promise.all(due.map(read))
   }
 }
-
-const driftMs = (): number => Date.now() - realClock.now()

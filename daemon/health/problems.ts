@@ -21,6 +21,12 @@ const texts: Record<ProblemKind, Kind> = {
     hint: 'Start a time service. The edge recovers automatically when its clock is correct.',
     end: 'the clock is correct again',
   },
+  jump: {
+    effect: 'if the new time is wrong, commands are refused, and keys and values expire at the wrong time',
+    hint: 'Check the time with `timedatectl`. If it is correct, this warning ends within an hour.',
+    end: 'the clock has jumped back, or has run steadily for an hour',
+    isWarning: true,
+  },
   disk: {
     effect: 'this edge serves visitors, but only other edges can store new sites and values',
     hint: 'Free some space. The edge recovers automatically.',

@@ -1,6 +1,7 @@
 // The first step of a start: prepares the data folder, and builds the context that all other parts receive.
 
 import { realClock } from '../../base/io/clock.ts'
+import { openClockFile } from '../../base/io/clock-file.ts'
 import { makeFolder } from '../../base/io/file.ts'
 import type { ThreadMeters } from '../../base/io/threads/thread-meter.ts'
 import { LimitMonitor } from '../../base/limits/limit-monitor.ts'
@@ -33,6 +34,7 @@ export async function openContext(
   await makeFolder(folder)
   await noteEarlierRelease(folder, log)
   await markFolder(folder, log)
+  stack.use(await openClockFile(folder, log))
   const meter = createMeter()
   let boundChain: ChainPart | undefined
   const hasPeers = (): boolean => boundChain !== undefined && boundChain.follower.registry.edges().length > 1

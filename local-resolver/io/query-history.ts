@@ -5,11 +5,14 @@
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import * as v from 'valibot'
+import type { ClockHistory } from '../../base/clock-history.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { type Clock, realClock } from '../../base/io/clock.ts'
+import { openClockFile } from '../../base/io/clock-file.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import type { Log } from '../../base/io/log.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { openStateFile, type StateFile } from '../../base/io/state-file.ts'
 import { dayCounts, stepCounts } from '../../base/resolver-api/history.ts'
 import type { SavedCounts } from '../../resolver/recursive/counts-over-time.ts'
@@ -30,6 +33,7 @@ export interface QueryHistoryOptions {
   readonly collect: () => void
   /** Defaults to the system clock. */
   readonly clock?: Clock
+  readonly clockHistory?: ClockHistory
   readonly log: Log
 }
 
@@ -42,6 +46,7 @@ export class QueryHistory implements AsyncDisposable {
   readonly #file: StateFile<SavedCounts>
   readonly #inTurn = createKeyedMutex()
   #queries: SavedQueries | undefined
+  #clockFile: AsyncDisposable | undefined
   #settings: LogSettings | undefined
   #stop: (() => void) | undefined
   /** The counts at the last write, as JSON. */
@@ -109,6 +114,7 @@ export class QueryHistory implements AsyncDisposable {
     await this.#reopen(false)
     this.#written = this.#countsText()
     await this.#file.close()
+    await this.#clockFile?.[Symbol.asyncDispose]()
   }
 
   #countsText(): string {
@@ -126,7 +132,7 @@ export class QueryHistory implements AsyncDisposable {
 
   /** Closes the log, and opens the one that the settings ask for. */
   #reopen(isVerified: boolean): Promise<void> {
-    const { folder, log } = this.#options
+    const { folder, log, clockHistory = realClockHistory } = this.#options
     return this.#inTurn('', async () => {
       const before = this.#queries
       this.#queries = undefined
@@ -136,6 +142,7 @@ export class QueryHistory implements AsyncDisposable {
         await before?.close({ isKept })
         if (!isKept) await rm(join(folder, 'log'), { recursive: true, force: true })
         if (settings === undefined || settings.queryLog === 'off') return
+        if (isKept) this.#clockFile ??= await openClockFile(folder, log)
         const { SavedQueries } = await import('./saved-queries.ts')
         const file = join(folder, 'log', 'queries.sqlite')
         // Reading a whole log takes seconds, so it is verified only after a sign of damage.
@@ -149,6 +156,7 @@ export class QueryHistory implements AsyncDisposable {
             this.statistics.unlogged += count
           },
           now: this.#clock.now,
+          clockHistory,
           log,
         })
         this.#queries = opened

@@ -4,6 +4,7 @@
 // SQLite blocks the thread that answers DNS, so all long work pauses often.
 
 import type { DatabaseSync } from 'node:sqlite'
+import type { DateRange } from '../../base/clock-history.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { dayOf } from '../../resolver/recursive/counts-over-time.ts'
 import { type LogEntry, type LoggedQuery, loggedQueryOf } from '../../resolver/recursive/query-outcome.ts'
@@ -37,8 +38,8 @@ export interface LogChange {
   /** Id of the first entry. */
   readonly firstId: number
   readonly counts: NameCounts
-  /** Queries before this time or id are deleted. */
-  readonly kept: { readonly at: number; readonly id: number }
+  /** Queries outside these dates or before this id are deleted. */
+  readonly kept: DateRange & { readonly id: number }
 }
 
 /** Random names occur once each, so they have the lower limit. */
@@ -99,7 +100,8 @@ export class QueryTables {
         database.exec('COMMIT; BEGIN')
         yield
       }
-      yield* this.#deleteDays(dayOf(kept.at))
+      yield* this.#deleteDays('<', dayOf(kept.earliest))
+      yield* this.#deleteDays('>', dayOf(kept.latest))
       yield* this.#insert(entries, firstId)
       yield* this.#addCounts(counts)
       database.exec('COMMIT')
@@ -119,15 +121,15 @@ export class QueryTables {
     if (first === undefined) return false
     const end = first + rowsPerStep.deleted
     const oldest = this.#database
-      .prepare('SELECT id FROM queries WHERE id >= ? AND id < ? AND at >= ? ORDER BY id LIMIT 1')
-      .get(kept.id, end, kept.at)
+      .prepare('SELECT id FROM queries WHERE id >= ? AND id < ? AND at BETWEEN ? AND ? ORDER BY id LIMIT 1')
+      .get(kept.id, end, kept.earliest, kept.latest)
     this.#database.prepare('DELETE FROM queries WHERE id < ?').run(oldest?.id ?? end)
     return oldest === undefined
   }
 
-  *#deleteDays(keptDay: string): Work<void> {
+  *#deleteDays(side: '<' | '>', keptDay: string): Work<void> {
     const remove = this.#database.prepare(`DELETE FROM counts WHERE (kind, day, name) IN
-      (SELECT kind, day, name FROM counts WHERE kind = ? AND day < ? LIMIT ${rowsPerStep.deleted})`)
+      (SELECT kind, day, name FROM counts WHERE kind = ? AND day ${side} ? LIMIT ${rowsPerStep.deleted})`)
     for (const kind of topKinds) while (remove.run(kind, keptDay).changes > 0) yield
   }
 

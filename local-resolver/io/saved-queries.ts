@@ -5,6 +5,7 @@
 
 import { mkdir } from 'node:fs/promises'
 import { dirname } from 'node:path'
+import type { ClockHistory } from '../../base/clock-history.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isDamage, isEnvironmental, isFull, openDatabase } from '../../base/io/database.ts'
 import type { Log } from '../../base/io/log.ts'
@@ -45,6 +46,7 @@ export interface SavedQueriesOptions {
   readonly onDropped: (count: number) => void
   /** Returns the system clock in ms. */
   readonly now: () => number
+  readonly clockHistory: ClockHistory
   readonly log: Log
 }
 
@@ -169,7 +171,8 @@ export class SavedQueries {
     yield* countNames(entries, this.#counts)
     const isDue = isLast || Math.abs(now - this.#countsWrittenAt) >= countsEveryMs
     const counts = isDue || sizeOf(this.#counts) > waitingMax ? this.#takeCounts(now) : new Map()
-    const kept = { at: now - Math.max(1, this.#options.days) * dayMs, id: firstId + entries.length - rowsMax }
+    const dates = this.#options.clockHistory.keptInLog(Math.max(1, this.#options.days) * dayMs)
+    const kept = { ...dates, id: firstId + entries.length - rowsMax }
     try {
       yield* this.#writeOrMakeRoom({ entries, firstId, counts, kept })
       if (entries.length > 0) this.#isFailing = false

@@ -1,5 +1,6 @@
 // The queries of a household on a clock of their own, for tests and benchmarks of the counts and the log.
 
+import { ClockHistory } from '../../base/clock-history.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { seededRandom } from '../../base/random.ts'
@@ -28,7 +29,8 @@ export async function openHousehold(folder: string, startAt: number, logDays = 7
       return () => {}
     },
   }
-  const history = await QueryHistory.open({ folder, collect() {}, clock, log: silentLog })
+  const clockHistory = new ClockHistory(clock.now, clock.now)
+  const history = await QueryHistory.open({ folder, collect() {}, clock, clockHistory, log: silentLog })
   await history.apply({ queryLog: 'clients', logDays })
   const random = seededRandom(1)
 

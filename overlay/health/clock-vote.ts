@@ -40,6 +40,14 @@ export function clockErrorMs(offsetsMs: readonly number[], evidence: TieEvidence
   return Math.abs(chainOffsetMs - errorMs) < Math.abs(chainOffsetMs) ? errorMs : 0
 }
 
+export function clockJumpText(byMs: number): string {
+  const minutes = Math.round(Math.abs(byMs) / 60_000)
+  const hours = Math.round(minutes / 60)
+  const size =
+    minutes < 120 ? `${minutes} minutes` : hours < 48 ? `${hours} hours` : `${Math.round(hours / 24)} days`
+  return `the clock has jumped ${size} ${byMs > 0 ? 'ahead' : 'back'}`
+}
+
 export function clockErrorText(errorMs: number): string {
   const direction = errorMs > 0 ? 'ahead of' : 'behind'
   return `the clock is ${Math.round(Math.abs(errorMs) / 1000)} s ${direction} the clocks of other edges`

@@ -3,7 +3,7 @@
 import type { ZoneCopy } from '../../base/api/partners.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { signingKeyOf } from '../dnssec/dnskey.ts'
-import { createOnlineSigner, type OnlineSigner } from '../dnssec/online-signer.ts'
+import { createOnlineSigner, type OnlineSigner, type SigningTime } from '../dnssec/online-signer.ts'
 import type { LogSource } from '../replica/zone-sources.ts'
 import { copiedLines } from '../transfer/copied-zone.ts'
 import { types } from '../wire/codes.ts'
@@ -28,7 +28,7 @@ export interface CopyTerms {
   readonly sites: readonly { readonly name: string; readonly hosts: readonly string[] }[]
   readonly healthy: Healthy
   readonly signer: OnlineSigner | undefined
-  readonly nowS: number
+  readonly nowS: SigningTime
 }
 
 /** A signer serves for one day, so every copy has at least 15 days left. */

@@ -8,6 +8,7 @@
 //
 // The log of a domain may name a zone too. The label of such an entry is the key of that log.
 
+import { ClockHistory } from '../../base/clock-history.ts'
 import { sharedBytes } from '../../base/cross-thread-arrays.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
@@ -67,8 +68,6 @@ export interface OwnerZonesOptions {
  */
 const loadsMax = 4
 const loadsPerOwnerMax = 2
-/** Smaller changes of the clock between two checks are ignored. */
-const jumpS = 60
 
 /** Maximum ratio of a validated zone's size to its published size. */
 export const packedPerByte = 4
@@ -85,13 +84,13 @@ export class OwnerZones {
   #hasLeftOut = false
   #isClosed = false
   #zones: readonly Zone[] = []
-  /** Offset between the system clock and the monotonic clock. */
-  #drift: number
+  readonly #clockHistory: ClockHistory
+  #jumpCount = 0
 
   constructor(options: OwnerZonesOptions, saved: readonly SavedZone[]) {
     this.#options = options
     this.#saved = new Map(saved.map(zone => [zone.label, zone]))
-    this.#drift = options.wallNow() - options.clock.now()
+    this.#clockHistory = new ClockHistory(() => options.clock.now(), options.wallNow)
   }
 
   /** Returns all served zones. It is the same array until a zone is replaced. */
@@ -247,12 +246,10 @@ export class OwnerZones {
   }
 
   #checkClock(): void {
-    const { clock, wallNow, log, meter } = this.#options
-    const drift = wallNow() - clock.now()
-    const seconds = Math.round((drift - this.#drift) / 1000)
-    this.#drift = drift
-    if (Math.abs(seconds) < jumpS) return
-    log.warn({ seconds }, 'the clock jumped; validating zones again')
+    const { log, meter } = this.#options
+    if (this.#jumpCount === this.#clockHistory.jumpCount()) return
+    this.#jumpCount = this.#clockHistory.jumpCount()
+    log.warn({}, 'the clock jumped; validating zones again')
     meter.count('zones.clock-jumped')
     for (const { refused } of this.#entries.values()) {
       if (refused?.refusal === 'early' || refused?.refusal === 'expired') refused.retryAt = 0

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { adding, edited, logWith } from '../../resolver/changes/testing-changes.ts'
@@ -15,6 +16,7 @@ test('changes are answered while a new ALIAS is looked up, and its host keeps it
     host: {
       settings: settingsFrom([]),
       date: Date.now,
+      clockHistory: realClockHistory,
       peers: { live: () => [] },
       registry: { labelOf() {} },
     },

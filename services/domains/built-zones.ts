@@ -16,6 +16,7 @@ import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { ZoneSigner } from '../../resolver/changes/zone-signer.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import type { KeyPair } from '../../resolver/dnssec/dnskey.ts'
+import { signingTimeOf } from '../../resolver/dnssec/online-signer.ts'
 import type { Validity } from '../../resolver/dnssec/rrsig.ts'
 import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
 import { withSource } from '../../resolver/replica/zone-sources.ts'
@@ -196,6 +197,13 @@ export class BuiltZones {
     return [...shared, ...fixed].map(({ name }) => name)
   }
 
+  /** Secondaries ignore a serial that has fallen, so it does not follow a jump ahead at once. */
+  #serialHours(): number {
+    const { date, clockHistory } = this.#options.host
+    const heldDate = date() - Math.max(0, clockHistory.recentJumpMs())
+    return Math.max(0, Math.floor((heldDate - hoursFrom) / 3_600_000))
+  }
+
   #nowS(): number {
     return Math.floor(this.#options.host.date() / 1000)
   }
@@ -215,7 +223,7 @@ export class BuiltZones {
       {
         names,
         knowledge,
-        nowS: () => this.#nowS(),
+        nowS: () => signingTimeOf(this.#options.host.clockHistory),
         signerFor: keys?.length ? records => signer.for(keys, records) : undefined,
       },
       before.content,
@@ -289,8 +297,7 @@ export class BuiltZones {
         targets.flatMap(({ host, found }) => (found.ttlS === undefined ? [] : [[host, found.ttlS]])),
       ),
       ...(isLookingUp && { interim: before?.content?.addressesOf(log.names.marked('ALIAS')) ?? [] }),
-      serialOffset:
-        secondaries.length === 0 ? 0 : Math.max(0, Math.floor((host.date() - hoursFrom) / 3_600_000)),
+      serialOffset: secondaries.length === 0 ? 0 : this.#serialHours(),
     }
   }
 }

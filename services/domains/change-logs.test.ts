@@ -6,6 +6,7 @@ import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers'
 import { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { domainHash } from '../../registry-contract/names/domain-claims.ts'
@@ -32,7 +33,14 @@ async function start(t: TestContext, bytesMax: number, team = new Team()) {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-changes-'))
   t.after(() => rm(folder, { recursive: true }))
   const settings = { ...settingsFrom([]), 'zones.bytesMax': bytesMax }
-  const context = { settings, folder, log: silentLog, meter: createMeter(), date: Date.now }
+  const context = {
+    settings,
+    folder,
+    log: silentLog,
+    meter: createMeter(),
+    date: Date.now,
+    clockHistory: realClockHistory,
+  }
   const open = () =>
     ChangeLogs.open({
       ...context,
@@ -42,7 +50,7 @@ async function start(t: TestContext, bytesMax: number, team = new Team()) {
       rights: new ChangeRights(
         () => team,
         () => 'shop',
-        Date.now,
+        context,
       ),
     })
   const logs = await open()

@@ -24,7 +24,8 @@ import { domainOfLogFile, LogFile, logFilesIn } from './io/log-file.ts'
 
 export type { Claimant }
 
-export interface ChangeLogsOptions extends Pick<BaseHost, 'settings' | 'folder' | 'log' | 'meter' | 'date'> {
+export interface ChangeLogsOptions
+  extends Pick<BaseHost, 'settings' | 'folder' | 'log' | 'meter' | 'date' | 'clockHistory'> {
   readonly network: string
   readonly damage: DamagedFiles
   /** Returns how far the claim has come, or undefined if there is none. */
@@ -60,7 +61,7 @@ export class ChangeLogs {
       new ChangeRights(
         () => noTeam,
         () => undefined,
-        options.date,
+        options,
       )
   }
 

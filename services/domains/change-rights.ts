@@ -1,5 +1,6 @@
 // Says who may write to a log on this edge: that of a domain, or that of an API token.
 
+import type { ClockHistory } from '../../base/clock-history.ts'
 import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import {
   type ClaimedDomain,
@@ -9,24 +10,31 @@ import {
   siteRecordRefusal,
 } from '../../registry-contract/names/domain-rights.ts'
 import { stateOf } from '../../registry-contract/names/rights.ts'
-import { isRecent, type Team } from '../../registry-contract/names/team.ts'
+import { releaseKeptDays, type Team } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { Change, LogId } from '../../resolver/changes/change.ts'
 import type { ChangeLog, IsOwner } from '../../resolver/changes/change-log.ts'
 import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
+import type { BaseHost } from '../host.ts'
 
 export type Claimant = Pick<LogId, 'domain' | 'owner'>
 
 export class ChangeRights {
   readonly #team: () => Team
   readonly #date: () => number
+  readonly #clockHistory: ClockHistory
   readonly #siteOf: (claimant: Claimant) => string | undefined
 
   /** `siteOf` returns the label of a claim's site. */
-  constructor(team: () => Team, siteOf: (claimant: Claimant) => string | undefined, date: () => number) {
+  constructor(
+    team: () => Team,
+    siteOf: (claimant: Claimant) => string | undefined,
+    { date, clockHistory }: Pick<BaseHost, 'date' | 'clockHistory'>,
+  ) {
     this.#team = team
     this.#date = date
+    this.#clockHistory = clockHistory
     this.#siteOf = siteOf
   }
 
@@ -56,7 +64,11 @@ export class ChangeRights {
   isRestorable({ domain, owner }: Claimant): boolean {
     return this.#team()
       .releasesOf(domain)
-      .some(one => one.claim.owner === owner && isRecent(one, this.#date()))
+      .some(
+        one =>
+          one.claim.owner === owner &&
+          !this.#clockHistory.hasAge(one.releasedAt, releaseKeptDays * 86_400_000),
+      )
   }
 
   /** Whether a private network has a claim to the domain, of any owner. */

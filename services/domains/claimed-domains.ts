@@ -7,6 +7,7 @@
 // edges already: anybody could claim a released domain, and lead them to a server of their own by the NS set.
 
 import { LRUCache } from 'lru-cache'
+import type { ClockHistory } from '../../base/clock-history.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { isServerOfSuffix, tokenPattern } from '../../base/name-server-pair.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
@@ -20,7 +21,11 @@ import { refusedQuestion } from '../../resolver/delegation/report-refused-names.
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
 import { signOnline } from '../../resolver/dnssec/online-signed-zone.ts'
-import { createOnlineSigner, defaultOnlineOptions } from '../../resolver/dnssec/online-signer.ts'
+import {
+  createOnlineSigner,
+  defaultOnlineOptions,
+  signingTimeOf,
+} from '../../resolver/dnssec/online-signer.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { labelsOf, nameText, parseName } from '../../resolver/wire/name.ts'
 import { createDomainZone } from '../../resolver/zone/domain-zone.ts'
@@ -31,7 +36,7 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 export interface ClaimedDomainsOptions {
   readonly registry: Pick<Registry, 'claims' | 'edges'>
   readonly ttls: Ttls
-  readonly date: () => number
+  readonly clockHistory: ClockHistory
   readonly respondWith: (zones: () => readonly Zone[]) => Respond
   /** Whether a look-up has found that the parent sends no resolver to the edges for a domain. */
   readonly isElsewhere: (domain: string) => boolean
@@ -119,7 +124,7 @@ export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOpti
 
 function createClaimedZone(
   claim: ClaimEntry,
-  { serversOf, ttls, logOf, keysOf, date }: ClaimedDomainsOptions,
+  { serversOf, ttls, logOf, keysOf, clockHistory }: ClaimedDomainsOptions,
 ): Omit<ClaimedZone, 'sources'> {
   const log = logOf(claim)
   const servers = serversOf(claim)
@@ -127,7 +132,7 @@ function createClaimedZone(
   const names = { site: () => undefined, serial: () => 1 }
   const zone = createDomainZone({ domain: claim.name, site: undefined, names, hosts, ttlS, ttls })
   const keys = log?.settings.signing ? keysOf(log) : undefined
-  const signed = keys && signedZone(zone, log!, keys, date)
+  const signed = keys && signedZone(zone, log!, keys, clockHistory)
   return { zones: [signed ?? zone], servers, lacksKey: Boolean(log?.settings.signing) && keys === undefined }
 }
 
@@ -136,7 +141,7 @@ function signedZone(
   zone: Zone,
   log: ChangeLog,
   keys: readonly SigningKey[],
-  date: () => number,
+  clockHistory: ClockHistory,
 ): Zone | undefined {
   try {
     const signer = createOnlineSigner({ ...defaultOnlineOptions, keys, cacheMax: 32 })
@@ -146,7 +151,7 @@ function signedZone(
       // The owner has signed the keys.
       keySigner: { ...signer, sign: set => set },
       keySets: rrsetsOf(keyRecords(log)),
-      nowS: () => Math.floor(date() / 1000),
+      nowS: () => signingTimeOf(clockHistory),
     })
   } catch (error) {
     return withoutFault(error)

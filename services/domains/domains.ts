@@ -114,7 +114,7 @@ export async function openDomains(
         const claim = claimsTo(registry.claims(), domain).find(one => one.owner === owner)
         return claim && registry.labelOf(claim.site)
       },
-      host.date,
+      host,
     ),
     standingOf({ domain, owner }) {
       if (served.confirmedOf(domain)?.claim.owner === owner) return 'served'

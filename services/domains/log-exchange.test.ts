@@ -7,6 +7,7 @@ import { Wallet } from 'ethers'
 import { realClock } from '../../base/io/clock.ts'
 import { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { silentLog } from '../../base/io/log.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
@@ -35,7 +36,15 @@ async function start(t: TestContext, { areApart = false, bytesMax = 2 ** 25 } = 
     const folder = await mkdtemp(join(tmpdir(), 'inxt-changes-'))
     stack.defer(() => rm(folder, { recursive: true }))
     const settings = { ...settingsFrom([]), 'zones.bytesMax': bytesMax }
-    const context = { settings, folder, log: silentLog, meter: createMeter(), stack, date: Date.now }
+    const context = {
+      settings,
+      folder,
+      log: silentLog,
+      meter: createMeter(),
+      stack,
+      date: Date.now,
+      clockHistory: realClockHistory,
+    }
     const reopen = () =>
       ChangeLogs.open({
         ...context,

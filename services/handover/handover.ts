@@ -26,7 +26,7 @@ export async function openHandover(host: Host): Promise<Service> {
     schema: signedOffer,
     subjectOf: () => '',
     judge: (label, offer, known) => judge(host, label, offer, known),
-    isNeeded: (_, { at }) => date() < at + offerMs,
+    isNeeded: (_, { at }) => !host.clockHistory.hasAge(at, offerMs),
     onAdded: (label, offer) => void apply(label, offer).catch(withoutFault),
   })
   // The edge may have stopped between its two writes.

@@ -4,6 +4,7 @@
 // asks for one that it still lacks when somebody wants to read or change it. This continues after a restart.
 
 import * as v from 'valibot'
+import type { ClockHistory } from '../../base/clock-history.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { Infer } from '../../base/schema.ts'
 import type { Answer, Question } from './edge-messages.ts'
@@ -30,6 +31,7 @@ export interface FormerReplicasOptions {
   readonly ask: (edge: string, question: Question) => Promise<Answer>
   /** Whether an edge did not answer lately. */
   readonly isSilent: (edge: string) => boolean
+  readonly clockHistory?: ClockHistory
   readonly now: () => number
 }
 
@@ -86,7 +88,8 @@ export class FormerReplicas {
   async copy(): Promise<boolean> {
     for (const [site, handover] of this.#sites) {
       await (handover.attempt = this.#copySite(site, handover))
-      const isOver = this.#options.now() - handover.since > waitMsMax
+      const date = this.#options.clockHistory?.dates(waitMsMax).earliest ?? this.#options.now()
+      const isOver = date - handover.since > waitMsMax
       if ((handover.missing.size > 0 && !isOver) || this.#sites.get(site) !== handover) continue
       this.#sites.delete(site)
       this.#options.onChange?.()

@@ -39,7 +39,7 @@ export async function removeFormerValues(
     since = new Map(former.map(space => [space, since.get(space) ?? date()]))
     file.write()
     for (const [space, at] of since) {
-      if (date() <= at + keptMs) continue
+      if (!host.clockHistory.hasAge(at, keptMs)) continue
       await expireAll(store, space, date())
       stores?.erase(space)
     }

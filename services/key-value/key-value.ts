@@ -113,7 +113,11 @@ export async function replicateValues(
     [...store.sites(), ...formerReplicas.restored.map(({ site }) => site)].map(tenureOfSpace),
   )
   const values: ReplicatedValues = new ReplicatedValues({
-    formerReplicas: { restored: formerReplicas.restored, onChange: formerReplicas.write },
+    formerReplicas: {
+      restored: formerReplicas.restored,
+      onChange: formerReplicas.write,
+      clockHistory: host.clockHistory,
+    },
     store,
     self: peers.self,
     now: host.date,

@@ -46,7 +46,7 @@ export interface ReplicatedValuesOptions {
   /** Called when a replica may have missed a value of this edge: `copyToNewReplicas` gives it to that replica. */
   readonly onReplaced?: () => void
   /** Stores `incompleteSites` across a restart. */
-  readonly formerReplicas?: Pick<FormerReplicasOptions, 'restored' | 'onChange'>
+  readonly formerReplicas?: Pick<FormerReplicasOptions, 'restored' | 'onChange' | 'clockHistory'>
   /** Faults: net/unreachable, store/full. */
   readonly ask: (edge: string, question: Question) => Promise<Answer>
   /** Returns the system time, which is the same on all edges within seconds. */

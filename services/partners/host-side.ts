@@ -9,7 +9,7 @@ import { MirrorTable } from './mirror-table.ts'
 import { Mirrors, type MirrorsOptions } from './mirrors.ts'
 import { deriveSeed, idOfInvitation, invitationText, PartnerKey } from './partner-key.ts'
 import { partnerEdgesOf } from './partner-wire.ts'
-import type { Hosted } from './partnerships.ts'
+import { type Hosted, invitationMs } from './partnerships.ts'
 import { routesForOwners } from './routes-for-owners.ts'
 
 export type HostSideOptions = Omit<MirrorsOptions, 'traffic'>
@@ -21,7 +21,6 @@ interface ChangedQuota {
   readonly trafficBytes?: number | undefined
 }
 
-const invitationMs = 7 * 86_400_000
 const shareTrafficMs = 30_000
 
 export class HostSide {

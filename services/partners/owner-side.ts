@@ -266,7 +266,7 @@ export class OwnerSide {
 
   /** The version of a statement is the date of its last change. */
   #mustTell({ endedBy, isTold, version }: Owned): boolean {
-    return endedBy !== undefined && !isTold && this.#options.host.date() < version + tellForMs
+    return endedBy !== undefined && !isTold && !this.#options.host.clockHistory.hasAge(version, tellForMs)
   }
 
   async #tellEnd(owned: Owned): Promise<void> {

@@ -343,6 +343,18 @@ describe('a host leaves the answers within 30 s, which is a minute with the TTL'
 })
 
 describe('when the owner is gone', () => {
+  test('the host has valid signatures although the clocks jumped before', async () => {
+    for (const days of [365, -365]) {
+      const { world, owner, host } = await partnered()
+      owner.clockErrorMs = host.clockErrorMs = days * dayMs
+      await world.pass(15)
+      await owner.stop()
+      await world.pass(25)
+      assert.equal(await textAt(host), 'first')
+      for (const errorMs of [0, days * dayMs]) requireValid(host, domain, types.A, world.date() + errorMs)
+    }
+  })
+
   test('the host answers alone with valid signatures for 14 days, also after its own restart', async () => {
     const { world, owner, host } = await partnered()
     // The last copy is as old as it gets.

@@ -11,6 +11,8 @@ import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import { seedText } from './partner-key.ts'
 
+export const invitationMs = 7 * 86_400_000
+
 const common = { id: v.string(), version: wholeNumber }
 const partnership = {
   ...common,
@@ -66,6 +68,7 @@ const labelOf = ({ type, id }: Pick<Statement, 'type' | 'id'>): string =>
   type === 'host' || type === 'owner' ? '*' : `*${type} ${id}`
 const subjectOf = (one: Draft<Statement>): string => ('item' in one ? one.item : `${one.type} ${one.id}`)
 const hasEnded = (one: Statement): boolean => 'endedBy' in one && one.endedBy !== undefined
+const isInForce = (one: Hosted, date: number): boolean => one.ownerKey !== undefined || date < one.expiresAt
 
 function replaces(one: Statement, known: Statement): boolean {
   if (hasEnded(one) !== hasEnded(known)) return hasEnded(one)
@@ -112,7 +115,9 @@ export class Partnerships {
 
   /** Leaves out invitations that have expired. */
   hosted(): Hosted[] {
-    return this.#table.of('*').filter((one): one is Hosted => one.type === 'host' && this.#isNeeded(one))
+    return this.#table
+      .of('*')
+      .filter((one): one is Hosted => one.type === 'host' && isInForce(one, this.#host.date()))
   }
 
   hostedById(id: string): Hosted | undefined {
@@ -169,7 +174,7 @@ export class Partnerships {
   }
 
   #isNeeded(one: Statement): boolean {
-    if (one.type === 'host') return one.ownerKey !== undefined || this.#host.date() < one.expiresAt
+    if (one.type === 'host') return isInForce(one, this.#host.clockHistory.dates(invitationMs).earliest)
     if (one.type === 'owner') return true
     const parent = this.#table.get('*', `${one.type === 'sent' ? 'owner' : 'host'} ${one.id}`)
     return parent === undefined || !hasEnded(parent)

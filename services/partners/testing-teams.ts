@@ -6,6 +6,7 @@ import type { CID } from 'multiformats/cid'
 import { type Holdings, type Partner, partnerApi } from '../../base/api/partners.ts'
 import type { JsonRoute } from '../../base/api/response.ts'
 import { utf8 } from '../../base/bytes.ts'
+import { ClockHistory } from '../../base/clock-history.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { addressText } from '../../base/ip-address.ts'
 import type { Block } from '../../content/dag/block.ts'
@@ -112,6 +113,7 @@ export class Team {
   nameServers: string[] = []
   problems: string[] = []
   partners!: Partners
+  clockErrorMs = 0
   isReady = true
   /** Whether its edge can build the zone. */
   hasZone = true
@@ -141,10 +143,12 @@ export class Team {
   }
 
   async start(): Promise<void> {
+    const date = (): number => this.#world.date() + this.clockErrorMs
     const host: Host = Object.assign(
       this.network.start(this.#number, { settings: { 'edge.suffix': this.suffix } }),
       {
-        date: () => this.#world.date(),
+        date,
+        clockHistory: new ClockHistory(() => this.#world.date(), date),
         setProblem: (_: string, findings: readonly { cause: string }[]) => {
           this.problems = findings.map(({ cause }) => cause)
         },

@@ -6,7 +6,7 @@ import { isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { copyZone, createCopySigner } from '../../resolver/changes/copy-zone.ts'
-import type { OnlineSigner } from '../../resolver/dnssec/online-signer.ts'
+import { type OnlineSigner, signingTimeOf } from '../../resolver/dnssec/online-signer.ts'
 import type { BaseHost } from '../host.ts'
 import type { Link } from './link.ts'
 import type { OwnZone, Plan, PlannedZone } from './mirror-plan.ts'
@@ -15,7 +15,7 @@ import { callPartner, type PartnerWire } from './partner-wire.ts'
 import { contentOfZone, itemKey, type SentCopies } from './sent-copies.ts'
 
 interface ZoneSenderOptions {
-  readonly host: Pick<BaseHost, 'clock' | 'date'>
+  readonly host: Pick<BaseHost, 'clock' | 'date' | 'clockHistory'>
   readonly wire: PartnerWire
   readonly key: PartnerKey
   readonly sent: SentCopies
@@ -104,7 +104,7 @@ export class ZoneSender {
         sites,
         healthy: own.healthy,
         signer: this.#signerOf(name, own),
-        nowS: Math.floor(host.date() / 1000),
+        nowS: signingTimeOf(host.clockHistory),
       }),
     )
     const backup = JSON.stringify({ content: contentOfZone(own), sets: own.log.recordSets() })

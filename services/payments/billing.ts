@@ -2,6 +2,7 @@
 // refuses sites beyond its credit. Times are arguments, in seconds since the epoch.
 
 import { isDeepStrictEqual } from 'node:util'
+import type { ClockHistory } from '../../base/clock-history.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { amountText } from '../../base/text/token-amount.ts'
@@ -33,6 +34,7 @@ export interface Sender {
 export interface BillingParts {
   readonly peerKey: string
   readonly periodS: number
+  readonly clockHistory: ClockHistory
   readonly prices: Prices
   readonly ledger: Ledger
   readonly copies: Pick<LedgerCopies, 'send' | 'restore'>
@@ -112,7 +114,7 @@ export class Billing {
 
   /** Call it after each count. It copies a period at its end, and collects once a period. Faults of the chain. */
   async settle(now: number): Promise<void> {
-    const { ledger, copies, periodS, prices, log } = this.#parts
+    const { ledger, copies, periodS, prices, clockHistory, log } = this.#parts
     const { from, until } = billableSpan(now, periodS)
     // Holders appear one by one after a start, so the first rounds ask again, at growing intervals.
     if (Object.keys(prices).length > 0 && [1, 2, 4, 8, 16].includes(++this.#rounds)) {
@@ -120,10 +122,11 @@ export class Billing {
       if (periods > 0) log.info({ periods }, 'the ledger was restored from its copies at other edges')
     }
     const isCopied = await copies.send(ledger, periodStart(ledger.reading?.at ?? now, periodS))
-    if (until <= this.#settledUntil) return
+    if (until === this.#settledUntil) return
     if (!isCopied)
       log.warn({}, 'no other edge accepted a copy of the ledger: a lost disk would lose the unpaid earnings')
-    ledger.deleteBefore(from - periodS)
+    const { earliest } = clockHistory.dates(1000 * (now - from + periodS))
+    ledger.deleteBefore(billableSpan(Math.min(now, Math.floor(earliest / 1000)), periodS).from - periodS)
     await this.#collect({ now, periodS })
     this.#settledUntil = until
   }

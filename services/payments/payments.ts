@@ -131,6 +131,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
     ledger.importReports(peerKey)
     const billing = new Billing({
       peerKey,
+      clockHistory: host.clockHistory,
       periodS,
       prices,
       ledger,

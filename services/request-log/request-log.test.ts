@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { type ExportedPage, type RequestLogResponse, requestLogApi } from '../../base/api/request-log.ts'
+import { ClockHistory } from '../../base/clock-history.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
@@ -26,15 +27,17 @@ async function bench(t: TestContext) {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-requests-'))
   const network = new TestNetwork()
   for (const name of ['shop', 'blog']) network.owners.set(name, ann)
-  const world = { hasFullDisk: false, hasRight: true }
-  t.mock.method(Date, 'now', network.clock.now)
+  const world = { hasFullDisk: false, hasRight: true, clockErrorMs: 0 }
+  const date = (): number => network.clock.now() + world.clockErrorMs
+  const clockHistory = new ClockHistory(network.clock.now, date)
+  t.mock.method(Date, 'now', date)
   const all = new AsyncDisposableStack()
   t.after(() => all.disposeAsync().then(() => rm(folder, { recursive: true })))
   const start = (retentionMs = 86_400_000) => {
     const settings = { 'requestLog.bytesMax': 4 * mib, 'requestLog.retentionMs': retentionMs }
     const host = network.start(1, { folder, settings, peers: { hasFullDisk: () => world.hasFullDisk } })
     const publishers = { caller: 'publisher', check: () => ({ isValid: () => world.hasRight }) }
-    Object.assign(host, { publishers, countryOfClient: () => 'NL' })
+    Object.assign(host, { publishers, date, clockHistory, countryOfClient: () => 'NL' })
     const { routes, requestLog } = openRequestLog(host)
     const [group, { main, thread: link }] = [new ThreadGroup(), linkPair(t)]
     requestLog!.share(group)
@@ -219,6 +222,23 @@ test('expired lines leave the disk, and turning the log off deletes it', async t
   assert.equal((await off.read(hour)).summary!.isOn, false)
   await off.stop()
   assert.deepEqual(await readdir(folder), [])
+})
+
+test('a jump of the clock deletes no line, and lines with its dates expire too', async t => {
+  const { network, world, start, file } = await bench(t)
+  const edge = start(3_600_000)
+  edge.visit('/before')
+  assert.deepEqual(await edge.paths(), ['/before'])
+  world.clockErrorMs = 365 * 86_400_000
+  edge.visit('/during')
+  await network.pass(700_000, 100_000)
+  assert.deepEqual(await edge.paths(), ['/during'])
+  world.clockErrorMs = 0
+  await network.pass(700_000, 100_000)
+  assert((await edge.paths()).includes('/before'))
+  await network.pass(7_200_000, 100_000)
+  assert.deepEqual(await edge.paths(), [])
+  assert.doesNotMatch(await readFile(file, 'latin1'), /\/before|\/during/)
 })
 
 test('after damage or a full disk, the log goes on and says since when it is complete', async t => {

@@ -48,9 +48,11 @@ export function ruleKind(
   host: BaseHost,
   { changesOf, now, onEarly }: RuleSources,
 ): StatementKind<StoredChange> {
-  const isNeeded = (_: string, change: RuleChange): boolean =>
-    change.rule === undefined ||
-    isInForce(change, now() - historyMs[sizeOf(change) > smallBytesMax ? 'large' : 'small'])
+  const isNeeded = (_: string, change: RuleChange): boolean => {
+    if (change.rule === undefined) return true
+    const keptMs = historyMs[sizeOf(change) > smallBytesMax ? 'large' : 'small']
+    return isInForce(change, Math.min(now(), host.clockHistory.dates(keptMs).earliest) - keptMs)
+  }
   return {
     name: 'rules',
     schema: v.object({ ...ruleChange.entries, owner: v.string() }),

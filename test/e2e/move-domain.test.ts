@@ -260,8 +260,10 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await watcher.stop()
     await lab.namespace.file('clock', `${twoMonthsMs}`)
     await lab.startResolver(laterResolver, twoMonthsMs)
-    const month = new Date(Date.now() + twoMonthsMs - 3_600_000).toISOString().replace(/\D/g, '').slice(0, 8)
-    await lab.atEdges('+dnssec example.com SOA', new RegExp(`RRSIG\\sSOA( \\d+){4} ${month}`))
+    const dayOf = (ms: number) => new Date(Date.now() + ms).toISOString().replace(/\D/g, '').slice(0, 8)
+    // Signatures last 21 days and the TTL.
+    const ends = [21, 22].map(days => dayOf(twoMonthsMs + days * 86_400_000)).join('|')
+    await lab.atEdges('+dnssec example.com SOA', new RegExp(`RRSIG\\sSOA( \\d+){3} (${ends})`))
     watcher.start(laterResolver)
     await watcher.passed()
   })

@@ -16,7 +16,7 @@ const mistakes = [
 ]
 
 /** The last point that each site was restored to. Faults may have struck since. */
-const restoredPoints = new WeakMap<Site, { readonly id: string; readonly leaps: number | undefined }>()
+const restoredPoints = new WeakMap<Site, string>()
 
 export const databaseActions: Steps = {
   'undo a mistake in a database': {
@@ -32,10 +32,8 @@ export const databaseActions: Steps = {
       await soak.insist(() => row.change(value, () => db(soak, site, 'query -', input)))
       const before = await pointsOf(soak, site)
       const former = restoredPoints.get(site)
-      // Points expire while all clocks are far ahead.
-      const leaps = soak.counts.get('all clocks wrong')
-      if (former !== undefined && former.leaps === leaps && !before.some(({ id }) => id === former.id))
-        throw new Violation(1, `the restore point ${former.id} of ${site.name} is lost`)
+      if (former !== undefined && !before.some(({ id }) => id === former))
+        throw new Violation(1, `the restore point ${former} of ${site.name} is lost`)
       const mistake = soak.pick(mistakes)!
       const { result } = await db(soak, site, mistake.words, mistake.input)
       const point = (await pointsOf(soak, site)).find(({ id }) => !before.some(known => known.id === id))
@@ -44,7 +42,7 @@ export const databaseActions: Steps = {
       if (point === undefined) return undefined
       await soak.insist(() => db(soak, site, `restore --to ${point.id} --yes`))
       for (const fact of soak.team.facts.values()) fact.isTouched ||= fact.name.endsWith(` of ${site.name}`)
-      return restoredPoints.set(site, { id: point.id, leaps })
+      return restoredPoints.set(site, point.id)
     },
   },
 }
@@ -85,8 +83,8 @@ export const undoMigration: Step = {
   },
 }
 
-const db = <T>(soak: Soak, site: Site, words: string, input = '') =>
+export const db = <T>(soak: Soak, site: Site, words: string, input = '') =>
   soak.as<T>(soak.memberFor(site), `db ${words} ${site.name} --database main`, { input })
 
-const pointsOf = async (soak: Soak, site: Site): Promise<RestorePoint[]> =>
+export const pointsOf = async (soak: Soak, site: Site): Promise<RestorePoint[]> =>
   (await soak.insist(() => db<{ points: RestorePoint[] }>(soak, site, 'restore'))).points

@@ -3,7 +3,8 @@
 // A change is confirmed when two edges have it. So only one disk is lost or rolled back between two checks.
 
 import type { FaultCode } from '../../base/fault.ts'
-import { backUp, setStates } from './actions.ts'
+import { backUp } from './actions.ts'
+import { clockFaults } from './clock-faults.ts'
 import { damageFaults } from './damage.ts'
 import { fillDisk } from './disk.ts'
 import type { Host } from './host.ts'
@@ -12,19 +13,11 @@ import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away, forServer, suffer } from './suffer.ts'
 import { absence } from './troubles.ts'
 
-const dayMs = 86_400_000
-/** Signed requests seem outdated, or an edge withdraws. */
-const wrongClock: readonly FaultCode[] = [
-  ...absence,
-  'access/denied',
-  'input/invalid',
-  'publish/refused',
-  'secret/refused',
-]
 /** An edge that stores nothing also confirms nothing. */
 const fullDisk: readonly FaultCode[] = [...absence, 'store/full', 'state/unwritten']
 
 export const faults: Steps = {
+  ...clockFaults,
   ...damageFaults,
   kill: forServer(3, (soak, server) =>
     suffer(soak, `the edge of ${server} is killed`, away(server), async () => {
@@ -84,28 +77,6 @@ export const faults: Steps = {
       return () => soak.network.bed.heal()
     })
   }),
-  'wrong clock': forServer(2, (soak, server) => {
-    const days = soak.pick([100, -100, 1 / 24])!
-    const what = `the clock of ${server} is wrong by ${24 * days} hours`
-    return suffer(soak, what, { codes: wrongClock, hosts: [server] }, () => shiftClocks([server], days))
-  }),
-  'all clocks wrong': alone(2, async soak => {
-    const { edges, laptop } = soak.network
-    const site = soak.pick(soak.team.sitesOf('app'))
-    if (site === undefined) return impossible
-    await suffer(soak, 'all clocks are 100 days ahead', { codes: wrongClock, hosts: edges }, async () => {
-      const end = await shiftClocks([...edges, laptop], 100)
-      return async () => {
-        await setStates(soak, site)
-        // A preview lasts a week.
-        soak.team.forgetPreviewsOf()
-        await end()
-      }
-    })
-    // After the check, the clocks are no excuse any more.
-    await soak.check('some')
-    return setStates(soak, site)
-  }),
   'authority away': {
     weight: 1,
     async run(soak) {
@@ -145,13 +116,6 @@ export const faults: Steps = {
 async function cutPower(servers: readonly Host[]): Promise<() => Promise<unknown>> {
   await Promise.all(servers.map(server => server.cutPower()))
   return () => Promise.all(servers.map(server => server.boot()))
-}
-
-async function shiftClocks(hosts: readonly Host[], days: number): Promise<() => Promise<void>> {
-  for (const host of hosts) host.shiftClock(Math.round(days * dayMs))
-  return async () => {
-    for (const host of hosts) host.shiftClock(0)
-  }
 }
 
 /**

@@ -89,10 +89,14 @@ test('the saved data is deleted after 30 days', async t => {
   const { data, paths, saved, start } = openFolder(t, folderFormat)
   await start('B')
   await noteRelease(data, undefined, 'B')
-  t.mock.timers.enable({ apis: ['Date'], now: Date.now() + 29 * 86_400_000 })
+  // The jump of a year adds no age.
+  let passedMs = 29 * 86_400_000
+  const [steady, date] = [performance.now(), Date.now() + 365 * 86_400_000]
+  t.mock.method(performance, 'now', () => steady + passedMs)
+  t.mock.method(Date, 'now', () => date + passedMs)
   await deleteOldSavedData(data, silentLog)
   assert.equal(saved(), 'first')
-  t.mock.timers.tick(2 * 86_400_000)
+  passedMs += 2 * 86_400_000
   await deleteOldSavedData(data, silentLog)
   assert.ok(!existsSync(paths.saved) && !existsSync(paths.outdated))
   assert.equal((await readNote(data))?.saved, undefined)

@@ -10,6 +10,7 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { unlessMissing } from '../../../base/io/file.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
 import type { Log } from '../../../base/io/log.ts'
+import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import { versionText } from '../../../base/io/version.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
@@ -101,7 +102,10 @@ export async function noteRelease(
 /** Call it after `noteRelease`, when the edge serves. */
 export async function deleteOldSavedData(data: string, log: UpgradeLog): Promise<void> {
   const note = await readNote(data)
-  if (note?.saved === undefined || Date.now() < Date.parse(note.saved.createdAt) + savedDays * 86_400_000)
+  if (
+    note?.saved === undefined ||
+    !realClockHistory.hasAge(Date.parse(note.saved.createdAt), savedDays * 86_400_000)
+  )
     return
   const { saved, outdated } = upgradePaths(data)
   // A half-deleted copy must not be restored.

@@ -14,6 +14,7 @@ import { setImmediate } from 'node:timers/promises'
 import { Wallet } from 'ethers'
 import { DamagedFiles } from '../../../base/io/damaged-files.ts'
 import { silentLog } from '../../../base/io/log.ts'
+import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { runToEnd } from '../../../base/work-in-steps.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
@@ -87,7 +88,14 @@ async function importOf(logs: ChangeLogs, records: number) {
 }
 
 async function measure(records: number, folder: string): Promise<string[]> {
-  const context = { settings: settingsFrom([]), folder, log: silentLog, meter: createMeter(), date: Date.now }
+  const context = {
+    settings: settingsFrom([]),
+    folder,
+    log: silentLog,
+    meter: createMeter(),
+    date: Date.now,
+    clockHistory: realClockHistory,
+  }
   const open = () =>
     ChangeLogs.open({
       ...context,

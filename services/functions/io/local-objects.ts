@@ -8,6 +8,7 @@ import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { startInterval } from '../../../base/io/interval.ts'
+import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import { openDiskStore } from '../../../content/io/disk-store.ts'
 import { PinnedObjects } from '../../../content/replication/pinned-objects.ts'
 import type { Host } from '../../host.ts'
@@ -52,7 +53,7 @@ export function openLocalObjects(
       secretBytes: randomBytes,
       clock: realClock,
       date: Date.now,
-      isClockRight: () => true,
+      clockHistory: realClockHistory,
       onIncomplete: () => log.warn('the temporary folder has lost objects'),
     })
     const onBug = (err: unknown): void => log.error({ err }, 'freeing objects failed')

@@ -126,11 +126,11 @@ async function removeEnded(host: Host, onRemoved: (space: string) => void): Prom
   }
   host.every(3_600_000, 'deleting the objects of expired names', async () => {
     const ended = objects.spaces().filter(keptMsOf)
-    if (!host.isClockRight() || host.damage.has('tenures.json') || ended.length + since.size === 0) return
+    if (host.damage.has('tenures.json') || ended.length + since.size === 0) return
     since = new Map(ended.map(space => [space, since.get(space) ?? date()]))
     file.write()
     for (const [space, at] of since) {
-      if (date() <= at + (keptMsOf(space) ?? Infinity)) continue
+      if (!host.clockHistory.hasAge(at, keptMsOf(space) ?? Infinity)) continue
       onRemoved(space)
       await objects.remove(space)
     }

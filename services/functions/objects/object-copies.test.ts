@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
+import { ClockHistory } from '../../../base/clock-history.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { parseCid } from '../../../content/dag/cid.ts'
@@ -49,7 +50,7 @@ async function openNetwork(names: string) {
         clock,
         date: clock.now,
         bytesMax: 1024 * kib,
-        isClockRight: () => true,
+        clockHistory: new ClockHistory(clock.now, clock.now),
         onIncomplete() {},
       },
       secretBytes: randomBytes,

@@ -4,6 +4,7 @@
 
 import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
+import type { ClockHistory } from '../../../base/clock-history.ts'
 import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import type { Clock } from '../../../base/io/clock.ts'
@@ -57,7 +58,7 @@ export interface CopiesOptions {
   readonly secretBytes: (count: number) => Buffer
   readonly clock: Clock
   readonly date: () => number
-  readonly isClockRight: () => boolean
+  readonly clockHistory: ClockHistory
   readonly onFull?: () => void
   readonly onIncomplete: () => void
 }
@@ -98,14 +99,14 @@ export class ObjectCopies implements ObjectSpace {
   }
 
   constructor(options: CopiesOptions) {
-    const { pins, keys, date, isClockRight } = options
+    const { pins, keys, date, clockHistory } = options
     this.#options = options
     this.keys = keys
     this.date = date
     this.#keeper = new PartKeeper({
       ...options,
       now: this.now,
-      date: () => (isClockRight() ? date() : undefined),
+      clockHistory,
     })
     pins.connect({
       download: (cid, signal) => this.#download(cid, signal),

@@ -3,6 +3,7 @@
 // A part is stored before the index names it, so it goes only after it has been without a name for `graceMs`. That
 // time also lets readers finish an object that was replaced.
 
+import type { ClockHistory } from '../../../base/clock-history.ts'
 import { batchRuns } from '../../../base/concurrency/batched-runs.ts'
 import { mapConcurrently } from '../../../base/concurrency/map-concurrently.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
@@ -19,8 +20,7 @@ export interface KeeperOptions {
   /** Called when `bytesMax` refuses a part. */
   readonly onFull?: () => void
   readonly now: () => number
-  /** Returns undefined while the clock is wrong. */
-  readonly date: () => number | undefined
+  readonly clockHistory: ClockHistory
 }
 
 interface Held {
@@ -170,10 +170,10 @@ export class PartKeeper {
   }
 
   async #endOldUploads(): Promise<void> {
-    const { keys, date } = this.#options
+    const { keys, clockHistory } = this.#options
     for await (const { key, value } of this.#entries(uploadPrefix)) {
       const entry = entryOf<Upload>(key, value)
-      if (entry.value!.startedAt + uploadMsMax < (date() ?? 0))
+      if (clockHistory.hasAge(entry.value!.startedAt, uploadMsMax))
         await replaceEntries(keys, [[entry, undefined]])
     }
   }

@@ -136,7 +136,7 @@ export class ClusterVolumes {
     const date = this.#host.date()
     for (const [tenure, kept] of this.#kept) {
       const unusedSince = used.has(tenure) ? undefined : (kept.unusedSince ?? date)
-      if (unusedSince !== undefined && date >= unusedSince + unusedMs) {
+      if (unusedSince !== undefined && this.#host.clockHistory.hasAge(unusedSince, unusedMs)) {
         await new ClusterNamespace(this.#api, kept.namespace).remove()
         this.#kept.delete(tenure)
       } else if (unusedSince !== kept.unusedSince) this.#kept.set(tenure, { ...kept, unusedSince })

@@ -175,7 +175,7 @@ export class Volumes implements Copies, EngineVolumes {
       if (used.has(tenure) || this.#opened.has(tenure)) await rm(file, { force: true })
       // A damaged date would make the deletion due at once.
       else if (!/^\d{13}$/.test(since ?? '')) await writeWhole(file, date.toFixed().padStart(13, '0'))
-      else if (date >= Number(since) + unusedMs) {
+      else if (this.#host.clockHistory.hasAge(Number(since), unusedMs)) {
         await this.#runtime.call(volumeOperations.delete, { tenure })
         this.#stored.delete(tenure)
         await rm(folder, { recursive: true, force: true })

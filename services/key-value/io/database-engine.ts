@@ -34,7 +34,7 @@ export class DatabaseEngine implements Engine {
 
   get hasShrunk(): boolean {
     try {
-      return this.#options.copies.catalog.hasShrunk(this.#options.date())
+      return this.#options.copies.catalog.hasShrunk(this.#pages.expiryDate)
     } catch (error) {
       // A damaged log refuses, and this engine is about to end.
       return withoutFault(error) ?? false

@@ -21,7 +21,17 @@ import { WorkingCopies } from './working-copies.ts'
 
 type DatabaseHost = Pick<
   Host,
-  'settings' | 'folder' | 'log' | 'clock' | 'date' | 'memory' | 'limits' | 'peers' | 'every' | 'stack'
+  | 'settings'
+  | 'folder'
+  | 'log'
+  | 'clock'
+  | 'date'
+  | 'clockHistory'
+  | 'memory'
+  | 'limits'
+  | 'peers'
+  | 'every'
+  | 'stack'
 >
 
 interface User {
@@ -123,12 +133,12 @@ export class DatabaseEngines {
   }
 
   #engineOf(copies: WorkingCopies, { space, leading }: EngineOptions): DatabaseEngine {
-    const { settings, clock, date, memory, log, limits } = this.#host
+    const { settings, clock, date, clockHistory, memory, log, limits } = this.#host
     const bytesMax = this.#bytesMax
     const site = labelOfSpace(space)
     const process = { sandbox: settings['functions.sandbox'], folder: copies.folder, bytesMax }
     return new DatabaseEngine({
-      ...{ copies, leading, clock, date, bytesMax },
+      ...{ copies, leading, clock, date, clockHistory, bytesMax },
       start: () => memory.admit(processBytes, () => startSqlite(process)),
       freeBytes: () => this.#freeBytes(space, copies),
       onFull: limit =>

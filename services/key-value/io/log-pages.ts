@@ -1,6 +1,8 @@
 // The pages of a site's databases in the log of their store, for the time of one engine.
 
+import type { ClockHistory } from '../../../base/clock-history.ts'
 import { appendChange, type Leading, leaderChanged } from '../leader/append-entries.ts'
+import { pointTtlMs } from '../sql/catalog.ts'
 import { LogMoved, LogView, lastMark } from '../sql/log-view.ts'
 import { compacted, pagesAt, type Retention } from '../sql/page-history.ts'
 import {
@@ -18,7 +20,7 @@ export interface LogPagesOptions {
   /** Files that are up to date. */
   readonly copies: WorkingCopies
   readonly leading: Leading | undefined
-  readonly date: () => number
+  readonly clockHistory: ClockHistory
   /** Returns by how much the databases may grow. */
   freeBytes(): number
   retention(): Omit<Retention, 'droppedUpTo'>
@@ -36,7 +38,7 @@ export class LogPages implements PageStore {
   #snapshot: (PromiseWithResolvers<void> & { readonly logBytesMax: number }) | undefined
 
   readonly history = {
-    points: (): Point[] => this.#copies.catalog.points(this.#options.date()),
+    points: (): Point[] => this.#copies.catalog.points(this.expiryDate),
     lastSerial: (): number => this.#copies.catalog.lastSerial,
     pagesAt: (point: Point): RecordBatches =>
       pagesAt(new LogView(this.#copies.log, () => this.#isClosed), point),
@@ -95,6 +97,11 @@ export class LogPages implements PageStore {
     this.#advance()
   }
 
+  /** The date by which restore points expire. */
+  get expiryDate(): number {
+    return this.#options.clockHistory.dates(pointTtlMs).earliest
+  }
+
   discardCopies(): void {
     this.#isCopied = false
     this.#copies.mark = undefined
@@ -103,10 +110,10 @@ export class LogPages implements PageStore {
   /** Compacts the log itself, so a snapshot needs neither SQLite nor the working copies. */
   snapshot(): { readonly at: number; readonly parts: AsyncIterable<Uint8Array> } {
     const { log, catalog } = this.#copies
-    const { date, retention } = this.#options
+    const { retention } = this.#options
     this.#advance()
     const view = new LogView(log, () => this.#isClosed)
-    const records = compacted(view, { ...retention(), droppedUpTo: catalog.droppedUpTo(date()) })
+    const records = compacted(view, { ...retention(), droppedUpTo: catalog.droppedUpTo(this.expiryDate) })
     const running = { ...Promise.withResolvers<void>(), logBytesMax: 3 * log.bytes + overrunBytesMin }
     this.#snapshot = running
     async function* parts(): AsyncGenerator<Uint8Array> {

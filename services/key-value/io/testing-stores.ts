@@ -5,6 +5,7 @@ import { randomUUID } from 'node:crypto'
 import { rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
+import { ClockHistory } from '../../../base/clock-history.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { DamagedFiles } from '../../../base/io/damaged-files.ts'
 import { silentLog } from '../../../base/io/log.ts'
@@ -48,6 +49,8 @@ export interface TestStoreOptions
   readonly limits?: Host['limits']
   readonly isPrivateNetwork?: boolean
   readonly date?: () => number
+  /** By default, every change of `date` is time that has passed. */
+  readonly clockHistory?: ClockHistory
 }
 
 /** By default, every password is valid. */
@@ -91,6 +94,7 @@ export async function openTestStores(
         }),
         clock: realClock,
         date,
+        clockHistory: options.clockHistory ?? new ClockHistory(date, date),
         stack: own,
         isClockRight: () => true,
         setProblem() {},

@@ -5,7 +5,7 @@ import { contentOf, type StoreLog } from '../leader/store-log.ts'
 import { decodeRecords, type Head, type PageRecord, type Point } from './page-records.ts'
 
 export const dayMs = 86_400_000
-const pointTtlMs = 7 * dayMs
+export const pointTtlMs = 7 * dayMs
 const pointsMax = 5000
 
 export class Catalog {

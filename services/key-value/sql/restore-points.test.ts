@@ -4,6 +4,7 @@ import { open, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { test } from 'node:test'
+import { ClockHistory } from '../../../base/clock-history.ts'
 import { runOperation } from '../../../base/databases/requests.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { extractDatabase } from '../io/database-files.ts'
@@ -34,10 +35,13 @@ function databaseAt(edge: TestStore) {
 
 const copyAt = (edge: TestStore): string => globSync(join(edge.folder, 'databases/*/*.db'))[0]!
 
-test('restore points take no quota, outlast a snapshot and the leader, and expire after seven days', async () => {
+test('restore points take no quota, outlast a snapshot, the leader and a wrong clock, and last a week', async () => {
   await using stack = new AsyncDisposableStack()
   let date = Date.UTC(2030, 0, 1, 12)
-  const edges = await openTestStores(stack, { edges: 3, settings, date: () => date })
+  let errorMs = 0
+  const shown = (): number => date + errorMs
+  const clockHistory = new ClockHistory(() => date, shown)
+  const edges = await openTestStores(stack, { edges: 3, settings, date: shown, clockHistory })
   const first = databaseAt(edges[0]!)
   await first.query(fill)
   const states = [await first.query(summary)]
@@ -48,6 +52,7 @@ test('restore points take no quota, outlast a snapshot and the leader, and expir
   date += dayMs
   await first.query('DELETE FROM t WHERE id = 2')
   states.push(await first.query(summary))
+  errorMs = 365 * dayMs
   await runOperation(first.access, 'main', 'upload', { id: 'a', index: 0, sql: fill })
   await runOperation(first.access, 'main', 'replace', { id: 'a', parts: 1 })
   await assert.rejects(first.query('INSERT INTO t (bytes) SELECT bytes FROM t'), /databaseBytesMax/)
@@ -58,6 +63,7 @@ test('restore points take no quota, outlast a snapshot and the leader, and expir
     edges.every(({ logs }) => logs.of(space).snapshot?.at && logs.of(space).members?.list.length === 3),
   )
   const leader = edges.find(edge => edge.leads(space))!
+  errorMs = 0
   await leader.stop()
 
   const { access, query, points, restore } = databaseAt(edges.find(edge => edge !== leader)!)
@@ -77,6 +83,14 @@ test('restore points take no quota, outlast a snapshot and the leader, and expir
   date += 6.5 * dayMs
   await assert.rejects(restore(listed[0]!.id), /there is no restore point/)
   assert.deepEqual((await points())[0], listed[1])
+
+  errorMs = -365 * dayMs
+  const { undo } = await restore(listed[1]!.id)
+  errorMs = 0
+  date += 6.5 * dayMs
+  assert.deepEqual((await points()).at(-1), undo)
+  date += dayMs
+  assert.deepEqual(await points(), [])
 })
 
 test('followers keep their files up to date, and a damaged or missing file is written again', async () => {

@@ -2,6 +2,7 @@
 
 import type { DatabaseSync, StatementSync } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
+import type { DateRange } from '../../../base/clock-history.ts'
 import { DatabaseDamage, inOneStep } from '../../../base/io/database.ts'
 import type { Work } from '../../../base/work-in-steps.ts'
 import type { Batch } from '../request-sampler.ts'
@@ -18,7 +19,8 @@ export const schema = `
 const queries = {
   insert: 'INSERT INTO batches VALUES (NULL, ?, ?, ?, ?, ?)',
   remove: `DELETE FROM batches WHERE id IN (
-    SELECT id FROM batches WHERE tenure = ? AND lastAt < ? ORDER BY lastAt LIMIT ?) RETURNING lastAt, bytes`,
+    SELECT id FROM batches WHERE tenure = ? AND lastAt >= ? AND lastAt < ? ORDER BY lastAt LIMIT ?)
+    RETURNING lastAt, bytes`,
   next: `SELECT id, lastAt, checksum, text FROM batches WHERE tenure = ? AND (lastAt, id) > (?, ?)
     ORDER BY lastAt, id LIMIT 8`,
   sizes: 'SELECT tenure, sum(bytes) AS bytes FROM batches GROUP BY tenure',
@@ -59,15 +61,19 @@ export class BatchTable {
     }
   }
 
-  *expire(beforeAt: number, now: number): Work<void> {
+  /** Also deletes the batches that a wrong clock has dated in the future. */
+  *expire({ earliest, latest }: DateRange, now: number): Work<void> {
     for (const tenure of this.#sizes.keys()) {
       do yield
-      while (this.#remove(tenure, beforeAt, 8).length > 0)
+      while (
+        this.#remove(tenure, 0, earliest, 8).length + this.#remove(tenure, latest, Infinity, 8).length >
+        0
+      )
     }
-    this.#sql.expireGaps.run(beforeAt)
+    this.#sql.expireGaps.run(earliest)
     // The clock may have been ahead.
     this.#sql.limitGaps.run(Math.ceil(now))
-    this.addGap('', beforeAt)
+    this.addGap('', earliest)
     // The write-ahead log still has the deleted lines.
     this.database.exec('PRAGMA wal_checkpoint(TRUNCATE)')
   }
@@ -98,13 +104,13 @@ export class BatchTable {
 
   #evict(): void {
     const [tenure] = [...this.#sizes].reduce((most, next) => (next[1] > most[1] ? next : most))
-    const [removed] = this.#remove(tenure, Number.MAX_SAFE_INTEGER, 1)
+    const [removed] = this.#remove(tenure, 0, Infinity, 1)
     if (removed === undefined) throw new DatabaseDamage('the index of requests is incomplete')
     this.addGap(tenure, removed.lastAt)
   }
 
-  #remove(tenure: string, beforeAt: number, countMax: number): Row[] {
-    const rows = this.#sql.remove.all(tenure, beforeAt, countMax) as Row[]
+  #remove(tenure: string, fromAt: number, beforeAt: number, countMax: number): Row[] {
+    const rows = this.#sql.remove.all(tenure, fromAt, beforeAt, countMax) as Row[]
     const left = rows.reduce((sum, { bytes }) => sum - bytes, this.#sizes.get(tenure) ?? 0)
     if (left > 0) this.#sizes.set(tenure, left)
     else this.#sizes.delete(tenure)

@@ -11,7 +11,7 @@ import type { Host } from '../../host.ts'
 import type { Batch } from '../request-sampler.ts'
 import { BatchTable, schema } from './batch-table.ts'
 
-type StoreHost = Pick<Host, 'folder' | 'settings' | 'date' | 'log' | 'peers'>
+type StoreHost = Pick<Host, 'folder' | 'settings' | 'date' | 'clockHistory' | 'log' | 'peers'>
 
 /** Room in the file for the largest transaction. */
 const spareBytes = 2 * 1024 * 1024
@@ -92,14 +92,13 @@ export class RequestStore {
 
   /** Deletes expired lines, or the whole file if the log is off. */
   expire(): Promise<void> {
+    const { settings, date, clockHistory } = this.#host
     return this.#inTurn('', async () => {
-      if (!this.#wasOn) this.#lostAt = this.#host.date()
+      const kept = clockHistory.keptInLog(settings['requestLog.retentionMs'])
+      if (!this.#wasOn) this.#lostAt = date()
       this.#wasOn = this.isOn
       if (!this.isOn) await this.#delete()
-      else
-        await this.#use(table => runInSlices(table.expire(this.#expiredAt, this.#host.date()))).catch(
-          () => {},
-        )
+      else await this.#use(table => runInSlices(table.expire(kept, date()))).catch(() => {})
     })
   }
 

@@ -1,0 +1,143 @@
+// The jumps of the system clock, and the measure of age for everything that is deleted by age (decision 0111).
+//
+// A machine cannot tell a wrong clock from a correction, a suspension or a month without power. So each jump leaves two
+// candidates for the present date, the old setting and the new one, and callers act on what is true for all candidates.
+
+import * as v from 'valibot'
+import type { Infer } from './schema.ts'
+
+const jump = v.object({
+  /** Running time at the jump. */
+  at: v.number(),
+  /** Positive if the clock went ahead. */
+  byMs: v.number(),
+  /** Whether the date advanced while the process was stopped, which is normal. */
+  isDowntime: v.boolean(),
+  /** The part of `byMs` that no jump in the other direction has cancelled. */
+  openMs: v.number(),
+})
+
+export const savedClockHistory = v.object({
+  version: v.literal(1),
+  date: v.number(),
+  runningMs: v.number(),
+  jumps: v.array(jump),
+})
+
+type Jump = Infer<typeof jump>
+export type SavedClockHistory = Infer<typeof savedClockHistory>
+
+/** The candidates for the present date. */
+export interface DateRange {
+  readonly earliest: number
+  readonly latest: number
+}
+
+const hourMs = 3_600_000
+const dayMs = 24 * hourMs
+const jumpMsMin = 30_000
+/** Time services make smaller steps after a boot or the migration of a virtual machine. */
+const largeMsMin = 600_000
+/** How long signatures also cover the date from before a jump. */
+const signingDoubtMs = 30 * dayMs
+/** A correction during a restart differs from the error by the downtime. */
+const correctionSlack = 0.1
+const jumpsMax = 1000
+
+export class ClockHistory {
+  readonly #steadyNow: () => number
+  readonly #systemNow: () => number
+  /** Oldest first. */
+  #jumps: Jump[] = []
+  #count = 0
+  #runningMs = 0
+  #steady: number
+  #date: number
+
+  constructor(steadyNow: () => number, systemNow: () => number) {
+    this.#steadyNow = steadyNow
+    this.#systemNow = systemNow
+    this.#steady = steadyNow()
+    this.#date = systemNow()
+  }
+
+  /** Continues the history of an earlier run. */
+  restore({ date, runningMs, jumps }: SavedClockHistory): void {
+    this.#read()
+    this.#runningMs = runningMs
+    this.#jumps = [...jumps]
+    this.#add(this.#date - date, this.#date > date)
+  }
+
+  saved(): SavedClockHistory {
+    this.#read()
+    return { version: 1, date: this.#date, runningMs: this.#runningMs, jumps: [...this.#jumps] }
+  }
+
+  /** Returns a number that grows with each jump. */
+  jumpCount(): number {
+    this.#read()
+    return this.#count
+  }
+
+  /** Returns the size of a large jump of the last hour that has not been corrected, or 0. */
+  recentJumpMs(): number {
+    const isOpen = ({ byMs, openMs, isDowntime }: Jump): boolean =>
+      !isDowntime && openMs === byMs && Math.abs(byMs) >= largeMsMin
+    return this.#within(hourMs).findLast(isOpen)?.byMs ?? 0
+  }
+
+  /** Returns the present date by every setting that the clock has had in the last `ms` of running time. */
+  dates(ms: number): DateRange {
+    return this.#rangeOf(this.#within(ms), 'byMs')
+  }
+
+  /** Whether something with the date `at` is certain to be `ageMs` old. Jumps and downtime add no age. */
+  hasAge(at: number, ageMs: number): boolean {
+    return at + ageMs <= this.dates(ageMs).earliest
+  }
+
+  /** Returns the dates that a log keeps. A jump or downtime counts after a day, because logs have personal data. */
+  keptInLog(retentionMs: number): DateRange {
+    const { earliest, latest } = this.dates(Math.min(retentionMs, dayMs))
+    return { earliest: earliest - retentionMs, latest: latest + hourMs }
+  }
+
+  /** Returns the dates at which a new signature must be valid. A corrected error no longer counts. */
+  signingDates(): DateRange {
+    return this.#rangeOf(this.#within(signingDoubtMs), 'openMs')
+  }
+
+  #within(ms: number): Jump[] {
+    this.#read()
+    return this.#jumps.slice(this.#jumps.findLastIndex(({ at }) => at <= this.#runningMs - ms) + 1)
+  }
+
+  #rangeOf(jumps: readonly Jump[], size: 'byMs' | 'openMs'): DateRange {
+    let date = this.#date
+    const dates = [date, ...jumps.toReversed().map(one => (date -= one[size]))]
+    return { earliest: Math.min(...dates), latest: Math.max(...dates) }
+  }
+
+  #read(): void {
+    const steady = this.#steadyNow()
+    const expected = this.#date + (steady - this.#steady)
+    this.#runningMs += steady - this.#steady
+    this.#steady = steady
+    this.#date = this.#systemNow()
+    this.#add(Math.round(this.#date - expected), false)
+  }
+
+  #add(byMs: number, isDowntime: boolean): void {
+    if (Math.abs(byMs) <= jumpMsMin) return
+    const at = this.#runningMs
+    const corrected = this.#jumps.findLast(
+      one => one.at > at - signingDoubtMs && Math.abs(one.openMs + byMs) < correctionSlack * Math.abs(byMs),
+    )
+    const earlier = this.#jumps.map(one => (one === corrected ? { ...one, openMs: 0 } : one))
+    this.#jumps = [...earlier, { at, byMs, isDowntime, openMs: byMs + (corrected?.openMs ?? 0) }].slice(
+      -jumpsMax,
+    )
+    this.#count++
+  }
+}

@@ -1,0 +1,113 @@
+// The clocks of one server or of all jump. Rule 29: restore points stay, and signatures remain valid at the true date.
+
+import type { FaultCode } from '../../base/fault.ts'
+import { dig } from '../e2e/tools.ts'
+import { until } from '../harness/processes.ts'
+import { setStates, writeRow } from './actions.ts'
+import { db, pointsOf } from './database-actions.ts'
+import type { Host } from './host.ts'
+import { Violation } from './model.ts'
+import { impossible, type Soak, type Steps } from './soak.ts'
+import { alone, forServer, suffer } from './suffer.ts'
+import { absence } from './troubles.ts'
+
+const jumpsInDays = [1, -1, 365, -365]
+const noticedMs = 60_000
+/** Signed requests seem outdated, or an edge withdraws. */
+const codes: readonly FaultCode[] = [
+  ...absence,
+  'access/denied',
+  'input/invalid',
+  'publish/refused',
+  'secret/refused',
+]
+
+export const clockFaults: Steps = {
+  'wrong clock': forServer(2, (soak, server) => {
+    const days = soak.pick([...jumpsInDays, 1 / 24])!
+    const what = `the clock of ${server} is wrong by ${24 * days} hours`
+    return suffer(soak, what, { codes, hosts: [server] }, async () => {
+      shiftClocks([server], days)
+      return async () => shiftClocks([server], 0)
+    })
+  }),
+  'all clocks wrong': alone(2, async soak => {
+    const { edges, laptop } = soak.network
+    const site = soak.pick(soak.team.sitesOf('app'))
+    if (site === undefined) return impossible
+    const days = soak.pick([1, 365])!
+    await suffer(soak, `all clocks are ${days} days ahead`, { codes, hosts: edges }, async () => {
+      shiftClocks([...edges, laptop], days)
+      return async () => {
+        await setStates(soak, site)
+        // A preview lasts a week.
+        soak.team.forgetPreviewsOf()
+        shiftClocks([...edges, laptop], 0)
+      }
+    })
+    // After the check, the clocks are no excuse any more.
+    await soak.check('some')
+    return setStates(soak, site)
+  }),
+  'clock jumps of all servers': alone(2, async soak => {
+    const site = soak.pick(soak.team.sitesOf('app'))
+    if (site === undefined) return impossible
+    // The second write gives a new database its daily point.
+    for (const _ of [1, 2]) await soak.insist(() => writeRow(soak, site, 'a'))
+    const before = await pointsOf(soak, site)
+    const requireKept = (points: typeof before): void => {
+      const lost = before.find(({ id }) => !points.some(point => point.id === id))
+      if (lost !== undefined) throw new Violation(29, `the restore point ${lost.id} of ${site.name} is lost`)
+    }
+    const daysWithRestart = soak.pick(jumpsInDays)
+    for (const days of jumpsInDays) {
+      const end = await jump(soak, days, days === daysWithRestart)
+      const { result, json } = await db<{ points: typeof before }>(soak, site, 'restore')
+      if (result === 'confirmed') requireKept(json.points)
+      await end()
+    }
+    await soak.check('some')
+    return requireKept(await pointsOf(soak, site))
+  }),
+}
+
+function shiftClocks(hosts: readonly Host[], days: number): void {
+  for (const host of hosts) host.shiftClock(Math.round(days * 86_400_000))
+}
+
+/** Returns the function that corrects the clocks. */
+async function jump(soak: Soak, days: number, restarts: boolean): Promise<() => Promise<void>> {
+  const { edges, laptop } = soak.network
+  soak.log(`the clocks of all servers jump by ${days} days${restarts ? ', and one edge restarts' : ''}`)
+  const end = soak.troubles.begin({ codes, hosts: edges })
+  shiftClocks([...edges, laptop], days)
+  await requireReport(edges, true)
+  if (restarts) {
+    const edge = soak.pick(edges)!
+    await edge.stopEdge('SIGTERM')
+    await edge.startEdge()
+    await edge.untilReady()
+  }
+  for (const edge of edges) for (const { name } of soak.team.servedZones) await requireValidDates(edge, name)
+  return async () => {
+    shiftClocks([...edges, laptop], 0)
+    await requireReport(edges, false)
+    end()
+  }
+}
+
+async function requireReport(edges: readonly Host[], isWanted: boolean): Promise<void> {
+  await until(`${isWanted ? 'an' : 'no'} edge reports the jump`, noticedMs, async () => {
+    const problems = (await Promise.all(edges.map(edge => edge.status()))).flatMap(one => one.problems ?? [])
+    return problems.some(({ kind }) => kind === 'jump' || kind === 'clock') === isWanted || undefined
+  }).catch(({ message }: Error) => Promise.reject(new Violation(29, message)))
+}
+
+/** Asks for a new name, whose denial has no cached signature. */
+async function requireValidDates(edge: Host, zone: string): Promise<void> {
+  const { stdout } = await dig(edge.address, 53, '+dnssec', `at-${Date.now()}.${zone}`, 'A')
+  const now = new Date().toISOString().replace(/\D/g, '').slice(0, 14)
+  for (const [, expiration, inception] of stdout.matchAll(/ (\d{14}) (\d{14}) /g))
+    if (now < inception! || now > expiration!)
+      throw new Violation(29, `${edge} signs ${zone} from ${inception} to ${expiration}`)
+}
