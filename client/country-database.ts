@@ -17,7 +17,7 @@ const refreshHint =
   'On each edge, set clients.countries to https://download.db-ip.com/free/dbip-country-lite-{month}.mmdb.gz or to a ' +
   'newer file, and reload the edge.'
 
-/** Returns undefined if no edge reports one. Release 0.5.0 does not. */
+/** Returns undefined if no edge reports one. */
 export function oldestCountryDatabase(statuses: readonly Reported[]): CountryDatabase | undefined {
   return statuses.flatMap(status => status?.countries ?? []).sort((a, b) => a.builtAt - b.builtAt)[0]
 }

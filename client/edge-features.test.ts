@@ -1,45 +1,39 @@
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
-import { type Announcement, type Feature, hasFeature } from '../base/api/features.ts'
-import { missingFeature, requireFeature } from './edge-features.ts'
+import { type Announcement, announcedFeatures } from '../base/api/features.ts'
+import { missingFeature, refuseOutdated, requireFeature } from './edge-features.ts'
 
 const reportsOf = (...statuses: (Announcement | undefined)[]) =>
   statuses.map((status, i) => ({ edge: { address: `192.0.2.${i + 1}` }, status }))
 
-test('an edge has the features that it announces, or else those of its release', () => {
-  const rows: [Announcement, Feature, boolean][] = [
-    [{ version: '0.1.0' }, 'redis-revocation', false],
-    [{ version: '0.3.0' }, 'redis-revocation', true],
-    [{ version: '0.3.0' }, 'teams', false],
-    [{ version: '0.4.0' }, 'teams', true],
-    [{ version: '0.4.0' }, 'rules', false],
-    [{ version: '0.5.0' }, 'rules', true],
-    [{ version: '0.10.0' }, 'rules', true],
-    [{ version: 'unknown' }, 'teams', false],
-    [{ version: '0.4.0', features: ['rules', 'of-a-later-release'] }, 'rules', true],
-    [{ version: '0.5.0', features: [] }, 'rules', false],
-  ]
-  for (const [edge, feature, expected] of rows)
-    assert.equal(hasFeature(edge, feature), expected, `${feature} at ${JSON.stringify(edge)}`)
+const previous = { version: '0.6.0', features: ['rules'] }
+
+test('an edge still announces every feature that release 0.6.0 asks for', () => {
+  const file = new URL('../test/releases/0.6.0/responses.json', import.meta.url)
+  const { features } = JSON.parse(readFileSync(file, 'utf8'))['GET /inxt/status']
+  assert.deepEqual(announcedFeatures.slice(0, features.length), features)
 })
 
-test('an edge that does not answer lacks nothing', () => {
-  assert.equal(missingFeature(reportsOf(undefined, { version: '0.5.0' }), 'rules'), undefined)
-  requireFeature(reportsOf(undefined), 'rules')
-})
-
-test('a refusal names the edges, their releases, and the release that they need', () => {
-  assert.throws(() => requireFeature(reportsOf({ version: '0.5.0' }, { version: '0.4.0' }), 'rules'), {
+test('an edge lacks the features that it does not announce, unless it is silent', () => {
+  const present = { version: '0.7.0', features: announcedFeatures }
+  assert.equal(missingFeature(reportsOf(undefined, present), 'zone-hand-over'), undefined)
+  assert.throws(() => requireFeature(reportsOf(present, previous), 'zone-hand-over'), {
     code: 'edge/failed',
-    message: '192.0.2.2 runs release 0.4.0, which lacks rules',
-    hint: 'Upgrade that edge to release 0.5.0 or later.',
+    message: '192.0.2.2 runs release 0.6.0, which lacks the hand-over of zones',
+    hint: 'Upgrade that edge to release 0.7.0 or later.',
   })
-  const mixed = reportsOf({ version: '0.4.0' }, undefined, { version: '0.1.0' }, { version: '0.4.0' })
-  assert.throws(() => requireFeature(mixed, 'rules', { code: 'rule/unsupported', override: '--force' }), {
+  assert.match(missingFeature(reportsOf({ version: '0.5.0' }), 'zone-hand-over')!.hint, /0\.6\.0 first/)
+})
+
+test('only edges before the previous release are refused, with the release to install first', () => {
+  refuseOutdated(reportsOf(previous, undefined, { version: '0.10.0' }, { version: '1.0.0' }))
+  const mixed = reportsOf({ version: '0.5.0' }, previous, { version: '0.1.0' }, { version: '0.5.0' })
+  assert.throws(() => refuseOutdated(mixed, { code: 'rule/unsupported', override: '--force' }), {
     code: 'rule/unsupported',
     message:
-      '192.0.2.1, 192.0.2.4 run release 0.4.0, which lacks rules; ' +
-      '192.0.2.3 runs release 0.2.0 or earlier, which lacks rules',
-    hint: 'Upgrade these edges to release 0.5.0 or later, one release at a time. Or accept that with --force.',
+      '192.0.2.1, 192.0.2.4 run release 0.5.0, which is too old for this release; ' +
+      '192.0.2.3 runs release 0.2.0 or earlier, which is too old for this release',
+    hint: 'Upgrade all edges to release 0.6.0 first, one release at a time. Or accept that with --force.',
   })
 })

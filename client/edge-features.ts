@@ -1,4 +1,4 @@
-// Finds the edges that lack a feature (base/api/features.ts), and says so in the same words everywhere.
+// Finds the edges that are too old or lack a feature (base/api/features.ts), and says so in the same words.
 
 import * as v from 'valibot'
 import { edgeApi } from '../base/api/edge.ts'
@@ -7,7 +7,7 @@ import {
   type Feature,
   features,
   hasFeature,
-  isBefore,
+  isOutdated,
   oldestPeerRelease,
   releaseText,
 } from '../base/api/features.ts'
@@ -23,7 +23,7 @@ type Reports = readonly {
 
 export interface MissingFeature {
   readonly addresses: readonly string[]
-  /** Such as `192.0.2.1 runs release 0.4.0, which lacks rules`. */
+  /** Such as `192.0.2.1 runs release 0.6.0, which lacks the hand-over of zones`. */
   readonly what: string
   readonly hint: string
 }
@@ -42,22 +42,30 @@ export function readFeatures(edges: readonly EdgeEndpoint[], timeoutMs = 3000): 
 
 /** Returns undefined if every edge that answered has the feature. An edge that did not answer is not counted. */
 export function missingFeature(reports: Reports, feature: Feature): MissingFeature | undefined {
-  const lacking = reports.flatMap(({ edge, status }) =>
-    status === undefined || hasFeature(status, feature) ? [] : { address: edge.address, status },
-  )
-  if (lacking.length === 0) return undefined
   const { release, phrase } = features[feature]
-  const sentences = [...Map.groupBy(lacking, ({ status }) => releaseText(status))].map(([text, edges]) => {
+  const found = describe(reports, status => !hasFeature(status, feature), `lacks ${phrase}`)
+  if (found === undefined) return undefined
+  const hint = `Upgrade ${found.addresses.length === 1 ? 'that edge' : 'these edges'} to release ${release} or later.`
+  return { ...found, hint: outdatedEdges(reports)?.hint ?? hint }
+}
+
+/** Names the edges that are too old to work with this release. An edge that did not answer is not counted. */
+export function outdatedEdges(reports: Reports): MissingFeature | undefined {
+  const found = describe(reports, ({ version }) => isOutdated(version), 'is too old for this release')
+  const hint = `Upgrade all edges to release ${oldestPeerRelease} first, one release at a time.`
+  return found && { ...found, hint }
+}
+
+function describe(reports: Reports, isMeant: (status: Announcement) => boolean, predicate: string) {
+  const meant = reports.flatMap(({ edge, status }) =>
+    status !== undefined && isMeant(status) ? { address: edge.address, status } : [],
+  )
+  if (meant.length === 0) return undefined
+  const sentences = [...Map.groupBy(meant, ({ status }) => releaseText(status))].map(([text, edges]) => {
     const who = listed(edges.map(({ address }) => address))
-    return `${who} ${edges.length === 1 ? 'runs' : 'run'} ${text}, which lacks ${phrase}`
+    return `${who} ${edges.length === 1 ? 'runs' : 'run'} ${text}, which ${predicate}`
   })
-  const upgrade = `Upgrade ${lacking.length === 1 ? 'that edge' : 'these edges'} to release ${release} or later`
-  const needsSteps = lacking.some(({ status }) => isBefore(status.version, oldestPeerRelease))
-  return {
-    addresses: lacking.map(({ address }) => address),
-    what: sentences.join('; '),
-    hint: needsSteps ? `${upgrade}, one release at a time.` : `${upgrade}.`,
-  }
+  return { addresses: meant.map(({ address }) => address), what: sentences.join('; ') }
 }
 
 interface Refusal {
@@ -71,35 +79,40 @@ interface Refusal {
 
 /** Throws a Fault that names the edges without the feature, their release, and the release that brought it. */
 export function requireFeature(reports: Reports, feature: Feature, refusal: Refusal = {}): void {
-  const missing = missingFeature(reports, feature)
+  refuse(missingFeature(reports, feature), refusal)
+}
+
+/** Throws a Fault that names the edges that are too old, and the release to install first. */
+export function refuseOutdated(reports: Reports, refusal: Refusal = {}): void {
+  refuse(outdatedEdges(reports), { meaning: 'Nothing was changed.', ...refusal })
+}
+
+/** Asks the edges for their release, and throws as `refuseOutdated`. */
+export async function requireCurrentEdges(edges: readonly EdgeEndpoint[], refusal?: Refusal): Promise<void> {
+  refuseOutdated(await readFeatures(edges), refusal)
+}
+
+function refuse(missing: MissingFeature | undefined, refusal: Refusal): void {
   if (missing === undefined) return
   const { code = 'edge/failed', meaning, override } = refusal
   const hint = override === undefined ? missing.hint : `${missing.hint} Or accept that with ${override}.`
   throw new Fault(code, missing.what, { meaning, hint })
 }
 
-/** `effect` is a sentence that says what goes wrong at an edge without the feature. */
-export async function warnOfMissingFeature(
+/** Warns where a refusal would do more harm, as for a revocation. `effect` says what may go wrong at these edges. */
+export async function warnOfOutdatedEdges(
   request: {
     readonly network: { readonly edges: readonly EdgeEndpoint[] }
     onWarning?: ((text: string) => void) | undefined
   },
-  feature: Feature,
   effect: string,
 ): Promise<void> {
   if (request.onWarning === undefined) return
-  const missing = missingFeature(await readFeatures(request.network.edges), feature)
+  const missing = outdatedEdges(await readFeatures(request.network.edges))
   if (missing !== undefined) request.onWarning(`${missing.what}. ${effect} ${missing.hint}`)
 }
 
-/** Names the edges that are too old to be in one network with an edge of this release. */
-export function unsupportedEdges(reports: Reports): { what: string; hint: string }[] {
-  return reports.flatMap(({ edge, status }) =>
-    status !== undefined && isBefore(status.version, oldestPeerRelease)
-      ? {
-          what: `${edge.address} runs ${releaseText(status)}, which cannot share data with edges of this release`,
-          hint: `Upgrade all edges to release ${oldestPeerRelease} first, one release at a time.`,
-        }
-      : [],
-  )
+/** Works like `outdatedEdges`, with one entry for each edge. */
+export function unsupportedEdges(reports: Reports): MissingFeature[] {
+  return reports.flatMap(report => outdatedEdges([report]) ?? [])
 }

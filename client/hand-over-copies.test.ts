@@ -56,17 +56,13 @@ test('an edge stays until it has passed its values on', async t => {
   await assert.rejects(awaitSharedValues(edge), { code: 'net/unreachable' })
 })
 
-test('only an edge of release 0.3.0 may leave without an answer about its values', async t => {
-  let version = '0.3.0'
-  const server = createPinnedServer((request, response) => {
-    const status = request.url === '/inxt/status' ? 200 : 500
-    response.writeHead(status, { connection: 'close' }).end(JSON.stringify({ version }))
+test('an edge cannot leave without an answer about its values', async t => {
+  const server = createPinnedServer((_, response) => {
+    response.writeHead(500, { connection: 'close' }).end()
   }).listen(0, '127.0.0.1')
   await once(server, 'listening')
   t.after(() => server.close())
   const httpPort = (server.address() as AddressInfo).port
   const edge = { peerKey: server.peerKey, address: '127.0.0.1', httpPort }
-  await assert.doesNotReject(awaitSharedValues(edge))
-  version = '0.4.0'
   await assert.rejects(awaitSharedValues(edge), { code: 'edge/failed' })
 })

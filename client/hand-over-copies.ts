@@ -1,7 +1,5 @@
 // Makes sure that other edges store the live and kept versions of an edge before it leaves its network.
 
-import { edgeApi } from '../base/api/edge.ts'
-import { hasFeature } from '../base/api/features.ts'
 import { type Copy, listedMax, peerApi } from '../base/api/peers.ts'
 import { Fault, withoutFault } from '../base/fault.ts'
 import { delay, realClock } from '../base/io/clock.ts'
@@ -39,11 +37,7 @@ const namedMax = 10
 /** Returns the versions that an edge stores completely, or undefined if it does not answer. */
 export async function copiesAt(edge: StoringEdge): Promise<readonly Copy[] | undefined> {
   const answer = await callEdge(edge, peerApi.copies, { timeoutMs }).catch(withoutFault)
-  if (answer !== undefined) return answer.copies
-  const status = await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault)
-  if (status === undefined || hasFeature(status, 'copy-hand-over')) return undefined
-  // The status also lists versions that were replaced minutes ago.
-  return status.content.holds.map(root => ({ root }))
+  return answer?.copies
 }
 
 /** Resolves when another edge has each version. Fault content/missing, which names the others. */
@@ -80,16 +74,13 @@ export async function handOverCopies(options: HandOverOptions): Promise<void> {
 }
 
 /**
- * Waits until the leaving edge has passed its secrets and stored values on, which edges do by themselves. One of
- * release 0.3.0 is not waited for. Faults: content/missing, and those of a request.
+ * Waits until the leaving edge has passed its secrets and stored values on, which edges do by themselves.
+ * Faults: content/missing, and those of a request.
  */
 export async function awaitSharedValues(leaving: StoringEdge, patienceMs = 60_000): Promise<void> {
   let sites: readonly string[] = []
   const isShared = await poll({ withinMs: patienceMs, pauseMs: roundMs }, async () => {
-    const answer = await callEdge(leaving, peerApi.unsharedValues, { timeoutMs }).catch(async error => {
-      if (missingFeature(await readFeatures([leaving]), 'copy-hand-over')) return { sites: [] }
-      throw error
-    })
+    const answer = await callEdge(leaving, peerApi.unsharedValues, { timeoutMs })
     sites = answer.sites
     return sites.length === 0
   })

@@ -1,5 +1,6 @@
 // Finds what moves and what stops when a member of a private network is removed, or one of its names is assigned.
 
+import { oldestPeerRelease } from '../base/api/features.ts'
 import { Fault, withoutFault } from '../base/fault.ts'
 import { listed } from '../base/text/counted.ts'
 import type { LabelledName } from '../registry-contract/io/read-names.ts'
@@ -18,10 +19,10 @@ import {
   type NamedFile,
   readPublishedFile,
 } from './domains/published-file.ts'
+import { outdatedEdges, readFeatures } from './edge-features.ts'
 import { lastPublication } from './live-publisher.ts'
 import { cidOf, followsPins } from './publish/point-name.ts'
 import { edgesInRegistry } from './registry-from-edges.ts'
-import { surveyEdges } from './team/survey-edges.ts'
 import type { OpenChain } from './wallet/chain-access.ts'
 
 export interface Leaver {
@@ -55,7 +56,7 @@ export interface InheritancePlan {
   readonly unreadDomains: readonly string[]
   /** Versions published by the member, which stay live. */
   readonly liveVersions: readonly { readonly name: string; readonly root: string }[]
-  /** Edges of release 0.3.0, which treat an inheritance as a sale and do not check membership. */
+  /** Edges that are too old for this release. */
   readonly earlierEdges: readonly string[]
   readonly silentEdges: readonly string[]
 }
@@ -65,10 +66,8 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
   const { rpc, addresses } = chain
   const { account, names, isRemoved } = leaver
   const owned = names.filter(({ owner }) => owner === account)
-  const [team, edges] = await Promise.all([
-    readTeam(rpc, addresses),
-    surveyEdges(chain, 'teams', leaver.peerKey),
-  ])
+  const [team, registered] = await Promise.all([readTeam(rpc, addresses), edgesInRegistry(chain)])
+  const reports = await readFeatures(registered.filter(({ peerKey }) => peerKey !== leaver.peerKey))
   const touched = (team?.claims() ?? []).filter(claim => (claim.holders ?? [claim.owner]).includes(account))
   const moved = touched.filter(
     claim => holderOf(claim) === account && (isRemoved || owned.some(({ node }) => node === claim.site)),
@@ -90,8 +89,8 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
     followedKeys: names.flatMap(({ label, contenthash }) => (followsPins(contenthash) ? label : [])),
     ...(await readZones(chain, isRemoved ? touched : moved, leaver)),
     liveVersions: liveVersions.flat(),
-    earlierEdges: edges.missing?.addresses.toSorted() ?? [],
-    silentEdges: edges.silentEdges,
+    earlierEdges: outdatedEdges(reports)?.addresses.toSorted() ?? [],
+    silentEdges: reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : [])).sort(),
   }
 }
 
@@ -135,8 +134,8 @@ export function requireInheritable(
   if (earlierEdges.length === 0 || lost.length === 0) return
   throw new Fault('edge/failed', `${listed(earlierEdges)} cannot pass on ${listed(lost)}`, {
     meaning:
-      'Edges of release 0.3.0 would stop the domains and functions, and drop secrets and values. Nothing was changed.',
-    hint: 'Upgrade and restart these edges first.',
+      'These edges are too old for this release. Nothing was changed.',
+    hint: `Upgrade them to release ${oldestPeerRelease} first.`,
   })
 }
 

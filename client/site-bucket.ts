@@ -7,7 +7,7 @@ import { concatBytes, utf8 } from '../base/bytes.ts'
 import { Fault } from '../base/fault.ts'
 import { callEdge, type EdgeCall } from '../base/io/edge-client.ts'
 import { askInTurn } from './ask-in-turn.ts'
-import { readFeatures, requireFeature } from './edge-features.ts'
+import { requireCurrentEdges } from './edge-features.ts'
 import type { ValueAccess } from './site-values.ts'
 
 export type ListedObjects = ResponseOf<typeof objectsApi.list>
@@ -62,7 +62,7 @@ export class SiteBucket {
     })
     if (hasMetadata || (Object.keys(httpFields).length === 0 && !metadata.customFields?.length)) return
     const meaning = `${key} was stored without its metadata, so it has to be uploaded again.`
-    requireFeature(await readFeatures(this.#access.edges), 'object-metadata', { meaning })
+    await requireCurrentEdges(this.#access.edges, { meaning })
     throw new Fault('edge/failed', `an edge did not confirm the metadata of ${key}`, { meaning })
   }
 

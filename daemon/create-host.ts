@@ -30,7 +30,6 @@ import type { ContentPart } from './content/content.ts'
 import { providerOf } from './content/find-providers.ts'
 import { hostedContent } from './content/hosted-content.ts'
 import { createSiteAdmission, type SiteAdmissionSources } from './dns/edge-authorization.ts'
-import { createOldEdgeCheck } from './earlier-releases/old-name-servers.ts'
 import type { ServiceContext } from './edge-context.ts'
 import type { EdgeEvents } from './edge-events.ts'
 import type { Health } from './health/health.ts'
@@ -75,7 +74,7 @@ export interface HostParts
 export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseHost {
   const { settings, folder, log, stack } = context
   const { chain, network } = parts
-  const host: BaseHost = {
+  return {
     ...context,
     addresses: { announced: addressesOf(settings), listening: listenAddresses(settings) },
     networkId: networkIdOf(chain.addresses),
@@ -87,7 +86,6 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     isClockRight: () => parts.health.isClockRight(),
     setProblem: (kind, findings) => parts.health.problems.setAll(kind, findings),
     mayBeTestRestore: () => parts.copy.isUnconfirmed,
-    hasOldEdges: () => findOldEdges(),
     random: realRandom,
     every(intervalMs, what, task) {
       stack.defer(startInterval(intervalMs, task, err => log.error({ err }, `${what} failed`)))
@@ -101,8 +99,6 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     peers: createPeers(parts),
     access: parts.access,
   }
-  const findOldEdges = createOldEdgeCheck(host)
-  return host
 }
 
 export function createHost(base: BaseHost, parts: HostParts): Host {

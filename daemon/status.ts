@@ -1,7 +1,7 @@
 // What an edge says of itself at /inxt/status: nothing of clients, all of it cheap to read.
 
 import type { EdgeProblem, EdgeStatus } from '../base/api/edge.ts'
-import { features } from '../base/api/features.ts'
+import { announcedFeatures } from '../base/api/features.ts'
 import { realClock } from '../base/io/clock.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { missingAddOns } from '../base/io/native-addon.ts'
@@ -58,7 +58,7 @@ export function createStatus(
       address: edgeContext.settings['edge.address'],
       ipv6: edgeContext.settings['edge.ipv6'],
       ...programVersion(),
-      features: Object.keys(features),
+      features: announcedFeatures,
       startedAt,
       ...(parts.hasPartners() && { hasPartners: true }),
       redisPort: edgeContext.settings['redis.port'],

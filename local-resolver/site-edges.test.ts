@@ -6,10 +6,10 @@ import { SiteEdges } from './site-edges.ts'
 
 const all = [...'abc'].map(address => ({ address }))
 
-/** Each answer has a character for each edge: its share, or `-` for a refusal as release 0.4.0 states it. */
+/** Each answer has a character for each edge: its share. */
 function sharesOf(answers: readonly string[]) {
   const candidateOf = (vote: string, i: number) =>
-    vote === '-' ? { ...all[i]!, reason: 'ports closed' } : { ...all[i]!, reason: '', share: Number(vote) }
+    ({ ...all[i]!, share: Number(vote) })
   return agreedShares(answers.map(votes => [...votes].map(candidateOf)))
 }
 
@@ -29,7 +29,7 @@ test('the resolver names the near edges that most name servers name', async () =
     [[], 'ab'],
     [['100', '111', '111'], 'ab'],
     [['100', '111'], 'ab'],
-    [['111', '011', '-11'], 'b'],
+    [['111', '011', '011'], 'b'],
     [[], 'b'],
     [['001', '001'], 'c'],
   ]

@@ -86,8 +86,6 @@ export interface BaseHost {
    * work with effects outside the edge must wait until then.
    */
   mayBeTestRestore(): boolean
-  /** Whether a live edge runs release 0.5.0 or earlier. The first call in a minute asks the edges. */
-  readonly hasOldEdges: () => Promise<boolean>
   readonly random: Random
   /** Unwound when the edge stops. */
   readonly stack: AsyncDisposableStack

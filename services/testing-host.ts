@@ -136,7 +136,6 @@ export class TestNetwork {
       clockHistory: new ClockHistory(clock.now, clock.now),
       isClockRight: () => true,
       mayBeTestRestore: () => false,
-      hasOldEdges: async () => false,
       random: seededRandom(number),
       registry: only<Host['registry']>({
         claims: () => this.claims,

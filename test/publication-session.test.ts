@@ -11,6 +11,7 @@ import { withdrawKeys } from '../base/io/key-proofs.ts'
 import { createPinnedServer } from '../base/io/pinned/testing-server.ts'
 import { actsAsMember } from '../client/io/as-member.ts'
 import { parseProfile } from '../client/network-profile.ts'
+import { checkReleases } from '../client/publish/earlier-edges.ts'
 import { contenthashOf, ownName, pointName } from '../client/publish/point-name.ts'
 import { type LocalVersion, openSession, type SessionOptions } from '../client/publish/publication-session.ts'
 import { keepVersions } from '../client/publish/version-notes.ts'
@@ -32,7 +33,7 @@ describe('a publication session', () => {
   after(() => chain[Symbol.asyncDispose]())
 
   /** The first edge of the profile gives no status. */
-  async function serve(t: TestContext, release = '0.5.0', access = () => 'public'): Promise<SessionOptions> {
+  async function serve(t: TestContext, release = '0.6.0', access = () => 'public'): Promise<SessionOptions> {
     const { addresses, folder } = chain
     const sequencer = chain.edges[0]!
     const file = join(import.meta.dirname, 'releases', release, 'responses.json')
@@ -64,19 +65,26 @@ describe('a publication session', () => {
     assert.deepEqual(session.account.chain.edges, options.network.edges.slice(1))
   })
 
-  test('reads carry a grant from the start, except with an edge of 0.4.0', async t => {
-    for (const release of ['0.4.0', '0.5.0']) {
+  test('reads carry a grant from the start', async t => {
+    await using session = await openSession(await serve(t), 'shop')
+    assert.ok(session.isTeam && actsAsMember(session.account.chain))
+    await session.channel()
+  })
+
+  test('an edge of release 0.5.0 stops a publication unless that is allowed, and one of 0.6.0 does not', async t => {
+    for (const release of ['0.5.0', '0.6.0']) {
       await using session = await openSession(await serve(t, release), 'shop')
-      assert.ok(session.isTeam)
-      assert.equal(actsAsMember(session.account.chain), release === '0.5.0')
-      await session.channel()
+      const checking = checkReleases(session, version(1))
+      if (release === '0.6.0') await checking
+      else await assert.rejects(checking, { code: 'publish/unsupported', hint: /0\.6\.0 first/ })
+      await checkReleases(session, version(1), true)
     }
   })
 
   test('an external wallet is not opened while the files are hashed, nor after that fails', async t => {
     t.after(() => withdrawKeys())
     const denied = Promise.withResolvers<void>()
-    const options = await serve(t, '0.5.0', () => {
+    const options = await serve(t, '0.6.0', () => {
       denied.resolve()
       return 'denied'
     })

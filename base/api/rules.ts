@@ -6,7 +6,6 @@
 import * as v from 'valibot'
 import { parseIpNetwork } from '../ip-address.ts'
 import { about, hex, type Infer, wholeNumber } from '../schema.ts'
-import type { Feature } from './features.ts'
 import { defineRoutes } from './route.ts'
 
 export const ruleLimits = {
@@ -282,15 +281,8 @@ export const isInForce = ({ rule }: Pick<RuleChange, 'rule'>, now: number): bool
 export const hasQueries = ({ when, unless }: SiteRule): boolean =>
   (when?.queries ?? unless?.queries) !== undefined
 
-/** Returns what an edge needs to apply a rule to the right requests. */
-export function featuresOf(rule: SiteRule): Feature[] {
-  const features: Feature[] = ['rules']
-  if (hasQueries(rule)) features.push('query-rules')
-  if (rule.action === 'limit' && rule.banS !== undefined) features.push('bans')
-  return features
-}
-
-export const isNewerThan050 = (rule: SiteRule): boolean => featuresOf(rule).some(name => name !== 'rules')
+export const isNewerThan050 = (rule: SiteRule): boolean =>
+  hasQueries(rule) || (rule.action === 'limit' && rule.banS !== undefined)
 
 export const keepsOut = ({ action }: Pick<SiteRule, 'action'>): boolean => ruleTraits[action].keepsOut
 

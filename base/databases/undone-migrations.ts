@@ -65,8 +65,6 @@ async function pointsOf(access: DatabaseAccess, database: string): Promise<reado
   } catch (error) {
     // Local databases have no restore points.
     if (isFault(error, 'input/invalid')) return []
-    // Neither has a leader of release 0.4.0, which refuses the request with one of these codes.
-    if (isFault(error, 'bytes/malformed') || isFault(error, 'net/unreachable')) return []
     throw error
   }
 }

@@ -29,7 +29,7 @@ import { forgetConsent, requirePlainConsent } from './pinned/plain-consent.ts'
 export interface EdgeEndpoint extends EdgeAddress {
   /** Marks an edge from an old profile, which may be asked only for what is public. */
   readonly lacksKey?: boolean
-  /** Opens a stream of libp2p, which replaces plain HTTP at an edge of 0.4.0. */
+  /** Opens a stream of libp2p, which replaces plain HTTP at an edge without pinned TLS. */
   readonly connect?: () => Promise<Duplex>
 }
 
@@ -124,7 +124,7 @@ async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status:
   return { status: response.status, text: response.body.toString('utf8') }
 }
 
-/** Edges that take only the transports of release 0.4.0. TLS is tried again soon, because they may be upgraded. */
+/** Edges that have consented to plain HTTP. TLS is tried again soon, because their proxy may be repaired. */
 const earlierEdges = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 10_000 })
 const isEarlier = new Error('the edge has no pinned TLS')
 const dialMs = 10_000
@@ -213,7 +213,7 @@ export async function isEarlierEdge(edge: EdgeEndpoint): Promise<boolean> {
   return socket === undefined
 }
 
-/** Opens a route that has `upgrade`. With an edge of 0.4.0 the stream is not encrypted. Fault net/unreachable. */
+/** Opens a route that has `upgrade`. Without pinned TLS, the stream is not encrypted. Fault net/unreachable. */
 export async function upgradeAt(
   edge: EdgeEndpoint,
   target: string,

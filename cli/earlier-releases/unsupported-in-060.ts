@@ -1,15 +1,29 @@
-// Finds what a network uses that release 0.6.0 does not serve, like unsupported-in-050.ts.
+// Finds what a network uses that release 0.6.0 does not serve. It reads an edge's data, so the edge may be stopped.
 
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { Fault } from '../../base/fault.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { openScratchFolder } from '../../daemon/backup/scratch-folder.ts'
 import { copyState } from '../../daemon/backup/write-backup.ts'
-import { readPrivateNetwork, type Unsupported } from './unsupported-in-050.ts'
+import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
+import { readSavedNames } from '../backups/saved-names.ts'
 
-/** Faults: config/unreadable, state/*, store/full. */
+export interface Unsupported {
+  /** What release 0.6.0 does, as a sentence that the names complete. */
+  readonly effect: string
+  readonly names: readonly string[]
+}
+
+/** Works on a copy, because a running edge has its databases open. Faults: config/unreadable, state/*, store/full. */
 export async function findUnsupportedIn060(data: string, settings: Settings): Promise<Unsupported[]> {
   using scratch = await openScratchFolder()
   await copyState(data, scratch.path, ['identity.pem', 'chain'])
-  const network = await readPrivateNetwork(scratch.path, settings['chain.addresses'])
-  const names = network?.team.restoredDomains() ?? []
+  if (!existsSync(join(scratch.path, 'chain', 'blocks'))) return []
+  const addressFile = settings['chain.addresses']
+  const addresses = await readAddresses(addressFile)
+  if (addresses === undefined) throw new Fault('config/unreadable', `${addressFile} does not exist`)
+  const { team } = await readSavedNames(scratch.path, addresses)
+  const names = team?.restoredDomains() ?? []
   return names.length === 0 ? [] : [{ effect: 'It does not answer for these restored domains', names }]
 }

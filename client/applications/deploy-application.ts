@@ -36,7 +36,7 @@ import {
   sealingPurpose,
   servicesFile,
 } from '../../services/hosting/sealed-services.ts'
-import { missingFeature, readFeatures } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { type GateOptions, passGate } from '../gate/gate.ts'
 import { addressesOf } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
@@ -153,7 +153,6 @@ class Deployment {
     const services = packed.map(service => withTerms(service, offers.terms))
     const described = describe(project, name, services)
     this.#refuseLostVolumes(described)
-    this.#checkEarlierMachines(described, packed, offers.terms)
     const chosen = await this.#choose(offers, folder, services)
     this.#remarkOn(described, services, chosen, sites)
     const application = await this.#seal(folder, { described, services, owner }, chosen)
@@ -193,7 +192,8 @@ class Deployment {
     const candidates = this.#candidates(all)
     const machines = chooseMachines(candidates, least, compose)
     const edges = network.edges.filter(({ address }) => machines.some(({ edge }) => edge === address))
-    const terms = termsOf(machines, compose, missingFeature(await readFeatures(edges), 'application-terms'))
+    await requireCurrentEdges(edges, { code: 'app/failed' })
+    const terms = termsOf(machines, compose)
     const needs = needsWith(terms)
     chooseMachines(candidates, needs, compose)
     return { all, needs, terms }
@@ -237,20 +237,6 @@ class Deployment {
     throw new Fault('input/invalid', what, {
       hint: 'Keep their names, services and paths in the Compose file, or add --drop-volumes.',
     })
-  }
-
-  #checkEarlierMachines(described: Application, services: readonly FullService[], { earlier }: Terms): void {
-    if (earlier === undefined) return
-    if (described.version === 3 || services.some(({ seeds }) => seeds !== undefined))
-      throw new Fault('app/failed', earlier.what, {
-        meaning:
-          'An application cannot have further ingresses, access rules, volumes that begin with a folder, or more ' +
-          'than 8 services or volumes there.',
-        hint: earlier.hint,
-      })
-    const what =
-      'services have limits, are restarted after each failure, and open no ordinary connections there'
-    this.#remark('warning', `${earlier.what}: ${what}`)
   }
 
   async #choose(

@@ -8,7 +8,6 @@ import {
   parseSealedServices,
   publicPartOf,
 } from '../../services/hosting/sealed-services.ts'
-import { missingFeature } from '../edge-features.ts'
 import { checkProject, startMsOf } from './deploy-application.ts'
 import { limitNotes, termsOf, withTerms } from './machine-terms.ts'
 import { unpackedService } from './pack-services.ts'
@@ -30,11 +29,7 @@ const open: Machine = {
 }
 
 function servicesOn(...machines: Machine[]) {
-  const reports = machines.map(machine => ({
-    edge: { address: machine.edge },
-    status: machine.engine && { version: machine === released ? '0.3.0' : '0.4.0' },
-  }))
-  const terms = termsOf(machines, compose, missingFeature(reports, 'application-terms'))
+  const terms = termsOf(machines, compose)
   return compose.services.map(service => withTerms(unpackedService(service), terms))
 }
 
@@ -59,20 +54,15 @@ test('elsewhere the default limits are named with the keys that change them', ()
   assert.equal(notes.at(-1), 'on 192.0.2.1 it can reach no other servers (see hosting.internet)')
 })
 
-test('release 0.3.0 finds the services only if it would run them as they say', () => {
-  const seal = (...machines: Machine[]) => {
-    const services = servicesOn(...machines)
-    const text = formatSealedServices({ owner: 'o', hasPrivateImages: false, services })
-    const opened = parseSealedServices(text, { services: services.map(publicPartOf) }).services
-    return { earlier: JSON.parse(text).services, opened }
-  }
-  assert.equal(seal(own).earlier, undefined)
-  assert.partialDeepStrictEqual(seal(own).opened, [
+test('sealed services open as they were written, also those of release 0.3.0', () => {
+  const services = servicesOn(own)
+  const text = formatSealedServices({ owner: 'o', hasPrivateImages: false, services })
+  const opened = parseSealedServices(text, { services: services.map(publicPartOf) }).services
+  assert.partialDeepStrictEqual(opened, [
     { restart: 'unless-stopped', unlimited: ['processors', 'memoryBytes'] },
     { restart: 'no', unlimited: ['processors'] },
   ])
-  const { earlier, opened } = seal(own, released)
-  assert.deepEqual([earlier[0].restart, opened[0]!.unlimited], ['always', undefined])
+  const earlier = JSON.parse(text).services2
   const stored = parseSealedServices(JSON.stringify({ services: earlier }), { services: opened })
   assert.equal(stored.services[1]!.restart, 'on-failure', 'what 0.3.0 deployed is restarted as before')
 })

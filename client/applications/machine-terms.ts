@@ -4,34 +4,29 @@ import { sizeText } from '../../base/bytes.ts'
 import { type Application, limitsOf, type Resource, resources } from '../../services/hosting/application.ts'
 import type { ComposeApplication } from '../../services/hosting/compose/compose-file.ts'
 import { type Machine, mbitOf } from '../../services/hosting/placement.ts'
-import { type FullService, forEarlierMachines } from '../../services/hosting/sealed-services.ts'
-import type { MissingFeature } from '../edge-features.ts'
+import type { FullService } from '../../services/hosting/sealed-services.ts'
 
 export interface Terms {
   /** Resources that are unlimited unless the Compose file sets a limit. */
   readonly unlimited: readonly Resource[]
-  /** Machines of release 0.3.0 or earlier. */
-  readonly earlier?: MissingFeature | undefined
 }
 
 /** A machine without an engine did not answer, so it counts only if none did. Autoscaling needs a limit for the CPU. */
 export function termsOf(
   machines: readonly Machine[],
   { countMax }: Pick<Application, 'countMax'>,
-  earlier?: MissingFeature,
 ): Terms {
   const answered = machines.filter(({ engine }) => engine !== undefined)
   const known = answered.length > 0 ? answered : machines
   const allowsUnlimited = known.every(({ terms }) => terms?.allowsUnlimited)
   return {
     unlimited: resources.filter(one => allowsUnlimited && (one !== 'processors' || countMax === undefined)),
-    earlier,
   }
 }
 
 export function withTerms(service: FullService, terms: Terms): FullService {
   const unlimited = service.unlimited?.filter(one => terms.unlimited.includes(one)) ?? []
-  return { ...(terms.earlier ? forEarlierMachines(service) : service), unlimited }
+  return { ...service, unlimited }
 }
 
 /** Returns a sentence for each limit. `services` are those of `compose`, with their terms. */

@@ -12,7 +12,7 @@ import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { askInTurn } from '../ask-in-turn.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import type { Network } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'
 import { refuseEarly } from '../refuse-early.ts'
@@ -104,7 +104,7 @@ async function refuseUnable(
         hint: `\`inxt app deploy\` restarts all services, and \`inxt app remove ${name}\` stops them.`,
       })
   const edges = network.edges.filter(({ address }) => involved.some(({ edge }) => edge === address))
-  requireFeature(await readFeatures(edges), 'service-orders', { code: 'app/failed' })
+  await requireCurrentEdges(edges, { code: 'app/failed' })
 }
 
 /** Whether only a machine that does not answer can have the containers. */

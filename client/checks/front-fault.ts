@@ -21,7 +21,6 @@ export async function findFrontFault(
   // The cache of this machine's own proxy could be taken for the edge's.
   if (proxyFor(address, 443) !== undefined) return undefined
   const own = await callEdge(edge, edgeApi.probe, { query: { site }, timeoutMs: 2000 }).catch(withoutFault)
-  // An edge of release 0.4.0 lacks this route, and would pass the probes to the site.
   if (own?.state !== 'served') return undefined
   const client = new ProbeClient(suffix, () => ({ address, browserPorts: { http, https } }))
   // The network of this machine may be at fault, so closed ports are left to the other edges.

@@ -8,19 +8,10 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 /** Part of its usual answers that each edge gets, by its address; 0 if DNS leaves it out. */
 export type Shares = ReadonlyMap<string, number>
 
-type Candidate = Pick<WhyResponse['candidates'][number], 'address' | 'reason' | 'share'>
+type Candidate = Pick<WhyResponse['candidates'][number], 'address' | 'share'>
 
 const askedMax = 7
 const timeoutMs = 1500
-/** Edges of release 0.4.0 state no share. With these reasons, they leave an edge out. */
-const earlierReasons = [
-  'not admitted by the owner',
-  'refused by its operator',
-  'cannot serve all of the site',
-  'excluded for its reputation',
-  'ports closed',
-  'not alive',
-]
 
 /** Asks the first of `edges` about a site. The result is empty if fewer than half of them answer. */
 export async function askForShares(edges: readonly EdgeEndpoint[], name: string): Promise<Shares> {
@@ -50,10 +41,7 @@ export async function findUnnamed(edges: readonly EdgeEndpoint[], name: string):
 
 function sharesIn(candidates: readonly Candidate[]): Shares {
   return new Map(
-    candidates.map(({ address, share, reason }) => [
-      address,
-      Math.min(1, share ?? (earlierReasons.includes(reason) ? 0 : 1)),
-    ]),
+    candidates.map(({ address, share = 1 }) => [address, Math.min(1, share)]),
   )
 }
 

@@ -2,8 +2,8 @@
 
 import type { RestoredDatabase, RestorePoint } from '../../base/databases/operations.ts'
 import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
-import { Fault, isFault } from '../../base/fault.ts'
-import { readFeatures, requireFeature, warnOfMissingFeature } from '../edge-features.ts'
+import { Fault } from '../../base/fault.ts'
+import { warnOfOutdatedEdges } from '../edge-features.ts'
 import { requireYes } from '../signed-request.ts'
 import { type DataRequest, withDatabases } from '../site-data.ts'
 
@@ -36,7 +36,7 @@ export function restoreDatabase(request: RestoreRequest): Promise<RestoredDataba
     )
     const restored = await runOperation(access, point.database, 'restore', { point: point.id })
     const risk = 'There, a visit to any version that has an undone migration applies it again.'
-    if (!request.isPreview) await warnOfMissingFeature(request, 'deployment-migrations', risk)
+    if (!request.isPreview) await warnOfOutdatedEdges(request, risk)
     return restored
   })
 }
@@ -54,14 +54,9 @@ export function pointText({ reason, detail = '' }: RestorePoint): string {
 
 async function pointsOf(
   access: DatabaseAccess,
-  { network, database }: RestorePointsRequest,
+  { database }: RestorePointsRequest,
 ): Promise<RestorePoint[]> {
-  const { points } = await runOperation(access, 'databases', 'points', {}).catch(async cause => {
-    if (!isFault(cause, 'bytes/malformed') && !isFault(cause, 'net/unreachable')) throw cause
-    const meaning = 'The database is unchanged.'
-    requireFeature(await readFeatures(network.edges), 'restore-points', { code: cause.code, meaning })
-    throw cause
-  })
+  const { points } = await runOperation(access, 'databases', 'points', {})
   return points.filter(point => database === undefined || point.database === database)
 }
 

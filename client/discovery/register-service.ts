@@ -9,7 +9,7 @@ import { isPrivateAddress } from '../../base/ip-address.ts'
 import { earlierServiceCheckPattern, registrationKey } from '../../overlay/records/dns-sd-registration.ts'
 import type { ServiceEntry } from '../../services/discovery/api.ts'
 import { heartbeatMs } from '../../services/discovery/instance-targets.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { awaitFirstResults } from '../health/first-results.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { refuseEmpty } from '../optional-lists.ts'
@@ -45,7 +45,7 @@ export interface RegisteredService {
   /** Number of edges that answered with the service after `tookMs`. */
   readonly confirmedBy: number
   readonly tookMs: number
-  /** The first result of the check that was asked for. Absent with edges of release 0.5.0. */
+  /** The first result of the check that was asked for. */
   readonly health?: TargetHealth
   readonly notes: readonly string[]
   /** Renews and checks the service until the signal aborts, then withdraws it. Present only with `keep`. */
@@ -63,7 +63,7 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
   const { check, note } = await checkFor(request, hosts[0]!, kind)
   const isScript = check.startsWith(scriptPrefix)
   if (!isScript && !earlierServiceCheckPattern.test(check))
-    requireFeature(await readFeatures(edges), 'health-checks', { meaning: 'Nothing was registered.' })
+    await requireCurrentEdges(edges)
   const keeps = request.keep || isScript
   // Edges cannot run a script or check a private address. A short lease shows them that this machine does.
   // If edges run the check, a machine that cannot reach its own public address must not remove the service.

@@ -6,7 +6,7 @@ import { poll } from '../../base/io/poll.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
 import { originType, type ServiceEntry } from '../../services/discovery/api.ts'
 import { domainBelow } from '../../services/discovery/instance.ts'
-import { warnOfMissingFeature } from '../edge-features.ts'
+import { warnOfOutdatedEdges } from '../edge-features.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { refuseEmpty } from '../optional-lists.ts'
 import type { SignedRequest } from '../signed-request.ts'
@@ -55,7 +55,7 @@ export async function openFor(request: OfferRequest): Promise<Opened> {
   refuseEmpty('allow', allow, 'all clients')
   const domain = domainBelow(request.under, network.suffix)
   if (allow !== undefined)
-    await warnOfMissingFeature(request, 'private-services', 'Everybody can read the service in the P-Grid.')
+    await warnOfOutdatedEdges(request, 'The service may be public there.')
   return { ...(await openRegistrar(request)), network, query: () => readerQuery(network.suffix, domain) }
 }
 

@@ -12,12 +12,12 @@ import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { listMax } from '../../registry-contract/names/team-change.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
+import { missingFeature, readFeatures, requireCurrentEdges } from '../edge-features.ts'
 import { ownSites } from '../own-sites.ts'
 import { createSteps } from '../progress.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
 import { deniedByTeam } from '../rights.ts'
 import { labelOf, type SignedRequest } from '../signed-request.ts'
-import { requireAtAllEdges, surveyEdges } from '../team/survey-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { consentToExpenses, sendWithConsent } from '../wallet/cost-consent.ts'
 import { askParent } from './ask-parent.ts'
@@ -40,7 +40,7 @@ export class ClaimAdder {
   readonly wallet: Wallet
   readonly #chain: OpenChain
   readonly #request: SignedRequest
-  #survey: ReturnType<typeof surveyEdges> | undefined
+  #survey: ReturnType<typeof readFeatures> | undefined
 
   private constructor(chain: OpenChain, request: SignedRequest, wallet: Wallet, team: Team | undefined) {
     this.#chain = chain
@@ -67,9 +67,7 @@ export class ClaimAdder {
   async requireSupport(site?: string): Promise<string | undefined> {
     const chain = this.#chain
     if (chain.addresses.builtIn === undefined) {
-      requireFeature(await readFeatures(chain.edges), 'removable-implied-records', {
-        meaning: 'Such an edge would show a site at each domain. Nothing was changed.',
-      })
+      await requireCurrentEdges(chain.edges)
       return site === undefined ? lastingName(chain, this.wallet.address) : labelOf(site)
     }
     if (this.team?.rosterOf() === undefined) {
@@ -82,7 +80,7 @@ export class ClaimAdder {
       )
     }
     if (site !== undefined) throw new Fault('input/invalid', '--for is for open networks')
-    await requireAtAllEdges(chain, 'added-domains', 'Such an edge would not answer for the domains.')
+    await requireCurrentEdges(await edgesInRegistry(chain))
     return undefined
   }
 
@@ -98,7 +96,8 @@ export class ClaimAdder {
   async restoreFault(released: ReleasedZone | undefined): Promise<Fault | undefined> {
     const owner = this.#otherOwnerOf(released)
     if (owner === undefined) return undefined
-    const { missing } = await (this.#survey ??= surveyEdges(this.#chain, 'restored-domains'))
+    this.#survey ??= edgesInRegistry(this.#chain).then(readFeatures)
+    const missing = missingFeature(await this.#survey, 'restored-domains')
     return (
       missing &&
       new Fault('edge/failed', missing.what, {

@@ -1,6 +1,5 @@
 // Adds, replaces and removes the records of a domain, and takes changes back. None of this needs a transaction.
 
-import type { Feature } from '../../base/api/features.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { checkText, invalidCheck, parseCheck } from '../../base/health/check-definition.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
@@ -14,7 +13,7 @@ import { removeImpliedRecord, showsClaimedSite } from '../../resolver/changes/im
 import { type RecordSet, typedData, typedName, typedType } from '../../resolver/changes/record-sets.ts'
 import { hostsNamedBy } from '../../resolver/changes/referrers.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { awaitFirstResults } from '../health/first-results.ts'
 import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
 import { signerAddress } from '../signed-request.ts'
@@ -114,7 +113,7 @@ export async function removeRecord(
   const site = impliedTypes.includes(type) ? await impliedSiteAt(session, name) : undefined
   if (site !== undefined && type !== 'SITE') throw impliedAddresses(session.domain, name, type, site)
   const isImplied = site !== undefined && (all[0] ?? site) === site
-  if (isImplied) await requireOfEdges(session, 'removable-implied-records')
+  if (isImplied) await requireCurrentEdges(session.network.edges)
   const change = await carryOut(session, 'remove', request, draft => {
     if (isImplied) begin(draft)
     if (isImplied && removeImpliedRecord(draft, name)) return
@@ -139,10 +138,6 @@ function impliedAddresses(domain: string, name: string, type: string, site: stri
     meaning: `Its addresses are those of the site ${site}, which the claim of the domain implies.`,
     hint: `Remove them with: inxt domain dns remove ${domain} ${name} SITE`,
   })
-}
-
-async function requireOfEdges({ network }: DomainSession, feature: Feature): Promise<void> {
-  requireFeature(await readFeatures(network.edges), feature, { meaning: 'Nothing was changed.' })
 }
 
 export interface UndoRequest extends ChangeRequest {
@@ -218,7 +213,7 @@ async function requireServable(
   const { data, family } = set.entries[0]!
   if (set.type === 'SITE') await requireOwnSite(session, data)
   if (set.type === 'SITE' && request.dryRun) await requireRightToSite(session, set, request)
-  if (family !== undefined) await requireOfEdges(session, 'single-family-aliases')
+  if (family !== undefined) await requireCurrentEdges(session.network.edges)
 }
 
 /** In a dry run, checks the change as the edges would, if a wallet identifies the signer. Fault access/denied. */

@@ -78,6 +78,6 @@ export function unconfirmedWarnings({ unconfirmed, warnings = [] }: ChangeResult
   return [
     ...warnings,
     `These edges did not confirm the change: ${unconfirmed.join(', ')}. ` +
-      'An edge that is down gets it when it is back. One of an earlier release never does.',
+      'An edge that is down gets it when it is back.',
   ]
 }

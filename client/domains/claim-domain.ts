@@ -3,6 +3,7 @@
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { warnOfOutdatedEdges } from '../edge-features.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
 import { listClaims, listEdges } from '../registry-from-edges.ts'
@@ -54,6 +55,7 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   const finished = earlier && call && (await finishedSteps(chain, request.network, earlier, label))
   if (released?.sets?.length) request.onWarning?.(`${domain} has the records that it had before its release.`)
   if (finished?.warning !== undefined) request.onWarning?.(finished.warning)
+  await warnOfOutdatedEdges(request, 'The name servers of the domain may not resolve.')
   const servers = await nameServersToEnter(chain, claim, edges)
   return {
     claim,

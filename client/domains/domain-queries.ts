@@ -5,7 +5,7 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { detailDaysMax, lastDays } from '../../base/usage.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { allSites, type GrantHolder, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
-import { missingFeature, readFeatures, requireFeature } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { collectFigures, type MissingEdge, requireDays } from '../edge-figures.ts'
 import { type Signer, signedGrant } from '../signed-grant.ts'
 import { openWayToEdges, type SignedRequest } from '../signed-request.ts'
@@ -77,7 +77,7 @@ const listedMax = 100
 
 /**
  * Returns the DNS queries for a domain by day, type, response code and name. Faults: input/invalid, name/invalid,
- * access/denied, net/*, and edge/failed if all edges are of an earlier release.
+ * access/denied, net/*, and edge/failed if the edges are too old.
  */
 export async function readDomainQueries(request: DomainQueriesRequest): Promise<DomainQueries> {
   requireDays(request.days, detailDaysMax)
@@ -142,20 +142,14 @@ async function askEdges<Figures>(
 ) {
   const terms = { name: allSites, root: statisticsRoot, untilAt: Date.now() + grantMs, holder }
   const authorization = await signedGrant(wallet, terms)
-  const reports = await readFeatures(edges)
-  const outdated = reports.flatMap(report => {
-    const missing = missingFeature([report], 'query-statistics')
-    return missing === undefined ? [] : { address: report.edge.address, why: missing.what }
-  })
-  const others = edges.filter(({ address }) => !outdated.some(edge => edge.address === address))
-  if (others.length === 0) requireFeature(reports, 'query-statistics')
   const { answers, missingEdges, fault } = await collectFigures(
-    others,
+    edges,
     edge => ask(edge, authorization),
     isPossible,
   )
-  if (fault !== undefined) throw fault
-  return { answers, missingEdges: [...missingEdges, ...outdated] }
+  if (fault === undefined) return { answers, missingEdges }
+  await requireCurrentEdges(edges)
+  throw fault
 }
 
 const isPlausible = ({ queries, missing }: QueryTotals): boolean => missing <= queries

@@ -4,7 +4,7 @@ import { type DomainState, domainStateApi, statesPerRequestMax } from '../../bas
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 
 export type { DomainState }
 
@@ -40,7 +40,7 @@ async function askInTurn(
     )
     if (answer !== undefined) return answer.states
   }
-  requireFeature(await readFeatures(edges), 'shared-name-servers')
+  await requireCurrentEdges(edges)
   throw new Fault('net/unreachable', 'no edge reports the state of the domains', {
     hint: '`inxt status` shows which edges answer.',
   })

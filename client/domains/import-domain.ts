@@ -14,7 +14,7 @@ import { withoutImpliedLines } from '../../resolver/changes/overrides.ts'
 import { type RecordSet, typedName } from '../../resolver/changes/record-sets.ts'
 import { parseTsigKeys } from '../../resolver/transfer/tsig-key-file.ts'
 import { parseName } from '../../resolver/wire/name.ts'
-import { missingFeature, readFeatures } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import { readRights } from '../rights.ts'
 import { confirmWeakening } from '../rules/keep-protection.ts'
@@ -167,7 +167,9 @@ export async function reviewImport(
   isExact = false,
 ): Promise<ImportReview> {
   const { zone, domain } = session
-  const planned = await planFor(session, await withKnownFamilies(session, imported), request, isExact)
+  if (imported.sets.some(({ entries }) => entries.some(({ family }) => family)))
+    await requireCurrentEdges(session.network.edges)
+  const planned = await planFor(session, imported, request, isExact)
   const draft = new Draft(zone.log)
   planned.edit(draft)
   draft.requireValid()
@@ -267,20 +269,6 @@ export async function moveStepsOf(
       : await certificatesBeforeMove(session, warn)),
     signing: signing ? signingRecords(session, parent, signing) : undefined,
   }
-}
-
-/** An edge of an earlier release would answer with both families, unlike the others. */
-async function withKnownFamilies({ network }: DomainSession, imported: ImportedZone): Promise<ImportedZone> {
-  const limited = imported.sets.filter(({ entries }) => entries.some(({ family }) => family))
-  const missing =
-    limited.length > 0 && missingFeature(await readFeatures(network.edges), 'single-family-aliases')
-  if (!missing) return imported
-  const sets = imported.sets.map(set => ({
-    ...set,
-    entries: set.entries.map(({ family: _, ...entry }) => entry),
-  }))
-  const warnings = limited.map(({ name }) => `${name} gets both A and AAAA records, because ${missing.what}`)
-  return { ...imported, sets, warnings: [...imported.warnings, ...warnings] }
 }
 
 function siteOwners(session: DomainSession): SiteOwners {

@@ -1,17 +1,13 @@
 // Finds out which name servers the owner of a domain enters at its registrar.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
-import { isPublicName } from '../../base/name-server-pair.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { type NameServer, nameServersOf, needsNoToken } from '../../registry-contract/names/name-servers.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
-import { missingFeature, readFeatures } from '../edge-features.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 type Chain = Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>
-
-const askedMax = 16
 
 /** `admitted` is the setting `edges` of the domain's log. Faults of the chain. */
 export async function nameServersToEnter(
@@ -21,14 +17,10 @@ export async function nameServersToEnter(
   admitted?: 'all' | readonly string[],
 ): Promise<NameServer[]> {
   const { suffix } = chain.addresses
-  const { isAdded, isTrusted } = await standingOf(chain, claim)
-  // Only a network without old edges can add a domain.
-  const asked = isAdded || !(isTrusted || isPublicName(suffix)) ? [] : chain.edges.slice(0, askedMax)
-  const hasOldEdges = missingFeature(await readFeatures(asked), 'shared-name-servers') !== undefined
+  const { isTrusted } = await standingOf(chain, claim)
   return nameServersOf(claim, edges, {
     suffix,
     isTrusted,
-    hasOldEdges,
     admitted: admitted === 'all' ? undefined : admitted,
   })
 }

@@ -16,7 +16,7 @@ import { answersFor, delegationOf, domainState, requireRoots, securityAt } from 
 import { readDomainStates } from './domain-states.ts'
 import { nameServersToEnter, standingOf } from './name-servers.ts'
 import { teamOf } from './open-zone.ts'
-import { nameServerWarning } from './suffix-delegation.ts'
+import { undelegatedSuffix } from './suffix-delegation.ts'
 
 export interface DomainReport {
   readonly claims: readonly {
@@ -114,6 +114,6 @@ export async function readDomain(
       ({ present, wanted }) => present.length === 0 || present.some(one => !wanted.includes(one)),
     ),
     pending,
-    warning: pending && (await nameServerWarning(chain, domain, pending.servers)),
+    warning: pending && (await undelegatedSuffix(chain, domain, pending.servers)),
   }
 }

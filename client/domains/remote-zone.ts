@@ -29,7 +29,7 @@ import { isLogLong, isZoneSmall } from '../../resolver/changes/compaction.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import { isProved, logOfExcerpt, logOfProof } from '../../resolver/changes/excerpt.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import type { OnProgress } from '../progress.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import { graceMs, timeoutMs, withGrace } from './ask-with-grace.ts'
@@ -41,7 +41,7 @@ export interface ChangeResult {
   readonly change: Change | undefined
   /** Edges that stored the change. */
   readonly confirmed: readonly string[]
-  /** Edges that are down or run an earlier release. An edge that was down fetches the change when it is back. */
+  /** Edges that did not confirm. An edge that was down fetches the change when it is back. */
   readonly unconfirmed: readonly string[]
   readonly warnings?: readonly string[]
 }
@@ -95,7 +95,7 @@ export class RemoteZone {
   #isClaimMissing = false
   /** The lowest limit of the edges that state one. */
   #bytesMax = Number.POSITIVE_INFINITY
-  /** Whether all edges answered the last read and none runs release 0.3.0. */
+  /** Whether all edges answered the last read. */
   #isInStep = false
   /** Undefined once the whole log is read. */
   #part: ZonePart | undefined
@@ -355,7 +355,7 @@ export class RemoteZone {
       const bodies = runToEnd(draft.bodies({ author, note, date: Date.now(), abandoned }))
       if (bodies.length === 0) return { change: undefined, confirmed: [], unconfirmed: [] }
       if (bodies.some(body => body.includes('"fullCheck"')) && draft.writes().some(addsNewCheck))
-        requireFeature(await readFeatures(this.#edges), 'health-checks', { meaning: 'Nothing was changed.' })
+        await requireCurrentEdges(this.#edges)
       if (bodies.length > 1) this.#requireRoom(bodies)
       for (const body of bodies) {
         const change = readChange(await draft.signBody(body, author))
@@ -542,6 +542,6 @@ async function readFailure(edges: readonly EdgeEndpoint[], failures: readonly Fa
   const telling = failures.find(failure => !isEdgeFailure(failure))
   if (telling !== undefined) return telling
   const invalid = failures.find(({ code }) => code === 'edge/failed')
-  if (invalid !== undefined) requireFeature(await readFeatures(edges), 'record-changes')
+  if (invalid !== undefined) await requireCurrentEdges(edges)
   return invalid ?? failures[0] ?? new Fault('net/unreachable', 'the network has no edges')
 }

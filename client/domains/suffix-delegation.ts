@@ -10,23 +10,6 @@ type Chain = Pick<OpenChain, 'addresses' | 'edges'>
 const askedMax = 2
 const timeoutMs = 5000
 
-/** Says why resolvers would not find `servers`, or why these need glue although the suffix is public. */
-export async function nameServerWarning(
-  chain: Chain,
-  domain: string,
-  servers: readonly NameServer[],
-): Promise<string | undefined> {
-  const { suffix } = chain.addresses
-  if (servers.length === 0 || !isPublicName(suffix)) return undefined
-  if (!servers.some(({ host }) => isServerOfSuffix(host, suffix))) {
-    return (
-      'These name servers need glue, because an edge runs release 0.5.0 or earlier. They stay valid after its ' +
-      `upgrade. From then on, domains can use name servers below ${suffix} instead.`
-    )
-  }
-  return await undelegatedSuffix(chain, domain, servers)
-}
-
 /** Returns what to do if `servers` are below a public suffix that its parent does not delegate. */
 export async function undelegatedSuffix(
   { addresses: { suffix }, edges }: Chain,

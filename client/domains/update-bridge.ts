@@ -30,7 +30,6 @@ export interface BridgeOptions {
   readonly site: string | undefined
   readonly nameServers: readonly string[]
   readonly meter: Meter
-  readonly hasOldEdges: () => Promise<boolean>
   onChange(result: ChangeResult): void
   onRefused(why: string): void
 }
@@ -39,7 +38,7 @@ const nameServersTtlS = 3600
 
 /** The zone must have records. */
 export function createBridge(options: BridgeOptions): { respond: RespondLater; transfer: Transfer } {
-  const { zone, key, site, meter, hasOldEdges, onChange, onRefused } = options
+  const { zone, key, site, meter, onChange, onRefused } = options
   const { apex } = zone.log
   const hosts = options.nameServers.map(host => ({ name: parseName(host), addresses: [] }))
   const around = { ...bareSurroundings, site, hosts, hostsTtlS: nameServersTtlS }
@@ -74,7 +73,6 @@ export function createBridge(options: BridgeOptions): { respond: RespondLater; t
     date: Date.now,
     recordsOf,
     hasTransferred: () => hasTransferred,
-    hasOldEdges,
     history: { isOfEdge: () => false, wasOfTarget: () => false },
     change,
     onRefused,

@@ -6,7 +6,7 @@ import { isFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, type GrantHolder, healthRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { askInTurn } from '../ask-in-turn.ts'
-import { missingFeature, readFeatures, requireFeature } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { type Signer, signedGrant } from '../signed-grant.ts'
 import { labelOf, openWayToEdges, type SignedRequest } from '../signed-request.ts'
 
@@ -31,7 +31,7 @@ const timeoutMs = 5000
 
 /**
  * Returns the health of the origins, records, services and applications that the signer may see, failing ones first.
- * Faults: access/denied, net/*, and edge/failed if all edges are of an earlier release.
+ * Faults: access/denied, net/*, and edge/failed if the edges are too old.
  */
 export async function readHealth(request: HealthRequest): Promise<readonly TargetHealth[]> {
   const site = request.site === undefined ? undefined : await labelOf(request.site)
@@ -74,10 +74,7 @@ async function askEdges(
     return (await askInTurn(edges, ask, isPassedOver)).targets
   } catch (error) {
     if (!isFault(error) || error.code === 'access/denied') throw error
-    const reports = await readFeatures(edges)
-    const answering = reports.filter(({ status }) => status !== undefined)
-    if (missingFeature(reports, 'health-checks')?.addresses.length === answering.length)
-      requireFeature(reports, 'health-checks')
+    await requireCurrentEdges(edges)
     throw error
   }
 }

@@ -4,7 +4,7 @@ import { healthApi, type TargetHealth } from '../../base/api/health.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, healthRoot } from '../../registry-contract/signed/upload-grant.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { type Signer, signedGrant } from '../signed-grant.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
@@ -65,9 +65,7 @@ export async function surveyHealth({ wallet, edges, holder }: HealthWay) {
     )
   const answers = (await Promise.all(edges.slice(0, edgesMax).map(ask))).flat()
   if (answers[0] === undefined) {
-    const reports = await readFeatures(edges.slice(0, edgesMax))
-    if (!reports.some(({ status }) => status?.features?.includes('health-checks')))
-      requireFeature(reports, 'health-checks')
+    await requireCurrentEdges(edges.slice(0, edgesMax))
     throw faults[0] ?? new Fault('net/unreachable', 'no edge of this network is known')
   }
   // An edge that has just started lacks targets or their results.

@@ -1,7 +1,7 @@
 // Encrypted connections to edges, for private data. Trusts only the keys that the chain confirms.
 //
-// Grants name the key of this process, so an edge that receives one cannot use it at other edges. An edge of 0.4.0 has
-// no pinned TLS, and is reached over libp2p (overlay/io/peer-channel.ts).
+// Grants name the key of this process, so an edge that receives one cannot use it at other edges. An edge whose proxy
+// passes no pinned TLS is reached over libp2p (overlay/io/peer-channel.ts).
 
 import type { Duplex } from 'node:stream'
 import { fromHex } from '../../base/bytes.ts'
@@ -75,7 +75,7 @@ export class PrivateEdges implements AsyncDisposable {
     return { ...known, ...edge, peerKey: known?.peerKey, connect }
   }
 
-  /** Opens a stream to a public service of an edge of 0.4.0. Throws the Fault with which the edge refuses. */
+  /** Opens a stream to a public service of an edge without pinned TLS. Throws the Fault with which the edge refuses. */
   async connect(peer: PeerId, service: string, subject = ''): Promise<Duplex> {
     if (this.#stack.disposed) throw new Fault('net/unreachable', 'the operation has ended')
     return (await (this.#channel ??= this.#openChannel())).connect(peer, service, subject)

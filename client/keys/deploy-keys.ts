@@ -19,7 +19,7 @@ import {
   scopesKey,
 } from '../../registry-contract/signed/access-rules.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
-import { warnOfMissingFeature } from '../edge-features.ts'
+import { warnOfOutdatedEdges } from '../edge-features.ts'
 import { lastPublication } from '../live-publisher.ts'
 import { createSteps } from '../progress.ts'
 import { openChainOf } from '../publish/publication-session.ts'
@@ -106,7 +106,7 @@ export async function createDeployKey(request: DeployKeyRequest): Promise<NewDep
   const change = await carryOut(chain, wallet, steps, request)
   if (before !== undefined && before !== address) await warnOfSource(chain, name, request.onWarning)
   if (scopes.length < allScopes.length)
-    await warnOfMissingFeature(request, 'deploy-key-scopes', 'The key has every scope there.')
+    await warnOfOutdatedEdges(request, 'The key may have every scope there.')
   return { address, scopes, ...change }
 }
 

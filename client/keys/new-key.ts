@@ -142,7 +142,7 @@ export function requireTerms({ name, sites, domains, scopes, untilAt }: KeyTerms
     name,
     sites: sites === 'all' ? sites : [...new Set(sites)],
     domains: [...new Set(domains.map(requireDomain))],
-    // Edges of release 0.4.0 ignore a key with the scope publish-previews, which adds nothing to publish.
+    // The scope publish-previews adds nothing to publish.
     scopes: [...new Set(scopes)].filter(scope => scope !== 'publish-previews' || !scopes.includes('publish')),
     untilAt,
   }

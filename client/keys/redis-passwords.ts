@@ -7,7 +7,7 @@ import { networkIdOf } from '../../registry-contract/deployment/contract-address
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { encodePassword, passwordText } from '../../registry-contract/signed/redis-password.ts'
-import { warnOfMissingFeature } from '../edge-features.ts'
+import { warnOfOutdatedEdges } from '../edge-features.ts'
 import { readAdmission } from '../edges-of-site.ts'
 import { PrivateEdges, type ProvenEdge } from '../io/private-edges.ts'
 import { nextGeneration, readGeneration } from '../key-generation.ts'
@@ -103,7 +103,7 @@ export async function revokeRedisAccess(
     await requireRight(chain, wallet.address, 'manage', name)
     const { generation, call } = await nextGeneration(chain, name, generationKey)
     await sendWithConsent(request, wallet, `revoke all Redis passwords of ${name}`, call)
-    await warnOfMissingFeature(request, 'redis-revocation', 'The passwords work there until they expire.')
+    await warnOfOutdatedEdges(request, 'The passwords may work there until they expire.')
     return { generation }
   })
 }

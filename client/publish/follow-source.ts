@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { type FollowingState, followingApi, type PinNote } from '../../base/api/following.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -13,6 +13,7 @@ import { followedSource, sourceContenthash, sourceRoot } from '../../content/ipf
 import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { PinningKey, permitText, pinSource } from '../../registry-contract/signed/pinning-key.ts'
+import { refuseOutdated } from '../edge-features.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { registrationWaiter } from './await-registration.ts'
@@ -97,7 +98,7 @@ async function own(session: Session, request: FollowRequest, source: string): Pr
   const { name, makePublic } = request
   const { account, edges, confirm, steps } = session
   const contenthash = sourceContenthash(source)
-  await Promise.all(edges.map(edge => requireSupport(edge, name)))
+  if (account.chain.addresses.builtIn !== undefined) refuseOutdated(session.reports)
   await keepEncrypted(account.chain, edges, {
     name,
     version: plainVersion,
@@ -107,17 +108,6 @@ async function own(session: Session, request: FollowRequest, source: string): Pr
   const owned = await ownName(account, name, contenthash, confirm, steps)
   await confirmLaterVersion(request, account.chain, owned, contenthash)
   return owned
-}
-
-async function requireSupport(edge: NetworkEdge, name: string): Promise<void> {
-  await callEdge(edge, followingApi.state, { params: { name } }).catch(cause => {
-    if (!isFault(cause, 'edge/failed')) return withoutFault(cause)
-    throw new Fault('edge/failed', `the edge ${edge.address} cannot follow a source`, {
-      meaning: 'It runs an earlier release, and would show no site. Nothing was changed.',
-      hint: 'Ask its operator to upgrade. Until then, publish each version with `inxt publish ipfs://CID NAME`.',
-      cause,
-    })
-  })
 }
 
 async function follow(session: Session, name: OwnedName, source: string, note?: PinNote): Promise<Followed> {

@@ -17,7 +17,7 @@ import { openToRead } from '../open-to-read.ts'
 import { createSteps } from '../progress.ts'
 import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
 import { checkNewNetwork, warnIfUndelegated } from './delegation-warning.ts'
-import { isCodePrivate, requireSupported } from './earlier-edges.ts'
+import { checkReleases } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
 import { keepsPrivate } from './preview-links.ts'
@@ -95,13 +95,13 @@ export async function prepareUpload(
 ): Promise<PreparedUpload> {
   const name = await nameOf(request)
   const importing = importFolder(request)
-  const preparing = importing.then(async (imported): Promise<LocalVersion> => {
+  const preparing = importing.then((imported): LocalVersion => {
     const { get } = localTree(imported)
-    if (isLive) await requireSupported(request, get, imported.root)
     return { get, chooseEdges: reports => edgesFor(imported, request, reports) }
   })
   const session = stack.use(await openSession(request, name, preparing))
   const imported = await importing
+  if (isLive) await checkReleases(session, imported.root, request.allowEarlierEdges)
   const summary = summaryOf(name, imported)
   const statuses = session.reports.flatMap(({ status }) => status ?? [])
   if (isLive) await requireProgress(session.account.chain, statuses, session.copies)
@@ -160,7 +160,7 @@ async function importFolder(request: FolderRequest): Promise<ImportedSite> {
       request.folder,
       request,
       createSteps(request.onProgress),
-      () => isCodePrivate(request),
+      !request.publicCode,
       () => isTeam(request.network),
     ))
   )

@@ -80,8 +80,8 @@ export interface ImportedSite extends Imported {
 }
 
 /**
- * `isCodePrivate` is called if the site has functions. Faults: config/unreadable, content/unsupported, config/invalid
- * for errors in the site's rules, input/invalid, publish/discloses.
+ * Faults: config/unreadable, content/unsupported, config/invalid for errors in the site's rules, input/invalid,
+ * publish/discloses.
  */
 export async function importSite(
   folder: string,
@@ -90,7 +90,7 @@ export async function importSite(
     SiteCheckOptions &
     Pick<ImportedSite, 'flaws'> & { readonly sender?: string | undefined },
   steps: Steps,
-  isCodePrivate: () => Promise<boolean> = async () => false,
+  isCodePrivate = false,
   isTeam?: () => Promise<boolean>,
 ): Promise<ImportedSite> {
   const scanned = await scanFolder(folder, selection)
@@ -119,7 +119,7 @@ export async function importSite(
   for (const note of rules.notes) await steps.note(note)
   const hasFunctions = plain.files.has(optionsFile)
   const { scan, sealed } =
-    hasFunctions && (await isCodePrivate())
+    hasFunctions && isCodePrivate
       ? await sealPrivateFiles(plain, selection.sender)
       : { scan: plain, sealed: undefined }
   // Functions stay readable only at the author's request.

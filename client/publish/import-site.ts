@@ -5,7 +5,7 @@ import { createGuard } from '../../base/io/public-address.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { parseContentPath, splitGatewayUrl } from '../../content/ipfs/content-path.ts'
 import { IpfsClient } from '../../content/ipfs/io/ipfs-client.ts'
-import { requireFeature } from '../edge-features.ts'
+import { refuseOutdated } from '../edge-features.ts'
 import { type DagSource, download, openCar } from '../io/ipfs-source.ts'
 import type { Network } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
@@ -71,7 +71,7 @@ async function fetchSite(
   }
   const live = requireLive(await edgeReports(network))
   const bytesMax = Math.max(...live.map(({ status }) => status.content.siteBytesMax ?? 0))
-  if (bytesMax === 0) requireFeature(live, 'site-size-limit')
+  if (bytesMax === 0) refuseOutdated(live)
   const guard = createGuard({
     allowed: providerNetwork.flatMap(text => text.split(',')),
     isOurs: () => false,

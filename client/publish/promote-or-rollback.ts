@@ -16,7 +16,7 @@ import type { NetworkEdge } from '../network-profile.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
-import { requireSupported } from './earlier-edges.ts'
+import { checkReleases } from './earlier-edges.ts'
 import type { VersionFiles } from './import-version.ts'
 import { importVersion } from './import-version.ts'
 import { cidOf, contenthashOf } from './point-name.ts'
@@ -77,7 +77,7 @@ export async function switchVersion(
   const next = { name: owned, root: cid, get: blocks.get }
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
-  await requireSupported(request, blocks.get, cid)
+  await checkReleases(session, cid, request.allowEarlierEdges)
   if (!isReturn) await checkPromotion(liveSiteOf(session, name), next, request)
   if (!isReturn) await confirmPreviewBuild(request, name, versionFiles(blocks.get, cid))
   const { keyId } = await readAccess(blocks.get, cid)

@@ -9,7 +9,7 @@ import { formatCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { findUnnamed } from '../checks/named-edges.ts'
-import { missingFeature } from '../edge-features.ts'
+import { outdatedEdges } from '../edge-features.ts'
 import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption/keep-encrypted.ts'
 import { actAsMember } from '../io/as-member.ts'
 import { type EdgeMonitor, monitorEdges } from '../io/edge-monitor.ts'
@@ -24,7 +24,6 @@ import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
 import { type ChainOptions, type OpenChain, type OpenWallet, openChain } from '../wallet/chain-access.ts'
 import { noConsent } from '../wallet/cost-consent.ts'
 import { answersWithRoot, awaitEdges, hasReadChange, type Resolution } from './confirm-by-dns.ts'
-import { edgesIgnoringRules } from './earlier-edges.ts'
 import { leavePartners } from './leave-partners.ts'
 import {
   type Account,
@@ -67,7 +66,7 @@ export interface SessionOptions extends AsksFirst {
   readonly makePublic?: boolean | undefined
   /** Disable the URLs of the site's earlier versions. */
   readonly dropEarlier?: boolean | undefined
-  /** Go live even if edges of an earlier release ignore the version's access rules. */
+  /** Go live even if edges are too old for this release, and may ignore the version's access rules. */
   readonly allowEarlierEdges?: boolean | undefined
   /** Go live without a smoke test. */
   readonly skipTrial?: boolean | undefined
@@ -89,7 +88,7 @@ export interface LiveVersion extends Receipts {
   readonly versionUrls: readonly string[]
   /** Whether the URLs of earlier versions were disabled: on request, or because they lack a guard of this one. */
   readonly droppedEarlier: boolean
-  /** Addresses of edges that run an earlier release and ignore this version's `_proxy.json`. */
+  /** Addresses of edges that are too old for this release, and may ignore this version's `_proxy.json`. */
   readonly edgesWithoutRules: readonly string[]
 }
 
@@ -211,9 +210,7 @@ export class Session implements Delivery, AsyncDisposable {
     this.channel = channel
     this.rights = rights
     this.isTeam = chain.addresses.builtIn !== undefined && rights.team.rosterOf() !== undefined
-    // An edge of 0.4.0 needs no grant for reads, and accepts one only at its overlay port, which may be unreachable.
-    const needsGrant = this.isTeam && missingFeature(reports, 'required-keys') === undefined
-    if (needsGrant && wallet.signsUnasked) actAsMember(chain, wallet, channel())
+    if (this.isTeam && wallet.signsUnasked) actAsMember(chain, wallet, channel())
     const stored = chain.stack.use(readBlocksFrom(edges, chain))
     this.blocks = { get: async cid => (await local?.get(cid).catch(withoutFault)) ?? stored.get(cid) }
     this.monitor = monitorEdges(edges, reports)
@@ -234,8 +231,7 @@ export class Session implements Delivery, AsyncDisposable {
   ): Promise<OwnedName> {
     const { account, edges, rights } = this
     const { makePublic } = this.#options
-    const hasConditions = missingFeature(this.reports, 'conditional-notes') === undefined
-    if (isLive && hasConditions && !rights.isFree && account.wallet.signsUnasked)
+    if (isLive && !rights.isFree && account.wallet.signsUnasked)
       this.#earlyNotes = readAhead(() => readNoteList(account.chain, this.monitor.live(), next.name, rights))
     await keepEncrypted(
       account.chain,
@@ -289,10 +285,9 @@ export class Session implements Delivery, AsyncDisposable {
     { isUndo, ...keeping }: Omit<NextLiveVersion, 'root'> & { readonly isUndo?: boolean } = {},
   ): Promise<LiveVersion> {
     const { account, monitor, edges, steps } = this
-    const { network, allowEarlierEdges = false } = this.#options
+    const { network } = this.#options
     const { label } = name
     const root = formatCid(cid)
-    const edgesWithoutRules = await edgesIgnoringRules(this, cid, allowEarlierEdges || isUndo === true)
     await this.leavePartners(label, root)
     const noting = this.#keepVersions(name, { ...keeping, root })
     // It may fail before `pointName` awaits it.
@@ -332,7 +327,7 @@ export class Session implements Delivery, AsyncDisposable {
       urls: siteUrls(host, live),
       versionUrls: ownHost === undefined ? [] : siteUrls(ownHost, kept.edges),
       droppedEarlier: kept.droppedEarlier,
-      edgesWithoutRules,
+      edgesWithoutRules: outdatedEdges(this.reports)?.addresses ?? [],
     }
   }
 

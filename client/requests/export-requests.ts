@@ -5,7 +5,7 @@ import { type ExportedPage, requestFilter, requestLogApi } from '../../base/api/
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
-import { missingFeature, readFeatures } from '../edge-features.ts'
+import { outdatedEdges, readFeatures } from '../edge-features.ts'
 import { renewedGrant } from '../edge-logs.ts'
 import { type RequestLogLine, withLog } from '../site-logs.ts'
 import type { SiteRequest } from '../site-request.ts'
@@ -73,7 +73,7 @@ export async function exportRequests(request: ExportRequest): Promise<ExportedRe
             params: { name: log.name },
             query: { ...query, cursor },
           }),
-        explain: async () => missingFeature(await readFeatures([edge]), 'request-export')?.what,
+        explain: async () => outdatedEdges(await readFeatures([edge]))?.what,
       }),
     )
     return { site: log.name, ...(await mergePages(sources, request)) }

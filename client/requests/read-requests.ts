@@ -11,7 +11,6 @@ import {
 import { type Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
-import { missingFeature, readFeatures } from '../edge-features.ts'
 import { renewedGrant } from '../edge-logs.ts'
 import { type RequestLogLine, withLog } from '../site-logs.ts'
 import type { SiteRequest } from '../site-request.ts'
@@ -90,9 +89,7 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
       const answer = await callEdge(edge, requestLogApi.requests, call).catch(error =>
         isFault(error) ? error : Promise.reject(error),
       )
-      const hasNoLog = !isFault(answer) && answer.summary === undefined
-      const why = hasNoLog ? missingFeature(await readFeatures([edge]), 'request-log')?.what : undefined
-      return { address: edge.address, answer, why }
+      return { address: edge.address, answer }
     })
     return mergeRequests(name, await Promise.all(answers), terms.limit)
   })
@@ -101,8 +98,6 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
 interface EdgeAnswer {
   readonly address: string
   readonly answer: RequestLogResponse | Fault
-  /** Reason for an answer without a summary. */
-  readonly why?: string | undefined
 }
 
 /** Throws the Fault of an edge if none has answered. */
@@ -139,10 +134,10 @@ function topOf(site: string, kind: TopKind, summaries: readonly RequestSummary[]
     .map(entry => ({ ...entry, command: suggestRule(site, kind, entry.value) }))
 }
 
-function stateOf({ address, answer, why }: EdgeAnswer): EdgeLogState {
+function stateOf({ address, answer }: EdgeAnswer): EdgeLogState {
   if (isFault(answer)) return { address, state: 'failed', why: answer.message }
   const { summary } = answer
-  if (summary === undefined) return { address, state: 'outdated', ...(why && { why }) }
+  if (summary === undefined) return { address, state: 'outdated' }
   return summary.isOn ? { address, state: 'ok', beginsAt: summary.beginsAt } : { address, state: 'off' }
 }
 

@@ -1,14 +1,7 @@
 // Reads the rules and bans of a site from all edges, and sends a change to all of them, over the encrypted channel.
 
-import { hasFeature } from '../../base/api/features.ts'
-import {
-  featuresOf,
-  keepsOut,
-  type RuleChange,
-  ruleApi,
-  ruleLimits,
-  type SiteRule,
-} from '../../base/api/rules.ts'
+import { isOutdated } from '../../base/api/features.ts'
+import { type RuleChange, ruleApi, ruleLimits } from '../../base/api/rules.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Infer } from '../../base/schema.ts'
@@ -25,7 +18,7 @@ import {
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
-import { type MissingFeature, missingFeature } from '../edge-features.ts'
+import { type MissingFeature, outdatedEdges, refuseOutdated } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
@@ -75,17 +68,17 @@ export async function withRuleEdges<T>(
   return withWallet(request, async (chain, wallet) => {
     await requireRight(chain, wallet.address, right, name)
     await using edges = await RuleEdges.open({ chain, wallet, name, edges: request.network.edges })
+    if (edges.outdated) request.onWarning?.(`${edges.outdated.what}. Other rules may be in force there.`)
     return await use(edges, name, chain)
   })
 }
 
 export class RuleEdges implements AsyncDisposable {
   readonly rights: SiteRights
-  /** The edges whose release ignores rules. */
+  /** The edges that are too old for this release. */
   readonly outdated: MissingFeature | undefined
   readonly isPrivate: boolean
   readonly #site: RuleSite
-  readonly #allReports: readonly EdgeReport[]
   /** Without the outdated edges. */
   readonly #reports: readonly EdgeReport[]
   readonly #channel: PrivateEdges
@@ -93,9 +86,8 @@ export class RuleEdges implements AsyncDisposable {
 
   private constructor(site: RuleSite, rights: SiteRights, reports: EdgeReport[], channel: PrivateEdges) {
     this.rights = rights
-    this.outdated = missingFeature(reports, 'rules')
+    this.outdated = outdatedEdges(reports)
     this.#site = site
-    this.#allReports = reports
     this.#reports = reports.filter(({ edge }) => !this.outdated?.addresses.includes(edge.address))
     this.#channel = channel
     this.isPrivate = isPrivateNetwork(site.chain.addresses)
@@ -104,16 +96,8 @@ export class RuleEdges implements AsyncDisposable {
   /** Faults: net/unreachable, chain/*. */
   static async open(site: RuleSite): Promise<RuleEdges> {
     const [rights, reports] = await Promise.all([readRights(site.chain, site.name), edgeReports(site)])
-    requireLive(reports)
+    if (requireLive(reports).every(({ status }) => isOutdated(status.version))) refuseOutdated(reports)
     return new RuleEdges(site, rights, reports, await PrivateEdges.open(site.chain))
-  }
-
-  /** Returns the edges whose release would ignore this rule, or its query. */
-  unableFor(rule: SiteRule): MissingFeature | undefined {
-    // An edge that lacks an older feature lacks the newer ones too.
-    return featuresOf(rule)
-      .flatMap(feature => missingFeature(this.#allReports, feature) ?? [])
-      .sort((a, b) => b.addresses.length - a.addresses.length)[0]
   }
 
   /** Returns the last change of each rule, the oldest first. Faults: access/denied, net/unreachable. */
@@ -164,17 +148,15 @@ export class RuleEdges implements AsyncDisposable {
     return answers
   }
 
-  /** An edge of an earlier release has no bans. */
   async #askForBans(call: (edge: NetworkEdge) => Promise<Bans>) {
-    const able = this.#reports.filter(({ status }) => status === undefined || hasFeature(status, 'bans'))
     const outcomes = await Promise.all(
-      able.map(({ edge }) => whenRegistered(() => call(edge)).catch(asFault)),
+      this.#reports.map(({ edge }) => whenRegistered(() => call(edge)).catch(asFault)),
     )
     const answers = [] as EdgeBans[]
     const faults = new Map<string, Fault>()
     for (const [i, outcome] of outcomes.entries())
-      if (isFault(outcome)) faults.set(able[i]!.edge.address, outcome)
-      else answers.push({ ...outcome, edge: able[i]!.edge.address })
+      if (isFault(outcome)) faults.set(this.#reports[i]!.edge.address, outcome)
+      else answers.push({ ...outcome, edge: this.#reports[i]!.edge.address })
     const [first] = faults.values()
     if (answers.length === 0 && first !== undefined) throw first
     return { answers, faults }
@@ -193,12 +175,9 @@ export class RuleEdges implements AsyncDisposable {
     return { edges, pages }
   }
 
-  /** Asks a few edges, because their settings may differ. Edges up to release 0.5.0 cannot answer. Faults: wallet/*. */
+  /** Asks a few edges, because their settings may differ. Faults: wallet/*. */
   async testSignIn(body: Record<'url' | 'host' | 'path', string>): Promise<SignInAnswer[]> {
-    const testers = this.#serving()
-      .filter(({ status }) => hasFeature(status!, 'sign-in-test'))
-      .slice(0, signInTestersMax)
-    if (testers.length === 0) return []
+    const testers = this.#serving()      .slice(0, signInTestersMax)
     const authorization = await this.#grant(signInTestRoot)
     const params = { name: this.#site.name }
     const call = { params, body, authorization, timeoutMs: ruleLimits.signInTestMs + timeoutMs }
@@ -236,8 +215,7 @@ export class RuleEdges implements AsyncDisposable {
       const { leftPartners: left = [], unreachedPartners: unreached = [] } = answer
       for (const warning of withdrawalWarnings(this.#site.name, { left, unreached })) warn(warning)
     }
-    const unable = change.rule && !keepsOut(change.rule) ? this.unableFor(change.rule) : undefined
-    const reports = this.#reports.filter(({ edge }) => !unable?.addresses.includes(edge.address))
+    const reports = this.#reports
     await Promise.all(reports.map(sendTo))
     const confirmed = addressesOf(reports).filter(address => !faults.has(address))
     const [first] = faults.values()

@@ -1,7 +1,7 @@
 // Lists, adds and removes the rules of a site. None of this needs a folder, a publication or a transaction.
 
 import { randomBytes } from 'node:crypto'
-import { isInForce, isProtective, keepsOut, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
+import { isInForce, isProtective, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
@@ -53,7 +53,7 @@ export interface AddRuleRequest extends RuleRequest {
   readonly password?: string | undefined
   /** Number of edges that must store the password. The default is 2, or 1 with one edge. */
   readonly copies?: number | undefined
-  /** Adds the rule although edges of an earlier release ignore it, or its query. */
+  /** Adds the rule although edges are too old for this release, and may ignore it. */
   readonly allowEarlierEdges?: boolean | undefined
 }
 
@@ -80,13 +80,7 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
       request.onWarning?.(`The rules of _proxy.json are not listed: ${error.message}`)
       return undefined
     })
-    if (edges.outdated) request.onWarning?.(edges.outdated.what)
     await warnOfOldCountries(request, [...inForce(changes).map(({ rule }) => rule), ...(inFile?.rules ?? [])])
-    for (const { id, rule } of inForce(changes)) {
-      const lacking = edges.unableFor(rule)
-      if (lacking && lacking.what !== edges.outdated?.what)
-        request.onWarning?.(`Rule ${id}: ${lacking.what}. ${effectAtEarlierEdges(rule)} ${lacking.hint}`)
-    }
     return {
       rules: inForce(changes).map(({ id, at, by, rule }) => ({
         id,
@@ -112,16 +106,10 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
   const rule = completeRule(request)
   const summary = ruleSummary(rule)
   return withRuleEdges(request, 'manage', async (edges, name, chain) => {
-    const unable = edges.unableFor(rule)
-    if (unable) {
-      const { addresses, what, hint } = unable
-      // Release 0.4.0 ignores every rule, which the default text of the Fault says.
-      const details = edges.outdated ? {} : { meaning: `${effectAtEarlierEdges(rule)} So it was not added.` }
-      if (addresses.length === request.network.edges.length)
-        throw new Fault('rule/unsupported', what, { ...details, hint })
-      if (!request.allowEarlierEdges) throw new Fault('rule/unsupported', what, details)
-      onWarning?.(edges.outdated ? what : `${what}. ${effectAtEarlierEdges(rule)}`)
-    }
+    if (edges.outdated && !request.allowEarlierEdges)
+      throw new Fault('rule/unsupported', edges.outdated.what, {
+        hint: `${edges.outdated.hint} Or accept that with --allow-earlier-edges.`,
+      })
     const present = inForce((await edges.read()).changes)
     const same = present.find(one => isSameRule(one.rule, rule))
     if (rule.action === 'allow' && same === undefined) {
@@ -206,9 +194,6 @@ export function removeRule(request: RuleRequest & { readonly id: string }): Prom
     return { id, summary, description, edges: confirmed }
   })
 }
-
-const effectAtEarlierEdges = (rule: SiteRule): string =>
-  `Release 0.5.0 ${keepsOut(rule) ? 'applies the rule whatever the query is' : 'ignores the rule'}.`
 
 const newRuleId = (): string => randomBytes(4).toString('hex')
 

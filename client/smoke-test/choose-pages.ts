@@ -30,7 +30,7 @@ const timeoutMs = 5000
 const stragglerMs = 1000
 const pagesMax = 10
 
-/** Sums what the edges have counted. Silent ones, and those up to release 0.5.0, add nothing. Throws no Fault. */
+/** Sums what the edges have counted. Silent ones add nothing. Throws no Fault. */
 export async function readVisits(request: VisitsRequest): Promise<Visits> {
   const { label, suffix, authorization } = request
   const host = `${label}.${suffix}`

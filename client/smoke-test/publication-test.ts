@@ -239,7 +239,7 @@ export class PublicationTest implements Disposable {
       if (broken.length > 0) throw this.#refusal(broken)
       return 'the migrations are tested'
     }
-    const outcome = hasFunctions ? await smokeTest.tryAtEarlierEdges(changes) : 'untested'
+    const outcome = hasFunctions ? await smokeTest.tryStartPage(changes) : 'untested'
     if (typeof outcome === 'object')
       throw this.#refusal([{ ...outcome, host: (await this.#visits).host, path: '/' }])
     return outcome === 'passed'

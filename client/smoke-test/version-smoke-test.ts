@@ -9,12 +9,10 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { DeadlineError } from '../../base/io/http-client.ts'
 import { grantLifeMsMax, smokeTestRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { DataChanges } from '../databases/data-changes.ts'
-import { missingFeature } from '../edge-features.ts'
 import type { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Session } from '../publish/publication-session.ts'
 import { signedGrant } from '../signed-grant.ts'
-import { edgeReports } from '../status.ts'
 import type { Page } from './choose-pages.ts'
 import type { PageAnswer } from './request-page.ts'
 
@@ -36,7 +34,7 @@ export class VersionSmokeTest {
   readonly #session: SmokeTestSession
   readonly #label: string
   readonly #root: string
-  /** Edges that do not run smoke tests: those up to release 0.5.0, and those that the site does not admit. */
+  /** Edges that do not run smoke tests, such as those that the site does not admit. */
   readonly #refusing = new Set<NetworkEdge>()
   #channel: Promise<PrivateEdges | undefined> | undefined
   #grant: Promise<string | undefined> | undefined
@@ -96,8 +94,8 @@ export class VersionSmokeTest {
   }
 
   /**
-   * Applies the migrations of the version. Missing ones are refused if `isStrict`, and noted otherwise. Edges up to
-   * release 0.5.0 lack the route, and migrate at the first query instead. Faults: publish/broken, wallet/*.
+   * Applies the migrations of the version. Missing ones are refused if `isStrict`, and noted otherwise.
+   * Faults: publish/broken, wallet/*.
    */
   async migrate(changes: DataChanges, isStrict: boolean): Promise<void> {
     const { account, steps } = this.#session
@@ -126,10 +124,10 @@ export class VersionSmokeTest {
   }
 
   /**
-   * Runs the test of releases 0.4.0 and 0.5.0, which migrates and compares the start pages. Returns the answer of the
+   * Migrates and compares the start pages, which needs no encrypted channel. Returns the answer of the
    * new version if only that one fails. Faults: publish/broken for missing migrations, wallet/*.
    */
-  async tryAtEarlierEdges(changes: DataChanges): Promise<PageAnswer | 'passed' | 'untested'> {
+  async tryStartPage(changes: DataChanges): Promise<PageAnswer | 'passed' | 'untested'> {
     const authorization = await this.#signOnce()
     if (authorization === undefined) return 'untested'
     const failures: PageAnswer[] = []
@@ -153,8 +151,6 @@ export class VersionSmokeTest {
   }
 
   async #noteUnchecked(): Promise<void> {
-    if (missingFeature(await edgeReports({ edges: this.edges }), 'deployment-migrations') !== undefined)
-      return
     await this.#session.steps.note(
       `no edge could check the migrations. \`inxt logs ${this.#label}\` names any that are missing`,
     )
@@ -176,7 +172,7 @@ export class VersionSmokeTest {
     return (this.#channel ??= open())
   }
 
-  /** Asks the wallet once. Without a channel, the grant has no holder, and opens only the test of release 0.5.0. */
+  /** Asks the wallet once. Without a channel, the grant has no holder, and opens only `tryStartPage`. */
   async #signOnce(): Promise<string | undefined> {
     const { wallet } = this.#session.account
     const holder = (await this.#provenChannel())?.holder

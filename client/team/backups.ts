@@ -6,7 +6,7 @@ import { edgeReports } from '../status.ts'
 
 export interface EdgeBackups {
   readonly edge: string
-  /** `unknown` if the edge does not answer, or runs release 0.4.0. `failing` includes overdue and incomplete. */
+  /** `unknown` if the edge does not answer. `failing` includes overdue and incomplete. */
   readonly state: 'current' | 'failing' | 'unscheduled' | 'unknown'
   readonly schedule: EdgeStatus['backup']
 }

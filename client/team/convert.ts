@@ -5,7 +5,9 @@ import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { createSteps } from '../progress.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import {
   findMember,
@@ -14,9 +16,6 @@ import {
   requireAdministrator,
   type TeamChain,
 } from './members.ts'
-import { requireAtAllEdges } from './survey-edges.ts'
-
-const effectAtEarlierEdge = 'Such an edge cannot verify the changes of a team.'
 
 export interface Conversion {
   /** Undefined if the network is already a team. */
@@ -36,7 +35,7 @@ export async function planConversion(
   await requireAdministrator(chain, account)
   const chosen = new Set(administrators.map(typed => findMember(members, typed).account))
   const change: TeamChange = { kind: 'founded', administrators: [...chosen] }
-  await requireAtAllEdges(chain, 'teams', effectAtEarlierEdge)
+  await requireCurrentEdges(await edgesInRegistry(chain))
   const team = (await readTeam(chain.rpc, chain.addresses))!
   team.apply({ block: 0, kind: 'changed', change, by: account })
   const converted = members.map(member => {
@@ -65,7 +64,7 @@ export function convertNetwork(request: ConvertRequest): Promise<ConvertedNetwor
     if (change === undefined) return { members, applied: undefined }
     if (!(await request.approve(members))) throw new Fault('input/declined', 'Nothing was changed.')
     // An edge may have joined while the operator read the plan.
-    await requireAtAllEdges(chain, 'teams', effectAtEarlierEdge)
+    await requireCurrentEdges(await edgesInRegistry(chain))
     const { blockNumber } = await wallet.send(teamCall(change))
     return { members, applied: await confirmAtEdges(chain, blockNumber, createSteps(request.onProgress)) }
   })

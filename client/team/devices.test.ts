@@ -9,7 +9,6 @@ import {
   type TestEdge,
   TestNetwork,
 } from '../../registry-contract/built-in/io/testing-network.ts'
-import { addedDomainsMark } from '../../registry-contract/built-in/team-calls.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
@@ -300,14 +299,4 @@ describe('the devices of members', () => {
     assert.match(changeRefusal(present, member, member, next, 25 * 3_600_000)!, /hal has 20 devices/)
   })
 
-  test('an edge of release 0.5.0 cannot join', async () => {
-    const wallet = await newWallet()
-    const send: Wallet['send'] = call =>
-      wallet.send({ ...call, data: call.data.replace(addedDomainsMark, '') })
-    const earlier = { address: wallet.address, send } as Wallet
-    await assert.rejects(
-      network.members(wallet).join(earlier, network.invitations.edge, 'edge', 'two'),
-      /has devices that an edge of release 0\.5\.0/,
-    )
-  })
 })

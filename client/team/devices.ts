@@ -11,13 +11,14 @@ import { type Device, deviceLinkMs, idOf } from '../../registry-contract/names/d
 import { deviceNameOf, endOfMember, nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { createSteps } from '../progress.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
 import { deniedByTeam } from '../rights.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import { devicesLinkedBy, keysOf, membersInvitedBy } from './describe-devices.ts'
 import { dashboardUrl, invitationText } from './invitations.ts'
 import { findMember, listMembers, requireRoles, type TeamChain } from './members.ts'
-import { requireAtAllEdges } from './survey-edges.ts'
 
 export interface DeviceLinkRequest extends SignedRequest {
   /** The name or the account of another member, for whom an administrator acts. */
@@ -76,9 +77,9 @@ export function createDeviceLink(request: DeviceLinkRequest): Promise<CreatedDev
   return withWallet(request, async (chain, wallet) => {
     const list = await listMembers(chain)
     requireRoles(list)
-    // From the first device on, no earlier edge can join, and a link must also work during an outage.
+    // From the first device on, no release lets an outdated edge join.
     if ((await readRoster(chain)).devices.all().length === 0)
-      await requireAtAllEdges(chain, 'devices', 'Such an edge would refuse the device, and what it changes.')
+      await requireCurrentEdges(await edgesInRegistry(chain))
     const other = request.member === undefined ? undefined : findMember(list.members, request.member)
     return sendDeviceLink(chain, wallet, other?.account)
   })

@@ -180,7 +180,7 @@ async function recordChanges(
   }
 }
 
-/** Asks every edge, because a new entry may not have spread yet, and an edge of release 0.4.0 records none. */
+/** Asks every edge, because a new entry may not have spread yet. */
 async function activity(
   chain: OpenChain,
   roster: Roster,

@@ -13,7 +13,6 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { allSites, notificationsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { askInTurn } from '../ask-in-turn.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 import { type Signer, signedGrant } from '../signed-grant.ts'
@@ -90,7 +89,6 @@ async function askAnEdge(
   const edges = await edgesInRegistry(chain)
   return await askInTurn(edges, edge => ask(channel.encrypted(edge), authorization)).catch(async cause => {
     if (!isEdgeFailure(cause)) throw cause
-    requireFeature(await readFeatures(edges), 'notifications', { code: 'net/unreachable' })
     throw new Fault('net/unreachable', `no edge answers for the notifications: ${cause.message}`, {
       cause,
       hint: '`inxt status` shows the edges.',

@@ -18,7 +18,7 @@ import { askInTurn } from '../ask-in-turn.ts'
 import { changeZone, tryChange } from '../domains/change-zone.ts'
 import { openDomain } from '../domains/domain-session.ts'
 import type { Edit } from '../domains/remote-zone.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { switchVersion } from '../publish/promote-or-rollback.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
@@ -305,12 +305,11 @@ function withEdges<T>(
     const terms = { name: allSites, root: partnersRoot, untilAt: Date.now() + grantLifeMsMax }
     const authorization = await signedGrant(wallet, { ...terms, holder: channel.holder })
     const edges = await edgesInRegistry(chain)
-    const requireRelease = async (): Promise<void> => requireFeature(await readFeatures(edges), 'partners')
-    if (needsAll) await requireRelease()
+    if (needsAll) await requireCurrentEdges(edges)
     const ask: Ask = call =>
       askInTurn(edges, edge => call(channel.encrypted(edge), { authorization, timeoutMs })).catch(
         async error => {
-          if (isEdgeFailure(error)) await requireRelease()
+          if (isEdgeFailure(error)) await requireCurrentEdges(edges)
           throw error
         },
       )

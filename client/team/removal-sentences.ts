@@ -84,7 +84,7 @@ export function inheritanceWarnings(plan: InheritancePlan, leaver: string, wordi
     ...sentenceIf(
       wording,
       plan.earlierEdges,
-      list => `${list} runs release 0.3.0, which still accepts the signatures of ${leaver}.`,
+      list => `${list} runs an outdated release, which may still accept the signatures of ${leaver}.`,
     ),
   ]
 }

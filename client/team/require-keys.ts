@@ -4,18 +4,17 @@ import { Fault } from '../../base/fault.ts'
 import { readAccess } from '../../registry-contract/built-in/public-methods.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { requireCurrentEdges } from '../edge-features.ts'
 import { createSteps } from '../progress.ts'
+import { edgesInRegistry } from '../registry-from-edges.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import { listMembers, requireAdministrator } from './members.ts'
-import { requireAtAllEdges } from './survey-edges.ts'
 
 const consequences = [
   'Members, history, lists of sites, whole zones and container images will need a key.',
   'Commands, libraries and resolvers of release 0.4.0 will stop working, also on build servers. Upgrade them first.',
   'Visitors notice nothing. This cannot be undone, and no edge can return to release 0.4.0.',
 ]
-
-const effectAtEarlierEdge = 'Such an edge would keep showing everything to non-members.'
 
 /**
  * Hides members, history, lists of sites, zones and images from callers without a key. Asks for consent. Returns
@@ -29,13 +28,13 @@ export function requireKeys(request: SignedRequest): Promise<AppliedChange | und
       })
     await requireAdministrator(chain, wallet.address)
     if ((await readAccess(chain.rpc)) !== 'public') return undefined
-    await requireAtAllEdges(chain, 'required-keys', effectAtEarlierEdge)
+    await requireCurrentEdges(await edgesInRegistry(chain))
     const dashboard = `Members will be able to sign in to the dashboard at https://${chain.addresses.suffix}/.`
     const details = consequences.toSpliced(1, 0, dashboard)
     if (!(await request.ask?.({ kind: 'consent', text: 'Require keys?', details })))
       throw new Fault('input/declined', 'Nothing was changed.')
     // An edge may have joined while the administrator read the question.
-    await requireAtAllEdges(chain, 'required-keys', effectAtEarlierEdge)
+    await requireCurrentEdges(await edgesInRegistry(chain))
     const { blockNumber } = await wallet.send(teamCall({ kind: 'keysRequired' }))
     return confirmAtEdges(chain, blockNumber, createSteps(request.onProgress))
   })

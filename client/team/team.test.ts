@@ -9,7 +9,7 @@ import {
 } from '../../registry-contract/built-in/io/testing-network.ts'
 import { noEdgeDefaults } from '../../registry-contract/built-in/new-edge-defaults.ts'
 import { newestMethod, newestTransactions } from '../../registry-contract/built-in/newest-transactions.ts'
-import { addedDomainsMark, teamEdgeMark } from '../../registry-contract/built-in/team-calls.ts'
+import { addedDomainsMark } from '../../registry-contract/built-in/team-calls.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { NameTransactions } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -107,26 +107,12 @@ describe('the administration of a private network', () => {
     assert.ok((await listMembers(chain)).invitations.every(({ by }) => by !== 'dora'))
   })
 
-  test('an edge of release 0.5.0 cannot join while the team has an added domain', async () => {
+  test('an edge of release 0.5.0 is told why it cannot join', async () => {
     const wallet = await edge.wallet(newPrivateKey())
-    const send: Wallet['send'] = call =>
-      wallet.send({ ...call, data: call.data.replace(addedDomainsMark, '') })
-    const earlier = { address: wallet.address, send } as Wallet
-    const domains = ['0/26.2.0.192.in-addr.arpa']
-    await ada.send(teamCall({ kind: 'domainsAdded', domains }))
-    await assert.rejects(
-      network.members(wallet).join(earlier, network.invitations.edge, 'edge', 'two'),
-      /edge of release 0\.5\.0/,
-    )
-    await ada.send(teamCall({ kind: 'domainsRemoved', domains }))
-  })
-
-  test('an edge of release 0.3.0 is told why it cannot join', async () => {
-    const wallet = await edge.wallet(newPrivateKey())
-    const send: Wallet['send'] = call => wallet.send({ ...call, data: call.data.replace(teamEdgeMark, '') })
+    const send: Wallet['send'] = call => wallet.send({ ...call, data: call.data.replace(addedDomainsMark, '') })
     const joinWith = (one: Wallet) =>
       network.members(wallet).join(one, network.invitations.edge, 'edge', 'two')
-    await assert.rejects(joinWith({ address: wallet.address, send } as Wallet), /edge of release 0\.3\.0/)
+    await assert.rejects(joinWith({ address: wallet.address, send } as Wallet), /edge of release 0\.5\.0/)
     await joinWith(wallet)
     await admit(wallet, 'invited by an edge', { role: 'administrator' })
   })

@@ -1,6 +1,6 @@
 // Revokes in the contract the invitations that have ended with a device (docs/decisions/0107).
 //
-// Edges refuse them anyway. Release 0.5.0 knows no devices, and would accept them after a downgrade.
+// Edges refuse them anyway, but they would count toward the contract's limit of open invitations.
 
 import { isFault } from '../../base/fault.ts'
 import { startInterval } from '../../base/io/interval.ts'
@@ -29,7 +29,7 @@ export function closeInvitationsOfDevices(
   const onError = (err: unknown): void => {
     if (!isFault(err)) log.error({ err }, 'closing an invitation failed because of a bug')
     else if (!hasFailed)
-      log.warn({ what: err.message }, 'release 0.5.0 would still accept an invitation of a revoked device')
+      log.warn({ what: err.message }, 'closing an invitation of a revoked device failed')
     hasFailed = true
   }
   stack.defer(startInterval(() => (hasFailed ? retryMs : checkMs), closeEnded, onError))

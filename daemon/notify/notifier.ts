@@ -17,8 +17,7 @@ export const reportSchema = v.object({
   problems: v.array(edgeProblem),
   /** See `Notices.knowledge`. */
   knowledge: nonNegative,
-  /** Absent up to release 0.5.0, which reports no targets. */
-  targetKnowledge: v.optional(nonNegative),
+  targetKnowledge: nonNegative,
   /** Whether the edge is registered, and neither starting nor stopping. */
   isRunning: v.boolean(),
   serves: v.boolean(),
@@ -67,8 +66,6 @@ const heartbeatMs = 60_000
 const warmMs = 60_000
 /** Uptime below which an edge sends only if no other can, because it has not followed the incidents. */
 const settledMs = 600_000
-/** Without visitors, release 0.5.0 reports the errors of a site for 15 minutes after their cause has ended. */
-const lateErrorsMs = 17 * 60_000
 const retryMs = { min: 30_000, max: 600_000 }
 
 type Reporter = Edge & Report
@@ -78,8 +75,6 @@ export class Notifier {
   readonly #startedAt: number
   #problems = new Incidents(problemPace)
   #targets = new Incidents(targetPace)
-  /** Times at which failing targets last explained the errors of sites. */
-  readonly #explainedAt = new Map<string, number>()
   /** Webhook version that the incidents and the failures belong to. */
   #webhook: number | undefined
   #observedAt: number
@@ -182,16 +177,9 @@ export class Notifier {
       isHeldUp: reports.some(({ failures }) => failures > 0),
     }
     const all = targets()
-    for (const site of explainedSites(all)) this.#explainedAt.set(site, now())
-    for (const [site, at] of this.#explainedAt) if (now() - at > lateErrorsMs) this.#explainedAt.delete(site)
-    const filtered = reports.map(report =>
-      report.targetKnowledge === undefined
-        ? { ...report, problems: this.#unexplained(report, this.#explainedAt.keys()) }
-        : report,
-    )
     const ofProblems: View = {
       ...delivery,
-      facts: problemFacts(filtered),
+      facts: problemFacts(reports),
       endingOf: ({ kind, edge }) =>
         kind !== 'edge' && edge !== undefined && unknown.includes(edge) ? 'unknown' : 'over',
     }
@@ -257,8 +245,8 @@ export class Notifier {
 
 /** Returns the edges that know the latest incidents of targets, without restarted ones if there are others. */
 function bestInformedOfTargets(reports: readonly Reporter[]): Reporter[] {
-  const able = reports.filter(({ isRunning, targetKnowledge }) => isRunning && targetKnowledge !== undefined)
-  const latest = Math.max(...able.map(({ targetKnowledge }) => targetKnowledge!))
+  const able = reports.filter(({ isRunning }) => isRunning)
+  const latest = Math.max(...able.map(({ targetKnowledge }) => targetKnowledge))
   const informed = able.filter(({ targetKnowledge }) => targetKnowledge === latest)
   const warm = informed.filter(({ runningMs }) => runningMs >= warmMs)
   return warm.length > 0 ? warm : informed

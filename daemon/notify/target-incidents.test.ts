@@ -180,20 +180,6 @@ test('errors that were reported do not end because the origin dies', async () =>
   assert.deepEqual(world.taken, ['+errors', '+origin shop'])
 })
 
-for (const earlier of [1, 2, 3])
-  test(`edge ${earlier} of release 0.5.0 holds no message up, and its late errors cause none`, async () => {
-    const world = await World.of(3, earlier)
-    world.targets = [failing()]
-    world.problems.set(earlier, [problem('errors', ['shop'])])
-    await world.pass(reportedMinutes)
-    assert.deepEqual(world.taken, ['+origin shop'])
-    await world.pass(5)
-    // That release would end every open incident among these.
-    assert.equal(world.noticesOf(earlier).told().size, 0)
-    world.targets = [healthy()]
-    await world.pass(15)
-    assert.deepEqual(world.taken, ['+origin shop', '-origin shop'])
-  })
 
 test('a failing service does not hide the errors of its site', async () => {
   const world = await World.of(2)

@@ -27,14 +27,11 @@ export class World {
   readonly beats: number[] = []
   answer: (edge: number) => Failure | undefined = () => undefined
   targets: readonly TargetHealth[] = []
-  /** Edges that report as release 0.5.0 does, and know no targets. */
-  readonly earlier = new Set<number>()
   serves = true
   cutOff: number | undefined
 
-  static async of(count: number, earlier?: number): Promise<World> {
+  static async of(count: number): Promise<World> {
     const world = new World()
-    if (earlier !== undefined) world.earlier.add(earlier)
     for (let edge = 1; edge <= count; edge++) await world.start(edge)
     await world.setWebhook('http://receiver.test/a')
     await world.pass(2)
@@ -64,8 +61,7 @@ export class World {
       ask: async ({ address }) => {
         const other = Number(address.split('.')[3])
         if (!reaches(other)) return undefined
-        const report = this.#running.get(other)!.notifier.report()
-        return this.earlier.has(other) ? { ...report, targetKnowledge: undefined } : report
+        return this.#running.get(other)!.notifier.report()
       },
       state: () => {
         const gone = others().flatMap(one => (reaches(one) ? [] : addressOf(one)))
@@ -73,7 +69,7 @@ export class World {
         return { problems, isRunning: this.registered.has(edge), serves: this.serves }
       },
       // A new process needs some time to learn the targets.
-      targets: () => (this.earlier.has(edge) || now() - startedAt < 25_000 ? saved : this.targets),
+      targets: () => (now() - startedAt < 25_000 ? saved : this.targets),
       send: async (_, message) => {
         const failure = this.cutOff === edge ? away : this.answer(edge)
         this.attempts.push({ edge, at: now(), message, isTaken: failure === undefined })
@@ -85,7 +81,7 @@ export class World {
       date: now,
     })
     this.#running.set(edge, { notifier, notices })
-    if (!this.earlier.has(edge)) host.every(roundMs, 'notifying', () => notifier.round())
+    host.every(roundMs, 'notifying', () => notifier.round())
   }
 
   async stop(edge: number): Promise<void> {

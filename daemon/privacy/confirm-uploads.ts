@@ -2,15 +2,12 @@
 // transaction, the preview or the smoke test.
 
 import * as v from 'valibot'
-import { edgeApi } from '../../base/api/edge.ts'
-import { hasFeature } from '../../base/api/features.ts'
 import { withoutFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
 import type { Log } from '../../base/io/log.ts'
 import { openJsonRequests } from '../../overlay/io/json-requests.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
-import type { Confirmation, ContentRights, ContentRightsOptions } from './content-rights.ts'
+import type { ContentRights, ContentRightsOptions } from './content-rights.ts'
 
 const timeoutMs = 5000
 const text = v.pipe(v.string(), v.maxLength(300))
@@ -29,27 +26,22 @@ export function openConfirmations(
     timeoutMs,
     answer: async ({ user, root }) => ({ mayUse: await mayUse(user, root) }),
   })
-  async function askEdge(edge: LiveEdge, user: string, root: string): Promise<Confirmation> {
+  async function askEdge(edge: LiveEdge, user: string, root: string): Promise<boolean> {
     const answer = await ask(edge.peer, { user, root }).catch(withoutFault)
-    if (answer !== undefined) return answer.mayUse ? 'confirmed' : 'unconfirmed'
-    // A starting edge lacks the service too, so only the status shows an earlier release.
-    const status = await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault)
-    return status === undefined || hasFeature(status, 'content-rights') ? 'unconfirmed' : 'unchecked'
+    return answer?.mayUse === true
   }
   return (user, root) => {
     const others = network.registered().filter(({ peer }) => peer !== network.overlay.peer)
-    return bestConfirmation(others.map(edge => askEdge(edge, user, root)))
+    return anyConfirms(others.map(edge => askEdge(edge, user, root)))
   }
 }
 
 /** Resolves with the first confirmation, so that a silent edge delays only a refusal. */
-export function bestConfirmation(answers: readonly Promise<Confirmation>[]): Promise<Confirmation> {
-  const { promise, resolve, reject } = Promise.withResolvers<Confirmation>()
-  const seen = answers.map(async pending => {
-    const answer = await pending
-    if (answer === 'confirmed') resolve(answer)
-    return answer
+export function anyConfirms(answers: readonly Promise<boolean>[]): Promise<boolean> {
+  const { promise, resolve, reject } = Promise.withResolvers<boolean>()
+  const seen = answers.map(async answer => {
+    if (await answer) resolve(true)
   })
-  Promise.all(seen).then(all => resolve(all.includes('unchecked') ? 'unchecked' : 'unconfirmed'), reject)
+  Promise.all(seen).then(() => resolve(false), reject)
   return promise
 }

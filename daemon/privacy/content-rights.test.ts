@@ -4,8 +4,8 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { buildFixture, type Tree } from '../../content/dag/testing-dags.ts'
 import { walk } from '../../content/dag/walk-blocks.ts'
 import { StoredLinks } from '../../content/replication/stored-links.ts'
-import { bestConfirmation } from './confirm-uploads.ts'
-import { type Confirmation, ContentRights, followerOf } from './content-rights.ts'
+import { anyConfirms } from './confirm-uploads.ts'
+import { ContentRights, followerOf } from './content-rights.ts'
 import type { VersionUse } from './version-visibility.ts'
 
 const staff = { 'pay.html': 'salaries' }
@@ -20,8 +20,7 @@ class Edge {
   readonly history = new Set<string>()
   readonly publicRoots = new Set<string>()
   readonly links = new StoredLinks()
-  other: Edge | 'earlier release' | undefined
-  checkedWithoutProof: string[] = []
+  other: Edge | undefined
   site = 'shop'
   readBlocks = 0
   questions = 0
@@ -48,10 +47,8 @@ class Edge {
     },
     askOtherEdges: async (user, root) => {
       this.questions++
-      if (this.other === 'earlier release') return 'unchecked'
-      return (await this.other?.rights.mayUse(user, root)) ? 'confirmed' : 'unconfirmed'
+      return (await this.other?.rights.mayUse(user, root)) === true
     },
-    checkWithoutProof: async root => void this.checkedWithoutProof.push(root),
     blocksMax: 1000,
   })
 
@@ -176,24 +173,18 @@ test('a key for previews uses its own previews and the live version, and no othe
   assert.deepEqual(await usable('guest'), [true, true, true])
 })
 
-test('another edge confirms an upload, and only an earlier release replaces that by the weaker check', async () => {
+test('another edge confirms an upload only for its uploader', async () => {
   const [first, second] = [new Edge(), new Edge()]
   const { root } = await first.upload('guest', { staff })
   await assert.rejects(second.rights.requireVersion('guest', root), denied)
   second.other = first
   await second.rights.requireVersion('guest', root)
   await assert.rejects(second.rights.requireVersion('ci', root), denied)
-  second.other = 'earlier release'
-  await second.rights.requireVersion('guest', root)
-  assert.deepEqual(second.checkedWithoutProof, [])
-  await second.rights.requireVersion('ci', root)
-  assert.deepEqual([second.checkedWithoutProof, await second.rights.mayUse('ci', root)], [[root], false])
   await assert.rejects(second.rights.completeUpload('ci', root), missing)
 })
 
 test('a confirmation does not wait for a silent edge', async () => {
-  const answer = (one: Confirmation) => Promise.resolve(one)
-  assert.equal(await bestConfirmation([new Promise(() => {}), answer('confirmed')]), 'confirmed')
-  assert.equal(await bestConfirmation([answer('unconfirmed'), answer('unchecked')]), 'unchecked')
-  assert.equal(await bestConfirmation([]), 'unconfirmed')
+  assert.equal(await anyConfirms([new Promise(() => {}), Promise.resolve(true)]), true)
+  assert.equal(await anyConfirms([Promise.resolve(false)]), false)
+  assert.equal(await anyConfirms([]), false)
 })

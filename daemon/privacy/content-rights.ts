@@ -22,9 +22,6 @@ const followerPrefix = 'site '
 /** Returns the user for a site that follows a source, whose versions no account publishes. */
 export const followerOf = (label: string): ContentUser => followerPrefix + label
 
-/** `unchecked`: no edge confirms the version, and one is of a release that does not check uploads. */
-export type Confirmation = 'confirmed' | 'unconfirmed' | 'unchecked'
-
 export interface ContentRightsOptions {
   /** Whether the account may publish all sites, or the network is no team. */
   readonly isUnlimited: (user: ContentUser) => boolean
@@ -37,9 +34,8 @@ export interface ContentRightsOptions {
   /** Whether the chain shows that the name has pointed to the root. */
   readonly wasEverLive: (label: string, root: string) => Promise<boolean>
   readonly store: StoredBlocks
-  readonly askOtherEdges: (user: ContentUser, root: string) => Promise<Confirmation>
-  /** Replaces the confirmation after `unchecked`. Fault publish/refused. */
-  readonly checkWithoutProof: (root: string, isOwn: (root: string) => Promise<boolean>) => Promise<void>
+  /** Whether another edge confirms that the user may use the version. */
+  readonly askOtherEdges: (user: ContentUser, root: string) => Promise<boolean>
   /** Maximum number of blocks in a version. */
   readonly blocksMax: number
 }
@@ -136,23 +132,20 @@ export class ContentRights {
       // The chain comes first, because a silent edge would delay a rollback.
       const isOwn =
         (await this.#isFormerVersion(user, root)) ||
-        (await this.#options.askOtherEdges(user, root)) === 'confirmed'
+        (await this.#options.askOtherEdges(user, root))
       if (!isOwn) throw error
     }
     this.#confirmed.set(id, this.#sitesOf(user))
     this.#blocks.delete(id)
   }
 
-  /** Call this before a site gets a version. Faults: access/denied, publish/refused, content/missing. */
+  /** Call this before a site gets a version. Fault access/denied. */
   async requireVersion(user: ContentUser, root: string): Promise<void> {
     if (await this.mayUse(user, root)) return
-    const confirmation = await this.#options.askOtherEdges(user, root)
-    if (confirmation === 'confirmed' || (await this.#isFormerVersion(user, root))) {
+    if ((await this.#options.askOtherEdges(user, root)) || (await this.#isFormerVersion(user, root))) {
       this.#confirmed.set(`${user} ${root}`, this.#sitesOf(user))
       return
     }
-    if (confirmation === 'unchecked')
-      return this.#options.checkWithoutProof(root, other => this.mayUse(user, other))
     throw new Fault('access/denied', `${root} is not a version of your sites, and you have not uploaded it`, {
       meaning: 'Content belongs to its site, so its CID gives no right to it. Nothing was changed.',
       hint: 'Upload the files with `inxt publish`. If you just did, an edge has restarted: run it again.',

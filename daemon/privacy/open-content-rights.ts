@@ -11,7 +11,6 @@ import type { Network } from '../live-network.ts'
 import type { DomainKey } from './caller-view.ts'
 import { openConfirmations } from './confirm-uploads.ts'
 import { ContentRights } from './content-rights.ts'
-import { refuseForeignVersions } from './foreign-versions.ts'
 import type { VersionVisibility } from './version-visibility.ts'
 
 interface Parts {
@@ -50,12 +49,6 @@ export function openContentRights(parts: Parts): ContentRights {
       linksOf: content.pinnedSites.linksOf,
     },
     askOtherEdges: openConfirmations(network, parts.log, (user, root) => rights.mayUse(user, root)),
-    checkWithoutProof: (version, isOwn) =>
-      refuseForeignVersions(version, {
-        isForeign: async root => versions.usesOf(root).length > 0 && !(await isOwn(root)),
-        get: (cid, root) => content.blocks.get(cid, { root }),
-        blocksMax,
-      }),
     blocksMax,
   })
   return rights

@@ -71,7 +71,7 @@ export async function openNaming(
     hasStartPage: suffix.includes('.'),
   })
   const sockets = openDomainSockets(context.settings)
-  const domains: Domains = await openDomains(host, names, sockets, host.hasOldEdges)
+  const domains: Domains = await openDomains(host, names, sockets)
   const ownerZones = await openZones(context, network, content, domains, events, host.isPrivateNetwork)
   const domainZones = await DomainZones.open({
     host,

@@ -45,8 +45,7 @@ export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginPart
     return [...stored.labels, ...asked.keys()]
   }
   const observersOf = (label: string, root: string): readonly string[] => {
-    const trusted = sites.trustedEdgesOf(label).map(({ peer }) => peer)
-    const able = trusted.filter(peer => !checks.earlierPeers().has(peer))
+    const able = sites.trustedEdgesOf(label).map(({ peer }) => peer)
     if (isPrivateNetwork) return rendezvous(label, able, observersMax)
     // No edge of an open network reads the rules of all sites.
     const holders = peers.responsibleFor(root, Math.min(observersMax, settings['content.replicas']))

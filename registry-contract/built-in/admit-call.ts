@@ -16,13 +16,7 @@ import type { TeamChange } from '../names/team-change.ts'
 import { addressAt, argumentsOf, bytesAt, numberAt, selector, tailAt, textAt, wordAt } from './call-data.ts'
 import type { ChainRules, MessageCall } from './evm.ts'
 import { roles } from './invitation.ts'
-import {
-  addedDomainsMark,
-  invitationIn,
-  isClaimChange,
-  restoredDomainsMark,
-  teamEdgeMark,
-} from './team-calls.ts'
+import { addedDomainsMark, invitationIn, isClaimChange, restoredDomainsMark } from './team-calls.ts'
 import { changeIn, teamAddress } from './team-changes.ts'
 
 export interface Admission extends ChainRules {
@@ -128,30 +122,20 @@ function admitToMembers(request: Request): string | undefined {
 
 function admitGuest({ admission, roster, call, values }: Request): undefined {
   const isEdge = numberAt(values, 0) === roles.indexOf('edge')
-  if (isEdge && !call.data.endsWith(teamEdgeMark))
-    throw denied('this network has roles and keys, which an edge of release 0.3.0 cannot verify', {
-      hint: installHint,
-    })
+  if (isEdge && !call.data.includes(addedDomainsMark))
+    throw denied('an edge of release 0.5.0 or earlier is too old for this network', { hint: installHint })
   if (roster.devices.get(call.from) !== undefined)
     throw denied('this key is or was a device of a member', { hint: 'Join with a new key.' })
   const invitation = roster.invitation(invitationIn(admission.chainId, call.from, call.data) ?? '')
   // The contract refuses a non-member, who must not learn which names exist.
   if (invitation === undefined) return undefined
   if (!invitation.isEnded) {
-    if (isEdge && !call.data.includes(addedDomainsMark) && admission.team.claims().some(one => one.isAdded))
-      throw denied('this network has domains that an edge of release 0.5.0 or earlier would deny', {
-        hint: installHint,
-      })
-    if (isEdge && !call.data.includes(addedDomainsMark) && roster.devices.all().length > 0)
-      throw denied('this network has devices that an edge of release 0.5.0 or earlier would refuse', {
-        hint: installHint,
-      })
     if (isEdge && !call.data.includes(restoredDomainsMark) && admission.team.restoredDomains().length > 0)
       throw denied('this network has restored domains that an edge of release 0.6.0 would deny', {
         hint: installHint,
       })
     const others = roster.members().filter(({ isRemoved, account }) => !isRemoved && account !== call.from)
-    // A reinstalled server joins before its former edge is removed, and release 0.4.0 repeats host names.
+    // A reinstalled server joins before its former edge is removed.
     if (!isEdge && isTaken(textAt(values, 1), others)) throw nameTaken(textAt(values, 1))
     return undefined
   }

@@ -41,13 +41,11 @@ test('the names depend on the trust in the claim, the suffix and the releases of
     nameServersOf({ name, token }, edgesAt(2), {
       suffix: 'cdn.example',
       isTrusted: true,
-      hasOldEdges: false,
       ...naming,
     })[0]!.host
   assert.equal(first({}), 'a.ns.cdn.example')
   assert.equal(first({ isTrusted: false }), `${token}.a.ns.cdn.example`)
   assert.equal(first({ admitted: ['192.0.2.1'] }), `${token}.a.ns.cdn.example`)
-  assert.equal(first({ hasOldEdges: true }), `ns1.${token}.example.com`)
   assert.equal(first({ suffix: 'cdn.internal' }), `ns1.${token}.example.com`)
   assert.equal(first({ suffix: 'cdn.internal' }, 'lab.internal'), 'a.ns.cdn.internal')
   assert.equal(first({ suffix: 'corp' }, '0/26.2.0.192.in-addr.arpa'), 'a.ns.corp')

@@ -29,8 +29,6 @@ export interface Naming {
   readonly suffix: string
   /** Whether the claim is confirmed without its token (`needsNoToken`). */
   readonly isTrusted: boolean
-  /** Whether an edge lacks the feature `shared-name-servers`, and so denies the names of the pair. */
-  readonly hasOldEdges: boolean
   /** IPv4 addresses of the only edges that may answer, if the owner has listed them. */
   readonly admitted?: readonly string[] | undefined
 }
@@ -55,12 +53,12 @@ export function needsNoToken(
 export function nameServersOf(
   claim: Pick<ClaimEntry, 'name' | 'token'>,
   edges: readonly NameServerEdge[],
-  { suffix, isTrusted, hasOldEdges, admitted }: Naming,
+  { suffix, isTrusted, admitted }: Naming,
 ): NameServer[] {
   const able = edges.filter(({ addresses }) => admitted?.includes(addresses[0]!) ?? true)
   const fitsHosts = claim.name.length <= domainCharsMax && claim.name.split('.').every(isLabel)
   const isPairResolvable = isPublicName(suffix) || (isTrusted && !(fitsHosts && isPublicName(claim.name)))
-  if (hasOldEdges || !isPairResolvable) return serversBelowDomain(claim, able)
+  if (!isPairResolvable) return serversBelowDomain(claim, able)
   return pairOf(suffix, isTrusted && admitted === undefined ? undefined : claim.token, able)
 }
 

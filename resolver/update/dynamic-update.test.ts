@@ -68,7 +68,6 @@ class Server {
   log: ChangeLog
   around: Surroundings
   why = ''
-  hasOldEdges = false
   additionals: ResourceRecord[] = []
   response: Uint8Array = new Uint8Array()
   #hasTransferred = false
@@ -111,7 +110,6 @@ class Server {
       date: () => date,
       recordsOf: log => builtOf(log, this.around).content!,
       hasTransferred: () => this.#hasTransferred,
-      hasOldEdges: async () => this.hasOldEdges,
       history: {
         isOfEdge: address => /^(192\.0\.2\.|2001:db8::)5\d$/.test(address),
         wasOfTarget: (_, address) => address.startsWith('203.0.113.'),
@@ -361,19 +359,6 @@ test('a limited key that has transferred the zone still changes its own names', 
   assert.equal(await server.send('delete www A', 'delete www AAAA', 'add www 60 A 198.51.100.1'), 'NOERROR')
   assert.deepEqual(server.shown('www'), ['www 60 A 198.51.100.1'])
   assert.equal(await server.send('delete _acme-challenge.apps TXT'), 'NOERROR', server.why)
-})
-
-test('an update is refused if an edge of release 0.5.0 would not follow it', async () => {
-  const server = await Server.with([...withSites, '@ A 198.51.100.1'])
-  server.hasOldEdges = true
-  const { log } = server
-  for (const line of ['delete www', 'delete blog HTTPS', 'delete lb AAAA', 'add @ 60 NS ns.other.example.']) {
-    assert.equal(await server.send('add new 60 TXT "a"', line), 'REFUSED', line)
-    assert.match(server.why, /upgrade all edges/)
-  }
-  assert.equal(server.log, log)
-  assert.equal(await server.send('delete @ A', 'delete blog'), 'NOERROR', server.why)
-  assert.ok(server.shown('@').includes('@ 5 A 192.0.2.53'), 'all edges show the implied site again')
 })
 
 test('a deletion reaches records that transfers do not show', async () => {

@@ -23,7 +23,6 @@ import { dataText } from '../wire/presentation.ts'
 import { readQuestion } from '../wire/question.ts'
 import { readData } from '../wire/rdata.ts'
 import { Reader } from '../wire/reader.ts'
-import { nameNeedingNewEdges } from './needs-new-edges.ts'
 import { storeUpdate } from './store-update.ts'
 import type { Sender } from './update-generated.ts'
 import { hasSource, isAddress, removeSource } from './update-hosts.ts'
@@ -42,8 +41,6 @@ export interface UpdatedZone {
   recordsOf(log: ChangeLog): ZoneRecords
   /** Whether the key has been used for a transfer lately. */
   hasTransferred(key: TsigKey): boolean
-  /** Whether an edge runs release 0.5.0 or earlier. It may take seconds. */
-  hasOldEdges(): Promise<boolean>
   readonly history: Pick<Sender, 'isOfEdge' | 'wasOfTarget'>
   /** Runs `edit` on a draft, perhaps several times, and resolves when the edges have the change. Throws Faults. */
   change(key: TsigKey, edit: (draft: Draft) => void): Promise<unknown>
@@ -75,9 +72,6 @@ class Refusal extends Error {
   }
 }
 
-/** Ends an attempt whose change has an effect only at edges after release 0.5.0. */
-class NeedsNewEdges extends Error {}
-
 /** Returns the response to a packet with the opcode UPDATE. */
 export async function answerUpdate(packet: Uint8Array, zone: UpdatedZone): Promise<Uint8Array> {
   try {
@@ -90,7 +84,8 @@ export async function answerUpdate(packet: Uint8Array, zone: UpdatedZone): Promi
 
 async function apply(body: Uint8Array, key: TsigKey, zone: UpdatedZone): Promise<Outcome> {
   try {
-    await store(readUpdate(body, zone.apex), key, zone)
+    const message = readUpdate(body, zone.apex)
+    await zone.change(key, draft => update(draft, message, key, zone))
     return { rcode: rcodes.NOERROR }
   } catch (error) {
     if (error instanceof Refusal) return { rcode: error.rcode }
@@ -99,28 +94,6 @@ async function apply(body: Uint8Array, key: TsigKey, zone: UpdatedZone): Promise
     if (error.code === 'bytes/malformed') return { rcode: rcodes.FORMERR }
     const isRefused = error.code === 'access/denied' || error.code === 'input/invalid'
     return isRefused ? { rcode: rcodes.REFUSED, why: error.message } : { rcode: rcodes.SERVFAIL }
-  }
-}
-
-/** Few updates depend on the releases of the edges, so only those wait until they are known. */
-async function store(message: Message, key: TsigKey, zone: UpdatedZone): Promise<void> {
-  try {
-    await zone.change(key, draft => {
-      update(draft, message, key, zone, false)
-      if (nameNeedingNewEdges(draft) !== undefined) throw new NeedsNewEdges()
-    })
-  } catch (error) {
-    if (!(error instanceof NeedsNewEdges)) throw error
-    const hasOldEdges = await zone.hasOldEdges()
-    await zone.change(key, draft => {
-      update(draft, message, key, zone, hasOldEdges)
-      const name = hasOldEdges ? nameNeedingNewEdges(draft) : undefined
-      if (name === undefined) return
-      throw refusal(
-        `an edge of release 0.5.0 or earlier would go on answering with the generated records of ${name}: ` +
-          'upgrade all edges first',
-      )
-    })
   }
 }
 
@@ -160,7 +133,6 @@ function update(
   { prerequisites, updates }: Message,
   key: UpdatingKey,
   zone: UpdatedZone,
-  hasOldEdges: boolean,
 ): void {
   const wanted = new WantedZone(zone.recordsOf(draft.log))
   requirePrerequisites(prerequisites, wanted, draft)
@@ -178,7 +150,7 @@ function update(
     hasReadZone: dependsOnSoa || zone.hasTransferred(key),
     mayChange: mayWrite,
     mayOverride: (name, override) =>
-      !hasOldEdges && mayWrite(name, overrideType, overridesWith(draft, name, override)),
+      mayWrite(name, overrideType, overridesWith(draft, name, override)),
   }
   for (const { name, type } of updates) if (type === undefined) removeIdleSource(draft, wanted, name)
   storeUpdate({ draft, zone: wanted, sender })

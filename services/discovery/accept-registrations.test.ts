@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SignedRecord } from '../../overlay/records/record.ts'
+import { type SignedRecord, signRecord } from '../../overlay/records/record.ts'
 import { testKey } from '../../overlay/testing-peers.ts'
-import { FailureReports } from '../health/earlier-releases/failure-reports.ts'
-import { createAcceptance, failureRecord } from './accept-registrations.ts'
+import { createAcceptance } from './accept-registrations.ts'
 import { defaultLimits, ServiceTable } from './instance-table.ts'
 import type { RegisteredInstance } from './read-registration.ts'
 import { owner, signedRegistration, stranger } from './testing-registrations.ts'
@@ -19,18 +18,14 @@ function setUp() {
     ...defaultLimits,
     onChange: site => changes.siteChanged(site),
   })
-  const reports = new FailureReports()
   const acceptance = createAcceptance({
     table,
-    reports,
-    changes,
     send: record => void sent.push(record),
     date: () => 1000,
     ownerOf: site => owners.get(site)?.[0],
     mayRegister: (account, site) => owners.get(site)?.includes(account) === true,
-    isEdge: peer => peer === edge.id,
   })
-  return { ...acceptance, sent, owners, table, reports, changes }
+  return { ...acceptance, sent, owners, table, changes }
 }
 
 test('a new registration is applied and passed on, a known one is neither', async () => {
@@ -90,16 +85,9 @@ test('a registration from another edge waits for the block with its name', async
   assert.equal(table.ofSite('new').length, 1)
 })
 
-test('only live edges report failures', () => {
-  const { accept, reports, sent } = setUp()
-  const failing = new Set(['00000000000000aa'])
-  const report = (key: typeof edge) => failureRecord(failing, { peer: key.id, sign: key.sign }, 1000)
-  assert.equal(accept(report(testKey(4)), true), false)
-  assert.equal(accept(report(edge), true), true)
-  assert.equal(accept(report(edge), true), false)
-  assert.deepEqual(
-    [edge.id, testKey(4).id].map(peer => reports.has(peer, '00000000000000aa')),
-    [true, false],
-  )
-  assert.equal(sent.length, 1)
+test('a failure report from an edge of release 0.6.0 is dropped without an error', () => {
+  const { accept, sent } = setUp()
+  const report = { key: 'observer/failing', value: new Uint8Array(8), sequence: 1000, expiresAt: 31_000 }
+  assert.equal(accept(signRecord({ ...report, publisher: edge.id }, edge.sign), true), false)
+  assert.deepEqual(sent, [])
 })

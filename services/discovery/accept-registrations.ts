@@ -1,32 +1,19 @@
 // Checks the signed records about services that machines and other edges send, applies them, and passes on what is new.
-//
-//   service/…            a registration or its withdrawal, by a key that the owner of the site admitted
-//   observer/failing     the services that fail the checks of an edge, for release 0.5.0 and earlier; not stored
+// Each is a registration or its withdrawal, by a key that the owner of the site admitted.
 
-import { concatBytes, toHex } from '../../base/bytes.ts'
 import { Fault, isFault, unknownNameMeaning } from '../../base/fault.ts'
-import { hasGoodSignature, type SignedRecord, signRecord } from '../../overlay/records/record.ts'
-import { createVerify, type Sign } from '../../overlay/signature.ts'
-import {
-  type FailureReport,
-  type FailureReports,
-  reportTtlMs,
-} from '../health/earlier-releases/failure-reports.ts'
+import { hasGoodSignature, type SignedRecord } from '../../overlay/records/record.ts'
+import { createVerify } from '../../overlay/signature.ts'
 import type { ServiceTable } from './instance-table.ts'
 import { type RegisteredInstance, registrationEntry, registrationPlace } from './read-registration.ts'
-import type { Changes } from './wait-for-changes.ts'
 
 export interface AcceptanceOptions {
   readonly table: ServiceTable<RegisteredInstance>
-  readonly reports: FailureReports
-  readonly changes: Changes
   /** Returns undefined for an unregistered name. */
   readonly ownerOf: (site: string) => string | undefined
   readonly mayRegister: (account: string, site: string) => boolean
   /** Whether an account is or was one of those that act for the site. */
   readonly hasEverActed?: (account: string, site: string) => boolean
-  /** Whether a peer is a live edge. */
-  readonly isEdge: (peer: string) => boolean
   /** Passes a record on to other edges. */
   readonly send: (record: SignedRecord) => void
   /** Returns the system time in ms. */
@@ -42,25 +29,17 @@ export interface Acceptance {
   namesChanged(): void
 }
 
+/** Sent by an edge of release 0.6.0 while it takes a starting edge for an older one. */
 const reportKey = 'observer/failing'
-const idBytes = 8
-const reportedMax = 3000
 /** Other edges may know a name a second before this one. */
 const unownedMax = 1000
 /** A lease lasts at most two days, and the sender's clock may be five minutes ahead. */
 const expiryMsMax = 2 * 24 * 3_600_000 + 300_000
 
 export function createAcceptance(options: AcceptanceOptions): Acceptance {
-  const { table, reports, changes, ownerOf, mayRegister, isEdge, send, date } = options
+  const { table, ownerOf, mayRegister, send, date } = options
   const verify = createVerify()
   const unowned = new Map<string, SignedRecord>()
-  const acceptReport = (record: SignedRecord, isForwarded: boolean): boolean => {
-    const report = reportOf(record)
-    const isRepeated = reports.isRepeated(report)
-    const isNew = isForwarded && isEdge(record.publisher) && reports.apply(report)
-    if (isNew && !isRepeated) changes.allChanged()
-    return isNew
-  }
   const requireOwner = (entry: RegisteredInstance, isForwarded: boolean): void => {
     if (mayRegister(entry.signer, entry.site)) return
     const owner = ownerOf(entry.site)
@@ -98,9 +77,7 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
     if (place !== undefined && table.knows(place)) return false
     if (!hasGoodSignature(record, verify))
       throw new Fault('service/refused', 'the registration has no valid signature')
-    return record.key === reportKey
-      ? acceptReport(record, isForwarded)
-      : acceptRegistration(record, isForwarded)
+    return record.key !== reportKey && acceptRegistration(record, isForwarded)
   }
   return {
     accept(record, isForwarded) {
@@ -125,22 +102,4 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
       }
     },
   }
-}
-
-/** Returns a signed report with the ids of all services that fail the checks of an edge. */
-export function failureRecord(
-  failing: ReadonlySet<string>,
-  { peer, sign }: { readonly peer: string; readonly sign: Sign },
-  date: number,
-): SignedRecord {
-  const value = concatBytes([...failing].slice(0, reportedMax).map(id => Buffer.from(id, 'hex')))
-  const times = { sequence: date, expiresAt: date + reportTtlMs }
-  return signRecord({ key: reportKey, value, publisher: peer, ...times }, sign)
-}
-
-export function reportOf({ publisher, sequence, expiresAt, value }: SignedRecord): FailureReport {
-  const failing = new Set<string>()
-  for (let at = 0; at + idBytes <= value.length; at += idBytes)
-    failing.add(toHex(value.subarray(at, at + idBytes)))
-  return { observer: publisher, sequence, expiresAt, failing }
 }

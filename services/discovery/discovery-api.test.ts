@@ -7,7 +7,6 @@ import { callRoute } from '../../edge/testing-routes.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
 import { encodeRecord, type SignedRecord, signRecord } from '../../overlay/records/record.ts'
 import { testKey } from '../../overlay/testing-peers.ts'
-import { FailureReports } from '../health/earlier-releases/failure-reports.ts'
 import { createAcceptance } from './accept-registrations.ts'
 import type { ServicesResponse } from './api.ts'
 import { discoveryApi } from './api.ts'
@@ -27,7 +26,6 @@ function setUp() {
     ...defaultLimits,
     onChange: site => changes.siteChanged(site),
   })
-  const reports = new FailureReports()
   const ownerOf = (site: string) => (site === 'mysite' ? owner.address : undefined)
   const mayRegister = (account: string, site: string) => account === ownerOf(site)
   const catalogue = createCatalogue({
@@ -39,11 +37,8 @@ function setUp() {
   })
   const { accept } = createAcceptance({
     table,
-    reports,
-    changes,
     ownerOf,
     mayRegister,
-    isEdge: () => true,
     send: () => {},
     date: () => 1000,
   })

@@ -19,7 +19,6 @@ import type { EdgeAddress, Servers } from '../../resolver/zone/edge-name-servers
 import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import { FailureReports } from '../health/earlier-releases/failure-reports.ts'
 import type { HealthChecks } from '../health/health-checks.ts'
 import { permittedAddresses } from '../health/server-target.ts'
 import type { BaseHost, HostedSites, Peer, Service } from '../host.ts'
@@ -28,7 +27,6 @@ import { type ClosedDomain, withAccessLists } from './access-lists.ts'
 import { type Catalogue, createCatalogue } from './choose-instances.ts'
 import { discoveryRoutes } from './discovery-api.ts'
 import { createServiceAnswers } from './dns-records.ts'
-import { reportToEarlierEdges } from './earlier-releases/instance-reports.ts'
 import { defaultLimits, ServiceTable } from './instance-table.ts'
 import { serviceTargets } from './instance-targets.ts'
 import { proxyFileName, startProxy } from './io/discovery-proxy.ts'
@@ -153,8 +151,6 @@ export class Discovery {
   readonly #host: BaseHost
   readonly #table: ServiceTable<RegisteredInstance>
   readonly #private: Partial<Pick<PrivateRegistrations, 'stored'>>
-  readonly #reports = new FailureReports()
-  readonly #reportToEarlierEdges: () => void
   #ended = new Set<string>()
   #cancelRound: (() => void) | undefined
   #closed: { readonly version: number; readonly domains: readonly ClosedDomain[] } | undefined
@@ -177,7 +173,6 @@ export class Discovery {
     })
     const common = {
       table,
-      reports: this.#reports,
       mayRegister: (account: string, site: string) => sites.may(account, 'services', site),
     }
     this.#host = host
@@ -194,15 +189,12 @@ export class Discovery {
     })
     this.acceptance = createAcceptance({
       ...common,
-      changes,
       ownerOf: sites.ownerOf,
       hasEverActed: sites.hasEverActed,
       send: exchange.send,
       date,
-      isEdge: peer => peers.members().some(edge => edge.peer === peer),
     })
-    this.#reportToEarlierEdges = reportToEarlierEdges(host, checks, exchange.send)
-    const around = { suffix: host.settings['edge.suffix'], reports: this.#reports, permits, probe }
+    const around = { suffix: host.settings['edge.suffix'], permits, probe }
     const targets = () => {
       const instances = [...table.sites()].flatMap(site => this.catalogue.registered(site))
       const privateNetworks = host.settings['origin.privateNetworks']
@@ -321,8 +313,6 @@ export class Discovery {
     const date = this.#host.date()
     this.#cancelRound = undefined
     this.#table.expire(date)
-    this.#reports.expire(date)
-    this.#reportToEarlierEdges()
     this.#noticeExpiredKeys()
     this.#scheduleRound()
   }

@@ -5,7 +5,6 @@ import { readCheck } from '../../base/health/check-definition.ts'
 import { failing, healthy, notChecked } from '../../base/health/check-results.ts'
 import { earlierServiceCheckPattern } from '../../overlay/records/dns-sd-registration.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
-import type { FailureReports } from '../health/earlier-releases/failure-reports.ts'
 import { checkOfServer, type ServerAccess } from '../health/server-target.ts'
 import type { Target, Verdict } from '../health/target.ts'
 import type { Peer } from '../host.ts'
@@ -16,7 +15,6 @@ export interface ServiceSurroundings extends ServerAccess {
   readonly members: readonly Peer[]
   /** The setting that `permits` follows. */
   readonly privateNetworks: string
-  readonly reports: Pick<FailureReports, 'has'>
 }
 
 /** A machine that checks its service itself renews the lease at least this often. */
@@ -26,7 +24,7 @@ const checkIds = new WeakMap<Instance, string>()
 
 /**
  * Returns the key of the target. The id of an instance omits its domain, type and check, so the tunnels of two sites
- * may share it. Earlier releases report this key too.
+ * may share it.
  */
 export function checkIdOf(instance: Instance): string {
   const { id, domain, type, check } = instance
@@ -71,7 +69,6 @@ function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedS
   const carrier = isTied ? around.members.find(({ peer }) => peer === instance.edge) : undefined
   // A tunnel is checked at the HTTP port of its edge, which knows it by the path.
   const server = { addresses: hosts, port: carrier?.httpPort ?? port, host: isTied ? undefined : host }
-  const failsAt = (observer: string): boolean => [id, key].some(one => around.reports.has(observer, one))
   return {
     key,
     about: {
@@ -86,7 +83,7 @@ function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedS
     group: serviceOf(instance),
     hasUncheckedSpare,
     given: isTied && !carrier ? notChecked('its edge is offline') : verdictOfMachine(instance, around),
-    earlier: earlierServiceCheckPattern.test(instance.check) ? { id, failsAt } : undefined,
+    observerKey: earlierServiceCheckPattern.test(instance.check) ? id : undefined,
     ...checkOfServer(server, readCheck(instance.check) ?? { protocol: 'tcp' }, around),
   }
 }

@@ -2,13 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { memoize } from '../../base/memoize.ts'
-import {
-  isPublicName,
-  isServerOfSuffix,
-  pairHosts,
-  ServerRing,
-  tokenPattern,
-} from '../../base/name-server-pair.ts'
+import { isServerOfSuffix, pairHosts, ServerRing, tokenPattern } from '../../base/name-server-pair.ts'
 import { type ClaimEntry, domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
 import { type NameServer, nameServersOf, needsNoToken } from '../../registry-contract/names/name-servers.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
@@ -22,18 +16,15 @@ const keptClaimsMax = 10_000
 export class DomainServers {
   readonly #host: BaseHost
   readonly #logs: ChangeLogs
-  readonly #findOldEdges: (() => Promise<boolean>) | undefined
   readonly #addresses: () => ReadonlySet<string>
   readonly #ring
   /** Choosing the servers of a claim hashes every edge, and anybody can ask for those of many claims. */
   readonly #chosen
-  #hasOldEdges = false
   #admitted: ReadonlyMap<string, readonly string[]> | undefined
 
-  constructor(host: BaseHost, logs: ChangeLogs, findOldEdges?: () => Promise<boolean>) {
+  constructor(host: BaseHost, logs: ChangeLogs) {
     this.#host = host
     this.#logs = logs
-    this.#findOldEdges = findOldEdges
     this.#addresses = memoize(
       () => host.registry.edges(),
       edges => new Set(edges.map(withAddresses).flatMap(({ addresses }) => addresses)),
@@ -67,19 +58,11 @@ export class DomainServers {
     return this.#host.isPrivateNetwork && needsNoToken(this.#host.team(), claim)
   }
 
-  /** Finds out for `of` whether old edges remain. A domain can only be added without them. */
-  async prepare(claims: readonly ClaimEntry[]): Promise<void> {
-    const mayUsePair = this.#host.isPrivateNetwork || isPublicName(this.#suffix)
-    if (mayUsePair && this.#findOldEdges !== undefined && !claims.some(({ isAdded }) => isAdded))
-      this.#hasOldEdges = await this.#findOldEdges()
-  }
-
   /** Returns the name servers that the claimant is told to enter. */
   of(claim: ClaimEntry): readonly NameServer[] {
     const naming = {
       suffix: this.#suffix,
       isTrusted: this.needsNoToken(claim),
-      hasOldEdges: this.#hasOldEdges && !claim.isAdded,
       admitted: this.#admittedOf({ domain: claim.name, owner: claim.owner }),
     }
     const { edges, byNaming } = this.#chosen()

@@ -95,7 +95,7 @@ export class DomainZones implements Service {
     this.#permits = permits
     this.secrets = secrets
     this.#aliases = aliases
-    this.#health = new RecordHealth(host, options.checks, { permits, probe: sockets.probe })
+    this.#health = new RecordHealth(options.checks, { permits, probe: sockets.probe })
     this.healthy = this.#health.healthy
     this.#built = new BuiltZones({
       host,

@@ -88,12 +88,11 @@ export interface Domains
 
 const problemsMax = 50
 
-/** Loads the saved domains before it returns. `findOldEdges` says whether an edge lacks `shared-name-servers`. */
+/** Loads the saved domains before it returns. */
 export async function openDomains(
   host: BaseHost,
   names: Names,
   { lookup }: Pick<DomainSockets, 'lookup'>,
-  findOldEdges?: () => Promise<boolean>,
 ): Promise<Domains> {
   const { settings, stack, meter, log, registry } = host
   const suffix = settings['edge.suffix']
@@ -122,7 +121,7 @@ export async function openDomains(
     },
   })
   const resolver = new RecordResolver(lookup)
-  const servers = new DomainServers(host, logs, findOldEdges)
+  const servers = new DomainServers(host, logs)
   const confirmation: Confirmation = {
     suffix,
     isPrivateNetwork: host.isPrivateNetwork,
@@ -156,7 +155,6 @@ export async function openDomains(
     if (parent?.isDelegated || leadsToEdges(found, suffix, confirmation.isEdge)) atEdges.add(domain)
     else if (found.kind !== 'unclear') atEdges.delete(domain)
     const claims = claimsTo(registry.claims(), domain)
-    await servers.prepare(claims)
     return confirmClaims({ claims, served: served.confirmedOf(domain), found, parent }, confirmation)
   }
   // The registry decides about names under our own suffix, whatever a parent zone says.

@@ -43,8 +43,6 @@ const response = v.object({
   ),
   changes: v.optional(v.array(signedChange)),
   next: v.optional(wholeNumber),
-  /** Edges up to release 0.5.0 compact early only if all others send this. */
-  canCompact: v.optional(v.boolean()),
 })
 
 const roundIntervalMs = 5000
@@ -105,7 +103,7 @@ export class LogExchange {
         if (asked.kind === 'compare') {
           if (asked.withSecrets) return { logs: await this.#holdings() }
           const { digest, logs } = await this.#summarize()
-          return { canCompact: true, ...(digest !== asked.digest && { logs }) }
+          return digest === asked.digest ? {} : { logs }
         }
         // A compaction ends changes that earlier ones replace, and this edge may have missed those.
         const needsAll = asked.changes.some(({ body }) => body.includes('"compaction":'))

@@ -7,8 +7,6 @@ import type { CheckedServer, Server } from '../../resolver/changes/surroundings.
 import type { HealthChecks } from '../health/health-checks.ts'
 import { checkOfServer, type ServerAccess, sharingProbes } from '../health/server-target.ts'
 import { healthiest, type Target } from '../health/target.ts'
-import type { BaseHost } from '../host.ts'
-import { EarlierRecordReports } from './earlier-releases/record-reports.ts'
 
 export interface CheckedDomain extends Pick<BuiltZone, 'checked'> {
   readonly domain: string
@@ -20,20 +18,17 @@ const keyOf = ({ host, address, entry }: Server): string => `record ${host} ${ad
 export class RecordHealth {
   readonly #checks: HealthChecks
   readonly #access: ServerAccess
-  readonly #earlier: EarlierRecordReports
   #domains: readonly CheckedDomain[] = []
   #targets: readonly Target[] = []
 
-  constructor(host: BaseHost, checks: HealthChecks, access: ServerAccess) {
+  constructor(checks: HealthChecks, access: ServerAccess) {
     this.#checks = checks
     this.#access = { ...access, probe: sharingProbes(access.probe) }
-    this.#earlier = new EarlierRecordReports(host, checks)
     checks.add(() => this.#targets)
   }
 
   /** Call it once a second. */
   round(all: readonly CheckedDomain[]): void {
-    this.#earlier.round()
     const domains = all.filter(({ checked }) => checked.length > 0)
     const isKnown = ({ checked, site }: CheckedDomain, i: number): boolean =>
       checked === this.#domains[i]?.checked && site === this.#domains[i].site
@@ -50,7 +45,6 @@ export class RecordHealth {
     const text = entry.check!
     const check = readCheck(text)
     if (check?.port === undefined) return []
-    const earlierId = `${address} ${text}`
     // Any name below a wildcard reaches the same virtual host.
     const asked = { addresses: [address], port: check.port, host: host.replace(/^\*/, 'inxt-health-check') }
     const target: Target = {
@@ -58,9 +52,7 @@ export class RecordHealth {
       about: { kind: 'record', site, domain, name: host, target: address, check: text },
       group: `record ${host} ${address.includes(':')}`,
       hasUncheckedSpare,
-      earlier: earlierCheckPattern.test(text)
-        ? { id: earlierId, failsAt: observer => this.#earlier.failsAt(observer, earlierId) }
-        : undefined,
+      observerKey: earlierCheckPattern.test(text) ? `${address} ${text}` : undefined,
       ...checkOfServer(asked, check, this.#access),
     }
     return [target]

@@ -295,7 +295,6 @@ export class ZoneProtocols {
           const at = this.#transferredAt.get(domain)?.get(foldCase(name))
           return at !== undefined && host.clock.now() - at < transferCountsMs
         },
-        hasOldEdges: host.hasOldEdges,
         history: {
           isOfEdge: address => edgeAddresses?.has(address) ?? false,
           wasOfTarget: (target, address) => built.wasOfTarget(target, address),

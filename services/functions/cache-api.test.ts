@@ -53,7 +53,7 @@ test('all edges use a response, a large one stays at its edge, and a failing sto
   })
   assert.equal(await ask(1, 'GET', '/a'), '504 ')
   await ask(1, 'PURGE', '/a', '', 'named')
-  assert.equal(stored.size, 0)
+  assert.deepEqual([...stored.keys()], ['/a'])
 
   isDown = true
   await ask(0, 'PUT', '/b', message('kept'))

@@ -92,12 +92,7 @@ export function cacheBinding(
         ? answerFromCache(fields, found, now())
         : textResponse(504, '', [['CF-Cache-Status', 'MISS']])
     }
-    if (method === 'PURGE') {
-      // Edges of release 0.4.0 keep the responses of every cache under their URL.
-      const earlier = name !== undefined && isShort ? await read(url) : undefined
-      if (earlier?.metadata !== undefined && responseIn(earlier) === undefined) await shared.delete(url)
-      return textResponse((await remove(key)) ? 200 : 404)
-    }
+    if (method === 'PURGE') return textResponse((await remove(key)) ? 200 : 404)
     if (method !== 'PUT') return textResponse(405)
     try {
       const response = parseResponse(await collect(body, responseBytesMax))

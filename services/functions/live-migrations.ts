@@ -100,7 +100,7 @@ export class LiveMigrations {
   }
 
   async #isEmptiedByRestore(version: FunctionVersion, database: DatabaseOptions): Promise<boolean> {
-    // A leader of release 0.4.0 has no restore points, and an empty database has no data to lose.
+    // An empty database has no data to lose.
     const points = await this.#pointsOf(version, database).catch(withoutFault)
     return points?.at(-1)?.reason === 'restore'
   }

@@ -5,8 +5,8 @@ import type { Standing, Verdict } from './target.ts'
 export interface Vote {
   /** Address of the observer. */
   readonly edge: string
-  /** `awaited`: it will report soon. `silent`: it is of release 0.5.0, which reports only failures. */
-  readonly verdict: Verdict | 'awaited' | 'silent'
+  /** `awaited`: it will report soon. */
+  readonly verdict: Verdict | 'awaited'
 }
 
 export interface Agreement extends Verdict {
@@ -28,10 +28,8 @@ export function agree(
   const failed = having('failing')
   const passed = having('healthy')
   const [unchecked] = having('not-checked')
-  const count = (kind: Vote['verdict']): number => votes.filter(({ verdict }) => verdict === kind).length
-  const awaited = count('awaited')
-  const silent = count('silent')
-  const voters = failed.length + passed.length + awaited + silent
+  const awaited = votes.filter(({ verdict }) => verdict === 'awaited').length
+  const voters = failed.length + passed.length + awaited
   const needed = isReplicated ? voters : Math.min(2, voters)
   const [first] = failed
   if (first !== undefined && failed.length >= needed) {
@@ -45,8 +43,7 @@ export function agree(
     const reason = `it fails only at the edge ${first.edge}, where ${first.reason}`
     return { state: 'healthy', standing: 'doubted', reason, failingEdge: first.edge }
   }
-  // An edge of release 0.5.0 is also silent about a check that it may not run.
-  if (passed.length > 0 || (silent > 0 && unchecked === undefined))
-    return { state: 'healthy', standing: 'good', reason: passed[0]?.reason ?? '' }
+  if (passed[0] !== undefined)
+    return { state: 'healthy', standing: 'good', reason: passed[0].reason }
   return unchecked && { state: 'not-checked', standing: 'good', reason: unchecked.reason }
 }

@@ -117,25 +117,6 @@ test('a timeout counts only if the edge itself was not blocked', async () => {
   assert.deepEqual(states(), ['failing'])
 })
 
-test('the failures that edges of release 0.5.0 report count', async () => {
-  let fails = false
-  const { network, states, pass } = await setUp([1], { earlier: { id: 'a', failsAt: () => fails } })
-  for (const number of [2, 3]) network.start(number)
-  await pass(3000)
-  assert.deepEqual(states(), ['healthy'])
-  fails = true
-  await pass(2000)
-  assert.deepEqual(states(), ['failing'])
-})
-
-test('the silence of an edge of release 0.5.0 does not make an unchecked target healthy', async () => {
-  const { network, world, states, pass } = await setUp([1], { earlier: { id: 'a', failsAt: () => false } })
-  world.probe = () => notChecked('private')
-  network.start(2)
-  await pass(3000)
-  assert.deepEqual(states(), ['not-checked'])
-})
-
 test('one healthy instance of a replicated target is enough', async () => {
   const { world, states, pass } = await setUp([1, 2, 3], { isReplicated: true })
   world.probe = (_, edge) => (edge === 3 ? healthy : failing('no room'))

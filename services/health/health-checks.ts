@@ -5,7 +5,7 @@
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import type { TargetHealth, TargetKind } from '../../base/api/health.ts'
-import { failing, notChecked } from '../../base/health/check-results.ts'
+import { notChecked } from '../../base/health/check-results.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { BaseHost, Peer } from '../host.ts'
 import { type Agreement, agree, type Vote } from './agree.ts'
@@ -33,8 +33,7 @@ const awaitedMs = 25_000
 /** Twice the number of services that an edge holds. */
 const rememberedMax = 40_000
 
-const failingAtEarlierEdge = failing('it fails the check of an edge of an earlier release')
-const unobserved = notChecked('no edge of release 0.6.0 or later can check it')
+const unobserved = notChecked('no edge can check it')
 
 export class HealthChecks {
   readonly #host: BaseHost
@@ -50,7 +49,6 @@ export class HealthChecks {
   #observed = new Map<string, Observed>()
   #lists: readonly (readonly Target[])[] = []
   #members: readonly Peer[] = []
-  #earlier: ReadonlySet<string> = new Set()
   #isStale = true
   #isUnsettled = false
   #cancelReview: (() => void) | undefined
@@ -108,22 +106,8 @@ export class HealthChecks {
     return this.#states.get(key)?.standing ?? 'good'
   }
 
-  /** Returns the edges of release 0.5.0 and earlier, which need reports in their own form. */
-  earlierPeers(): ReadonlySet<string> {
-    return this.#earlier
-  }
-
-  /** Returns the targets that this edge observes, each with whether it fails here. */
-  ownResults(kind: TargetKind): { readonly target: Target; readonly isFailing: boolean }[] {
-    const { self } = this.#host.peers
-    return [...this.#observed.values()]
-      .filter(({ target, observers }) => target.about.kind === kind && observers.includes(self))
-      .map(({ target }) => ({ target, isFailing: this.#prober.verdictOf(target.key)?.state === 'failing' }))
-  }
-
   #round(): void {
-    // The reports of earlier releases arrive elsewhere, and expire.
-    if (this.#isUnsettled || this.#earlier.size > 0 || this.#isStale || this.#hasOtherTargets())
+    if (this.#isUnsettled || this.#isStale || this.#hasOtherTargets())
       this.#review()
     this.#prober.round()
     this.#exchange.share(this.#observed.size > 0)
@@ -145,10 +129,8 @@ export class HealthChecks {
 
   #review(): void {
     const { peers } = this.#host
-    const earlier = new Set(this.#exchange.earlierPeers())
-    if (peers.members() !== this.#members || earlier.symmetricDifference(this.#earlier).size > 0) {
+    if (peers.members() !== this.#members) {
       this.#members = peers.members()
-      this.#earlier = earlier
       this.#chosen.clear()
       this.#isStale = true
     }
@@ -173,13 +155,12 @@ export class HealthChecks {
   #assign(): void {
     const { peers, clock } = this.#host
     const all = this.#members.map(({ peer }) => peer)
-    const current = all.filter(peer => !this.#earlier.has(peer))
     const observersOf = (target: Target): readonly string[] => {
       if (target.given !== undefined) return []
       if (target.observers !== undefined) return target.observers()
-      const { key, earlier } = target
+      const { key, observerKey = key } = target
       const found =
-        this.#chosen.get(key) ?? rendezvous(earlier?.id ?? key, earlier ? all : current, observersMax)
+        this.#chosen.get(key) ?? rendezvous(observerKey, all, observersMax)
       this.#chosen.set(key, found)
       return found
     }
@@ -208,24 +189,22 @@ export class HealthChecks {
   #agreementOn(one: Observed, addresses: ReadonlyMap<string, string>): Agreement | undefined {
     const { id, target, observers } = one
     const { peers, clock } = this.#host
-    const able = target.earlier ? observers : observers.filter(peer => !this.#earlier.has(peer))
-    if (able.length === 0) {
+    if (observers.length === 0) {
       // An edge that has just started knows no other edges yet.
       const isEarly = target.given === undefined && clock.now() < one.awaitedUntilAt
       this.#isUnsettled ||= isEarly
-      const verdict = target.given ?? (observers.length === 0 ? target.unobserved : undefined) ?? unobserved
+      const verdict = target.given ?? target.unobserved ?? unobserved
       return isEarly ? undefined : { ...verdict, standing: verdict.state === 'failing' ? 'failing' : 'good' }
     }
     const verdictAt = (peer: string): Vote['verdict'] | undefined => {
       const verdict =
         peer === peers.self ? this.#prober.verdictOf(target.key) : this.#exchange.verdictAt(peer, id)
       if (verdict !== undefined) return verdict
-      if (this.#earlier.has(peer)) return target.earlier!.failsAt(peer) ? failingAtEarlierEdge : 'silent'
       if (clock.now() >= one.awaitedUntilAt) return undefined
       this.#isUnsettled = true
       return 'awaited'
     }
-    const votes = able.flatMap(peer => {
+    const votes = observers.flatMap(peer => {
       const verdict = verdictAt(peer)
       return verdict === undefined ? [] : { edge: addresses.get(peer) ?? peer, verdict }
     })

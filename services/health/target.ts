@@ -27,8 +27,8 @@ export interface Target {
   readonly isReplicated?: boolean
   /** Whether this edge checks the target for its own use, even if it is no observer. */
   readonly isAlwaysChecked?: boolean
-  /** Present if edges of release 0.5.0 check the target too. */
-  readonly earlier?: { readonly id: string; failsAt(observer: string): boolean } | undefined
+  /** Replaces `key` in the choice of observers, which must be the same at edges of release 0.6.0. */
+  readonly observerKey?: string | undefined
   readonly pace: Pace
   /** Never rejects. Returns undefined if there is no result yet. */
   probe(context: ProbeContext): Promise<CheckResult | undefined>

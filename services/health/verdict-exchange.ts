@@ -37,13 +37,10 @@ interface Other {
   told: number
   isTelling: boolean
   retryAt: number
-  isEarlier: boolean
   heard?: { readonly run: number; readonly version: number; readonly verdicts: Map<string, Verdict> }
 }
 
 const retryMs = 3000
-/** An edge that has been upgraded reports by itself. */
-const earlierRetryMs = 60_000
 const tellingMax = 32
 
 export class VerdictExchange {
@@ -78,11 +75,6 @@ export class VerdictExchange {
     return this.#others.get(peer)?.heard?.verdicts.get(id)
   }
 
-  /** Returns the edges that cannot take reports, because they run release 0.5.0 or an earlier one. */
-  earlierPeers(): string[] {
-    return [...this.#others].flatMap(([peer, { isEarlier }]) => (isEarlier ? peer : []))
-  }
-
   setVerdicts(verdicts: readonly (readonly [id: string, verdict: Verdict])[]): void {
     const groups = new Map<string, v.InferOutput<typeof report>[number]>()
     for (const [id, { state, reason: full, isServing = false }] of verdicts.slice(0, reportedMax)) {
@@ -113,7 +105,7 @@ export class VerdictExchange {
 
   #otherAt(peer: string): Other {
     if (!this.#others.has(peer))
-      this.#others.set(peer, { told: 0, isTelling: false, retryAt: 0, isEarlier: false })
+      this.#others.set(peer, { told: 0, isTelling: false, retryAt: 0 })
     return this.#others.get(peer)!
   }
 
@@ -126,16 +118,15 @@ export class VerdictExchange {
     this.#telling++
     try {
       await this.#ask(peer, { run: this.#run, version, report: this.#report, wantsReport })
-      other.isEarlier = false
     } catch (error) {
       other.told = 0
       if (other.heard !== heard) return
-      if (error instanceof UnknownServiceFault) {
-        other.isEarlier = true
+      if (error instanceof UnknownServiceFault && heard !== undefined) {
+        // The edge is starting, so its verdicts are those of its last run.
         delete other.heard
         this.#onChange()
       }
-      other.retryAt = this.#host.clock.now() + (other.isEarlier ? earlierRetryMs : retryMs)
+      other.retryAt = this.#host.clock.now() + retryMs
       if (!isFault(error)) throw error
     } finally {
       other.isTelling = false
@@ -146,7 +137,6 @@ export class VerdictExchange {
   #hear({ run, version, report, wantsReport }: Infer<typeof request>, from: string): void {
     const other = this.#otherAt(from)
     if (wantsReport) other.told = 0
-    other.isEarlier = false
     other.retryAt = 0
     if (other.heard?.run === run && other.heard.version >= version) return
     const verdicts = new Map<string, Verdict>()

@@ -139,13 +139,6 @@ function needsNewerMachine({
   return unlimited.length + seeds.length > 0 || hasNewPolicy || health?.startIntervalMs !== undefined
 }
 
-/** Leaves out the details of supervision that a machine of release 0.3.0 lacks. */
-export function forEarlierMachines({ restartsMax: _, health, ...service }: FullService): FullService {
-  const { startIntervalMs: __, ...check } = health ?? {}
-  const restart = service.restart === 'unless-stopped' ? 'always' : service.restart
-  return { ...service, restart, health: health && (check as HealthCheck) }
-}
-
 /** Machines of release 0.3.0 refuse a text without `services`. */
 export function formatSealedServices({ services, ...rest }: SealedServices): string {
   const key = services.some(needsNewerMachine) ? 'services2' : 'services'

@@ -9,7 +9,7 @@ import { nameServersFor } from '../../../client/domains/admit-edges.ts'
 import { askParent } from '../../../client/domains/ask-parent.ts'
 import { recordChangeOf } from '../../../client/domains/change-zone.ts'
 import { createBridge } from '../../../client/domains/update-bridge.ts'
-import { missingFeature, readFeatures } from '../../../client/edge-features.ts'
+import { warnOfOutdatedEdges } from '../../../client/edge-features.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { serveTcp } from '../../../resolver/io/tcp.ts'
@@ -30,6 +30,7 @@ export async function dnsBridge(domain: string, options: DnsOptions & { listen: 
     throw new Fault('input/invalid', `the edges have no records of ${session.domain} to change`)
   const parent = await askParent(zone.answering, zone.log.id)
   const servers = parent.isDelegated ? parent.hosts : await nameServersFor(session)
+  await warnOfOutdatedEdges({ ...session, onWarning: printWarning }, 'Some updates have no effect there.')
   const meter = createMeter()
   const handlers = createBridge({
     zone,
@@ -37,8 +38,6 @@ export async function dnsBridge(domain: string, options: DnsOptions & { listen: 
     site: (await session.claim()).label,
     nameServers: servers.map(({ host }) => host),
     meter,
-    hasOldEdges: async () =>
-      missingFeature(await readFeatures(session.network.edges), 'removable-implied-records') !== undefined,
     onChange: result => printResult(recordChangeOf(session.domain, result), options),
     onRefused: why => printWarning(`An update was refused: ${why}`),
   })

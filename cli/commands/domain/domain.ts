@@ -7,7 +7,7 @@ import { claimDomain } from '../../../client/domains/claim-domain.ts'
 import { requireRoots } from '../../../client/domains/domain-lookup.ts'
 import { addedParentOf } from '../../../client/domains/name-servers.ts'
 import { readDomain } from '../../../client/domains/read-domain.ts'
-import { nameServerWarning } from '../../../client/domains/suffix-delegation.ts'
+import { undelegatedSuffix } from '../../../client/domains/suffix-delegation.ts'
 import { findNetwork } from '../../../client/io/find-network.ts'
 import { addressesOf } from '../../../client/network-profile.ts'
 import { listEdges } from '../../../client/registry-from-edges.ts'
@@ -77,7 +77,7 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
     if (parent) terminal.line(`\n  ${parentText(parent)}\n`)
     else {
       printServers(terminal, claim, servers)
-      printServerWarning(terminal, await nameServerWarning(chain, domain, servers))
+      printServerWarning(terminal, await undelegatedSuffix(chain, domain, servers))
       printSilent(terminal, silent)
     }
     if (claimed.isContested) printContested(terminal, claim)

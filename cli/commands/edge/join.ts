@@ -3,6 +3,7 @@
 
 import { hostname } from 'node:os'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { requireCurrentEdges } from '../../../client/edge-features.ts'
 import { InvitingNetwork } from '../../../client/io/join-network.ts'
 import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { printWarning } from '../../terminal.ts'
@@ -36,6 +37,7 @@ export async function edgeJoin(
     if (joined === undefined || !isFault(error, 'chain/unreachable')) throw error
     return undefined
   })
+  if (joined === undefined) await requireCurrentEdges(network!.edges)
   const addresses = joined ?? network!.addresses
   const { authority, contact } = invitation
   const edges = network === undefined ? [] : parseEdgeUrls(network.urls)

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { featuresOf } from '../../../base/api/rules.ts'
 import { ruleSummary, ruleText } from '../../../client/rules/describe-rule.ts'
 import { typedRule } from '../../../client/rules/typed-rule.ts'
 import { checkRule } from '../../../edge/rules/check-rule.ts'
@@ -44,25 +43,22 @@ test('a word that would be ignored, or would widen the rule, is refused', async 
     await assert.rejects(summaryOf(...words), { code: 'input/invalid' }, JSON.stringify(words))
 })
 
-test('queries and bans need a feature, and forms and other exceptions do not', async () => {
-  const rows: [Parameters<typeof typedRule>, string, string][] = [
+test('a summary names exceptions, queries, bans and forms', async () => {
+  const rows: [Parameters<typeof typedRule>, string][] = [
     [
       ['block', undefined, { exceptHeader: ['A: b'], exceptMethod: ['get'] }],
       'except method GET or header A',
-      'rules',
     ],
-    [['block', undefined, { exceptQuery: ['?a%5B%5D=b'] }], 'except query a[]', 'rules,query-rules'],
+    [['block', undefined, { exceptQuery: ['?a%5B%5D=b'] }], 'except query a[]'],
     [
       ['limit', '9/s', { ban: 5_400_000, countStatus: ['4XX'] }],
       'status 4xx in 1 s, then ban for 90 minutes',
-      'rules,bans',
     ],
-    [['password', undefined, { secret: 'A', form: true }], 'form (secret A, session 7 days)', 'rules'],
+    [['password', undefined, { secret: 'A', form: true }], 'form (secret A, session 7 days)'],
   ]
-  for (const [args, words, features] of rows) {
+  for (const [args, words] of rows) {
     const rule = checkRule(await typedRule(...args))
     assert.ok(ruleSummary(rule).includes(words), ruleSummary(rule))
-    assert.equal(featuresOf(rule).join(), features)
   }
 })
 

@@ -34,7 +34,7 @@ function openFolder(t: TestContext, format: number) {
 
 test('each release saves the data once, and neither a restart loop nor going back replaces the copy', async t => {
   const { data, write, saved, start } = openFolder(t, folderFormat)
-  assert.match((await start('B'))!.wayBack, /^Start inxt 0\.5\.0 /)
+  assert.match((await start('B'))!.wayBack, /^Start inxt with the data format /)
   write('own.deny', 'second')
   assert.ok(await start('B'))
   assert.equal(saved(), 'first')

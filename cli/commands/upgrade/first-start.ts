@@ -18,7 +18,6 @@ import { restoreMarkIn } from '../../../daemon/backup/restore-mark.ts'
 import { noteEarlierRelease } from '../../../daemon/earlier-releases/note-data-folder.ts'
 import { readEarlierRelease } from '../../../services/io/earlier-releases/folder-note.ts'
 import { folderFormat, formatOfFolder, markFolder } from '../../../services/io/folder-format.ts'
-import { release050 } from '../../earlier-releases/going-back.ts'
 import { requireStopped } from './require-stopped.ts'
 import {
   readFailure,
@@ -84,8 +83,8 @@ export async function beginUpgrade(
 function noteOfEarlyRelease(data: string, format: number): UpgradeNote | undefined {
   if (format === 1) return { release: '0.4.0 or earlier' }
   if (format === folderFormat && existsSync(restoreMarkIn(data))) return undefined
-  if (readEarlierRelease(data) === undefined) return { release: release050 }
-  return format < folderFormat ? { release: `with the data format ${format}` } : undefined
+  const mayBeEarlier = format < folderFormat || readEarlierRelease(data) === undefined
+  return mayBeEarlier ? { release: `with the data format ${format}` } : undefined
 }
 
 /** Notes that this release has served from the folder. A full disk only repeats the upgrade at the next start. */

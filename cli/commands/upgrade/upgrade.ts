@@ -5,21 +5,19 @@ import { existsSync } from 'node:fs'
 import { lstat, mkdir, realpath, rename } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { edgeApi } from '../../../base/api/edge.ts'
+import { isOutdated } from '../../../base/api/features.ts'
 import { hostingApi } from '../../../base/api/hosting.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { fileLimits, isSystemError, makeFolder, unlessMissing, unwritten } from '../../../base/io/file.ts'
+import { isSystemError, makeFolder, unlessMissing, unwritten } from '../../../base/io/file.ts'
 import { lockFolder } from '../../../base/io/folder-lock.ts'
-import { readGuardedText } from '../../../base/io/guarded-files.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { offerEdgeSecret } from '../../../client/server/offer-edge-secret.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
-import { parseYaml } from '../../../local-resolver/yaml-settings.ts'
 import { formatOfFolder } from '../../../services/io/folder-format.ts'
-import { checkDataFor, is060, isUpTo050, requireResolverOf050 } from '../../earlier-releases/going-back.ts'
-import { findUnsupported } from '../../earlier-releases/unsupported-in-050.ts'
+import { checkDataFor, is060 } from '../../earlier-releases/going-back.ts'
 import { findUnsupportedIn060 } from '../../earlier-releases/unsupported-in-060.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { readSettingsFile } from '../edge/settings-file.ts'
@@ -37,6 +35,7 @@ import {
   type InstalledService,
   installFiles,
 } from './installed-service.ts'
+import { requireCurrentPeers, requireWayBack } from './release-order.ts'
 import {
   addRelease,
   executableOf,
@@ -96,7 +95,7 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
     terminal.line()
     const release = await terminal.step('the release is unpacked', () => addRelease(file, home))
     stack.defer(() => tidyUp(home, release).catch(({ message }: Error) => printWarning(message)))
-    if (isUpTo050(release.version)) await checkResolverSettings()
+    await requireWayBack(release.version, service?.data)
     let upgraded: Upgraded = { service: 'absent' }
     if (service === undefined) await linkRelease(release.folder)
     else upgraded = await upgradeService(release, service, options, terminal)
@@ -110,12 +109,6 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
   } catch (error) {
     throw isSystemError(error) ? unwritten(error.path ?? releaseLink, error) : error
   }
-}
-
-async function checkResolverSettings(): Promise<void> {
-  const { unit, configuration } = servicePaths
-  const text = existsSync(unit) ? await readGuardedText(configuration, fileLimits.text) : undefined
-  if (text !== undefined) requireResolverOf050(parseYaml(text, configuration), configuration)
 }
 
 async function linkRelease(folder: string): Promise<void> {
@@ -167,16 +160,13 @@ async function upgradeService(
     return { service: 'unchanged' }
   }
 
+  // The operator of an open network's edge cannot upgrade the others.
+  if (before?.chain.sequencer !== undefined && !is060(release.version) && !isOutdated(release.version))
+    await requireCurrentPeers(own, before.address)
   // Only releases after 0.5.0 leave a note.
-  if (
-    (isUpTo050(release.version) || is060(release.version)) &&
-    current !== release.folder &&
-    (await readNote(service.data))
-  ) {
+  if (is060(release.version) && current !== release.folder && (await readNote(service.data))) {
     const warning = await step('the data is checked for the earlier release', () =>
-      is060(release.version)
-        ? checkDataFor('0.6.0', () => findUnsupportedIn060(service.data, settings), options.acceptLoss)
-        : checkDataFor('0.5.0', () => findUnsupported(service.data, settings), options.acceptLoss),
+      checkDataFor('0.6.0', () => findUnsupportedIn060(service.data, settings), options.acceptLoss),
     )
     if (warning !== undefined) printWarning(warning)
   }

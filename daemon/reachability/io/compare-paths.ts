@@ -44,7 +44,7 @@ export interface ComparisonParts {
   readonly isPrivate: boolean
 }
 
-/** Edges up to release 0.5.0 read only the label, and check the start page. */
+/** Edges of release 0.6.0 leave out `check` for the start page. */
 const questionSchema = v.object({
   label: v.string(),
   check: v.optional(pathCheckSchema),
@@ -160,19 +160,7 @@ function openQuestions(
     },
   })
   return async ({ peer }, check) => {
-    const { label, kind, target } = check
-    // Edges up to release 0.5.0 refuse a question above 256 bytes.
-    const isImplied =
-      kind === 'page' && target === '/' && check.host === `${label}.${context.settings['edge.suffix']}`
-    const question = { label, root: rootOf(label), ...(!isImplied && { check }) }
-    const answer = await ask(peer, question).catch(withoutFault)
-    return outcomeIn(answer, isImplied)
+    const question = { label: check.label, root: rootOf(check.label), check }
+    return (await ask(peer, question).catch(withoutFault))?.outcome ?? 'unclear'
   }
-}
-
-/** An edge up to release 0.5.0 answers for the start page below the suffix, whatever the question was. */
-export function outcomeIn(answer: Infer<typeof answerSchema> | undefined, isImplied: boolean): CheckOutcome {
-  if (answer?.outcome !== undefined) return answer.outcome
-  if (answer === undefined || !isImplied) return 'unclear'
-  return answer.works ? 'works' : 'fails'
 }

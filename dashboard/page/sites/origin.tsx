@@ -204,18 +204,13 @@ function EditFile(file: RulesFile) {
   )
 }
 
-function purged({ confirmed, unconfirmed, unsupported, offline }: Purged) {
+function purged({ confirmed, unconfirmed, offline }: Purged) {
   const away = [...unconfirmed, ...offline]
   return (
     <>
       <p>Purged at {countText(confirmed.length, 'edge')}.</p>
       {away.length > 0 && (
         <p class="notice">These edges did not answer, and catch up when they are back: {away.join(', ')}</p>
-      )}
-      {unsupported.length > 0 && (
-        <p class="notice problem">
-          These edges run an earlier release, and keep the responses: {unsupported.join(', ')}
-        </p>
       )}
     </>
   )

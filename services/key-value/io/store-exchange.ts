@@ -1,13 +1,11 @@
 // Carries the messages and requests about stores over the channel between edges.
 
 import type { Duplex } from 'node:stream'
-import { features } from '../../../base/api/features.ts'
 import { valueBytesMax } from '../../../base/api/values.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { sqlAnswerMs } from '../../../base/databases/limits.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { readMessage, writeMessage } from '../../../overlay/io/channel-messages.ts'
-import { UnknownServiceFault } from '../../../overlay/io/peer-channel.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import type { Host } from '../../host.ts'
 import { isLargeRequest } from '../large-values.ts'
@@ -62,19 +60,7 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
   const carry = (peer: string, space: string, request: StoreRequest): Promise<Uint8Array> => {
     const over = async (way: PeerRequests) => way.ask(peer, encode({ ...aboutOf(host, space), request }))
     if (!isLargeRequest(request)) return over(request.kind === 'sql' ? queries : requests)
-    return inTurn(peer, () => over(large)).catch(async error => {
-      if (!(error instanceof UnknownServiceFault)) throw error
-      // An edge that is starting has no service for small requests either, and counts as unreachable.
-      await carry(peer, space, { kind: 'find', wakes: false })
-      const { release, phrase } = features['large-values']
-      throw new Fault(
-        'store/full',
-        `the leader of the store runs a release before ${release}, which lacks ${phrase}`,
-        {
-          hint: `Upgrade all edges to release ${release} or later.`,
-        },
-      )
-    })
+    return inTurn(peer, () => over(large))
   }
   const send = openMessages(host, (bytes, from) => {
     try {
