@@ -133,8 +133,7 @@ export function requireInheritable(
   const lost = [...names, ...domains.map(({ domain }) => domain)]
   if (earlierEdges.length === 0 || lost.length === 0) return
   throw new Fault('edge/failed', `${listed(earlierEdges)} cannot pass on ${listed(lost)}`, {
-    meaning:
-      'These edges are too old for this release. Nothing was changed.',
+    meaning: 'These edges are too old for this release. Nothing was changed.',
     hint: `Upgrade them to release ${oldestPeerRelease} first.`,
   })
 }

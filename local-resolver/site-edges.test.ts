@@ -8,8 +8,7 @@ const all = [...'abc'].map(address => ({ address }))
 
 /** Each answer has a character for each edge: its share. */
 function sharesOf(answers: readonly string[]) {
-  const candidateOf = (vote: string, i: number) =>
-    ({ ...all[i]!, share: Number(vote) })
+  const candidateOf = (vote: string, i: number) => ({ ...all[i]!, share: Number(vote) })
   return agreedShares(answers.map(votes => [...votes].map(candidateOf)))
 }
 

@@ -1,7 +1,8 @@
 // `inxt purge` and `inxt key purge`: remove cached responses of a site's origins, by a command or from an application.
 
 import { Fault } from '../../base/fault.ts'
-import { listed } from '../../base/text/counted.ts'
+import { counted, listed } from '../../base/text/counted.ts'
+import { durationText } from '../../client/duration-text.ts'
 import { findNetwork } from '../../client/io/find-network.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
 import {
@@ -14,6 +15,7 @@ import {
 import type { SiteRequest } from '../../client/site-request.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { requestFor, requestOn } from '../request-for.ts'
+import { markFailed } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
 interface PurgeOptions extends AccountOptions {
@@ -28,8 +30,16 @@ export async function purge(typed: string, urls: string[], options: PurgeOptions
   const named = requireNamed({ urls, prefixes, tags, all })
   const site = await siteLabel(typed)
   const result = await purgeSite({ ...(await requestFor(options)), site, ...named })
-  const { confirmed, unconfirmed, offline, ms } = result
+  const { confirmed, unconfirmed, unsupported, offline, ms } = result
   const live = [...confirmed, ...unconfirmed, ...unsupported]
+  if (unsupported.length > 0) markFailed()
+  if (options.json) return printJson(result)
+  createTerminal().line(
+    `Purged at ${confirmed.length} of ${counted(live.length, 'live edge')} in ${durationText(ms)}.`,
+  )
+  const away = [...unconfirmed, ...offline]
+  if (away.length > 0)
+    printWarning(`These edges did not answer, and catch up when they are back: ${listed(away)}`)
   if (unsupported.length > 0)
     printWarning(`These edges run an earlier release, and keep the responses: ${listed(unsupported)}`)
 }

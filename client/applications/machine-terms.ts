@@ -12,10 +12,7 @@ export interface Terms {
 }
 
 /** A machine without an engine did not answer, so it counts only if none did. Autoscaling needs a limit for the CPU. */
-export function termsOf(
-  machines: readonly Machine[],
-  { countMax }: Pick<Application, 'countMax'>,
-): Terms {
+export function termsOf(machines: readonly Machine[], { countMax }: Pick<Application, 'countMax'>): Terms {
   const answered = machines.filter(({ engine }) => engine !== undefined)
   const known = answered.length > 0 ? answered : machines
   const allowsUnlimited = known.every(({ terms }) => terms?.allowsUnlimited)

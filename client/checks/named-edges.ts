@@ -40,9 +40,7 @@ export async function findUnnamed(edges: readonly EdgeEndpoint[], name: string):
 }
 
 function sharesIn(candidates: readonly Candidate[]): Shares {
-  return new Map(
-    candidates.map(({ address, share = 1 }) => [address, Math.min(1, share)]),
-  )
+  return new Map(candidates.map(({ address, share = 1 }) => [address, Math.min(1, share)]))
 }
 
 /** Takes the upper median of each edge that most answers list. Answers of large networks list only near edges. */

@@ -52,10 +52,7 @@ export function pointText({ reason, detail = '' }: RestorePoint): string {
   return texts[reason]
 }
 
-async function pointsOf(
-  access: DatabaseAccess,
-  { database }: RestorePointsRequest,
-): Promise<RestorePoint[]> {
+async function pointsOf(access: DatabaseAccess, { database }: RestorePointsRequest): Promise<RestorePoint[]> {
   const { points } = await runOperation(access, 'databases', 'points', {})
   return points.filter(point => database === undefined || point.database === database)
 }

@@ -62,8 +62,7 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
   const hosts = await hostsFor(request.hosts ?? [], nearest.edge, nearest.answer.client)
   const { check, note } = await checkFor(request, hosts[0]!, kind)
   const isScript = check.startsWith(scriptPrefix)
-  if (!isScript && !earlierServiceCheckPattern.test(check))
-    await requireCurrentEdges(edges)
+  if (!isScript && !earlierServiceCheckPattern.test(check)) await requireCurrentEdges(edges)
   const keeps = request.keep || isScript
   // Edges cannot run a script or check a private address. A short lease shows them that this machine does.
   // If edges run the check, a machine that cannot reach its own public address must not remove the service.

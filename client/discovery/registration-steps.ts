@@ -54,8 +54,7 @@ export async function openFor(request: OfferRequest): Promise<Opened> {
   const { network, allow } = request
   refuseEmpty('allow', allow, 'all clients')
   const domain = domainBelow(request.under, network.suffix)
-  if (allow !== undefined)
-    await warnOfOutdatedEdges(request, 'The service may be public there.')
+  if (allow !== undefined) await warnOfOutdatedEdges(request, 'The service may be public there.')
   return { ...(await openRegistrar(request)), network, query: () => readerQuery(network.suffix, domain) }
 }
 

@@ -114,7 +114,7 @@ test('an ignored file behind a middleware counts as live until it changes', asyn
     'functions/_middleware.js': 'export const onRequest = c => c.next()',
   }
   const folder = folderWith(t, { ...guard, '.gitignore': '*.sql', ...empty('index.html a.sql') }, commit)
-  const read = () => importSite(folder, { isTemporary: true }, createSteps(undefined), async () => true)
+  const read = () => importSite(folder, { isTemporary: true }, createSteps(undefined), true)
   const first = await read()
   const live = versionFiles(localTree(first).get, first.root)
   assert.equal(await (await read()).flaws![0]!.isIn(live, 'a.sql'), true)

@@ -156,12 +156,8 @@ async function nameOf(request: FolderRequest): Promise<string> {
 async function importFolder(request: FolderRequest): Promise<ImportedSite> {
   return (
     request.imported ??
-    (await importSite(
-      request.folder,
-      request,
-      createSteps(request.onProgress),
-      !request.publicCode,
-      () => isTeam(request.network),
+    (await importSite(request.folder, request, createSteps(request.onProgress), !request.publicCode, () =>
+      isTeam(request.network),
     ))
   )
 }

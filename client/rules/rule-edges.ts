@@ -177,7 +177,7 @@ export class RuleEdges implements AsyncDisposable {
 
   /** Asks a few edges, because their settings may differ. Faults: wallet/*. */
   async testSignIn(body: Record<'url' | 'host' | 'path', string>): Promise<SignInAnswer[]> {
-    const testers = this.#serving()      .slice(0, signInTestersMax)
+    const testers = this.#serving().slice(0, signInTestersMax)
     const authorization = await this.#grant(signInTestRoot)
     const params = { name: this.#site.name }
     const call = { params, body, authorization, timeoutMs: ruleLimits.signInTestMs + timeoutMs }

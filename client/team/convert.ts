@@ -35,7 +35,7 @@ export async function planConversion(
   await requireAdministrator(chain, account)
   const chosen = new Set(administrators.map(typed => findMember(members, typed).account))
   const change: TeamChange = { kind: 'founded', administrators: [...chosen] }
-  await requireCurrentEdges(await edgesInRegistry(chain))
+  await requireCurrentEdges(await edgesInRegistry({ ...chain, edges: [] }))
   const team = (await readTeam(chain.rpc, chain.addresses))!
   team.apply({ block: 0, kind: 'changed', change, by: account })
   const converted = members.map(member => {

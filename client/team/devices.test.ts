@@ -298,5 +298,4 @@ describe('the devices of members', () => {
     }
     assert.match(changeRefusal(present, member, member, next, 25 * 3_600_000)!, /hal has 20 devices/)
   })
-
 })

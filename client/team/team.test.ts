@@ -109,7 +109,8 @@ describe('the administration of a private network', () => {
 
   test('an edge of release 0.5.0 is told why it cannot join', async () => {
     const wallet = await edge.wallet(newPrivateKey())
-    const send: Wallet['send'] = call => wallet.send({ ...call, data: call.data.replace(addedDomainsMark, '') })
+    const send: Wallet['send'] = call =>
+      wallet.send({ ...call, data: call.data.replace(addedDomainsMark, '') })
     const joinWith = (one: Wallet) =>
       network.members(wallet).join(one, network.invitations.edge, 'edge', 'two')
     await assert.rejects(joinWith({ address: wallet.address, send } as Wallet), /edge of release 0\.5\.0/)

@@ -28,8 +28,7 @@ export function closeInvitationsOfDevices(
   }
   const onError = (err: unknown): void => {
     if (!isFault(err)) log.error({ err }, 'closing an invitation failed because of a bug')
-    else if (!hasFailed)
-      log.warn({ what: err.message }, 'closing an invitation of a revoked device failed')
+    else if (!hasFailed) log.warn({ what: err.message }, 'closing an invitation of a revoked device failed')
     hasFailed = true
   }
   stack.defer(startInterval(() => (hasFailed ? retryMs : checkMs), closeEnded, onError))

@@ -180,7 +180,6 @@ test('errors that were reported do not end because the origin dies', async () =>
   assert.deepEqual(world.taken, ['+errors', '+origin shop'])
 })
 
-
 test('a failing service does not hide the errors of its site', async () => {
   const world = await World.of(2)
   world.targets = [testTarget('shop', { kind: 'service' })]

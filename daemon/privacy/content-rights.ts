@@ -131,8 +131,7 @@ export class ContentRights {
       if (!isFault(error, 'content/missing')) throw error
       // The chain comes first, because a silent edge would delay a rollback.
       const isOwn =
-        (await this.#isFormerVersion(user, root)) ||
-        (await this.#options.askOtherEdges(user, root))
+        (await this.#isFormerVersion(user, root)) || (await this.#options.askOtherEdges(user, root))
       if (!isOwn) throw error
     }
     this.#confirmed.set(id, this.#sitesOf(user))

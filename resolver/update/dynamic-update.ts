@@ -149,8 +149,7 @@ function update(
     ...zone.history,
     hasReadZone: dependsOnSoa || zone.hasTransferred(key),
     mayChange: mayWrite,
-    mayOverride: (name, override) =>
-      mayWrite(name, overrideType, overridesWith(draft, name, override)),
+    mayOverride: (name, override) => mayWrite(name, overrideType, overridesWith(draft, name, override)),
   }
   for (const { name, type } of updates) if (type === undefined) removeIdleSource(draft, wanted, name)
   storeUpdate({ draft, zone: wanted, sender })

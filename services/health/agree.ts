@@ -43,7 +43,6 @@ export function agree(
     const reason = `it fails only at the edge ${first.edge}, where ${first.reason}`
     return { state: 'healthy', standing: 'doubted', reason, failingEdge: first.edge }
   }
-  if (passed[0] !== undefined)
-    return { state: 'healthy', standing: 'good', reason: passed[0].reason }
+  if (passed[0] !== undefined) return { state: 'healthy', standing: 'good', reason: passed[0].reason }
   return unchecked && { state: 'not-checked', standing: 'good', reason: unchecked.reason }
 }

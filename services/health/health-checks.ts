@@ -107,8 +107,7 @@ export class HealthChecks {
   }
 
   #round(): void {
-    if (this.#isUnsettled || this.#isStale || this.#hasOtherTargets())
-      this.#review()
+    if (this.#isUnsettled || this.#isStale || this.#hasOtherTargets()) this.#review()
     this.#prober.round()
     this.#exchange.share(this.#observed.size > 0)
     this.#states.round()
@@ -159,8 +158,7 @@ export class HealthChecks {
       if (target.given !== undefined) return []
       if (target.observers !== undefined) return target.observers()
       const { key, observerKey = key } = target
-      const found =
-        this.#chosen.get(key) ?? rendezvous(observerKey, all, observersMax)
+      const found = this.#chosen.get(key) ?? rendezvous(observerKey, all, observersMax)
       this.#chosen.set(key, found)
       return found
     }

@@ -104,8 +104,7 @@ export class VerdictExchange {
   }
 
   #otherAt(peer: string): Other {
-    if (!this.#others.has(peer))
-      this.#others.set(peer, { told: 0, isTelling: false, retryAt: 0 })
+    if (!this.#others.has(peer)) this.#others.set(peer, { told: 0, isTelling: false, retryAt: 0 })
     return this.#others.get(peer)!
   }
 

@@ -200,10 +200,7 @@ test('names the edges whose figures are missing, and fails if none has any', asy
   const old = await listen(t, {}, '0.5.0')
   const edges = [await startEdge(t), await startEdge(t, false), await listen(t, lying)]
   const { missingEdges } = await queriesOfDomain(wayOf('ada', ...edges), 'a.test', 1)
-  const reasons = [
-    /dns.statistics is off/,
-    /must be an escaped name/,
-  ]
+  const reasons = [/dns.statistics is off/, /must be an escaped name/]
   assert.equal(missingEdges.length, reasons.length)
   for (const [i, { why }] of missingEdges.entries()) assert.match(why, reasons[i]!)
   await assert.rejects(queriesOfDomains(wayOf('ada', old), 1), /0\.5\.0, which is too old/)

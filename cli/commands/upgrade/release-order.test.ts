@@ -30,10 +30,25 @@ test('an upgrade stops beside another edge of release 0.5.0, but not for its own
   })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   t.after(() => server.close().closeAllConnections())
-  const own = { address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port, peerKey: server.peerKey }
+  const own = {
+    address: '127.0.0.1',
+    httpPort: (server.address() as AddressInfo).port,
+    peerKey: server.peerKey,
+  }
   const owner = `0x${'1'.repeat(40)}`
-  const edge: object = { ...own, owner, operatorKey: owner, addresses: [own.address], dnsPort: 0, httpsPort: 0, overlayPort: 0 }
-  await assert.rejects(requireCurrentPeers(own, '127.0.0.2'), { code: 'edge/not-upgraded', hint: /0\.6\.0 first/ })
+  const edge: object = {
+    ...own,
+    owner,
+    operatorKey: owner,
+    addresses: [own.address],
+    dnsPort: 0,
+    httpsPort: 0,
+    overlayPort: 0,
+  }
+  await assert.rejects(requireCurrentPeers(own, '127.0.0.2'), {
+    code: 'edge/not-upgraded',
+    hint: /0\.6\.0 first/,
+  })
   await requireCurrentPeers(own, own.address)
   for (version of ['0.6.0', 'stopped']) await requireCurrentPeers(own, '127.0.0.2')
 })
