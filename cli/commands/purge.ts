@@ -15,7 +15,6 @@ import {
 import type { SiteRequest } from '../../client/site-request.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { requestFor, requestOn } from '../request-for.ts'
-import { markFailed } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'
 
 interface PurgeOptions extends AccountOptions {
@@ -30,9 +29,8 @@ export async function purge(typed: string, urls: string[], options: PurgeOptions
   const named = requireNamed({ urls, prefixes, tags, all })
   const site = await siteLabel(typed)
   const result = await purgeSite({ ...(await requestFor(options)), site, ...named })
-  const { confirmed, unconfirmed, unsupported, offline, ms } = result
-  const live = [...confirmed, ...unconfirmed, ...unsupported]
-  if (unsupported.length > 0) markFailed()
+  const { confirmed, unconfirmed, offline, ms } = result
+  const live = [...confirmed, ...unconfirmed]
   if (options.json) return printJson(result)
   createTerminal().line(
     `Purged at ${confirmed.length} of ${counted(live.length, 'live edge')} in ${durationText(ms)}.`,
@@ -40,8 +38,6 @@ export async function purge(typed: string, urls: string[], options: PurgeOptions
   const away = [...unconfirmed, ...offline]
   if (away.length > 0)
     printWarning(`These edges did not answer, and catch up when they are back: ${listed(away)}`)
-  if (unsupported.length > 0)
-    printWarning(`These edges run an earlier release, and keep the responses: ${listed(unsupported)}`)
 }
 
 interface KeyOptions extends AccountOptions {
