@@ -28,16 +28,30 @@ export interface MissingFeature {
   readonly hint: string
 }
 
-const announcement = { ...edgeApi.status, response: v.pick(edgeApi.status.response, ['version', 'features']) }
+const announcement = {
+  ...edgeApi.status,
+  response: v.pick(edgeApi.status.response, ['version', 'features', 'peerFeatures']),
+}
 
 /** Asks all edges at the same time. The status of one that does not answer is undefined. */
-export function readFeatures(edges: readonly EdgeEndpoint[], timeoutMs = 3000): Promise<Reports> {
+export function readFeatures(edges: readonly EdgeEndpoint[], timeoutMs = 3000) {
   return Promise.all(
     edges.map(async edge => ({
       edge,
       status: await callEdge(edge, announcement, { timeoutMs }).catch(withoutFault),
     })),
   )
+}
+
+/** Works like `readFeatures`, but an edge that does not answer gets the latest status that the others remember. */
+export async function recallFeatures(edges: readonly EdgeEndpoint[]): Promise<Reports> {
+  const reports = await readFeatures(edges)
+  const remembered = reports.flatMap(({ status }) => status?.peerFeatures ?? [])
+  remembered.sort((a, b) => b.startedAt - a.startedAt)
+  return reports.map(({ edge, status }) => ({
+    edge,
+    status: status ?? remembered.find(({ address }) => address === edge.address),
+  }))
 }
 
 /** Returns undefined if every edge that answered has the feature. An edge that did not answer is not counted. */

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
@@ -28,6 +28,7 @@ async function setUp(t: TestContext) {
       subjectOf: text => text[0]!,
       judge: () => 'new',
       isNeeded: (_, text) => text !== 'ended',
+      formerCopy: 'newer-rules.json',
       released: { file: 'words.json', parse: json => json as Labelled<string>[] | undefined },
     })
     return { statements, prune: () => [...table.prune()] }
@@ -56,6 +57,28 @@ test('a released file is migrated without its invalid entries, and never replace
     statements.add('shop', 'a2')
     await statements.saved()
   }
+})
+
+const tableOf = (...statements: unknown[]) => ({
+  version: 1,
+  statements: statements.map(one => ['shop', one]),
+})
+
+test('a copy of release 0.6.0 is merged and deleted, and a statement of a later release stays', async t => {
+  const { folder, open } = await setUp(t)
+  const file = join(folder, 'statements', 'words.json')
+  await mkdir(join(folder, 'statements'))
+  await writeFile(file, JSON.stringify(tableOf('a2', { later: [1] })))
+  await writeFile(join(folder, 'newer-rules.json'), JSON.stringify(tableOf('a1', 'b1')))
+  const { statements } = await open()
+  assert.deepEqual(
+    [statements.of('shop'), await readdir(folder)],
+    [
+      ['a2', 'b1'],
+      ['damage', 'statements'],
+    ],
+  )
+  assert.deepEqual(parseChecksummed(await readFile(file, 'utf8')), tableOf({ later: [1] }, 'a2', 'b1'))
 })
 
 test('a full table refuses large names but not small ones, and drops expired names only then', async t => {

@@ -25,6 +25,7 @@ export interface PartStatus {
   readonly changes: () => Pick<EdgeStatus['chain'], 'sequencer' | 'obstacle'> | undefined
   readonly closedPorts: () => readonly string[]
   readonly isExcluded: () => boolean
+  readonly peerFeatures: (() => EdgeStatus['peerFeatures']) | undefined
   readonly hasPartners: () => boolean
   readonly problems: () => readonly EdgeProblem[]
   readonly backup: () => EdgeStatus['backup']
@@ -61,6 +62,7 @@ export function createStatus(
       features: announcedFeatures,
       startedAt,
       ...(parts.hasPartners() && { hasPartners: true }),
+      peerFeatures: parts.peerFeatures?.(),
       redisPort: edgeContext.settings['redis.port'],
       closedPorts: parts.closedPorts(),
       isExcluded: parts.isExcluded(),

@@ -129,3 +129,29 @@ test('one comparison brings large statements that do not fit into one message', 
   assert.equal(second.labels().length, 2)
   assert.ok(network.messages.every(({ length }) => length <= statementMessages.bytesMax))
 })
+
+test('unknown fields outlast an earlier release, and only a trusted edge can add them', async () => {
+  for (const trustsEdges of [true, false]) {
+    const network = Object.assign(new TestNetwork(), { trustsEdges })
+    const open = (number: number, schema: StatementKind<object>['schema']) =>
+      network.start(number).statements.open<object>({
+        name: 'objects',
+        schema,
+        subjectOf: () => '',
+        isNeeded: () => true,
+        judge: (_label, _statement, known) => (known ? 'old' : 'new'),
+      })
+    const [earlier, later] = [v.object({ a: v.number() }), v.looseObject({ a: v.number() })]
+    const statement = { a: 1, b: 2 }
+    const first = await open(1, later)
+    first.add('shop', statement)
+    await network.stop(1)
+    const returned = await open(1, earlier)
+    returned.add('blog', { a: 3 })
+    const other = await open(2, earlier)
+    await passUntil(network, () => other.labels().length === 2)
+    for (const number of [1, 2]) await network.stop(number)
+    assert.deepEqual((await open(1, later)).of('shop'), [statement])
+    assert.deepEqual((await open(2, later)).of('shop'), [trustsEdges ? statement : { a: 1 }])
+  }
+})

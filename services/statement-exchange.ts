@@ -286,7 +286,7 @@ function batchOf(found: readonly Row[]): StatementResponse {
   let bytes = 0
   const fitting = found.filter(({ text }) => (bytes += Buffer.byteLength(text)) <= batchBytesMax)
   return {
-    rows: fitting.map(({ kind, label, statement }) => [kind, label, statement] as const),
+    rows: fitting.map(({ kind, label, text }) => [kind, label, JSON.parse(text)[1]] as const),
     ...(fitting.length < found.length && { leftOut: found.slice(fitting.length).map(row => row.id) }),
   }
 }

@@ -2,10 +2,11 @@
 //
 // A name has one statement for each kind and subject. The kind checks signatures and decides which statement wins. The
 // table bounds the statements, stores them, and keeps the digests that edges compare (statement-exchange.ts).
+// What a later release has stored stays in the file as it is.
 
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
-import { Fault } from '../base/fault.ts'
+import { Fault, withoutFault } from '../base/fault.ts'
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { StateCodec, StateFile } from '../base/io/state-file.ts'
 import { parse } from '../base/schema.ts'
@@ -32,8 +33,8 @@ export interface StatementKind<S> {
   onNoRoom?(label: string, statement: S): void
   /** Release 0.3.0 had a file for each kind. `parse` returns undefined for an unknown format. */
   readonly released?: { readonly file: string; parse(json: unknown): readonly Labelled<S>[] | undefined }
-  /** An earlier release deletes the statements that it cannot use, so a second file keeps a copy of those. */
-  readonly newer?: { readonly file: string; includes(statement: S): boolean }
+  /** Release 0.6.0 copied some statements to this file. After a run of 0.5.0, they are nowhere else. */
+  readonly formerCopy?: string
 }
 
 /**
@@ -44,6 +45,8 @@ export interface Statements<S> {
   get(label: string, subject: string): S | undefined
   of(label: string): S[]
   labels(): string[]
+  /** Whether the name has stored statements that the schema refuses. `get` and `of` leave them out. */
+  hasUnreadable(label: string): boolean
   /**
    * Stores a statement that is new, or that is unproven and that other edges vouch for. Faults: those of the kind,
    * bytes/malformed, bytes/too-large, store/full.
@@ -62,7 +65,7 @@ export interface Row {
   readonly kind: string
   readonly label: string
   readonly statement: unknown
-  /** The label and the statement as JSON. */
+  /** The label and the statement as JSON, including the fields of later releases. */
   readonly text: string
 }
 
@@ -88,13 +91,15 @@ const kindBytesMax = 64 * 1024 * 1024
 const shareBytes = 8 * 1024
 const savedFile = v.object({ version: v.literal(1), statements: v.array(v.tuple([v.string(), v.unknown()])) })
 
+const parseSaved = (json: unknown) => (v.is(savedFile, json) ? json.statements : undefined)
 const fileOf = (kind: string): string => `statements/${kind}.json`
 const digestOf = (text: string): string => hash('sha256', text).slice(0, 24)
 const bucketOf = (id: string): number => Number.parseInt(id.slice(0, 2), 16)
 
-export function rowOf(kind: string, label: string, statement: unknown): Row {
+export function rowOf(kind: string, label: string, statement: unknown, original = statement): Row {
   const text = JSON.stringify([label, statement])
-  return { id: digestOf(kind + text), kind, label, statement, text }
+  const kept = original === statement ? text : JSON.stringify([label, original])
+  return { id: digestOf(kind + text), kind, label, statement, text: kept }
 }
 
 /** Finds the rows of all kinds by their ids. A digest is computed again only after a change in its bucket. */
@@ -133,9 +138,9 @@ class KindRows<S> implements Statements<S> {
   readonly #index: RowIndex
   readonly #options: TableOptions
   readonly #names = new Map<string, Map<string, Row>>()
+  #unreadable = new Map<string, Labelled<unknown>[]>()
   #bytes = 0
   #file: StateFile<Labelled<unknown>> | undefined
-  #newerFile: StateFile<Labelled<unknown>> | undefined
 
   constructor(kind: StatementKind<S>, index: RowIndex, options: TableOptions) {
     this.#kind = kind
@@ -145,38 +150,30 @@ class KindRows<S> implements Statements<S> {
 
   async restore(): Promise<void> {
     const { files } = this.#options
-    const { name, released, newer } = this.#kind
-    const open = (path: string, rowsOf: () => Row[]) =>
-      files.open<Labelled<unknown>>(path, {
-        parse: json => (v.is(savedFile, json) ? json.statements : undefined),
-        text: () => `{"version":1,"statements":[${rowsOf().map(({ text }) => text)}]}`,
-      })
-    const file = await open(fileOf(name), () => this.#rows())
+    const { name, released, formerCopy } = this.#kind
+    const file = await files.open(fileOf(name), { parse: parseSaved, text: () => this.#text() })
     this.#file = file
-    if (newer !== undefined)
-      this.#newerFile = await open(newer.file, () => this.#rows().filter(row => this.#isNewer(row)))
     const migrated = released?.parse(await files.read(released.file))
+    const copied = parseSaved(formerCopy && (await files.read(formerCopy).catch(withoutFault)))
     // The file of the table comes last, because the others may be outdated.
-    for (const [label, json] of [
-      ...(migrated ?? []),
-      ...(this.#newerFile?.restored ?? []),
-      ...file.restored,
-    ]) {
-      const { success, output } = v.safeParse(this.#kind.schema, json)
-      if (success) this.#put(label, this.#kind.subjectOf(output), rowOf(name, label, output))
-    }
-    // After an earlier release, the two files may differ.
-    if (this.#newerFile?.restored.length && this.isIntact()) {
-      file.write()
-      this.#newerFile.write()
-    }
-    if (migrated === undefined) return
+    for (const one of [...(migrated ?? []), ...(copied ?? [])]) this.#load(one)
+    const unreadable = file.restored.filter(one => !this.#load(one))
+    this.#unreadable = Map.groupBy(unreadable, ([label]) => label)
+    const obsolete = [migrated && released?.file, copied && formerCopy].filter(path => path !== undefined)
+    if (obsolete.length === 0) return
     file.write()
     // An edge with a full disk starts too. The file logs the failure, and the next start migrates again.
     await file.saved().then(
-      () => files.remove(released!.file),
+      () => Promise.all(obsolete.map(path => files.remove(path))),
       () => {},
     )
+  }
+
+  /** Returns false if the schema refuses the statement. */
+  #load([label, json]: Labelled<unknown>): boolean {
+    const { success, output } = v.safeParse(this.#kind.schema, json)
+    if (success) this.#put(label, this.#kind.subjectOf(output), rowOf(this.#kind.name, label, output, json))
+    return success
   }
 
   get(label: string, subject: string): S | undefined {
@@ -193,6 +190,10 @@ class KindRows<S> implements Statements<S> {
 
   labels(): string[] {
     return [...this.#names.keys()]
+  }
+
+  hasUnreadable(label: string): boolean {
+    return this.#unreadable.has(label)
   }
 
   isIntact(): boolean {
@@ -227,7 +228,8 @@ class KindRows<S> implements Statements<S> {
   #add(label: string, json: unknown, isVouched: boolean, onNoRoom?: StatementKind<S>['onNoRoom']): Verdict {
     const kind = this.#kind
     const statement = parse(kind.schema, json, 'bytes/malformed', 'the statement') as S
-    const row = rowOf(kind.name, label, statement)
+    // No signature covers unknown fields, so anybody else could fill the table with them.
+    const row = rowOf(kind.name, label, statement, isVouched ? json : statement)
     if (this.#index.get(row.id) !== undefined) return 'old'
     const subject = kind.subjectOf(statement)
     const hasRoom = this.#hasRoom(row, this.#names.get(label)?.get(subject))
@@ -253,10 +255,8 @@ class KindRows<S> implements Statements<S> {
   }
 
   #change(label: string, subject: string, row: Row | undefined): void {
-    const replaced = this.#names.get(label)?.get(subject)
     this.#put(label, subject, row)
     this.#file!.write()
-    if (this.#isNewer(replaced) || this.#isNewer(row)) this.#newerFile!.write()
   }
 
   /** An expired name may be renewed, so its statements go only when the room is needed. */
@@ -296,12 +296,11 @@ class KindRows<S> implements Statements<S> {
     else this.#names.set(label, rows)
   }
 
-  #isNewer(row: Row | undefined): boolean {
-    return row !== undefined && this.#kind.newer?.includes(row.statement as S) === true
-  }
-
-  #rows(): Row[] {
-    return this.labels().flatMap(label => this.rowsOf(label))
+  /** Unreadable statements come first, so that a later release replaces them with those that were made since. */
+  #text(): string {
+    const unreadable = [...this.#unreadable.values()].flat().map(one => JSON.stringify(one))
+    const rows = this.labels().flatMap(label => this.rowsOf(label).map(({ text }) => text))
+    return `{"version":1,"statements":[${[...unreadable, ...rows]}]}`
   }
 }
 

@@ -49,7 +49,7 @@ const mayImport: Record<string, readonly string[]> = {
     'edge/rules/check-rule.ts',
     'edge/rules/password-cookie.ts',
     'edge/rules/query-matcher.ts',
-    'edge/rules/stored-rule.ts',
+    'edge/earlier-releases/encoded-rule.ts',
     'edge/sites',
     'overlay',
     'registry-contract',

@@ -143,6 +143,16 @@ const countryDatabase = v.object({
 })
 export type CountryDatabase = Infer<typeof countryDatabase>
 
+const shortText = v.pipe(v.string(), v.maxLength(100))
+export const peerFeatures = v.object({
+  peer: v.string(),
+  address: shortText,
+  version: shortText,
+  features: v.optional(v.pipe(v.array(shortText), v.maxLength(500))),
+  startedAt: v.number(),
+})
+export type PeerFeatures = Infer<typeof peerFeatures>
+
 const edgeStatus = v.object({
   peer: v.string(),
   address: v.string(),
@@ -154,6 +164,10 @@ const edgeStatus = v.object({
     'What the edge can do that earlier releases cannot, such as `rules`. Absent up to release 0.5.0.',
   ),
   startedAt: v.number(),
+  peerFeatures: about(
+    v.optional(v.array(peerFeatures)),
+    'What the other edges of a private network last announced, including those that are offline.',
+  ),
   hasPartners: about(v.optional(v.boolean()), 'Another team keeps copies of sites of this network.'),
   isWithheld: about(
     v.optional(v.boolean()),

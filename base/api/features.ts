@@ -9,6 +9,7 @@ export const features = {
   'team-zone-keys': { release: '0.7.0', phrase: 'DNSSEC keys that the team keeps' },
   'zone-hand-over': { release: '0.7.0', phrase: 'the hand-over of zones' },
   'certificates-first': { release: '0.7.0', phrase: 'certificates before a host becomes a site' },
+  'plain-rules': { release: '0.7.0', phrase: 'forms and queries of rules without an encoding' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

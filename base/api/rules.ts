@@ -181,8 +181,8 @@ export const ruleChange = v.object({
   summary: about(line(ruleLimits.summaryLengthMax), 'The rule in words, for wallets and the history.'),
   rule: about(
     v.optional(siteRule),
-    'The added rule. A change without it removes the rule `id` permanently. A rule that keeps visitors out has its ' +
-      '`form`, `sessionS` and `queries` encoded in paths below `/.inxt/rule/`.',
+    'The added rule. A change without it removes the rule `id` permanently. Release 0.6.0 may have encoded its ' +
+      '`form`, `sessionS` and `queries` in paths below `/.inxt/rule/`.',
   ),
   added: about(v.optional(v.object({ at: date, by: hex(20) })), 'Date and signer of the removed rule.'),
   by: about(hex(20), 'The signer.'),
@@ -275,14 +275,13 @@ export type RuleConditions = Infer<typeof conditions>
 export type SiteRule = Infer<typeof siteRule>
 export type RuleChange = Infer<typeof ruleChange>
 
-export const isInForce = ({ rule }: Pick<RuleChange, 'rule'>, now: number): boolean =>
-  rule !== undefined && now < (rule.expiresAt ?? Number.POSITIVE_INFINITY)
+export const isInForce = (
+  { rule }: { readonly rule?: Pick<SiteRule, 'expiresAt'> | undefined },
+  now: number,
+): boolean => rule !== undefined && now < (rule.expiresAt ?? Number.POSITIVE_INFINITY)
 
 export const hasQueries = ({ when, unless }: SiteRule): boolean =>
   (when?.queries ?? unless?.queries) !== undefined
-
-export const isNewerThan050 = (rule: SiteRule): boolean =>
-  hasQueries(rule) || (rule.action === 'limit' && rule.banS !== undefined)
 
 export const keepsOut = ({ action }: Pick<SiteRule, 'action'>): boolean => ruleTraits[action].keepsOut
 

@@ -12,7 +12,7 @@ import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { listMax } from '../../registry-contract/names/team-change.ts'
-import { missingFeature, readFeatures, requireCurrentEdges } from '../edge-features.ts'
+import { missingFeature, recallFeatures, requireCurrentEdges } from '../edge-features.ts'
 import { ownSites } from '../own-sites.ts'
 import { createSteps } from '../progress.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
@@ -40,7 +40,7 @@ export class ClaimAdder {
   readonly wallet: Wallet
   readonly #chain: OpenChain
   readonly #request: SignedRequest
-  #survey: ReturnType<typeof readFeatures> | undefined
+  #survey: ReturnType<typeof recallFeatures> | undefined
 
   private constructor(chain: OpenChain, request: SignedRequest, wallet: Wallet, team: Team | undefined) {
     this.#chain = chain
@@ -96,7 +96,7 @@ export class ClaimAdder {
   async restoreFault(released: ReleasedZone | undefined): Promise<Fault | undefined> {
     const owner = this.#otherOwnerOf(released)
     if (owner === undefined) return undefined
-    this.#survey ??= edgesInRegistry(this.#chain).then(readFeatures)
+    this.#survey ??= edgesInRegistry(this.#chain).then(recallFeatures)
     const missing = missingFeature(await this.#survey, 'restored-domains')
     return (
       missing &&

@@ -6,7 +6,7 @@ import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Infer } from '../../base/schema.ts'
 import { listed } from '../../base/text/counted.ts'
-import { fromStoredRule, toStoredRule } from '../../edge/rules/stored-rule.ts'
+import { decodeRule, encodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
@@ -18,7 +18,7 @@ import {
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
-import { type MissingFeature, outdatedEdges, refuseOutdated } from '../edge-features.ts'
+import { type MissingFeature, missingFeature, outdatedEdges, refuseOutdated } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
@@ -49,11 +49,6 @@ const timeoutMs = 15_000
 const signInTestersMax = 5
 
 const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
-/** Only this file handles rules in their stored form. */
-const withRule = <Change extends Pick<RuleChange, 'rule'>>(
-  change: Change,
-  convert: typeof toStoredRule,
-): Change => (change.rule === undefined ? change : { ...change, rule: convert(change.rule) })
 const faultLines = (faults: ReadonlyMap<string, Fault>): string =>
   [...faults].map(([address, { message }]) => `\n${address}: ${message}`).join('')
 const addressesOf = (reports: readonly EdgeReport[]): string[] => reports.map(({ edge }) => edge.address)
@@ -83,10 +78,14 @@ export class RuleEdges implements AsyncDisposable {
   readonly #reports: readonly EdgeReport[]
   readonly #channel: PrivateEdges
   readonly #stored = new Map<NetworkEdge, readonly RuleChange[]>()
+  /** The changes as they were signed, by signature. Callers get them decoded. */
+  readonly #signed = new Map<string, RuleChange>()
+  readonly #needsEncoding: boolean
 
   private constructor(site: RuleSite, rights: SiteRights, reports: EdgeReport[], channel: PrivateEdges) {
     this.rights = rights
     this.outdated = outdatedEdges(reports)
+    this.#needsEncoding = missingFeature(reports, 'plain-rules') !== undefined
     this.#site = site
     this.#reports = reports.filter(({ edge }) => !this.outdated?.addresses.includes(edge.address))
     this.#channel = channel
@@ -118,9 +117,7 @@ export class RuleEdges implements AsyncDisposable {
       (this.rights.refusal(change.by, 'manage') === undefined &&
         signerOfText(ruleChangeText(holder.network, name, change), change.signature) === change.by)
     return {
-      changes: mergeChanges([...this.#stored.values()], isAuthentic).map(one =>
-        withRule(one, fromStoredRule),
-      ),
+      changes: mergeChanges([...this.#stored.values()], isAuthentic).map(one => this.#decoded(one)),
       unanswered: addressesOf(this.#reports.filter(({ edge }) => !this.#stored.has(edge))),
     }
   }
@@ -193,10 +190,10 @@ export class RuleEdges implements AsyncDisposable {
   /** Faults: input/invalid, wallet/*. */
   async sign(terms: Omit<RuleChange, 'by' | 'signature'>): Promise<RuleChange> {
     const { wallet, name } = this.#site
-    const stored = withRule(terms, toStoredRule)
+    const stored = terms.rule && this.#needsEncoding ? { ...terms, rule: encodeRule(terms.rule) } : terms
     const signature = await wallet.sign(ruleChangeText(this.#channel.holder.network, name, stored))
-    const change = { ...terms, by: wallet.address.toLowerCase(), signature: signature.toLowerCase() }
-    if (Buffer.byteLength(JSON.stringify({ ...change, ...stored })) <= ruleLimits.ruleBytesMax) return change
+    const change = { ...stored, by: wallet.address.toLowerCase(), signature: signature.toLowerCase() }
+    if (Buffer.byteLength(JSON.stringify(change)) <= ruleLimits.ruleBytesMax) return this.#decoded(change)
     throw new Fault('input/invalid', `the rule has more than ${ruleLimits.ruleBytesMax} bytes`, {
       hint: 'Split its addresses into several rules.',
     })
@@ -204,7 +201,11 @@ export class RuleEdges implements AsyncDisposable {
 
   /** Returns the addresses of the edges that confirmed. Faults: rule/unconfirmed, or the refusal of all edges. */
   async send(change: RuleChange, warn: (text: string) => void = () => {}): Promise<string[]> {
-    const call = { params: { name: this.#site.name }, body: withRule(change, toStoredRule), timeoutMs }
+    const call = {
+      params: { name: this.#site.name },
+      body: this.#signed.get(change.signature) ?? change,
+      timeoutMs,
+    }
     const faults = new Map<string, Fault>()
     const sendTo = async ({ edge }: EdgeReport): Promise<void> => {
       const answer = await callEdge(this.#channel.encrypted(edge), ruleApi.change, call).catch(asFault)
@@ -235,6 +236,11 @@ export class RuleEdges implements AsyncDisposable {
       `${count} confirmed ${what}. These did not:${faultLines(faults)}`,
       change.rule ? {} : { hint },
     )
+  }
+
+  #decoded(change: RuleChange): RuleChange {
+    this.#signed.set(change.signature, change)
+    return change.rule ? { ...change, rule: decodeRule(change.rule) } : change
   }
 
   /** An owner cannot repair or remove the dead edge of another operator. */

@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto'
 import { isInForce, isProtective, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
+import { requireEncodable } from '../../edge/earlier-releases/encoded-rule.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
-import { requireStorable } from '../../edge/rules/stored-rule.ts'
 import { keepsPrivate } from '../publish/preview-links.ts'
 import type { SiteRequest } from '../site-request.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'
@@ -247,7 +247,7 @@ function completeRule({ rule: given, password }: AddRuleRequest): SiteRule {
       hint: 'Specify addresses, countries, user agents or a query. To block everybody, use the path /*.',
     })
   // A rule that cannot be stored must fail before its password replaces another one.
-  requireStorable(rule)
+  requireEncodable(rule)
   return needsSecret ? checkRule({ ...rule, secret: secretFor(rule) }) : rule
 }
 

@@ -3,7 +3,7 @@
 import { isFault } from '../../base/fault.ts'
 import type { TeamRole } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
-import { readFeatures, requireFeature } from '../edge-features.ts'
+import { recallFeatures, requireFeature } from '../edge-features.ts'
 import { sitesHealthOn } from '../health/site-health.ts'
 import { healthOfSite, rankOfState, type SiteHealth } from '../health/site-state.ts'
 import { refuseEmpty } from '../optional-lists.ts'
@@ -81,7 +81,7 @@ export async function inviteMember(request: InviteRequest): Promise<invitations.
 
 /** Asks the registry for the edges, because a profile lacks those that joined after the member. */
 async function requireDomainInvitations(chain: OpenChain): Promise<void> {
-  requireFeature(await readFeatures(await edgesInRegistry(chain)), 'domain-invitations', {
+  requireFeature(await recallFeatures(await edgesInRegistry(chain)), 'domain-invitations', {
     meaning: 'The member would have no right to the domains there, so nothing was changed.',
   })
 }

@@ -43,7 +43,6 @@ async function start(now = () => 2000, previewTtlMs = 60_000) {
     mayPublish,
     mayPreview,
     hasEverActed,
-    isDevice: () => false,
     previewTtlMs,
     now,
   }

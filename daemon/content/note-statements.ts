@@ -28,7 +28,6 @@ export interface NoteRules {
   readonly mayPublish: (account: string, label: string) => boolean
   readonly mayPreview: (account: string, label: string) => boolean
   readonly hasEverActed: (account: string, label: string) => boolean
-  readonly isDevice: (account: string) => boolean
   /** 0 if previews are disabled. */
   readonly previewTtlMs: number
   /** Returns the system time, because notes outlive the process. */
@@ -75,7 +74,7 @@ export function noteKind(rules: NoteRules, onAdded: (label: string, added: Store
     },
     isNeeded: (label, { owner }) => (nameOf(label)?.owner ?? owner) === owner,
     onAdded,
-    newer: { file: 'device-previews.json', includes: ({ by, note }) => note.isPreview && rules.isDevice(by) },
+    formerCopy: 'device-previews.json',
     released: {
       file: 'kept-versions.json',
       parse: json =>

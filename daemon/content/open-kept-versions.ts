@@ -124,7 +124,6 @@ function rulesOf({ settings }: EdgeContext, { network, content, chain }: Parts):
     mayPublish: (account, label) => network.may(account, 'publish', label),
     mayPreview: (account, label) => network.may(account, 'publish-previews', label),
     hasEverActed: (account, label) => network.hasEverActed(account, label, 'publish'),
-    isDevice: account => network.team().people.devices.get(account) !== undefined,
     previewTtlMs: settings['gateway.subdomains'] === 'on' ? settings['content.previewTtlMs'] : 0,
     now: Date.now,
   }

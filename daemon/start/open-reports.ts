@@ -7,6 +7,7 @@ import type { EdgeContext, ServiceContext } from '../edge-context.ts'
 import { watchSandboxes } from '../health/try-sandboxes.ts'
 import { zoneEnds } from '../health/warnings.ts'
 import { type CheckSuffix, Watch } from '../health/watch.ts'
+import { rememberPeerFeatures } from '../peer-features.ts'
 import { probeOtherEdges, type Reachability } from '../reachability/io/check-other-edges.ts'
 import { createStatus } from '../status.ts'
 import { createHostFinder } from '../targets/check-origins.ts'
@@ -68,6 +69,7 @@ export async function openReports(
     zoneSync: () => naming.domainZones.syncStatus(),
     changes: () => chain.builtIn?.changes(),
     closedPorts: reachability.own,
+    peerFeatures: isPrivate ? await rememberPeerFeatures(context, network) : undefined,
     hasPartners: () => naming.partners?.owning.hasPartners === true,
     problems: () => health.problems.list(),
     backup: () => health.backup,

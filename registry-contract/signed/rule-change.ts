@@ -8,7 +8,13 @@ import { textToSign } from '../../base/signed-texts.ts'
 export function ruleChangeText(
   network: string,
   name: string,
-  { id, at, summary, rule, added }: Omit<RuleChange, 'by' | 'signature'>,
+  {
+    id,
+    at,
+    summary,
+    rule,
+    added,
+  }: Omit<RuleChange, 'by' | 'signature' | 'rule'> & { readonly rule?: object | undefined },
 ): string {
   return textToSign('INXT rule', {
     name,

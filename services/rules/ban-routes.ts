@@ -5,6 +5,7 @@ import type { Routes } from '../../edge/dependencies.ts'
 import type { LimitRule, SiteBan } from '../../edge/rules/client-limits.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host, Peer } from '../host.ts'
+import { isUnderstood } from './later-rules.ts'
 import type { RuleStore } from './rules.ts'
 
 /** `ownAddresses` are spared like those of the edges. */
@@ -15,6 +16,7 @@ export function banRoutes(host: Host, store: RuleStore, ownAddresses: readonly s
     new Map(
       store
         .changesOf(label)
+        .filter(isUnderstood)
         .flatMap(({ id, rule }) =>
           rule?.action === 'limit' && rule.banS && isInForce({ rule }, store.now()) ? [[id, rule]] : [],
         ),

@@ -1,7 +1,7 @@
 // The protective rules that other edges have, and for which this edge has no room. Their sites stay closed here.
 
 import { keepsOut, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
-import type { StoredChange } from './rule-statements.ts'
+import { isUnderstood, isUnknownProtection, type StoredChange } from './later-rules.ts'
 
 /** A ban of some addresses or bots hides nothing from the public, so it is not worth closing a site. */
 const hidesPages = (rule: SiteRule): boolean =>
@@ -19,9 +19,11 @@ export class MissingRules {
     return this.#sites.has(label)
   }
 
-  add(label: string, { id, owner, rule }: StoredChange, now: number): void {
+  add(label: string, change: StoredChange, now: number): void {
+    const { id, owner, rule } = change
     const end = rule?.expiresAt ?? Infinity
-    if (rule === undefined || !hidesPages(rule) || end <= now) return
+    const closes = isUnderstood(change) ? change.rule && hidesPages(change.rule) : isUnknownProtection(change)
+    if (!closes || end <= now) return
     if (this.#sites.get(label)?.owner !== owner) this.#sites.set(label, { owner, ends: new Map() })
     const { ends } = this.#sites.get(label)!
     if (ends.size < 2 * ruleLimits.rulesMax) ends.set(id, end)

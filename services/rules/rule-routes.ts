@@ -7,9 +7,10 @@ import { Fault } from '../../base/fault.ts'
 import { parseJson } from '../../base/schema.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import { toStoredRule } from '../../edge/rules/stored-rule.ts'
+import { checkRule } from '../../edge/rules/check-rule.ts'
 import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
+import type { AnyChange } from './later-rules.ts'
 import { requireRoom, requireSigned } from './rule-statements.ts'
 import type { RuleStore } from './rules.ts'
 
@@ -20,7 +21,8 @@ export function ruleRoutes(host: Host, store: RuleStore, leavePartners?: LeavePa
   return {
     ...serve(ruleApi.list, host.publishers, async ({ params: { name } }) => {
       await store.requireKnown()
-      return { changes: store.changesOf(name) }
+      // The command of a later release needs its own rules in the list to remove them.
+      return { changes: store.changesOf(name) as RuleChange[] }
     }),
     ...serve(ruleApi.change, signers(host), async ({ params: { name }, body: change }) => {
       await store.requireKnown()
@@ -53,7 +55,7 @@ function signers(host: Host): CallerCheck<'signer', Permit> {
 function requireAcceptable(
   label: string,
   change: RuleChange,
-  stored: readonly RuleChange[],
+  stored: readonly AnyChange[],
   now: number,
 ): void {
   const invalid = (what: string): Fault => new Fault('input/invalid', what)
@@ -65,10 +67,7 @@ function requireAcceptable(
   if (!isJustSigned('change of a rule', change.at, now))
     throw invalid('the change was not signed recently: is one of the two clocks wrong?')
   if (rule !== undefined && !isInForce(change, now)) throw invalid('the rule has expired already')
-  if (rule !== undefined && toStoredRule(rule) !== rule)
-    throw invalid(
-      'the form or the query of the rule is not encoded, so edges of release 0.5.0 would drop the rule',
-    )
+  if (rule !== undefined) checkRule(rule)
   if (known === undefined) requireRoom(label, [...stored, change], now)
   else if (rule !== undefined)
     throw invalid(known.rule ? `the id ${id} is taken` : `the rule ${id} has been removed`)

@@ -2,20 +2,17 @@
 //
 // A removal replaces its rule and stays for good, so that no backup and no repeated request brings the rule back.
 
-import * as v from 'valibot'
-import { isInForce, isNewerThan050, type RuleChange, ruleChange, ruleLimits } from '../../base/api/rules.ts'
+import { isInForce, ruleLimits } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
-import { checkRule } from '../../edge/rules/check-rule.ts'
-import { fromStoredRule } from '../../edge/rules/stored-rule.ts'
+import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { BaseHost } from '../host.ts'
 import type { StatementKind } from '../statement-table.ts'
-
-export type StoredChange = RuleChange & { readonly owner: string }
+import { type AnyChange, isUnderstood, type StoredChange, storedChange } from './later-rules.ts'
 
 interface RuleSources {
-  readonly changesOf: (label: string) => readonly RuleChange[]
+  readonly changesOf: (label: string) => readonly AnyChange[]
   readonly now: () => number
   /** Called for a change whose signer may get the right with a block that this edge has not read yet. */
   readonly onEarly: (label: string, change: StoredChange) => void
@@ -25,8 +22,8 @@ interface RuleSources {
 const historyMs = { small: 30 * 86_400_000, large: 3_600_000 }
 const smallBytesMax = 4096
 
-const sizes = new WeakMap<RuleChange, number>()
-export const sizeOf = (change: RuleChange): number =>
+const sizes = new WeakMap<AnyChange, number>()
+export const sizeOf = (change: AnyChange): number =>
   sizes.get(change) ?? sizes.set(change, JSON.stringify(change).length).get(change)!
 
 /** In a private network, rules stay with the name. In an open one, they end with a sale, as secrets do. */
@@ -39,7 +36,7 @@ export const isPossible = (host: BaseHost, label: string, { owner, by }: StoredC
   (host.isPrivateNetwork || host.sites.hasEverActed(by, label, 'secrets'))
 
 /** Fault access/denied. */
-export function requireSigned({ networkId }: BaseHost, label: string, change: RuleChange): void {
+export function requireSigned({ networkId }: BaseHost, label: string, change: AnyChange): void {
   if (signerOfText(ruleChangeText(networkId, label, change), change.signature) !== change.by)
     throw new Fault('access/denied', 'the signature of the rule is not valid for this site and network')
 }
@@ -48,23 +45,22 @@ export function ruleKind(
   host: BaseHost,
   { changesOf, now, onEarly }: RuleSources,
 ): StatementKind<StoredChange> {
-  const isNeeded = (_: string, change: RuleChange): boolean => {
+  const isNeeded = (_: string, change: AnyChange): boolean => {
     if (change.rule === undefined) return true
     const keptMs = historyMs[sizeOf(change) > smallBytesMax ? 'large' : 'small']
     return isInForce(change, Math.min(now(), host.clockHistory.dates(keptMs).earliest) - keptMs)
   }
   return {
     name: 'rules',
-    schema: v.object({ ...ruleChange.entries, owner: v.string() }),
+    schema: storedChange,
     bytesMax: ruleLimits.ruleBytesMax + 1024,
     subjectOf: ({ id }) => id,
     isNeeded,
-    newer: { file: 'newer-rules.json', includes: ({ rule }) => rule !== undefined && isNewerThan050(rule) },
+    formerCopy: 'newer-rules.json',
     judge(label, change, stored) {
       const known = stored?.owner === change.owner ? stored : undefined
       if (!isNeeded(label, change) || (known !== undefined && !replaces(change, known))) return 'old'
       requireSigned(host, label, change)
-      if (change.rule !== undefined) checkRule(change.rule)
       if (!isPossible(host, label, change)) {
         onEarly(label, change)
         throw new Fault('access/denied', `${change.by} may not change the rules of ${label}`)
@@ -78,18 +74,18 @@ export function ruleKind(
 }
 
 /** A removal wins. Otherwise the earlier change does, so that all edges keep the same one. */
-function replaces(change: RuleChange, known: RuleChange): boolean {
+function replaces(change: AnyChange, known: AnyChange): boolean {
   if ((change.rule === undefined) !== (known.rule === undefined)) return change.rule === undefined
   return change.at === known.at ? change.signature < known.signature : change.at < known.at
 }
 
 /** Fault input/invalid if the changes exceed `factor` times a limit. */
-export function requireRoom(label: string, changes: readonly RuleChange[], now: number, factor = 1): void {
-  const rules = changes.filter(change => isInForce(change, now)).map(({ rule }) => rule!)
-  const entries = rules.flatMap(stored => {
-    const { when, unless } = fromStoredRule(stored)
-    // Edges of release 0.5.0 count the paths as they are stored.
-    return [{ ...when, paths: stored.when?.paths }, { ...unless }].flatMap(
+export function requireRoom(label: string, changes: readonly AnyChange[], now: number, factor = 1): void {
+  const rules = changes.filter(change => isInForce(change, now))
+  const entries = rules.filter(isUnderstood).flatMap(({ rule }) => {
+    const { when, unless } = decodeRule(rule!)
+    // Edges of release 0.6.0 count the paths as they are stored.
+    return [{ ...when, paths: rule!.when?.paths }, { ...unless }].flatMap(
       ({ hosts = [], paths = [], queries = [], agents = [], headers = [] }) => [
         ...hosts,
         ...paths,

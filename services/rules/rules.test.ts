@@ -4,10 +4,10 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import * as v from 'valibot'
-import { type RuleChange, ruleApi, ruleChange, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
+import { type RuleChange, ruleApi, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
-import { toStoredRule } from '../../edge/rules/stored-rule.ts'
+import { encodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
@@ -163,27 +163,72 @@ test('damaged rules close all sites, and an edge of a release without rules does
   await until(() => damaged.ids() === 'a')
 })
 
-test('a ban outlasts release 0.5.0, which deletes it from its file, and a removed one stays removed', async () => {
-  const { network, sign, start } = setUp()
-  const ban: SiteRule = { action: 'limit', count: 1, periodS: 60, banS: 60 }
-  const { send } = await start(1)
-  for (const id of ['a', 'b']) await send(sign(id, { rule: ban }))
-  await network.stop(1)
-  const earlier = await network.start(1).statements.open<RuleChange & { owner: string }>({
+/** Starts an edge that accepts any rule, and returns a function that stores and spreads a change. */
+async function startLaterRelease(network: TestNetwork, number: number) {
+  const statements = await network.start(number).statements.open<{ id: string }>({
     name: 'rules',
-    schema: v.pipe(
-      v.object({ ...ruleChange.entries, owner: v.string() }),
-      v.check(({ rule }) => rule?.action !== 'limit'),
-    ),
+    schema: v.looseObject({ id: v.string() }),
     subjectOf: ({ id }) => id,
     isNeeded: () => true,
-    judge: () => 'new',
+    judge: (_, change, known) => (known && 'rule' in change ? 'old' : 'new'),
   })
-  assert.deepEqual(earlier.of('shop'), [])
-  earlier.add('shop', { ...sign('b', {}), owner: '' })
-  earlier.add('shop', { ...sign('c', { rule: password }), owner: '' })
+  return (change: { id: string }) => {
+    const stored = { ...change, owner: network.trustsEdges ? '' : owner }
+    statements.add('shop', stored)
+    return statements.spread('shop', stored)
+  }
+}
+
+const later = (rule: object) => ({ rule: rule as SiteRule })
+
+test('an unknown protection closes its site until it is removed, also at restarted and new edges', async () => {
+  for (const isPrivate of [true, false])
+    for (const rule of [
+      { action: 'challenge' },
+      { ...password, when: { cookies: ['staff'] } },
+      { action: 'block', when: { paths: ['~^/a+$'] } },
+    ]) {
+      const { network, sign, start } = setUp(isPrivate)
+      const first = await start(1)
+      const added = sign('a', later(rule))
+      await (await startLaterRelease(network, 2))(added)
+      await network.pass(500, 250)
+      assert.deepEqual([first.announced.at(-1), first.store.isRestricted('shop')], ['unknown', true])
+      for (const number of [1, 2]) await network.stop(number)
+      const edges = [await start(1, { peers: {} }), await start(3, { peers: {} })]
+      for (const { ids, store } of edges)
+        assert.deepEqual(
+          [ids(), store.of('blog'), store.changesOf('shop')[0]?.rule],
+          ['unknown', undefined, rule],
+        )
+      await edges[0]!.send(sign('a', { added: { at: added.at, by: owner } }))
+      for (const { ids } of edges) assert.equal(ids(), '')
+    }
+})
+
+test('an unknown rule closes nothing if it is an exception, a redirect, forged, too deep or expired', async () => {
+  const { network, sign, start, until } = setUp(false)
+  const { host, send, ids, store } = await start(1)
+  await send(sign('a', { rule: password }))
+  const spread = await startLaterRelease(network, 2)
+  const action = 'challenge'
+  await spread(sign('b', later({ action: 'allow', when: { cookies: ['staff'] } })))
+  await spread(sign('c', later({ action: 'redirect', to: '/', keepsQuery: true })))
+  await spread(sign('d', later({ action }), strangerKey))
+  await spread({ ...sign('e', { rule: password }), ...later({ action }) })
+  await spread(sign('f', later({ action, when: JSON.parse('['.repeat(100) + ']'.repeat(100)) })))
+  assert.deepEqual([ids(), store.changesOf('shop').length], ['a', 3])
+  await spread(sign('1', later({ action, expiresAt: host.date() + 5000 })))
+  assert.equal(ids(), 'unknown')
+  await until(() => ids() === 'a')
+})
+
+test('a stored change in an unknown shape closes its site', async () => {
+  const { network, start } = setUp()
+  await (await startLaterRelease(network, 1))({ id: 'a' })
   await network.stop(1)
-  assert.equal([...(await start(1)).ids()].sort().join(''), 'ac')
+  const { ids, store } = await start(1, { peers: {} })
+  assert.deepEqual([ids(), store.of('blog')], ['unknown', undefined])
 })
 
 test("a comparison that never ends is awaited only at a team's own edge", async () => {
@@ -198,19 +243,20 @@ test("a comparison that never ends is awaited only at a team's own edge", async 
   }
 })
 
-test('a form and a query are accepted only in the form that release 0.5.0 enforces', async () => {
+test('a form and a query apply as they are written, and as release 0.6.0 encodes them', async () => {
   const { sign, start } = setUp()
   const { send, store } = await start(1)
   const queries = [{ name: 'do' }]
   const rule = { ...password, form: true, when: { queries } } as const
-  await assert.rejects(send(sign('a', { rule })), /not encoded/)
-  const change = sign('a', { rule: toStoredRule(rule) })
+  await send(sign('b', { rule }))
+  const change = sign('a', { rule: encodeRule(rule) })
   await send(change)
   const packed = store.of('shop')
   assert.ok(typeof packed === 'object')
-  const [{ effect, when }] = packed.rules as [(typeof packed.rules)[0]]
-  assert.deepEqual([effect, when.queries, when.paths], [{ ...password, form: true }, queries, undefined])
-  const many = toStoredRule({ action: 'block', when: { queries: Array(20).fill(queries[0]) } })
+  assert.equal(packed.rules.length, 2)
+  for (const { effect, when } of packed.rules)
+    assert.deepEqual([effect, when.queries, when.paths], [{ ...password, form: true }, queries, undefined])
+  const many = encodeRule({ action: 'block', when: { queries: Array(20).fill(queries[0]) } })
   assert.throws(() => requireRoom('shop', Array(101).fill({ ...change, rule: many }), 0), /parameters/)
 })
 

@@ -3,18 +3,19 @@
 import { LRUCache } from 'lru-cache'
 import { isInForce, keepsOut, type RuleChange } from '../../base/api/rules.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { ClientLimits } from '../../edge/rules/client-limits.ts'
 import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
-import { fromStoredRule } from '../../edge/rules/stored-rule.ts'
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import { FirstComparison } from './first-comparison.ts'
+import { type AnyChange, isUnderstood, isUnknownProtection, type StoredChange } from './later-rules.ts'
 import { MissingRules } from './missing-rules.ts'
-import { isPossible, ownerOfRules, ruleKind, type StoredChange, sizeOf } from './rule-statements.ts'
+import { isPossible, ownerOfRules, ruleKind, sizeOf } from './rule-statements.ts'
 
 interface Snapshot {
   readonly changes: readonly RuleChange[]
-  readonly packed: PackedRules | undefined
+  readonly packed: PackedRules | 'unknown' | undefined
   /** Earliest expiry of a rule. */
   readonly endsAt: number
 }
@@ -116,12 +117,13 @@ export class RuleStore {
 
   isRestricted(label: string): boolean {
     return (
-      !this.#knows(label) || this.#snapshotOf(label)?.changes.some(({ rule }) => keepsOut(rule!)) === true
+      this.of(label) === 'unknown' ||
+      this.#snapshotOf(label)?.changes.some(({ rule }) => keepsOut(rule!)) === true
     )
   }
 
   /** Oldest first. */
-  changesOf(label: string): RuleChange[] {
+  changesOf(label: string): AnyChange[] {
     const owner = ownerOfRules(this.#host, label)
     const changes = this.#statements.of(label).filter(change => change.owner === owner)
     return changes.sort((a, b) => a.at - b.at || (a.id < b.id ? -1 : 1))
@@ -150,7 +152,7 @@ export class RuleStore {
   }
 
   #knows(label: string): boolean {
-    return this.#isKnown && !this.#missing.has(label)
+    return this.#isKnown && !this.#missing.has(label) && !this.#statements.hasUnreadable(label)
   }
 
   #noteMissing(label: string, change: StoredChange): void {
@@ -166,14 +168,19 @@ export class RuleStore {
     if (this.#snapshots.has(label) || this.#statements.of(label).length === 0)
       return this.#snapshots.get(label)
     const now = this.now()
-    const changes = this.changesOf(label).filter(change => isInForce(change, now))
+    const inForce = this.changesOf(label).filter(change => isInForce(change, now))
+    const unknown = inForce.find(isUnknownProtection)
+    if (unknown !== undefined)
+      this.#host.log.warn(`${label} is closed at this edge: its rule ${unknown.id} needs a later release`)
+    const changes = inForce.filter(isUnderstood)
     for (const change of changes)
       if (!this.#packed.has(change))
-        this.#packed.set(change, packSiteRule(change.id, fromStoredRule(change.rule!)))
-    const snapshot = {
+        this.#packed.set(change, packSiteRule(change.id, decodeRule(change.rule!)))
+    const packed = changes.length === 0 ? undefined : packRules(changes.map(one => this.#packed.get(one)!))
+    const snapshot: Snapshot = {
       changes,
-      packed: changes.length === 0 ? undefined : packRules(changes.map(one => this.#packed.get(one)!)),
-      endsAt: Math.min(...changes.map(({ rule }) => rule!.expiresAt ?? Infinity)),
+      packed: unknown === undefined ? packed : 'unknown',
+      endsAt: Math.min(...inForce.map(({ rule }) => rule!.expiresAt ?? Infinity)),
     }
     this.#snapshots.set(label, snapshot)
     return snapshot

@@ -75,9 +75,7 @@ export const teamActions: Steps = {
       const { team } = soak
       const maker = soak.pick(team.active)
       if (maker === undefined || team.validDevices.length >= devicesMax) return impossible
-      // The first link needs an answer from every edge.
-      const expected = soak.isBetweenFaults ? [] : (['edge/failed'] as const)
-      const created = await soak.as<{ link: string }>(maker, 'network device link', { expected })
+      const created = await soak.as<{ link: string }>(maker, 'network device link')
       if (created.result !== 'confirmed') return undefined
       const join = (device: Device) => `network join '${created.json.link}' --as ${device.name}`
       const device: Device = { name: soak.unique('device'), state: 'active', sites: 'all', maker }

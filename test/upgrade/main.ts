@@ -9,6 +9,7 @@ import { oldFormat } from '../installation/releases.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { useBuild } from '../use-build.ts'
 import { changeTag, changeTagWithConversion } from './changed-tag.ts'
+import { goBackAndReturn } from './going-back.ts'
 import { upgradeOpenNetwork } from './open-network.ts'
 import { upgradePrivateNetwork } from './private-network.ts'
 import { convertToTeam, releaseWithoutTeams } from './team-conversion.ts'
@@ -24,9 +25,10 @@ const parts = [
   { name: 'private network', from: values.from, run: upgradePrivateNetwork },
   { name: 'conversion to a team', from: releaseWithoutTeams, run: convertToTeam },
   { name: 'changed tag', from: values.from, run: changeTag },
+  { name: 'going back', from: previousRelease, run: goBackAndReturn },
   { name: 'changed tag and format', from: oldFormat.commit, run: changeTagWithConversion },
 ].filter(({ name }) => new RegExp(values.only).test(name))
-assert.ok(parts.length > 0, '--only matches none of open, private, conversion and tag.')
+assert.ok(parts.length > 0, '--only matches none of open, private, conversion, tag and back.')
 
 describe('an upgrade', () => {
   for (const { name, from, run } of parts)

@@ -42,7 +42,7 @@ export class Servers {
 
   /** Stops an edge that runs at the address first. */
   async launchEdge(program: string, address: string, words: string): Promise<Started> {
-    await this.#running.get(address)?.stop()
+    await this.stopEdge(address)
     const set = [
       `domains.roots=${rootServer}`,
       'domains.retryMs=2s',
@@ -54,6 +54,10 @@ export class Servers {
     const edge = startInxt(command.split(' '), { ...this.launchOf(program, address), set })
     this.#running.set(address, edge)
     return edge
+  }
+
+  async stopEdge(address: string): Promise<void> {
+    await this.#running.get(address)?.stop()
   }
 
   async stopAll(): Promise<void> {

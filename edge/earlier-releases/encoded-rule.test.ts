@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { SiteRule } from '../../base/api/rules.ts'
-import { checkRule } from './check-rule.ts'
-import { RulePaths } from './rule-paths.ts'
-import { fromStoredRule, requireStorable, toStoredRule } from './stored-rule.ts'
+import { checkRule } from '../rules/check-rule.ts'
+import { RulePaths } from '../rules/rule-paths.ts'
+import { decodeRule, encodeRule, requireEncodable } from './encoded-rule.ts'
 
 const queries = [{ name: 'do', value: 'lög*' }, { name: 'id' }]
 const form = { action: 'password', secret: 'USERS', form: true, sessionS: 60 } as const
@@ -19,23 +19,23 @@ const rules: SiteRule[] = [
 
 test('a stored rule that keeps visitors out has only the fields of release 0.5.0, and covers its pages', () => {
   for (const rule of rules) {
-    const stored = checkRule(toStoredRule(rule))
+    const stored = checkRule(encodeRule(rule))
     assert.doesNotMatch(JSON.stringify(stored), /"(form|sessionS|queries)"/)
     assert.ok(new RulePaths(stored.when!.paths, stored.unless?.paths).coversAny([['staff', 'a']]))
-    assert.deepEqual(fromStoredRule(stored), rule)
+    assert.deepEqual(decodeRule(stored), rule)
   }
 })
 
 test('a rule that is read and stored again is the same, so its signature stays valid', () => {
   for (const rule of [...rules, form, { ...form, unless: {} }]) {
-    const stored = toStoredRule(checkRule(rule))
-    assert.deepEqual(toStoredRule(fromStoredRule(JSON.parse(JSON.stringify(stored)))), stored)
+    const stored = encodeRule(checkRule(rule))
+    assert.deepEqual(encodeRule(decodeRule(JSON.parse(JSON.stringify(stored)))), stored)
   }
 })
 
-test('other rules are stored as they are, so release 0.5.0 drops an allow rule with a query', () => {
+test('other rules are stored as they are', () => {
   for (const rule of [{ action: 'allow', when: { queries } }, { action: 'block' }] satisfies SiteRule[])
-    assert.equal(toStoredRule(rule), rule)
+    assert.equal(encodeRule(rule), rule)
 })
 
 test('additions that are unknown or invalid leave the wider rule in force', () => {
@@ -48,7 +48,7 @@ test('additions that are unknown or invalid leave the wider rule in force', () =
   ]) {
     const paths = ['/*', `/.inxt/rule/${Buffer.from(json).toString('base64url')}`]
     const stored: SiteRule = { action: 'block', when: { paths } }
-    assert.equal(fromStoredRule(stored), stored)
+    assert.equal(decodeRule(stored), stored)
   }
 })
 
@@ -57,13 +57,13 @@ test('a rule without room for its form is refused', () => {
     ...form,
     when: { paths: Array.from({ length }, (_, i) => `/${i}`) },
   })
-  checkRule(toStoredRule(withPaths(19)))
-  assert.throws(() => toStoredRule(withPaths(20)), { code: 'input/invalid' })
+  checkRule(encodeRule(withPaths(19)))
+  assert.throws(() => encodeRule(withPaths(20)), { code: 'input/invalid' })
 })
 
 test('a path that would be read as an addition is refused', () => {
   for (const rule of rules) {
-    requireStorable(rule)
-    assert.throws(() => requireStorable(toStoredRule(rule)), /is reserved/)
+    requireEncodable(rule)
+    assert.throws(() => requireEncodable(encodeRule(rule)), /is reserved/)
   }
 })

@@ -1,7 +1,5 @@
-// The form in which a rule is signed and stored, so that edges of release 0.5.0 fail closed (docs/decisions/0101).
-//
-// That release drops a rule with an unknown field. So a rule that keeps visitors out carries its queries and its form
-// in additional paths, which can only widen it. Release 0.5.0 applies it to every query, and uses Basic authentication.
+// Release 0.6.0 signs the form and the queries of a rule that keeps visitors out as additional paths. Its edges demand
+// that from commands, and its stored rules stay so (docs/decisions/0114).
 
 import * as v from 'valibot'
 import { hasQueries, keepsOut, ruleLimits, type SiteRule, siteRule } from '../../base/api/rules.ts'
@@ -24,8 +22,8 @@ function encode(rule: SiteRule): SiteRule {
   }
 }
 
-/** Returns `rule` itself if it is stored as it is. Fault input/invalid. */
-export function toStoredRule(rule: SiteRule): SiteRule {
+/** Returns `rule` itself if it needs no encoding. Fault input/invalid. */
+export function encodeRule(rule: SiteRule): SiteRule {
   const stored = encode(rule)
   if ((stored.when?.paths?.length ?? 0) <= ruleLimits.pathsMax) return stored
   throw new Fault('input/invalid', 'the rule has too many paths and query parameters', {
@@ -35,18 +33,18 @@ export function toStoredRule(rule: SiteRule): SiteRule {
 }
 
 /** For a rule that a user wrote, whose own paths must not be read as additions. Fault input/invalid. */
-export function requireStorable(rule: SiteRule): void {
+export function requireEncodable(rule: SiteRule): void {
   const reserved = rule.when?.paths?.find(path => path.startsWith(pathStart))
   if (reserved !== undefined)
     throw new Fault('input/invalid', `the path ${reserved} is reserved`, {
-      meaning: `Rules store their forms and queries in paths below ${pathStart}.`,
+      meaning: `Release 0.6.0 stores forms and queries in paths below ${pathStart}.`,
       hint: 'Leave that path out.',
     })
-  toStoredRule(rule)
+  encodeRule(rule)
 }
 
-/** A rule whose additions are unknown or invalid applies as it is stored, as it does in release 0.5.0. */
-export function fromStoredRule(stored: SiteRule): SiteRule {
+/** A rule whose additions are unknown or invalid applies as it is stored. */
+export function decodeRule(stored: SiteRule): SiteRule {
   const paths = stored.when?.paths ?? []
   const first = paths.findIndex(path => path.startsWith(pathStart))
   if (first < 0) return stored

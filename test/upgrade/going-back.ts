@@ -1,0 +1,97 @@
+// Rules protect their pages while a network is upgraded, mixed and taken back to release 0.6.0. Meanwhile the network
+// remembers the features of a stopped edge.
+
+import assert from 'node:assert/strict'
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { join } from 'node:path'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { projectRoot as present, until } from '../harness/processes.ts'
+import { fetchSite } from '../harness/visitor.ts'
+import { Servers, serverAt, suffix } from './servers.ts'
+import { beginStage } from './visitors.ts'
+
+const [first, second, third] = [serverAt(1), serverAt(2), serverAt(3)]
+const create = `network create --domain ${suffix} --authority none`
+const invite = 'network invite publisher --domain added.test'
+const block = (page: string): string => `rule add corp block --path /${page}.txt --except-query open --yes`
+const pages = ['earlier', 'mixed', 'missed', 'plain']
+
+export async function goBackAndReturn(earlier: string, stack: AsyncDisposableStack): Promise<void> {
+  beginStage('both commands add rules in a mixed network')
+  const servers = await Servers.open(stack)
+  const ada = (program: string, words: string, input?: string) => servers.inxt(program, 'ada', words, input)
+  const fileOf = (name: string): string => join(servers.folder, first, name)
+  await servers.startEdge(earlier, first, create)
+  const enter = `edge join ${await servers.invite(earlier, first, 'edge')}`
+  await Promise.all([servers.startEdge(present, second, enter), servers.startEdge(earlier, third, enter)])
+  await ada(earlier, `network join ${await servers.invite(earlier, first, 'administrator')} --as ada`)
+  mkdirSync(join(servers.folder, 'corp'))
+  for (const file of ['index.html', 'form.txt', ...pages.map(page => `${page}.txt`)])
+    writeFileSync(join(servers.folder, 'corp', file), file)
+  await ada(earlier, 'publish corp corp --yes')
+  const encoded = await ada(earlier, block('earlier'))
+  await ada(earlier, 'rule add corp limit 6000/min --ban 1h --yes')
+  await ada(present, block('mixed'))
+
+  beginStage('a stopped edge of the earlier release prevents only what it lacks')
+  await untilRemembered(false)
+  await servers.stopEdge(third)
+  assert.ok(existsSync(fileOf('newer-rules.json')))
+  await servers.startEdge(present, first, create)
+  assert.deepEqual(['newer-rules.json', 'device-previews.json'].map(fileOf).filter(existsSync), [])
+  await servers.startEdge(present, second, enter)
+  await ada(present, 'domain add added.test --yes')
+  await servers.refuses(present, 'ada', invite, new RegExp(`${third} runs release 0.6.0`))
+  await servers.refuses(present, 'ada', block('missed'), /only 2 of 3 edges confirmed/)
+  await servers.startEdge(earlier, third, enter)
+  await requireBlocked(third, pages.slice(0, 3))
+
+  beginStage('an upgraded network encodes nothing, and both commands can repeat a rule')
+  await servers.startEdge(present, third, enter)
+  const plain = await ada(present, block('plain'))
+  await ada(present, 'rule add corp password --form --path /form.txt --yes', 'sesame')
+  assert.equal(readFileSync(fileOf('statements/rules.json'), 'utf8').match(/\.inxt\/rule/g)?.length, 2)
+  assert.equal((await ada(earlier, block('plain'))).id, plain.id)
+  assert.equal((await ada(present, block('earlier'))).id, encoded.id)
+  const { rules } = await ada(present, 'rule list corp')
+  assert.equal(rules.length, 6)
+  const formStatus = await statusOf(first, '/form.txt')
+  assert.notEqual(formStatus, 200)
+
+  beginStage('a stopped edge of this release prevents nothing')
+  await untilRemembered(true)
+  await servers.stopEdge(third)
+  await ada(present, invite)
+  await ada(present, 'network device link')
+  await ada(present, 'domain add other.test --yes')
+
+  await servers.stopAll()
+  for (const program of [earlier, present]) {
+    beginStage(`the ${program === earlier ? 'earlier' : 'present'} release has all rules from its disk`)
+    await servers.startEdge(program, first, create)
+    await requireBlocked(first, pages)
+    assert.equal(await statusOf(first, '/form.txt'), formStatus)
+    assert.deepEqual((await ada(program, 'rule list corp')).rules, rules)
+  }
+}
+
+async function statusOf(address: string, path: string): Promise<number> {
+  return (await fetchSite({ address, httpPort: 80 }, `corp.${suffix}`, path)).status
+}
+
+async function requireBlocked(address: string, blocked: readonly string[]): Promise<void> {
+  for (const page of blocked) {
+    assert.equal(await statusOf(address, `/${page}.txt`), 403, page)
+    assert.equal(await statusOf(address, `/${page}.txt?open`), 200, page)
+  }
+}
+
+function untilRemembered(isUpgraded: boolean): Promise<unknown> {
+  return until(`${second} knows the release of ${third}`, 30_000, async () => {
+    const { peerFeatures } = await callEdge({ address: second, httpPort: 80 }, edgeApi.status, {})
+    return peerFeatures?.find(
+      one => one.address === third && one.features?.includes('plain-rules') === isUpgraded,
+    )
+  })
+}
