@@ -199,11 +199,12 @@ async function readEntries(
     if (!hashes.has(name)) throw new Error(`it lacks ${name}`)
   const manifest = parseJson(manifestSchema, texts.get(manifestName)!, 'state/broken', manifestName)
   // Format 1 has only the checksum of gzip.
-  if (manifest.version > 1 || !isCompressed || texts.has(sumsName)) compare(texts.get(sumsName), hashes)
+  if (manifest.version > 1 || !isCompressed || texts.has(sumsName)) compareChecksums(texts.get(sumsName), hashes)
   return manifest
 }
 
-function compare(sums: string | undefined, hashes: Map<string, string>): void {
+/** Throws an error that names the first difference. `sums` has the format of `sha256sum`. */
+export function compareChecksums(sums: string | undefined, hashes: Map<string, string>): void {
   if (sums === undefined) throw new Error(`it lacks ${sumsName}`)
   for (const line of sums.split('\n').filter(Boolean)) {
     if (!/^[0-9a-f]{64} {2}[^\r]+$/.test(line)) throw new Error(`${sumsName} was changed`)

@@ -10,6 +10,7 @@ import { isBackedUp } from '../../../daemon/backup/data-files.ts'
 import { writeRestoreMark } from '../../../daemon/backup/restore-mark.ts'
 import { copyState } from '../../../daemon/backup/write-backup.ts'
 import { upgradeFolderName, upgradePaths } from './upgrade-note.ts'
+import { checksumsName, verifySavedData, writeChecksums } from './verify-saved-data.ts'
 
 /** Replaces the saved data only with a complete copy. Faults: store/full, state/*, config/unreadable. */
 export async function saveData(data: string): Promise<void> {
@@ -22,6 +23,7 @@ export async function saveData(data: string): Promise<void> {
     await removeLeftovers()
     await makeFolder(folder, 0o700)
     await copyState(data, draft)
+    await writeChecksums(draft)
     await flushTree(draft)
     await rename(saved, outdated).catch(unlessMissing)
     await rename(draft, saved)
@@ -35,11 +37,12 @@ export async function saveData(data: string): Promise<void> {
 
 /**
  * Swaps the data for the saved one, and returns the folder that has the replaced files. Files are only renamed, which
- * needs no space. A second call completes an interrupted one.
+ * needs no space. A second call completes an interrupted one. Fault state/broken for a damaged copy.
  */
 export async function restoreSavedData(data: string): Promise<string> {
   const { folder, note, saved, restoring, replaced } = upgradePaths(data)
   if (!existsSync(restoring)) {
+    await verifySavedData(saved, data)
     await writeRestoreMark(saved, undefined)
     const savedPaths = await replaceablePaths(saved)
     for (const path of await replaceablePaths(data))
@@ -61,7 +64,7 @@ export async function restoreSavedData(data: string): Promise<string> {
   return kept
 }
 
-const staying = [upgradeFolderName, 'blocks', 'hosting', 'lock', 'lost+found']
+const staying = [upgradeFolderName, checksumsName, 'blocks', 'hosting', 'lock', 'lost+found']
 
 async function replaceablePaths(folder: string): Promise<string[]> {
   const ofHosting = (await readdir(join(folder, 'hosting')).catch(unlessMissing)) ?? []
