@@ -2,9 +2,10 @@
 
 import { open, rename, rm } from 'node:fs/promises'
 import { dirname } from 'node:path'
-import { PassThrough } from 'node:stream'
+import { PassThrough, Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { finished } from 'node:stream/promises'
+import { completeTar } from '../../base/complete-tar.ts'
 import { Fault } from '../../base/fault.ts'
 import { syncFolder } from '../../base/io/file.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
@@ -33,10 +34,18 @@ export async function exportVolume(request: VolumeRequest): Promise<{ readonly b
   return { bytes: output.bytesWritten }
 }
 
-/** Replaces all data of a volume, if `ask` agrees. The application restarts. Faults: input/*, access/denied, app/*. */
+/**
+ * Replaces all data of a volume, if `ask` agrees. The application restarts. Faults: input/*, bytes/malformed,
+ * access/denied, app/*.
+ */
 export async function importVolume(request: VolumeRequest): Promise<void> {
   const { site, volume } = request
   await using archive = await openFile(request.file, 'r')
+  // Edges of release 0.6.0 accept a truncated archive. A pipe can be read only once.
+  if ((await archive.stat()).isFile()) {
+    const parts = completeTar(archive.createReadStream({ start: 0, autoClose: false }), request.file)
+    await finished(Readable.from(parts).resume())
+  }
   const details = [`This replaces all data in the volume ${volume}, and restarts ${site}.`]
   if (!(await request.ask?.({ kind: 'consent', details, text: 'Continue?' })))
     throw new Fault('input/declined', 'Nothing was changed.')

@@ -32,15 +32,18 @@ export interface Engine {
   close(): Promise<void>
 }
 
+/** Changes the data of a stopped application, and returns a function that undoes that. */
+export type DataChange = () => Promise<() => Promise<void>>
+
 export interface EngineVolumes {
   /** Passes a tar archive of a volume to `send`. */
   export(running: Running, volume: string, send: (archive: Readable) => Promise<void>): Promise<void>
-  /** Replaces a volume by a tar archive. If the archive is not valid, the volume keeps its data. */
+  /** Replaces a volume by a tar archive. If the archive is not complete, the volume keeps its data. */
   import(
     running: Running,
     volume: string,
     archive: Readable,
-    restart: (whileStopped: () => Promise<void>) => Promise<void>,
+    restart: (change: DataChange) => Promise<void>,
   ): Promise<void>
   /** Deletes the volumes that have belonged to none of the tenures in `used` for a week. */
   clean(used: ReadonlySet<string>): Promise<void>

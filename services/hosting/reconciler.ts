@@ -11,7 +11,8 @@ import type { FindApplication } from './applications.ts'
 import { Autoscaling } from './autoscaling.ts'
 import { autoscalingView } from './autoscaling-view.ts'
 import type { Deployment, Running } from './deployment.ts'
-import { Hosted, spareIntervalMs } from './hosted-application.ts'
+import type { DataChange } from './engine.ts'
+import { Hosted, isReady, spareIntervalMs } from './hosted-application.ts'
 import type { InstanceStates } from './instance-states.ts'
 import { isChosen } from './placement.ts'
 import { Visitors } from './requests-by-edge.ts'
@@ -32,6 +33,8 @@ export interface ReconcilerOptions extends VersionOptions, WriterOptions {
 const intervalMs = 1000
 const decisionMs = 15_000
 const pollMs = 200
+/** Time for a database to recover from imported files. */
+const restartMsMax = 3_600_000
 const namesMax = 1000
 
 export class Reconciler {
@@ -144,24 +147,53 @@ export class Reconciler {
     }
   }
 
-  /** Replaces all containers. Fault app/failed if the application does not run afterwards. */
-  async restart(name: string, whileStopped: () => Promise<void>): Promise<void> {
+  /**
+   * Replaces all containers, and undoes `change` if it breaks a working application. Fault app/failed if the
+   * application does not run with the change.
+   */
+  async restart(name: string, change: DataChange): Promise<void> {
     const one = this.#hosted.get(name) ?? new Hosted(name)
     while (one.isBusy) await this.#pause()
-    if (one.running === undefined) throw new Fault('app/failed', `${name} is not running here`)
-    const deployment = one.running
+    const { running, root } = one
+    if (running === undefined) throw new Fault('app/failed', `${name} is not running here`)
+    const wasWorking = isReady(running.instance) && running.instance.problem() === ''
+    const undo = await this.#whileStopped(one, running, change)
+    const failure = await this.#startFailure(one, wasWorking)
+    if (failure === undefined) return
+    const what = `${name} did not start with the new data: ${failure}`
+    while (one.isBusy) await this.#pause()
+    // An update, a failover or a shutdown says nothing about the data.
+    if (!wasWorking || one.root !== root || one.replica?.holds === false || this.#hasEnded)
+      throw new Fault('app/failed', `${what}. The new data stays.`)
+    await this.#whileStopped(one, running, undo)
+    const second = await this.#startFailure(one, true)
+    const result = second === undefined ? `and ${name} runs again` : `but ${second}`
+    throw new Fault('app/failed', `${what}. The earlier data is back, ${result}.`)
+  }
+
+  async #whileStopped<T>(one: Hosted, deployment: Deployment, action: () => Promise<T>): Promise<T> {
     one.isBusy = true
     try {
       await this.#versions.end(one)
-      await whileStopped()
+      const result = await action()
       await this.#versions.start(one, deployment)
+      return result
     } finally {
       one.isBusy = false
     }
-    const stateOf = () => this.running(name)?.instance.state() ?? 'failing'
-    while (stateOf() === 'starting' && !this.#hasEnded) await this.#pause()
-    if (stateOf() === 'failing')
-      throw new Fault('app/failed', `${name} did not start again: ${this.answer(name).why}`)
+  }
+
+  /** Waits for the ingress, or for all services. Returns undefined if they have started. */
+  async #startFailure(one: Hosted, needsAll: boolean): Promise<string | undefined> {
+    const { clock } = this.#host
+    for (const endsAt = clock.now() + restartMsMax; clock.now() < endsAt; await this.#pause()) {
+      const instance = this.running(one.name)?.instance
+      if (instance === undefined || this.#hasEnded) return one.why || 'it no longer runs on this machine'
+      if (isReady(instance) || (!needsAll && instance.state() === 'running')) return undefined
+      const failure = instance.supervisor?.startFailure()
+      if (failure && (needsAll || instance.state() === 'failing')) return failure
+    }
+    return this.answer(one.name).why || 'it was not ready within an hour'
   }
 
   /** Waits until the other machines can go on with the volumes, unless the programs stay here. */

@@ -176,6 +176,25 @@ class Machines extends TestNetwork {
     return this.#machines.get(TestNetwork.peerOf(number))!.reconciler.answer('app')
   }
 
+  /** Gives the database new data, with which it follows `script`. Returns the error, or `imported`. */
+  async importData(script: Script): Promise<string> {
+    const earlier = this.scripts['db'] ?? {}
+    const restarted = this.#machines.get(TestNetwork.peerOf(1))!.reconciler.restart('app', async () => {
+      this.containers.get(1)!.startedAt.clear()
+      this.scripts['db'] = script
+      return async () => {
+        this.containers.get(1)!.startedAt.clear()
+        this.scripts['db'] = earlier
+      }
+    })
+    const result = restarted.then(
+      () => 'imported',
+      ({ message }: Error) => message,
+    )
+    await this.pass(20_000)
+    return result
+  }
+
   eventsOf(number: number): string {
     return this.containers.get(number)!.events.join(', ')
   }
@@ -402,4 +421,24 @@ test('a dead service is a problem of its machine, and a stopped one is not', asy
   await machines.order('stop', 'db')
   await machines.pass(10_000)
   assert.deepEqual(machines.problems, [])
+})
+
+test('new data is undone if it breaks any service of a working application', async () => {
+  const machines = await started(1)
+  assert.equal(await machines.importData({}), 'imported')
+  assert.match(
+    await machines.importData({ ends: [1, 3] }),
+    /^app did not start with the new data: the service db .*The earlier data is back, and app runs again/,
+  )
+  const { state, why, failedRoot } = machines.answerOf(1)
+  assert.deepEqual([state, why, failedRoot], ['running', '', undefined])
+})
+
+test('new data stays in an application that was stopped or broken before', async () => {
+  const machines = await started(1)
+  await machines.order('stop')
+  assert.equal(await machines.importData({ ends: [1, 3] }), 'imported')
+  await machines.order('start')
+  assert.equal(await machines.importData({ ends: [1, 4] }), 'imported')
+  assert.deepEqual(machines.scripts['db'], { ends: [1, 4] })
 })

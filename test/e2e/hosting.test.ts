@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { mkdir, writeFile } from 'node:fs/promises'
+import { mkdir, readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type ApplicationResponse, hostingApi } from '../../base/api/hosting.ts'
@@ -263,6 +263,9 @@ describe('applications', { skip, concurrency: true }, () => {
         library.importVolume({ ...request, volume: volumeNameFor('db /data'), file: archive }),
         { code: 'input/declined' },
       )
+      const cut = join(place.folder, 'cut.tar')
+      await writeFile(cut, (await readFile(archive)).subarray(0, 512))
+      assert.match((await volume('import', cut, '--yes')).stderr, /cut\.tar is truncated/)
       const seed = ['/bin/sh', '-c', 'cat /data/seed; exit 3']
       const { code, stdout } = await library.runInApplication({ ...request, service: 'db', command: seed })
       assert.deepEqual([code, stdout], [3, 'from the image\n'])

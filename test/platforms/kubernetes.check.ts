@@ -305,7 +305,7 @@ test('a volume leaves the cluster and returns only by export and import', async 
   await keepsWrites(async () => {
     assert.match(
       (await app('volume import', 'shop', 'data', join(place.folder, 'shop.yaml'), '--yes')).stderr,
-      /data is unchanged/,
+      /is not an uncompressed tar archive/,
     )
     assert.match((await move('podman')).stderr, /the volumes data cannot move from kubernetes to podman/)
   })

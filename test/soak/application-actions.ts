@@ -2,6 +2,7 @@
 
 import { pageText } from '../harness/visitor.ts'
 import type { Outcome } from './commands.ts'
+import { requireRefusal } from './damaged-copies.ts'
 import { type Fact, type Result, Violation } from './model.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { hostOf } from './team.ts'
@@ -37,6 +38,14 @@ export const applicationActions: Steps = {
       soak.report(new Violation(1, `${name} answers although it was stopped`))
     const start = () => command(soak, `start ${name}`)
     if ((await start()).result !== 'confirmed') soak.later(async () => void (await soak.insist(start)))
+  }),
+  'import a cut volume': whenDeployed(2, async soak => {
+    if (!soak.isBetweenFaults || !soak.troubles.isCalm) return impossible
+    await soak.insist(() => command(soak, `volume export ${name} notes notes.tar`))
+    // Only the edge can check a pipe. The first block is the header of the folder.
+    const home = `XDG_CONFIG_HOME=~/${soak.pick(soak.team.administrators)!.name}`
+    const line = `head -c 512 notes.tar | ${home} inxt app volume import ${name} notes /dev/stdin --yes`
+    return requireRefusal(soak, soak.network.laptop, line, /the archive is truncated/)
   }),
   'write notes': whenDeployed(14, async soak => {
     await Promise.all(Array.from({ length: notesAtOnce }, () => writeNote(soak)))

@@ -6,6 +6,7 @@ import { actions, publishApps, publishPages } from './actions.ts'
 import { applicationActions, firstApplicationActions } from './application-actions.ts'
 import { breakingChanges } from './breaking-changes.ts'
 import { checkedRun, type Run, type RunOptions } from './checked-run.ts'
+import { damagedCopies } from './damaged-copies.ts'
 import { databaseActions } from './database-actions.ts'
 import { requirePassing } from './doctor.ts'
 import { faults } from './faults.ts'
@@ -116,6 +117,7 @@ async function soakIn({ stack, logs, log: writeLog, report }: Run, options: Soak
       Object.entries({
         ...faults,
         ...cacheFaults,
+        ...damagedCopies,
         ...serverEvents,
         ...(options.variesThreads && threadEvents),
         ...(options.hasThefts && theftEvents),

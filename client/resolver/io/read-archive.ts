@@ -6,7 +6,8 @@ import { crc32, gunzipSync } from 'node:zlib'
 import tar from 'tar-stream'
 import yauzl from 'yauzl'
 import { sizeText } from '../../../base/bytes.ts'
-import { Fault } from '../../../base/fault.ts'
+import { completeTar } from '../../../base/complete-tar.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
 
 /** An export has some hundred kilobytes. */
 export const archiveBytesMax = 128 * 1024 * 1024
@@ -41,7 +42,7 @@ export async function readArchive(bytes: Buffer, file: string): Promise<Map<stri
     }
     return files
   } catch (cause) {
-    if (cause instanceof Fault) throw cause
+    if (isFault(cause, 'config/unreadable')) throw cause
     const { code, message } = cause as NodeJS.ErrnoException
     throw refusal(code === 'ERR_BUFFER_TOO_LARGE' ? tooLarge : `the archive is damaged: ${message}`, cause)
   }
@@ -71,7 +72,7 @@ async function* zipEntries(bytes: Buffer): AsyncIterable<Entry> {
 
 async function* tarEntries(bytes: Buffer): AsyncIterable<Entry> {
   const entries = tar.extract()
-  entries.end(bytes)
+  entries.end(await buffer(completeTar([bytes], 'it')))
   for await (const stream of entries) {
     const { name: path, size = 0, type } = stream.header
     yield { path, size, isFile: type === 'file', read: () => buffer(stream as AsyncIterable<Uint8Array>) }

@@ -308,6 +308,7 @@ etc_dnsmasq_d = ${readsFolder}`
       [zipOf({ 'photo.jpg': '' }), /has no settings/],
       [whole.subarray(0, -30), /is damaged/],
       [(await piHole5Export({}, {})).subarray(0, -30), /is damaged/],
+      [gunzipSync(await piHole5Export({}, {})).subarray(0, -1024), /is damaged: it is truncated/],
       [await piHole5Export({}, { 'adlist.json': '{' }), /adlist.json is not a table/],
       [zipOf({ '../pihole.toml': '' }), /is damaged: invalid relative path/],
       [zipOf({ 'pihole.toml': '' }, 2 ** 30), /has more than 128/],

@@ -2,12 +2,13 @@
 
 import { randomUUID } from 'node:crypto'
 import { createReadStream, createWriteStream } from 'node:fs'
-import { mkdir, rm, stat } from 'node:fs/promises'
+import { mkdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { Readable } from 'node:stream'
 import { text } from 'node:stream/consumers'
 import { pipeline } from 'node:stream/promises'
 import type { V1PersistentVolumeClaim } from '@kubernetes/client-node/dist/gen/models/V1PersistentVolumeClaim.js'
+import { completeTar } from '../../../base/complete-tar.ts'
 import { Fault } from '../../../base/fault.ts'
 import { openStateFile, type StateFile } from '../../../base/io/state-file.ts'
 import type { Host } from '../../host.ts'
@@ -111,8 +112,6 @@ export class ClusterVolumes {
   async import(running: Running, volume: string, archive: Readable): Promise<void> {
     await using draft = this.#draft()
     await this.#receive(archive, draft.file)
-    // tar takes an empty input for an empty archive.
-    if ((await stat(draft.file)).size === 0) throw new Fault('bytes/malformed', 'the archive is empty')
     const instance = this.#instanceOf(running)
     await using input = createReadStream(draft.file).on('error', () => {})
     try {
@@ -158,7 +157,12 @@ export class ClusterVolumes {
   /** An archive has headers beside the data. */
   #receive(archive: Readable, file: string): Promise<void> {
     const bytesMax = 2 * this.#host.settings['hosting.volumeBytesMax']
-    return pipeline(archive, limitBytes(bytesMax), createWriteStream(file, { mode: 0o600 }))
+    return pipeline(
+      archive,
+      limitBytes(bytesMax),
+      parts => completeTar(parts),
+      createWriteStream(file, { mode: 0o600 }),
+    )
   }
 
   async #run(

@@ -27,6 +27,7 @@ import { TestEdges } from '../../../overlay/io/testing-channel.ts'
 import type { Host } from '../../host.ts'
 import { ann, bob, TestNetwork } from '../../testing-host.ts'
 import type { Deployment, Running } from '../deployment.ts'
+import type { DataChange } from '../engine.ts'
 import { connectToSocket, createRuntimeClient } from '../privileged/client.ts'
 import { firstUser } from '../privileged/container-users.ts'
 import { serveOperations } from '../privileged/server.ts'
@@ -139,10 +140,23 @@ test('a volume has a quota, and moves with all that was written', { skip }, asyn
   await assert.rejects(writeFile(join(folder, 'large'), Buffer.alloc(2 * bytesMax)), { errno: -122 }) // EDQUOT
   await rm(join(folder, 'large'))
   const archive = await exported(first.volumes, first.deployment)
-  const importing = (bytes: Buffer) =>
-    first.volumes.import(first.deployment, 'data', Readable.from([bytes]), whileStopped => whileStopped())
+  const importing = (
+    bytes: Buffer,
+    restart = async (change: DataChange): Promise<void> => void (await change()),
+  ) => first.volumes.import(first.deployment, 'data', Readable.from([bytes]), restart)
   await writeFile(join(folder, 'rows'), 'three rows')
   await assert.rejects(importing(Buffer.alloc(2000, 'no archive')), /data is unchanged/)
+  for (const bytes of [512, 1030, 1536])
+    await assert.rejects(importing(archive.subarray(0, bytes)), /data is unchanged: the archive is truncated/)
+  const otherVolume = join(folder, '..', 'uploads')
+  await mkdir(otherVolume)
+  await importing(archive, async change => {
+    const undo = await change()
+    assert.equal(await readFile(join(folder, 'rows'), 'utf8'), 'two rows')
+    await writeFile(join(otherVolume, 'meanwhile'), '')
+    await undo()
+  })
+  assert.deepEqual(await readdir(otherVolume), ['meanwhile'])
   assert.equal(await readFile(join(folder, 'rows'), 'utf8'), 'three rows')
   // The names in an archive that a person has made need not begin with `./`.
   await importing(execFileSync('tar', ['-C', folder, '--owner=0', '--group=0', '-cf', '-', 'rows']))

@@ -14,14 +14,14 @@ import type { Host } from '../../host.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import type { Deployment } from '../deployment.ts'
 import { earlierStateFile, migrateVolumes } from '../earlier-releases/migrate-volumes.ts'
-import type { Copies, EngineVolumes } from '../engine.ts'
+import type { Copies, DataChange, EngineVolumes } from '../engine.ts'
 import type { OpenRuntime } from '../privileged/open-runtime.ts'
 import { copiesFile } from '../privileged/volume-files.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
 import { VolumeReplica } from '../volume-replica.ts'
 import { CopyExchange } from './copy-exchange.ts'
 import { limitBytes } from './limit-bytes.ts'
-import { VolumeStore } from './volume-store.ts'
+import { type Draft, VolumeStore } from './volume-store.ts'
 
 type VolumesRuntime = Omit<OpenRuntime, typeof Symbol.asyncDispose>
 
@@ -147,7 +147,7 @@ export class Volumes implements Copies, EngineVolumes {
     { tenure }: Deployment,
     volume: string,
     archive: Readable,
-    restart: (whileStopped: () => Promise<void>) => Promise<void>,
+    restart: (change: DataChange) => Promise<void>,
   ): Promise<void> {
     const { replica, store } = this.of(tenure)
     const limited = limitBytes(this.#host.settings['hosting.volumeBytesMax'])
@@ -155,13 +155,19 @@ export class Volumes implements Copies, EngineVolumes {
     await draft.import(volume, limited(archive.iterator({ destroyOnReturn: false }))).catch(error => {
       throw isFault(error) ? new Fault(error.code, `${volume} is unchanged: ${error.message}`) : error
     })
-    await restart(() =>
+    const apply = (source: Draft, only?: string): Promise<void> =>
       replica.change(async () => {
-        if (!replica.holds) throw new Fault('app/failed', `${volume} is unchanged: the application has moved`)
+        const result = source === draft ? 'is unchanged' : 'keeps the imported data'
+        if (!replica.holds) throw new Fault('app/failed', `${volume} ${result}: the application has moved`)
         const { epoch, index, members } = replica.head!
-        await draft.apply({ epoch, index: index + 1, members })
-      }),
-    )
+        await source.apply({ epoch, index: index + 1, members }, only)
+      })
+    await using stack = new AsyncDisposableStack()
+    await restart(async () => {
+      const earlier = stack.use(await store.snapshot())
+      await apply(draft)
+      return () => apply(earlier, volume)
+    })
     const awaitCopy = replica.barrier()
     await awaitCopy()
   }

@@ -39,8 +39,8 @@ export interface Draft extends AsyncDisposable {
   import(volume: string, archive: AsyncIterable<Uint8Array>): Promise<void>
   /** Takes a volume that release 0.2.0 kept in Podman. */
   importEarlier(volume: string): Promise<void>
-  /** Replaces the volumes that the draft has, and adds a copy. No program may run. */
-  apply(about: Omit<Copy, 'id'>): Promise<void>
+  /** Replaces the volumes that the draft has, or `only` one, and adds a copy. No program may run. */
+  apply(about: Omit<Copy, 'id'>, only?: string): Promise<void>
 }
 
 /** Time allowed for a machine to report a copy that it has fetched. */
@@ -188,8 +188,10 @@ export class VolumeStore implements CopyStore {
       export: volume => runtime.read(operations.export, { tenure, draft, volume }),
       import: (volume, input) => runtime.call(operations.import, { tenure, draft, volume }, { input }),
       importEarlier: volume => runtime.call(operations.importEarlier, { tenure, draft, volume }),
-      apply: about =>
-        this.#change(() => again(() => runtime.call(operations.replace, { tenure, bytesMax, draft, about }))),
+      apply: (about, only) =>
+        this.#change(() =>
+          again(() => runtime.call(operations.replace, { tenure, bytesMax, draft, about, only })),
+        ),
       [Symbol.asyncDispose]: () => again(() => runtime.call(operations.discard, { tenure, draft })),
     }
   }

@@ -230,7 +230,7 @@ export class VolumeDisk {
   }
 
   /** No program may run. */
-  replace(draft: string, about: About, bytesMax: number): Promise<DiskState> {
+  replace(draft: string, about: About, bytesMax: number, only?: string): Promise<DiskState> {
     return this.withDraft(draft, folder =>
       this.#use(bytesMax, async state => {
         // After a failure or a crash, the volumes are restored from the newest copy.
@@ -238,6 +238,7 @@ export class VolumeDisk {
         if (!state.isOwn) await this.#restore(state, bytesMax)
         await setQuota(this.#live, 'none')
         for (const name of await readdir(folder)) {
+          if (only !== undefined && name !== only) continue
           await runTool('rm', '-rf', join(this.#live, name))
           await runTool('cp', '--archive', '--reflink=auto', join(folder, name), this.#live)
         }

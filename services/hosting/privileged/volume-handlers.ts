@@ -4,7 +4,8 @@ import { existsSync } from 'node:fs'
 import { chown, mkdir, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Readable } from 'node:stream'
-import { Fault } from '../../../base/fault.ts'
+import { completeTar } from '../../../base/complete-tar.ts'
+import { isFault } from '../../../base/fault.ts'
 import { makeFolder, unlessMissing } from '../../../base/io/file.ts'
 import { diskProblem } from '../io/loop-disk.ts'
 import { runTool } from '../io/run-tool.ts'
@@ -71,7 +72,8 @@ export async function openVolumes(
       }),
     import: ({ tenure, draft, volume }, { input }) =>
       diskOf(tenure).withDraft(draft, to => unpack(input, join(to, volume))),
-    replace: ({ tenure, draft, about, bytesMax }) => diskOf(tenure).replace(draft, about, bytesMax),
+    replace: ({ tenure, draft, about, bytesMax, only }) =>
+      diskOf(tenure).replace(draft, about, bytesMax, only),
     discard: ({ tenure, draft }) => diskOf(tenure).discard(draft),
     listEarlier: async ({ tenure }) =>
       (await earlierOf(tenure))
@@ -98,24 +100,13 @@ async function namesIn(folder: string): Promise<string[]> {
   return (await readdir(folder).catch(unlessMissing)) ?? []
 }
 
-/** tar takes an archive that is empty, or breaks off between two files, for complete. */
 async function unpack(input: AsyncIterable<Uint8Array>, folder: string): Promise<void> {
-  let bytes = 0
-  let failure: unknown
-  const watched = async function* () {
-    try {
-      for await (const part of input) {
-        bytes += part.length
-        yield part
-      }
-    } catch (error) {
-      failure = error
-    }
-  }
   await mkdir(folder)
   await chown(folder, firstUser, firstUser)
   using users = await openUserNamespace()
-  await extractVolume(users.pid, Readable.from(watched()), folder)
-  if (failure !== undefined) throw failure
-  if (bytes === 0) throw new Fault('bytes/malformed', 'the archive is empty')
+  const archive = Readable.from(completeTar(input))
+  // tar does not notice every broken input, and cannot name the cause.
+  await extractVolume(users.pid, archive, folder).finally(() => {
+    if (isFault(archive.errored)) throw archive.errored
+  })
 }

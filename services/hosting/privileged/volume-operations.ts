@@ -56,8 +56,11 @@ export const volumeOperations = defineOperations('volumes', {
   export: { request: v.strictObject({ tenure, draft, volume }) },
   /** Reads a tar archive into a volume of a draft. */
   import: { request: v.strictObject({ tenure, draft, volume }) },
-  /** Replaces volumes by those of a draft, and adds a copy. */
-  replace: { request: v.strictObject({ tenure, bytesMax, draft, about }), response: diskState },
+  /** Replaces volumes by those of a draft, or `only` one of them, and adds a copy. */
+  replace: {
+    request: v.strictObject({ tenure, bytesMax, draft, about, only: v.optional(volume) }),
+    response: diskState,
+  },
   discard: { request: v.strictObject({ tenure, draft }) },
 
   /** Lists the volumes that release 0.2.0 kept in Podman. */
