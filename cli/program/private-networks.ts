@@ -57,7 +57,11 @@ export function addWebServerScripts(edge: Command): void {
       'print the script that sets up an edge in front of a web server, and forwards its hosts to it',
     )
     .addArgument(new Argument('<server>', 'the web server on this machine').choices(['nginx']))
-    .action(async (_, options) => (await load()).edgeInFrontOfNginx(options))
+    .argument(
+      '[set-up...]',
+      'after --: the set-up command, to check that it can work; the script does this too',
+    )
+    .action(async (_, setUp, options) => (await load()).edgeInFrontOfNginx(setUp, options))
 }
 
 /** Adds the options of the commands that act as the edge of this server. */

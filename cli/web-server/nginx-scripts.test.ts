@@ -4,12 +4,14 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSyn
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { formatInvitation } from '../../registry-contract/built-in/invitation.ts'
 import { behindNginx, inFrontOfNginx } from './nginx-scripts.ts'
 import { type NginxSetup, parseNginxSetup } from './nginx-sites.ts'
 
 const edge = { httpPort: 4080, tlsPort: 4443, suffix: 'cdn.example.org', hasIpv6: true }
 
-const inFront = (setup: NginxSetup) => inFrontOfNginx(setup, async () => new Map())
+const inFront = (setup: NginxSetup, line = '') =>
+  inFrontOfNginx(setup, async () => new Map(), line.split(' '))
 
 function setupWith(site: string, main = '') {
   return parseNginxSetup(`# configuration file /etc/nginx/nginx.conf:
@@ -171,10 +173,46 @@ test('in front, each public host is forwarded with its scheme, and internal ones
       server { listen 8080; server_name admin.example; }`),
   )
   assert.deepEqual(text.match(/^inxt .*/gm), [
+    'inxt edge in-front-of nginx -- "$@" >/dev/null || exit 1',
     'inxt proxy a-example https://127.0.0.81 --tls-name a.example --check none --data /var/lib/inxt --yes >/dev/null',
     'inxt domain claim a.example a-example --data /var/lib/inxt --yes >/dev/null',
     'inxt proxy b-example http://127.0.0.81 --check none --data /var/lib/inxt --yes >/dev/null',
     'inxt domain claim b.example b-example --data /var/lib/inxt --yes >/dev/null',
   ])
   execFileSync('sh', ['-n'], { input: text })
+})
+
+test('in front, a set-up that cannot succeed is refused', async () => {
+  const secure = setupWith('server { listen 443 ssl; server_name a.example; }')
+  const plain = setupWith('server { listen 80; server_name a.example; }')
+  const create = 'inxt network create --domain cdn.example.org'
+  const edges = [{ peerKey: `0x${'11'.repeat(32)}`, address: '192.0.2.1', httpPort: 80 }]
+  const invitation = { role: 'edge', chainId: 1, secret: new Uint8Array(16), edges, contact: '' } as const
+  const joining = (authority: string): string =>
+    `inxt edge join --as two ${formatInvitation({ ...invitation, authority })}`
+  const withoutHttps = [
+    '--authority local',
+    '--authority=none',
+    '--set certificates.authority=local',
+    '--set http.tlsPort=0',
+  ]
+  for (const line of [...withoutHttps.map(option => `${create} ${option}`), joining('local')]) {
+    await assert.rejects(inFront(secure, line), /no certificates/, line)
+    await inFront(plain, line)
+  }
+  for (const option of ['--foreground', '--no-start', '--behind nginx', '--data /srv/inxt'])
+    await assert.rejects(inFront(plain, `${create} ${option}`), /needs the edge as a service/, option)
+  for (const line of [
+    `${create} --as local --data /var/lib/inxt/`,
+    joining(''),
+    `${joining('local')} --set certificates.authority=https://ca.example/`,
+  ])
+    await inFront(secure, line)
+})
+
+test('in front, nginx is not restarted after a refusal', withGnuTools, async t => {
+  const server = serverWith(t, { inxt: 'exit 1', systemctl: 'echo restarted' })
+  server.write('sites/a', 'server { listen 80; server_name a.example; }')
+  const { status, stdout } = server.run((await inFront(server.setup())).text, 'true')
+  assert.deepEqual([status, stdout], [1, ''])
 })

@@ -4,6 +4,7 @@ import { dirname, join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { service } from '../../client/server/usual-paths.ts'
 import { behind, originAddress } from '../../config/web-server.ts'
+import { checkSetUp } from './check-set-up.ts'
 import { undoing } from './nginx-backup.ts'
 import type { Directive, Listen, NginxSetup, NginxSite } from './nginx-sites.ts'
 import { type EdgeBehind, type Script, shellWord, writing } from './script.ts'
@@ -125,6 +126,7 @@ function suffixPatterns(sites: readonly NginxSite[], suffix: string | undefined)
 export async function inFrontOfNginx(
   setup: NginxSetup,
   findAuthorities: (hosts: readonly string[]) => Promise<ReadonlyMap<string, string>>,
+  setUp: readonly string[] = [],
 ): Promise<Script> {
   const sites = publicSites(setup, ({ address }) => /^(127\.|\[::1\])/.test(address))
   if (setup.streamFiles.some(file => file.endsWith('/inxt.stream')))
@@ -148,6 +150,7 @@ export async function inFrontOfNginx(
   })
   for (const [label, sharing] of Map.groupBy(hosts, labelOf))
     if (sharing.length > 1) throw unusual(`${sharing.join(' and ')} would both be the site ${label}`)
+  await checkSetUp(setUp, secure.size > 0)
   const moves = moving(sites, { 80: `${originAddress}:80`, 443: `${originAddress}:443` })
   const authorities = await findAuthorities(hosts.filter(host => secure.has(host)))
   // Root may have selected another network. The output would advise on name servers, which these hosts do not need.
@@ -174,6 +177,7 @@ test $# -gt 0 || { echo 'Add the command that sets up the edge.' >&2; exit 1; }
 for tool in curl ss; do
   command -v $tool >/dev/null || { echo 'Install curl and iproute2 first.' >&2; exit 1; }
 done
+inxt edge in-front-of nginx -- "$@" >/dev/null || exit 1
 
 ${visiting(urls)}
 before=$(visit ${originAddress})

@@ -26,8 +26,8 @@ export async function edgeBehind(server: WebServer, options: Options): Promise<v
   print(server === 'caddy' ? behindCaddy(edge) : behindNginx(await readNginxSetup(), edge), options)
 }
 
-export async function edgeInFrontOfNginx(options: Options): Promise<void> {
-  print(await inFrontOfNginx(await readNginxSetup(), findPrivateAuthorities), options)
+export async function edgeInFrontOfNginx(setUp: readonly string[], options: Options): Promise<void> {
+  print(await inFrontOfNginx(await readNginxSetup(), findPrivateAuthorities, setUp), options)
 }
 
 /** Before the set-up, the edge has the ports that `--behind` will give it. */
