@@ -73,7 +73,8 @@ export async function openGossip(
     if (event.kind === 'refused') meter.count(`membership.refused.${event.reason}`)
     else if (event.kind !== 'placed' && event.kind !== 'sampled') {
       const { id: peer, host, port } = event.member
-      log.info({ peer, at: `${host}:${port}` }, `member ${event.kind}`)
+      const level = ['joined', 'failed', 'left'].includes(event.kind) ? 'info' : 'debug'
+      log[level]({ peer, at: `${host}:${port}` }, `member ${event.kind}`)
       onMembers()
     }
   }

@@ -122,7 +122,7 @@ export async function openGrid(
     onEvent(event) {
       if (event.kind === 'refused') meter.count(`pgrid.rejected.${event.reason}`)
       else {
-        log.info({ before: event.before, after: event.after }, `P-Grid position ${event.kind}`)
+        log.debug({ before: event.before, after: event.after }, `P-Grid position ${event.kind}`)
         records.membersChanged()
       }
     },

@@ -38,6 +38,8 @@ import { reportQuietSites } from './report-quiet-sites.ts'
 import { openSavedVerdicts } from './saved-verdicts.ts'
 
 const turnMs = 1000
+/** Other edges find the ports closed during a start. They have probed them again this long after it. */
+const reprobedMs = 30_000
 const reportBytesMax = 1024 * 1024
 /** Limits the names that are read to find the next site. */
 const skippedMax = 1000
@@ -98,6 +100,8 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
   const onError = (err: unknown): void => log.error({ err }, 'probing other edges failed')
   let recorded: FaultReport = reports.own
   let own = noFaults
+  let logged = own.closed
+  let logsFrom = Number.POSITIVE_INFINITY
   const turn = async (): Promise<void> => {
     reports.turn().catch(onError)
     const verdicts = reports.verdicts()
@@ -114,9 +118,11 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
         lostIpv6Hint(isPrivate),
       )
     else parts.problems.set('ipv6', withoutIpv6.has(self) ? cause : undefined)
-    const faults = verdicts.get(self) ?? noFaults
-    if (!isDeepStrictEqual(faults.closed, own.closed)) logClosedPorts(context, faults.closed)
-    own = faults
+    own = verdicts.get(self) ?? noFaults
+    if (realClock.now() >= logsFrom && !isDeepStrictEqual(own.closed, logged)) {
+      logged = own.closed
+      logClosedPorts(context, logged)
+    }
     setProblems(parts, verdicts, failingPath)
     if (recorded === reports.own) return
     meter.count('reachability.reports')
@@ -127,6 +133,7 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
   await turn()
   stack.defer(startInterval(turnMs, turn, onError))
   const connect: Reachability['connect'] = ingress => {
+    logsFrom = realClock.now() + reprobedMs
     const answers = new RealAnswers(realClock.now)
     paths = comparePaths(context, parts, ingress, answers, restored.checks)
     return { answers, quiet }
