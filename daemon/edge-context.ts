@@ -8,6 +8,7 @@ import type { LimitMonitor } from '../base/limits/limit-monitor.ts'
 import type { Meter } from '../base/meter.ts'
 import type { Settings } from '../config/all-settings.ts'
 import { listenAddresses } from '../config/listen-addresses.ts'
+import type { TrafficMetrics } from './admin/traffic-metrics.ts'
 import type { UsageStore } from './usage/io/usage-store.ts'
 
 export interface EdgeContext {
@@ -37,6 +38,7 @@ export interface ServiceContext extends StorageContext {
   readonly usage: UsageStore
   /** Kept in a separate file, so that visitors' paths never evict billing data. */
   readonly trafficDetails: UsageStore
+  readonly trafficMetrics: TrafficMetrics
   /** DNS queries by claim. A separate file, so that a flood of them never evicts the statistics of sites. */
   readonly queries: UsageStore
   readonly beforeLeaving: (action: (signal: AbortSignal) => Promise<void>) => void

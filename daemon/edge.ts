@@ -74,6 +74,7 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
     const lifecycle: Lifecycle = {
       phase: 'starting',
       status: undefined,
+      traffic: context.trafficMetrics,
       collect: waitMs => collectMeters(context, waitMs),
     }
     await openAdmin(context, lifecycle, dashboard)

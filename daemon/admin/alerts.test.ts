@@ -1,4 +1,4 @@
-// The alert rules of deploy/prometheus use metrics that an edge has.
+// The alert rules and the dashboard of deploy/prometheus use metrics that an edge has.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
@@ -6,7 +6,9 @@ import { test } from 'node:test'
 import { parse } from 'yaml'
 import { type EdgeStatus, problemKinds } from '../../base/api/edge.ts'
 import { testTarget } from '../../base/api/testing-targets.ts'
+import { noSums } from '../usage/traffic-counter.ts'
 import { createMetrics } from './prometheus-metrics.ts'
+import { TrafficMetrics } from './traffic-metrics.ts'
 
 interface Rules {
   readonly groups: readonly { readonly rules: readonly { readonly alert: string; readonly expr: string }[] }[]
@@ -28,6 +30,7 @@ const status = {
   },
   problems: [{ kind: 'origin', what: '', hint: '', subjects: ['shop'] }],
   closedPorts: [],
+  disk: { bytes: 100, freeBytes: 50 },
   counts: {},
 } as unknown as EdgeStatus
 
@@ -63,15 +66,25 @@ test('the metrics count all targets, and list a bounded number', async () => {
   assert.doesNotMatch(await metrics.read(), /^inxt_target_/m)
 })
 
-test('every alert uses existing metrics', async () => {
+test('every alert and every panel uses existing metrics', async () => {
   const { groups } = parse(readFileSync(file, 'utf8')) as Rules
-  const text = await createMetrics({ phase: 'serving', status: () => status }).read()
+  const { panels } = JSON.parse(
+    readFileSync(new URL('../../deploy/prometheus/grafana-dashboard.json', import.meta.url), 'utf8'),
+  ) as { panels: { targets: { expr: string }[] }[] }
+  const traffic = new TrafficMetrics()
+  traffic.add({ site: 'shop', sums: noSums() })
+  const text = await createMetrics({
+    phase: 'serving',
+    status: () => status,
+    targets: () => [],
+    traffic,
+  }).read()
   const known = new Set(['up', ...[...text.matchAll(/^([a-z_]+)(?=[ {])/gm)].map(([, name]) => name)])
-  const rules = groups.flatMap(({ rules }) => rules)
-  assert.ok(rules.length > 0)
-  for (const { alert, expr } of rules)
-    for (const [name] of expr
-      .replace(/\{.*?\}|(min|max) by \([\w, ]+\)|time\(\)| or /g, '')
-      .matchAll(/[a-z_]{2,}/g))
-      assert.ok(known.has(name), `${alert}: ${name}`)
+  assert.ok(groups.length > 0 && panels.length > 0)
+  for (const { expr } of [
+    ...groups.flatMap(({ rules }) => rules),
+    ...panels.flatMap(({ targets }) => targets),
+  ])
+    for (const name of expr.replace(/\{.*?\}|\[.*?\]|\w+ by \(.*?\)|\w+\(| or /g, ' ').match(/[a-z_]{2,}/g)!)
+      assert.ok(known.has(name), `${name} in ${expr}`)
 })

@@ -2,6 +2,7 @@
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import type { TargetHealth } from '../../base/api/health.ts'
+import type { TrafficMetrics } from './traffic-metrics.ts'
 
 export interface Lifecycle {
   phase: 'starting' | 'serving' | 'stopping'
@@ -9,6 +10,7 @@ export interface Lifecycle {
   status: (() => EdgeStatus) | undefined
   findVisitorProblem?: () => Promise<string | undefined>
   targets?: () => readonly TargetHealth[]
+  traffic?: TrafficMetrics
   /** Brings the counters of the other threads up to date. Resolves to whether those threads answer. */
   collect?: (waitMs?: number) => Promise<boolean>
 }

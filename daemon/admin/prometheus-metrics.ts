@@ -178,7 +178,7 @@ export function createMetrics(lifecycle: Lifecycle): Metrics {
       events.reset()
       for (const [event, count] of Object.entries(status?.counts ?? {}))
         if (!isOldName(event)) events.inc({ event }, count)
-      return registry.metrics()
+      return (await registry.metrics()) + (lifecycle.traffic?.text() ?? '')
     },
   }
 }

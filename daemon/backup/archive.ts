@@ -199,7 +199,8 @@ async function readEntries(
     if (!hashes.has(name)) throw new Error(`it lacks ${name}`)
   const manifest = parseJson(manifestSchema, texts.get(manifestName)!, 'state/broken', manifestName)
   // Format 1 has only the checksum of gzip.
-  if (manifest.version > 1 || !isCompressed || texts.has(sumsName)) compareChecksums(texts.get(sumsName), hashes)
+  if (manifest.version > 1 || !isCompressed || texts.has(sumsName))
+    compareChecksums(texts.get(sumsName), hashes)
   return manifest
 }
 

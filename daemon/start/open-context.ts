@@ -9,6 +9,7 @@ import { createMeter } from '../../base/meter.ts'
 import type { SettingName, Settings } from '../../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadSettings } from '../../config/reloadable-settings.ts'
 import { markFolder } from '../../services/io/folder-format.ts'
+import { TrafficMetrics } from '../admin/traffic-metrics.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import { noteEarlierRelease } from '../earlier-releases/note-data-folder.ts'
 import type { EdgeContext, ServiceContext } from '../edge-context.ts'
@@ -57,6 +58,7 @@ export async function openContext(
     meter,
     usage,
     trafficDetails,
+    trafficMetrics: new TrafficMetrics(),
     queries,
     threadMeters,
     addThreadMeters: meters => void threadMeters.push(meters),

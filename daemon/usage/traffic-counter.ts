@@ -24,7 +24,10 @@ export interface Payer {
   readonly tenure: string | undefined
 }
 
-const noSums = () => ({
+/** Buckets of the latency histogram. */
+export const waitBoundsMs = [1, 5, 25, 50, 100, 250, 500, 1000, 2500, 10_000]
+
+export const noSums = () => ({
   requests: 0,
   bytes: 0,
   hits: 0,
@@ -35,6 +38,9 @@ const noSums = () => ({
   serverErrors: 0,
   /** Server errors and broken bodies that no client can choose to get. */
   failures: 0,
+  waitedMs: 0,
+  /** Responses that took longer than each of `waitBoundsMs`, so that a fast one costs no count. */
+  slowerThan: waitBoundsMs.map(() => 0),
 })
 
 /** Different anonymous clients after which a page is public. A mail scanner and its user are two. */
@@ -102,6 +108,7 @@ export class TrafficCounter {
     const { sums, details } = counts
     sums.requests++
     sums.bytes += bytes
+    if (trace?.waitedMs !== undefined) countWait(sums, trace.waitedMs)
     let result = cacheResultOf(response)
     if (trace?.departure !== undefined) {
       result = 'abandoned'
@@ -208,6 +215,11 @@ export class TrafficCounter {
     this.#detailCount -= sizeOf(details)
     this.#options.send({ ...payer, host, sums, details })
   }
+}
+
+function countWait(sums: TrafficReport['sums'], waitedMs: number): void {
+  sums.waitedMs += waitedMs
+  for (let i = 0; i < waitBoundsMs.length && waitedMs > waitBoundsMs[i]!; i++) sums.slowerThan[i]!++
 }
 
 /** Takes a response that came from no file, function or origin of the site. */

@@ -12,6 +12,7 @@ import type { CountryCount } from './visitor-countries.ts'
 
 export interface TrafficSinks {
   readonly usage: Pick<UsageStore, 'add' | 'addVisitor' | 'onCollect'>
+  readonly metrics?: { add(report: TrafficReport): void }
   readonly hashVisitor: HashVisitor
   readonly tenureOf: (site: string) => string
   /** Decides for a thread that had no record of the site. */
@@ -48,6 +49,7 @@ export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => vo
   return report => {
     const { host, site, tenure, sums, details } = report
     if (tenure === undefined && !sinks.isServed(site, parseAuthority(host).host)) return
+    sinks.metrics?.add(report)
     const formerTenure = tenure === sinks.tenureOf(site) ? undefined : tenure
     const { requests, bytes, hits, functions, blocked, errors, serverErrors } = sums
     const amounts = {

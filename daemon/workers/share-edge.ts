@@ -120,6 +120,7 @@ export function receiveTraffic(
     host.endsWith(`.${site}.${settings['edge.suffix']}`) || siteOfHost(host) === site
   const store = storeTraffic({
     usage,
+    metrics: context.trafficMetrics,
     hashVisitor,
     tenureOf: site => tenures.keyOf(site),
     isServed: (site, host) => typeof sites.find(site) !== 'string' || services.tunnels?.siteOf(host) === site,

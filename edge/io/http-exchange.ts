@@ -228,12 +228,17 @@ export class Exchange {
       const response = this.#context.ingress(request)
       if (!(response instanceof Promise)) return this.#checked(response, request)
       return response.then(
-        later => this.#checked(later, request),
-        (error: unknown) => this.#serverError(error, request),
+        later => this.#timed(this.#checked(later, request)),
+        (error: unknown) => this.#timed(this.#serverError(error, request)),
       )
     } catch (error) {
       return this.#serverError(error, request)
     }
+  }
+
+  #timed(response: IngressResponse): IngressResponse {
+    this.#trace.waitedMs = this.#context.clock.now() - this.begunAt
+    return response
   }
 
   #settle(): void {

@@ -87,6 +87,8 @@ export interface RequestTrace {
   departure: 'early' | 'failed' | undefined
   /** Status for statistics and the log if a page has failed in spite of the status that was sent. */
   failedStatus: number | undefined
+  /** Time until the response began; undefined if the handler had it at once. */
+  waitedMs: number | undefined
 }
 
 export function emptyTrace(): RequestTrace {
@@ -98,6 +100,7 @@ export function emptyTrace(): RequestTrace {
     wasQueued: false,
     departure: undefined,
     failedStatus: undefined,
+    waitedMs: undefined,
   }
 }
 
