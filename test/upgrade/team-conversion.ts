@@ -80,7 +80,7 @@ async function convert(servers: Servers, earlier: string): Promise<void> {
   assert.equal(parseInvitation(invitation).authority, 'none')
   const late = serverAt(3)
   const enter = `edge join ${invitation} --no-start --address ${late} --listen ${late} ${flagsOf(late)}`
-  await servers.refuses(earlier, late, enter, /0\.3\.0/)
+  await servers.refuses(earlier, late, enter, /too old for this network/)
 }
 
 async function removePublisher(servers: Servers): Promise<void> {
