@@ -85,6 +85,7 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     clockHistory: realClockHistory,
     isClockRight: () => parts.health.isClockRight(),
     setProblem: (kind, findings) => parts.health.problems.setAll(kind, findings),
+    diskFault: () => parts.health.problems.diskFault,
     mayBeTestRestore: () => parts.copy.isUnconfirmed,
     random: realRandom,
     every(intervalMs, what, task) {

@@ -8,6 +8,7 @@ import type { Duplex } from 'node:stream'
 import type { CID } from 'multiformats/cid'
 import type { ProblemKind } from '../base/api/edge.ts'
 import type { ClockHistory } from '../base/clock-history.ts'
+import type { Fault } from '../base/fault.ts'
 import type { Clock } from '../base/io/clock.ts'
 import type { DamagedFiles } from '../base/io/damaged-files.ts'
 import type { Log } from '../base/io/log.ts'
@@ -70,6 +71,8 @@ export interface BaseHost {
   readonly limits: LimitReports
   /** Replaces the findings of a problem that `inxt doctor` and notifications show. An empty list ends it. */
   setProblem(kind: ProblemKind, findings: readonly Record<'subject' | 'cause' | 'hint', string>[]): void
+  /** Returns why the last test write to the data folder failed. */
+  diskFault(): Fault | undefined
   readonly usage: UsageLog
   /** Admission control for child processes. */
   readonly memory: ProcessMemory

@@ -125,6 +125,7 @@ export class TestNetwork {
       onReload() {},
       beforeLeaving() {},
       setProblem() {},
+      diskFault: () => undefined,
       networkId: 'test',
       isPrivateNetwork: this.trustsEdges,
       log: Object.assign(Object.create(silentLog), { error: onBug }),

@@ -10,8 +10,9 @@
 import { constants } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
+import { getSystemErrorMessage } from 'node:util'
 import { fileText, sizeText } from '../bytes.ts'
-import { Fault } from '../fault.ts'
+import { Fault, type FaultCode } from '../fault.ts'
 import { thisPlatform } from './platform.ts'
 
 export interface Modes {
@@ -135,15 +136,27 @@ export function isDiskFull(cause: unknown): boolean {
   return ['ENOSPC', 'EDQUOT'].includes((cause as NodeJS.ErrnoException).code ?? '')
 }
 
+/** Returns the cause of a failed write, without a path, and the advice that fits it. */
+export function describeWriteError(cause: unknown): { code: FaultCode; reason: string; hint?: string } {
+  if (isDiskFull(cause))
+    return { code: 'store/full', reason: 'the disk has no space left', hint: 'Free some space on the disk.' }
+  const { code = '', errno = 0, message } = cause as NodeJS.ErrnoException
+  const reason = errno < 0 ? `${code}: ${getSystemErrorMessage(errno)}` : message
+  if (['EROFS', 'EIO'].includes(code))
+    return {
+      code: 'state/unwritten',
+      reason,
+      hint: 'Read the kernel log (`dmesg`). Repair or replace a failing disk, and mount it for writing.',
+    }
+  const isDenied = ['EACCES', 'EPERM'].includes(code)
+  const hint = 'Check the owner, the permissions and the attributes of the folder.'
+  return { code: 'state/unwritten', reason, ...(isDenied && { hint }) }
+}
+
 /** `store/full` if the disk is full, which the operator can change; otherwise `state/unwritten`. */
 export function unwritten(what: string, cause: unknown): Fault {
-  if (!isDiskFull(cause)) {
-    return new Fault('state/unwritten', `${what} cannot be written: ${(cause as Error).message}`, { cause })
-  }
-  return new Fault('store/full', `${what} cannot be written: the disk has no space left`, {
-    cause,
-    hint: 'Free some space on the disk.',
-  })
+  const { code, reason, hint } = describeWriteError(cause)
+  return new Fault(code, `${what} cannot be written: ${reason}`, { cause, hint })
 }
 
 const reasons: Readonly<Record<string, string>> = {

@@ -136,17 +136,22 @@ const hasFullStore = ({ content: { pinnedBytes = 0, bytesMax } }: EdgeStatus): b
 
 function storageObstacle(live: readonly EdgeStatus[], reports: readonly EdgeReport[]): Obstacle | undefined {
   const needed = copiesNeeded(reports.length)
-  const full = live.filter(status => problemOf(status, 'disk')).map(({ address }) => address)
+  const unwritable = live.filter(status => problemOf(status, 'disk'))
   const atLimit = live
     .filter(status => problemOf(status, 'limit') && hasFullStore(status))
     .map(({ address }) => address)
   const untimely = live.filter(status => problemOf(status, 'clock')).map(({ address }) => address)
   // Edges also copy to those that this machine cannot reach.
   const storing = new Set(live.flatMap(({ address, serving }) => [address, ...serving]))
-  for (const address of [...full, ...atLimit, ...untimely]) storing.delete(address)
+  for (const address of [...unwritable.map(({ address }) => address), ...atLimit, ...untimely])
+    storing.delete(address)
   if (storing.size >= needed) return undefined
   const what = `${storing.size} of ${reports.length} edges can store a new version, and a publication needs ${needed}`
-  if (full.length > 0) return { what, hint: `Free some space on ${full.join(', ')}.` }
+  if (unwritable.length > 0)
+    return {
+      what,
+      hint: unwritable.map(one => `On ${one.address}: ${problemOf(one, 'disk')!.hint}`).join(' '),
+    }
   if (atLimit.length > 0)
     return { what, hint: `The block store is full. Raise store.bytesMax on ${atLimit.join(', ')}.` }
   if (untimely.length > 0) return { what, hint: `Start a time service on ${untimely.join(', ')}.` }

@@ -306,7 +306,7 @@ export class BuiltIn implements Rpc {
     let clearAt = realClock.now()
     let rightAt = realClock.now()
     const check = async (): Promise<void> => {
-      await replica.checkDisk(problems.has('disk'))
+      await replica.checkDisk(problems.diskFault)
       const split = replica.split()
       problems.set('split', split?.what, split?.hint)
       const obstacle = copy.isEdge(this.#self) ? replica.obstacle() : notRegistered

@@ -7,6 +7,7 @@
 import { type EdgeStatus, edgeApi, withdrawnMax } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { tryWrite, watchDisk } from '../../base/io/disk-check.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { realClockHistory } from '../../base/io/real-clock-history.ts'
@@ -97,6 +98,7 @@ export class Health {
   static async open(context: EdgeContext, parts: Parts): Promise<Health> {
     const health = new Health(context, parts)
     await health.#vote()
+    health.#checkDisk()
     await health.#checkSelf()
     const onError = (err: unknown): void => context.log.error({ err }, 'checking the health of edges failed')
     await health.#checkBackup().catch(onError)
@@ -105,6 +107,9 @@ export class Health {
     context.stack.defer(startInterval(turnMs, () => health.#findOutsiders(context.log), onError))
     context.stack.defer(startInterval(outdatedMs, () => health.#outdated.turn(), onError))
     context.stack.defer(startInterval(backupMs, () => health.#checkBackup(), onError))
+    context.stack.defer(startInterval(turnMs, async () => health.#checkDisk(), onError))
+    const onWrite = (fault: Fault | undefined): void => void (health.problems.diskFault = fault)
+    context.stack.defer(watchDisk(() => tryWrite(context.folder), onWrite))
     return health
   }
 
@@ -192,8 +197,6 @@ export class Health {
 
   async #checkSelf(): Promise<void> {
     await this.#ipv6.check(realClock.now())
-    const isFull = isDiskFull(this.#folder, this.problems.has('disk'))
-    this.problems.set('disk', isFull ? `the disk of ${this.#folder} is full` : undefined)
     this.problems.set('endpoint', endpointProblem(this.#settings, this.#parts.network.standing))
     this.problems.set('stalled', stalledProblem(this.#parts.chain.follower.status()))
     const labels = this.#parts.content.versions.unreachableSites().map(({ label }) => label)
@@ -203,6 +206,17 @@ export class Health {
       labels.length > 0 ? `no edge delivers the current version of ${named}` : undefined,
     )
     this.#publish()
+  }
+
+  /** Awaits nothing, because writes that hang can occupy the whole thread pool. */
+  #checkDisk(): void {
+    const { problems } = this
+    const [fault, disk] = [problems.diskFault, `the disk of ${this.#folder}`]
+    const had = problems.has('disk')
+    if (fault?.code === 'state/unwritten')
+      problems.set('disk', `${disk} cannot be written (${fault.message})`, fault.hint)
+    else problems.set('disk', fault || isDiskFull(this.#folder, had) ? `${disk} is full` : undefined)
+    if (had !== problems.has('disk')) this.#publish()
   }
 
   async #findOutsiders(log: EdgeContext['log']): Promise<void> {

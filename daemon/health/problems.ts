@@ -3,6 +3,7 @@
 
 import { type EdgeProblem, type ProblemKind, problemSubjectsMax } from '../../base/api/edge.ts'
 import type { SiteFailure } from '../../base/api/health.ts'
+import type { Fault } from '../../base/fault.ts'
 import { repairHint } from '../../base/io/damaged-files.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Finding } from './warnings.ts'
@@ -30,7 +31,7 @@ const texts: Record<ProblemKind, Kind> = {
   disk: {
     effect: 'this edge serves visitors, but only other edges can store new sites and values',
     hint: 'Free some space. The edge recovers automatically.',
-    end: 'the disk has free space again',
+    end: 'the disk accepts writes again',
   },
   twin: {
     effect: 'DNS does not list this edge',
@@ -234,6 +235,8 @@ export class Problems {
   downSites: ReadonlySet<string> = new Set()
   /** Sites whose visits fail at this edge, including those that have only just begun to. */
   siteFailures: readonly SiteFailure[] = []
+  /** Why the last test write failed. A disk that is only short of space has the problem `disk` without this. */
+  diskFault: Fault | undefined
 
   constructor(log: Log) {
     this.#log = log

@@ -108,8 +108,8 @@ export const targetPace: Pace = {
   },
 }
 
-/** The edge has waited for this problem to last (failing-sites.ts). It waits one round, for the other edges. */
-const isConfirmed = ({ kind }: Fact): boolean => kind === 'errors'
+/** Problems that no restart explains (failing-sites.ts, disk-check.ts) wait only one round, for the other edges. */
+const isConfirmed = ({ kind }: Fact): boolean => kind === 'errors' || kind === 'disk'
 const confirmedMs = 5000
 
 const hasNewSubjects = ({ subjects }: Fact, told: Told): boolean =>

@@ -135,17 +135,20 @@ export class Notices {
   }
 
   /** Resolves when the other edges were given the notices, and this one has stored them. Faults of the disk. */
-  async put(changes: readonly Unversioned<Notice>[], under = label): Promise<void> {
+  async put(changes: readonly Unversioned<Notice>[]): Promise<void> {
+    await Promise.all([this.#share(changes, label), this.#table.saved()])
+  }
+
+  async #share(changes: readonly Unversioned<Notice>[], under: string): Promise<void> {
     const all = changes.map(one => {
       const known = this.#table.get(under, subjectOf(one))
       return { ...one, version: Math.max(this.#date(), (known?.version ?? 0) + 1) }
     })
     for (const one of all) this.#table.add(under, one)
-    const spreading = all.slice(0, spreadMax).map(one => this.#table.spread(under, one))
-    await Promise.all([this.#table.saved(), ...spreading])
+    await Promise.all(all.slice(0, spreadMax).map(one => this.#table.spread(under, one)))
   }
 
-  /** As `put`. */
+  /** Like `put`, but does not wait for the disk: one that hangs must not hold up the next message. */
   async putTold(to: number, all: readonly Told[]): Promise<void> {
     const bounded = (told: Row): Row => ({
       ...told,
@@ -154,7 +157,7 @@ export class Notices {
       subjects: told.subjects.slice(0, toldSubjectsMax),
     })
     const put = (rows: readonly Row[], under: string) =>
-      this.put(
+      this.#share(
         rows.map(told => ({ type: 'told', to, told: bounded(told) })),
         under,
       )

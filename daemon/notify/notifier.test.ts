@@ -56,6 +56,13 @@ test('a sole edge remembers its notifications across a restart', async () => {
   assert.deepEqual(world.taken, ['+backup 192.0.2.1', '-backup 192.0.2.1'])
 })
 
+test('a failed disk is reported within two rounds', async () => {
+  const world = await World.of(1)
+  world.problems.set(1, [problem('disk')])
+  await world.pass(1 / 3)
+  assert.deepEqual(world.taken, ['+disk 192.0.2.1'])
+})
+
 test('an edge that joins later takes over, and the problem of a dead edge ends only with its removal', async () => {
   const world = await World.of(1)
   world.problems.set(1, [problem('disk')])

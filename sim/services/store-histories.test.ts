@@ -245,6 +245,40 @@ test('an only edge with a full disk answers reads, also after a start', async ()
   })
 })
 
+test('all edges answer reads while too few disks work for an election', async () => {
+  for (const [count, ...broken] of [
+    [2, 0],
+    [2, 1],
+    [2, 0, 1],
+    [3, 1, 2],
+    [3, 0, 1, 2],
+  ] as const)
+    await inWorld(count, async world => {
+      await put(world, 0, 'kept')
+      await world.clock.wait(1000)
+      for (const number of broken) world.edges[number]!.isFull = true
+      assert.equal(await put(world, 0, 'unconfirmed'), false)
+      await world.clock.wait(100_000)
+      const read = await get(world, 0)
+      // Of two members, the one with the longer log must become the leader.
+      assert.match(`${read}`, count === 2 ? /^(kept|unconfirmed)$/ : /^kept$/)
+      for (const number of world.edges.keys()) assert.equal(await get(world, number), read)
+      for (const edge of world.edges) edge.isFull = false
+      await world.clock.wait(1000)
+      assert.equal(await put(world, 1, 'new'), true)
+      assert.equal(await get(world, 0), 'new')
+    })
+})
+
+test('a leader whose disk fails hands over before a write needs it', () =>
+  inWorld(3, async world => {
+    await put(world, 0, 'old')
+    await world.clock.wait(1000)
+    world.edges.find(({ stores }) => stores!.local.leaderOf(space))!.isFull = true
+    await world.clock.wait(3000)
+    for (const number of world.edges.keys()) assert.equal(await put(world, number, 'new'), true)
+  }))
+
 test('a slow SQL write after a pause is confirmed, also if the same edge leads again', () =>
   inWorld(3, async world => {
     world.sqlMs = 3000

@@ -234,7 +234,8 @@ export class StoreWorld {
       nameOf: peer => `edge ${peer}`,
       // Edges notice neither a full disk nor a wrong clock here, which is the harder case.
       stores: () => true,
-      hasFullDisk: () => this.edges[number]!.isFull,
+      hasFullDisk: peer => this.edges[Number(peer)]!.isFull,
+      diskError: () => (this.edges[number]!.isFull ? 'the disk is full' : undefined),
       isClockRight: () => true,
       readEarlierKeys: async () => [],
       isReachable: async peer => this.hasStaleConnections || isReachable(Number(peer)),

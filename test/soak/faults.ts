@@ -9,6 +9,7 @@ import { damageFaults } from './damage.ts'
 import { fillDisk } from './disk.ts'
 import type { Host } from './host.ts'
 import { discardNewerCopies } from './partner.ts'
+import { readOnlyDiskFaults } from './read-only-disk.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away, forServer, suffer } from './suffer.ts'
 import { absence } from './troubles.ts'
@@ -19,6 +20,7 @@ const fullDisk: readonly FaultCode[] = [...absence, 'store/full', 'state/unwritt
 export const faults: Steps = {
   ...clockFaults,
   ...damageFaults,
+  ...readOnlyDiskFaults,
   kill: forServer(3, (soak, server) =>
     suffer(soak, `the edge of ${server} is killed`, away(server), async () => {
       await server.stopEdge('SIGKILL')

@@ -58,8 +58,8 @@ export class Messages {
     return messages
   }
 
-  async requireReported({ address }: Host): Promise<void> {
-    const isReported = async () => this.#open.has(`edge ${address}`) || undefined
+  async requireReported({ address }: Host, kind = 'edge'): Promise<void> {
+    const isReported = async () => this.#open.has(`${kind} ${address}`) || undefined
     await until(`a message names ${address}`, messageMs, isReported).catch(({ message }: Error) =>
       Promise.reject(new Violation(9, message)),
     )
@@ -76,7 +76,8 @@ export class Messages {
     for (const one of ended) this.onIncident?.('ended', one)
     // A fault of the whole network is sent again when it spreads.
     for (const key of began.filter(({ edge, target }) => (edge ?? target) !== undefined).map(keyOf)) {
-      if (this.#open.has(key)) this.#repeated = key
+      // An edge that cannot write forgets in a restart what it has sent about its disk.
+      if (this.#open.has(key) && !/^(disk|space) /.test(key)) this.#repeated = key
       this.#open.add(key)
     }
     // An incident that was over before its message is in both lists.

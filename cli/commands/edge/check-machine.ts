@@ -9,7 +9,9 @@ import { isIPv4 } from 'node:net'
 import { resolve } from 'node:path'
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../../base/api/edge.ts'
 import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { tryWrite } from '../../../base/io/disk-check.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { errorCodeOf } from '../../../base/io/file.ts'
 import { isMissingIpv6 } from '../../../base/io/missing-address.ts'
 import { addOnHint, missingAddOns } from '../../../base/io/native-addon.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
@@ -160,6 +162,10 @@ export class MachineCheck {
     const gib = (bytes: number): string => `${(bytes / 1024 ** 3).toFixed(1)} GiB`
     if (free <= 0)
       return failed(name, `the disk of ${folder} is full`, 'Free some space: an edge keeps a reserve.')
+    const fault = await tryWrite(folder)
+    // The edge may run as another user.
+    if (fault !== undefined && errorCodeOf(fault) !== 'EACCES')
+      return failed(name, `the disk of ${folder} cannot be written (${fault.message})`, fault.hint)
     const wanted = settings['store.bytesMax']
     // A limit that follows from the size of the disk says nothing about the space that sites need.
     if (free >= Math.min(wanted, contentSettings['store.bytesMax'].default))

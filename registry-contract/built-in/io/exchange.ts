@@ -62,6 +62,7 @@ export interface ExchangeOptions {
   readonly stopped: AbortSignal
   /** Returns why changes are blocked, which the sequencer reports to the other edges. */
   readonly obstacle: () => Obstacle | undefined
+  readonly resigns: () => boolean
 }
 
 /** Number of maximum-size blocks that fit in a request. */
@@ -84,6 +85,8 @@ const position = {
   ),
   /** The sender agrees that another edge replaces the sequencer of its last term. */
   missesSequencer: v.optional(v.boolean()),
+  /** The sender is a sequencer that cannot write, and asks to be replaced. */
+  resigns: v.optional(v.boolean()),
 }
 const syncRequest = v.object({
   ...position,
@@ -107,7 +110,7 @@ const syncResponse = v.object({
 type SyncRequest = Infer<typeof syncRequest>
 export type SyncResponse = Infer<typeof syncResponse>
 
-type Message = Pick<SyncRequest, 'at' | 'terms' | 'obstacle' | 'place' | 'missesSequencer'>
+type Message = Pick<SyncRequest, 'at' | 'terms' | 'obstacle' | 'place' | 'missesSequencer' | 'resigns'>
 
 /** Returns undefined if the caller may read all blocks. A removed edge reads up to its removal, and so learns of it. */
 export type BlockRefusal = () => Promise<{ what: string; lastBlock?: number | undefined } | undefined>
@@ -126,6 +129,8 @@ export class Exchange {
   isBehind = false
   /** Why another edge's blocks could not be written to disk. */
   unstored: Fault | undefined
+  /** Why the last test write failed. */
+  diskFault: Fault | undefined
   readonly #options: ExchangeOptions
   readonly #copy: ChainCopy
   readonly #self: string
@@ -209,8 +214,10 @@ export class Exchange {
       return missesSequencer && this.#isRecent(at) && last !== undefined && compareTerms(last, term) === 0
     }
     const isGone = this.#whereabouts.silentMs(term.sequencer, realClock.now()) >= this.#options.times.goneMs
-    const isSound = this.unstored === undefined && this.splits().length === 0
-    return isGone && isSound && this.catchUp.hasHeard(term.sequencer)
+    const resigns =
+      this.isAnswering(term.sequencer) && this.#lastMessages.get(term.sequencer)?.resigns === true
+    const isSound = (this.unstored ?? this.diskFault) === undefined && this.splits().length === 0
+    return (isGone || resigns) && isSound && this.catchUp.hasHeard(term.sequencer)
   }
 
   /** Returns whether an edge that answers has later blocks. */
@@ -245,8 +252,8 @@ export class Exchange {
   /** Returns why this edge confirms no block as a witness, or undefined. */
   witnessObstacle(): Obstacle | undefined {
     const own = this.#copy.addressOf(this.#self)
-    if (this.unstored !== undefined)
-      return { what: `${own} cannot store changes (${this.unstored.message})`, hint: diskHint(own) }
+    const fault = this.diskFault ?? this.unstored
+    if (fault !== undefined) return diskObstacle(own, fault)
     const awaited = this.#awaited()
     if (awaited.length === 0) return undefined
     const { sequencer } = this.#copy.term
@@ -343,7 +350,8 @@ export class Exchange {
   async #noteRequest(peer: ChainPeer, request: SyncRequest): Promise<void> {
     const [{ terms, hash, promise }, { peerKey: key }, copy] = [request, peer, this.#copy]
     this.#noteMessage(key, request)
-    await this.#notePromise(promise)
+    // An edge that cannot write still answers, and its response shows that it has not promised.
+    await this.#notePromise(promise).catch(withoutFault)
     if (request.isTakingOver && promise.sequencer === key && compareTerms(promise, copy.promise) === 0)
       this.catchUp.noteFailover('other')
     const number = heightOf(terms)
@@ -492,12 +500,13 @@ export class Exchange {
       obstacle: copy.isEdge(receiver) ? obstacle : undefined,
       place: this.#options.place,
       missesSequencer: this.missesSequencer(),
+      resigns: this.#options.resigns(),
     }
   }
 
-  #noteMessage(key: string, { at, terms, obstacle, place, missesSequencer }: Message): void {
+  #noteMessage(key: string, { at, terms, obstacle, place, missesSequencer, resigns }: Message): void {
     const now = realClock.now()
-    this.#lastMessages.set(key, { at: now, terms, obstacle, missesSequencer })
+    this.#lastMessages.set(key, { at: now, terms, obstacle, missesSequencer, resigns })
     this.#whereabouts.noteMessage(key, now, place)
     if (at !== undefined && this.catchUp.noteClock(key, at - now))
       this.#options.log.warn('time has passed without this edge: it compares its chain with the others again')
@@ -524,5 +533,7 @@ export class Exchange {
   }
 }
 
-export const diskHint = (address: string): string =>
-  `Free some space on the disk of ${address}. The edge resumes automatically.`
+export const diskObstacle = (edge: string, { message, hint }: Fault): Obstacle => ({
+  what: `${edge} cannot store changes (${message})`,
+  hint: `On ${edge}: ${hint} The edge then resumes automatically.`,
+})

@@ -17,7 +17,7 @@ import { absentEdgesHint, absentSequencerHint, absentWitnesses, blockedPath } fr
 import type { ServerAddress } from '../whereabouts.ts'
 import type { ChainCopy } from './chain-copy.ts'
 import { type Comparison, compareCopies } from './compare-copies.ts'
-import { diskHint, Exchange, type ExchangeOptions } from './exchange.ts'
+import { diskObstacle, Exchange, type ExchangeOptions } from './exchange.ts'
 import { beginTerm, contested, isSuccessor } from './failover.ts'
 import type { DryRun, LedgerCalls } from './ledger.ts'
 import { planRepair, type RepairPlan, repair } from './repair.ts'
@@ -33,11 +33,11 @@ export const usualTimes = {
   surveyMs: 60_000,
   /** How long a change waits for an unreachable edge. It waits three times as long for its confirmation. */
   patienceMs: 5000,
-  /** Silence after which a sequencer is replaced. */
+  /** Silence after which a sequencer is replaced. One that cannot write resigns after half of it. */
   goneMs: 60_000,
 }
 
-export interface ReplicaOptions extends Omit<ExchangeOptions, 'times' | 'stopped' | 'obstacle'> {
+export interface ReplicaOptions extends Omit<ExchangeOptions, 'times' | 'stopped' | 'obstacle' | 'resigns'> {
   readonly ledger: Pick<LedgerCalls, 'blocksAfter' | 'hashAt' | 'check'>
   /** Returns servers that may be edges of this network, without those at the `known` addresses. */
   readonly possibleEdges: (
@@ -68,8 +68,9 @@ export class Replica {
   #running: Promise<unknown> = Promise.resolve()
   #hasSurveyed = false
   #hasSearched = false
-  /** The last write of this edge as the sequencer failed. */
-  #diskFailure: { readonly message: string; readonly wasBlock: boolean } | undefined
+  /** Why this edge could not store its last block as the sequencer. */
+  #unsealed: Fault | undefined
+  #unwritableSince: number | undefined
 
   constructor(options: ReplicaOptions) {
     this.#options = options
@@ -81,6 +82,7 @@ export class Replica {
       times: this.#times,
       stopped: this.#stopped.signal,
       obstacle: () => this.#ownObstacle() ?? this.#diskObstacle(),
+      resigns: () => this.#resigns(),
     })
   }
 
@@ -127,15 +129,12 @@ export class Replica {
     )
   }
 
-  /**
-   * Lets the sequencer try a write if its disk `isLow` or has failed, so that `obstacle` is right without a change.
-   * Only a new block proves that blocks can be stored again.
-   */
-  async checkDisk(isLow: boolean): Promise<void> {
-    if (!this.#copy.isSequencer) this.#diskFailure = undefined
-    else if (this.#diskFailure?.wasBlock) await this.renewTime().catch(withoutFault)
-    else if (isLow || this.#diskFailure !== undefined)
-      await this.#noteWrite(this.#copy.rewriteRole(), false).catch(withoutFault)
+  /** Takes the result of the last test write. After a failed block, only a new one proves that the disk works. */
+  async checkDisk(fault: Fault | undefined): Promise<void> {
+    this.#exchange.diskFault = fault
+    if (!this.#copy.isSequencer) this.#unsealed = undefined
+    else if (this.#unsealed !== undefined && fault === undefined) await this.renewTime().catch(withoutFault)
+    this.#unwritableSince = this.#diskObstacle() && (this.#unwritableSince ?? realClock.now())
   }
 
   /** Returns undefined unless another edge has a chain that has split from this one. */
@@ -162,8 +161,8 @@ export class Replica {
   /** Returns why clients should ask another edge, which has the present chain. */
   outdated(): string | undefined {
     if (this.hasLostSplit()) return 'its chain has split from that of the network'
-    const { unstored } = this.#exchange
-    return unstored !== undefined && this.#exchange.isAnyAhead() ? unstored.message : undefined
+    const fault = this.#exchange.unstored ?? this.#exchange.diskFault
+    return fault !== undefined && this.#exchange.isAnyAhead() ? fault.message : undefined
   }
 
   /** As `compareCopies`. */
@@ -361,27 +360,24 @@ export class Replica {
 
   /** Stays out of `#ownObstacle`, because each change retries the disk. */
   #diskObstacle(): Obstacle | undefined {
-    if (this.#diskFailure === undefined) return undefined
-    const own = this.#copy.addressOf(this.#self)
-    return {
-      what: `the sequencer ${own} cannot store changes (${this.#diskFailure.message})`,
-      hint: diskHint(own),
-    }
+    const fault = this.#exchange.diskFault ?? this.#unsealed
+    return fault && diskObstacle(`the sequencer ${this.#copy.addressOf(this.#self)}`, fault)
   }
 
-  #seal(transactions: readonly string[]): ReturnType<ChainCopy['seal']> {
-    return this.#noteWrite(this.#copy.seal(transactions), true)
+  #resigns(): boolean {
+    const since = this.#unwritableSince
+    return this.#copy.isSequencer && since !== undefined && realClock.now() - since >= this.#times.goneMs / 2
   }
 
-  async #noteWrite<T>(write: Promise<T>, isBlock: boolean): Promise<T> {
+  async #seal(transactions: readonly string[]): ReturnType<ChainCopy['seal']> {
     try {
-      const result = await write
+      const result = await this.#copy.seal(transactions)
       // A refused transaction writes no block.
-      if (isBlock ? typeof result === 'number' : !this.#diskFailure?.wasBlock) this.#diskFailure = undefined
+      if (typeof result === 'number') this.#unsealed = undefined
       return result
     } catch (error) {
       if (!isFault(error, 'store/full') && !isFault(error, 'state/unwritten')) throw error
-      this.#diskFailure = { message: error.message, wasBlock: isBlock }
+      this.#unsealed = error
       const { what, hint } = this.#diskObstacle()!
       throw new Fault('chain/unreachable', `Nothing was changed: ${what}.`, { meaning: waitMeaning, hint })
     } finally {
@@ -440,7 +436,7 @@ export class Replica {
     this.#copy.notify()
     const endsAt = realClock.now() + surveyMs
     const isCalm = (): boolean =>
-      !exchange.isBehind && !this.#ownObstacle() && !exchange.witnessObstacle() && !this.split()
+      !exchange.isBehind && !this.obstacle() && !exchange.witnessObstacle() && !this.split()
     do await this.#until(() => false, 2 * retryMs)
     while (!this.#stopped.signal.aborted && realClock.now() < endsAt && isCalm())
   }
@@ -477,7 +473,7 @@ export class Replica {
       else
         log.warn(
           { edge: copy.addressOf(copy.term.sequencer) },
-          'no edge can reach the sequencer: taking over',
+          'the sequencer is unreachable or cannot write: taking over',
         )
       const isWanted = (): boolean => !this.#stopped.signal.aborted && (isAgreed() || isOpen())
       if (!isWanted()) return

@@ -167,21 +167,19 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
       eventually('all edges name the cause', () =>
         [a, b, c].every(({ replica }) => cause.test(`${replica.obstacle()?.what}`)),
       )
-    const full = t.mock.method(a.copy, 'rewriteRole', failWith('ENOSPC'))
-    await a.replica.checkDisk(true)
+    await a.replica.checkDisk(unwritten('file', { code: 'ENOSPC' }))
     await allName(/sequencer 192.0.2.1 cannot store changes.*no space/)
-    full.mock.restore()
     const { number } = a.copy.tip
-    await a.replica.checkDisk(true)
+    await a.replica.checkDisk(undefined)
     await level()
     assert.equal(a.copy.tip.number, number)
 
     const broken = t.mock.method(a.ledger, 'seal', failWith('EIO'))
     await assert.rejects(change(b), /Nothing was changed.*EIO/)
-    await a.replica.checkDisk(false)
+    await a.replica.checkDisk(undefined)
     await allName(/sequencer 192.0.2.1 cannot store changes.*EIO/)
     broken.mock.restore()
-    await a.replica.checkDisk(false)
+    await a.replica.checkDisk(undefined)
     await level()
   })
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { afterEach, beforeEach, describe, test } from 'node:test'
 import { eventually } from '../../../base/io/eventually.ts'
+import { unwritten } from '../../../base/io/file.ts'
 import { type TestEdge, TestNetwork } from './testing-network.ts'
 
 describe('the built-in chain when a server is lost, moved or reinstalled', () => {
@@ -40,6 +41,44 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     b = network.edges[1]!
   })
   afterEach(() => network[Symbol.asyncDispose]())
+
+  test('a sequencer that cannot write is replaced, but only if two other edges can', async t => {
+    const fault = unwritten('file', { code: 'EROFS', message: 'EROFS' })
+    await a.replica.checkDisk(fault)
+    await hasText(b, /sequencer 192.0.2.1 cannot store changes.*EROFS.*kernel log/)
+    await assertNoFailover(b, a)
+    await a.replica.checkDisk(undefined)
+    const c = await network.addEdge(a)
+    const kept = await change(a)
+    await level(a, b, c)
+
+    await a.replica.checkDisk(fault)
+    // The failure has not lasted yet.
+    await assertNoFailover(b, c)
+    await c.replica.checkDisk(fault)
+    await assertNoFailover(b, c, a)
+
+    for (const write of ['promiseTo', 'adopt'] as const)
+      t.mock.method(a.copy, write, () => Promise.reject(fault))
+    await c.replica.checkDisk(undefined)
+    a.times.goneMs = 1
+    await eventually('an edge takes over', () => b.copy.isSequencer || c.copy.isSequencer)
+    a.times.goneMs = 600_000
+    await level(b, c)
+    await eventually('the former sequencer refuses clients', () => a.replica.outdated() !== undefined)
+    for (const edge of [b, c]) {
+      await edge.stop()
+      await edge.start()
+      await level(b, c)
+      await change(edge)
+    }
+
+    t.mock.restoreAll()
+    await a.replica.checkDisk(undefined)
+    await level(a, b, c)
+    await change(a)
+    assert.ok(await c.rpc.call('eth_getTransactionReceipt', [kept]))
+  })
 
   test('one edge takes over, but only when all others miss the sequencer', async () => {
     network.isCut = () => true

@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { randomUUID } from 'node:crypto'
 import { once } from 'node:events'
-import { mkdir, mkdtemp, readdir, rm, stat, writeFile } from 'node:fs/promises'
+import { mkdir, readdir, rm, stat, writeFile } from 'node:fs/promises'
 import { connect } from 'node:net'
 import { constants, tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -14,6 +14,7 @@ import { delay, realClock } from '../../../base/io/clock.ts'
 import { isAlive } from '../../../base/io/file.ts'
 import { runtimeVersion } from '../../../base/io/optional-packages.ts'
 import { stackTranslator } from '../../../content/source-lines.ts'
+import { makeProcessFolder } from '../../io/process-folder.ts'
 import { setRelativePriority } from '../../io/process-priority.ts'
 import type { Bindings } from '../binding-messages.ts'
 import type { Program } from '../load-program.ts'
@@ -74,7 +75,7 @@ const isNoise = /program executable/
 /** Fault function/failed with the error of the runtime if the code does not load. */
 export async function startProcess(options: ProcessOptions): Promise<FunctionProcess> {
   const { sandbox, program, heapMb } = options
-  const folder = await mkdtemp(join(tmpdir(), `${folderStart}${process.pid}-`)).catch(unwritten)
+  const folder = await makeProcessFolder(`${folderStart}${process.pid}-`).catch(unwritten)
   await using stack = new AsyncDisposableStack()
   stack.defer(() => rm(folder, { recursive: true, force: true, maxRetries: 5 }))
   const sockets = join(folder, 'run')

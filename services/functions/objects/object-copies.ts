@@ -247,7 +247,9 @@ export class ObjectCopies implements ObjectSpace {
     }
     const spares = edges.ranked().slice(edges.replicasMax, edges.replicasMax + sparesMax)
     const isAlone = edges.live().every(peer => peer === edges.self)
-    let why = isAlone ? 'the other edges do not answer' : 'the other edges have full disks or are offline'
+    let why = isAlone
+      ? 'the other edges do not answer'
+      : 'the other edges are offline or cannot write to their disks'
     for (const group of [this.#replicasNow(), ...spares.map(peer => [peer])]) {
       try {
         return await Promise.any(group.filter(peer => peer !== edges.self).map(copyTo))
@@ -262,7 +264,7 @@ export class ObjectCopies implements ObjectSpace {
       'net/unreachable',
       `the object was not stored, because no second edge accepted it: ${why}`,
       {
-        hint: '`inxt status` shows which edges are down or full.',
+        hint: '`inxt doctor` shows which edges are down or cannot write.',
       },
     )
   }

@@ -94,7 +94,7 @@ export class Import {
     try {
       writeFileSync(this.#file, bytes)
     } catch (error) {
-      throw new SqlError(`the edge has no disk space for the SQL: ${Object(error).code}`)
+      throw new SqlError(`the edge cannot write the SQL to its disk: ${Object(error).code}`)
     }
     this.#lengths.push(bytes.length)
   }

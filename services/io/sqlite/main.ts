@@ -16,7 +16,7 @@ type Reply = readonly [Outcome, ...Uint8Array[]]
 
 const nothing = { answerBytes: 0, pageCount: 0 }
 const folder = process.argv[2]!
-const copies = new OpenCopies(folder)
+const copies = new OpenCopies(folder, process.argv[4] === 'read')
 const transfers = new Transfers(folder, Number(process.argv[3]))
 let lastUsed: OpenCopy | undefined
 

@@ -2,6 +2,7 @@
 // its pages.
 
 import { renameSync, rmSync, statSync } from 'node:fs'
+import { devNull } from 'node:os'
 import { join } from 'node:path'
 import { fileNameOf, pageBytes } from '../../../base/databases/limits.ts'
 import { Queries } from './queries.ts'
@@ -19,11 +20,13 @@ const openMax = 32
 export class OpenCopies {
   readonly #folder: string
   readonly #draftPath: string
+  readonly #isReadOnly: boolean
   readonly #byPath = new Map<string, OpenCopy>()
 
-  constructor(folder: string) {
+  constructor(folder: string, isReadOnly: boolean) {
+    this.#isReadOnly = isReadOnly
     this.#folder = folder
-    this.#draftPath = join(folder, 'draft')
+    this.#draftPath = isReadOnly ? devNull : join(folder, 'draft')
   }
 
   /** Opens an empty draft if `pageCount` is 0. */
@@ -33,11 +36,11 @@ export class OpenCopies {
     if (known?.database === database) return known
     this.#close(path)
     if (this.#byPath.size >= openMax) this.#close(this.#byPath.keys().next().value!)
-    if (pageCount === 0) rmSync(path, { force: true })
+    if (pageCount === 0 && !this.#isReadOnly) rmSync(path, { force: true })
     // SQLite would take a missing file for an empty database.
     else if (statSync(path, { throwIfNoEntry: false })?.size !== pageCount * pageBytes)
       throw new DamagedCopy()
-    const copy = new WorkingCopy(path)
+    const copy = new WorkingCopy(path, this.#isReadOnly)
     const opened = { copy, queries: new Queries(copy), database }
     this.#byPath.set(path, opened)
     return opened

@@ -3,7 +3,9 @@
 // which reach the file only afterwards. So a process that is killed leaves a file without its last transaction.
 
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs'
+import { devNull } from 'node:os'
 import { DatabaseSync, type StatementSync } from 'node:sqlite'
+import { pathToFileURL } from 'node:url'
 import { pageBytes, sqliteLimits } from '../../../base/databases/limits.ts'
 import { authorize, isPlain } from './authorizer.ts'
 import { mayLimitWrites, withoutWriteLimit } from './limited-writes.ts'
@@ -31,11 +33,13 @@ export class WorkingCopy {
   #commitCount = 0
   #nextFrameAt = logHeaderBytes
 
-  constructor(path: string) {
-    const sqlite = new DatabaseSync(path, { enableDoubleQuotedStringLiterals: true })
+  constructor(path: string, isReadOnly = false) {
+    // An immutable file needs no write-ahead log, and SQLite ignores one that could not be removed.
+    const file = isReadOnly ? new URL(`${pathToFileURL(path)}?immutable=1`) : path
+    const sqlite = new DatabaseSync(file, { readOnly: isReadOnly, enableDoubleQuotedStringLiterals: true })
     sqlite.exec(`PRAGMA locking_mode = EXCLUSIVE; PRAGMA page_size = ${pageBytes}; PRAGMA synchronous = OFF;
-      PRAGMA journal_mode = WAL; PRAGMA wal_autocheckpoint = 0; PRAGMA temp_store = FILE;
-      PRAGMA cache_size = -4000; SELECT 1 FROM sqlite_schema`)
+      ${isReadOnly ? 'PRAGMA temp_store = MEMORY' : 'PRAGMA journal_mode = WAL; PRAGMA temp_store = FILE'};
+      PRAGMA wal_autocheckpoint = 0; PRAGMA cache_size = -4000; SELECT 1 FROM sqlite_schema`)
     sqlite.enableDefensive(true)
     Object.assign(sqlite.limits, sqliteLimits)
     sqlite.setAuthorizer((action, first, second, schema) => {
@@ -45,7 +49,7 @@ export class WorkingCopy {
     })
     this.path = path
     this.sqlite = sqlite
-    this.#log = openSync(`${path}-wal`, 'r')
+    this.#log = openSync(isReadOnly ? devNull : `${path}-wal`, 'r')
   }
 
   get pageCount(): number {

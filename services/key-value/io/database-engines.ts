@@ -8,6 +8,7 @@ import { pageBytes } from '../../../base/databases/limits.ts'
 import { isFault } from '../../../base/fault.ts'
 import type { LimitUse } from '../../../base/limits/limit-monitor.ts'
 import { settingDefinitions } from '../../../config/all-settings.ts'
+import { spareBytes } from '../../../content/io/disk-space.ts'
 import type { Host } from '../../host.ts'
 import { leaderChanged } from '../leader/append-entries.ts'
 import type { EngineOptions } from '../leader/engine.ts'
@@ -136,11 +137,17 @@ export class DatabaseEngines {
     const { settings, clock, date, clockHistory, memory, log, limits } = this.#host
     const bytesMax = this.#bytesMax
     const site = labelOfSpace(space)
-    const process = { sandbox: settings['functions.sandbox'], folder: copies.folder, bytesMax }
+    const process = {
+      sandbox: settings['functions.sandbox'],
+      folder: copies.folder,
+      bytesMax,
+      isReadOnly: !leading,
+    }
     return new DatabaseEngine({
       ...{ copies, leading, clock, date, clockHistory, bytesMax },
       start: () => memory.admit(processBytes, () => startSqlite(process)),
       freeBytes: () => this.#freeBytes(space, copies),
+      spareDiskBytes: () => spareBytes(copies.folder),
       onFull: limit =>
         limit === 'database' ? limits.refused({ name: sizeLimit, site }) : this.#quota.refuseShared(space),
       retention: () => ({
@@ -189,7 +196,7 @@ export class DatabaseEngines {
     } else if (!known?.isCurrent && !peers.hasFullDisk(peers.self)) await (await this.#updated(space)).seal()
   }
 
-  /** An engine that only reads a full disk, or one of a former epoch, gives way to the next one. */
+  /** An engine that reads without a leader, or one of a former epoch, gives way to the next one. */
   #endUser(space: string): void {
     const user = this.#users.get(space)
     this.#users.delete(space)

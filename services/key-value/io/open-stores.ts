@@ -74,7 +74,8 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     isUnseen: peer => !logs.isNew && !seen.has(peer),
     nameOf: peer => registered().get(peer)?.address ?? peer,
     stores: (peer, space) => peers.storesValuesOf(peer, labelOfSpace(space)),
-    hasFullDisk: () => peers.hasFullDisk(peers.self),
+    hasFullDisk: peer => peers.hasFullDisk(peer),
+    diskError: () => host.diskFault()?.message,
     isClockRight: host.isClockRight,
   }
   const stores: SiteStores = new SiteStores(context)

@@ -1,11 +1,11 @@
 // A Valkey or Redis process as the engine of a store. Its own replication says what has changed.
 
-import { lstat, mkdtemp, readdir, rename, rm } from 'node:fs/promises'
+import { lstat, readdir, rename, rm } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
-import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import { makeProcessFolder } from '../../io/process-folder.ts'
 import type { Engine, EngineOptions } from '../leader/engine.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import type { StoreAccount } from '../store-accounts.ts'
@@ -58,7 +58,7 @@ export class RedisEngine implements Engine {
     }
     try {
       // The path of a socket has at most 107 bytes, which the data folder may exceed.
-      folder = await mkdtemp(join(tmpdir(), 'inxt-store-'))
+      folder = await makeProcessFolder('inxt-store-')
       process = await startEngine(
         program,
         { label, bytesMax: account.bytesMax },

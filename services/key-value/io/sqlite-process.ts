@@ -33,6 +33,8 @@ export interface ProcessOptions {
   readonly folder: string
   /** Size limit of each database. */
   readonly bytesMax: number
+  /** Whether the process only reads, and so works on a disk that cannot be written. */
+  readonly isReadOnly?: boolean
 }
 
 const script = fileURLToPath(new URL('../../io/sqlite/main.ts', import.meta.url))
@@ -79,7 +81,12 @@ async function prepareSandbox(): Promise<Mount[]> {
 }
 
 /** Faults: function/unavailable, function/failed. */
-export async function startSqlite({ sandbox, folder, bytesMax }: ProcessOptions): Promise<SqlProcess> {
+export async function startSqlite({
+  sandbox,
+  folder,
+  bytesMax,
+  isReadOnly,
+}: ProcessOptions): Promise<SqlProcess> {
   const [major = 0, minor = 0] = process.versions.node.split('.').map(Number)
   // An earlier node:sqlite cannot set limits.
   if (major === 24 && minor < 15)
@@ -90,15 +97,18 @@ export async function startSqlite({ sandbox, folder, bytesMax }: ProcessOptions)
   })
   const libraries = await (sandbox === 'required' ? nodeLibraries : nodeLibraries.catch(withoutFault))
   await mkdir(folder, { recursive: true, mode: 0o700 })
-    .then(() => removeTemporaryFiles(folder))
+    .then(() => (isReadOnly ? undefined : removeTemporaryFiles(folder)))
     .catch(cause => {
       throw new Fault('function/failed', `the folder of the databases cannot be used: ${cause.code}`, {
         cause,
       })
     })
   const limits = { memoryBytes: (memoryMb + reservedMb) * 1024 * 1024, fileBytes: scriptBytesMaxOf(bytesMax) }
+  const args = [`${limits.fileBytes}`, isReadOnly ? 'read' : 'write']
   const { child, pid } =
-    libraries === undefined ? spawnPlain(folder, limits) : spawnInSandbox(libraries, folder, limits)
+    libraries === undefined
+      ? spawnPlain(folder, args, limits)
+      : spawnInSandbox(libraries, folder, args, limits)
   // The next start repeats a removal that has failed.
   const gone = new Promise(resolve => child.once('close', resolve)).then(() =>
     removeTemporaryFiles(folder).catch(() => {}),
@@ -112,10 +122,11 @@ export async function startSqlite({ sandbox, folder, bytesMax }: ProcessOptions)
 function spawnInSandbox(
   libraries: readonly Mount[],
   folder: string,
+  args: readonly string[],
   limits: Required<ProcessLimits>,
 ): Sandboxed {
   return launchSandbox({
-    command: ['/node', ...nodeFlags, inside(script), '/data', `${limits.fileBytes}`],
+    command: ['/node', ...nodeFlags, inside(script), '/data', ...args],
     mounts: [
       ...libraries,
       { access: 'read', from: process.execPath, to: '/node' },
@@ -131,10 +142,10 @@ function spawnInSandbox(
   })
 }
 
-function spawnPlain(folder: string, limits: Required<ProcessLimits>) {
-  const command = [process.execPath, ...nodeFlags, script, folder, `${limits.fileBytes}`] as const
-  const [program, ...args] = thisPlatform.hasSandbox ? withLimits(limits, command) : command
-  const child = spawn(program, args, { env: variablesFor(folder) })
+function spawnPlain(folder: string, args: readonly string[], limits: Required<ProcessLimits>) {
+  const command = [process.execPath, ...nodeFlags, script, folder, ...args] as const
+  const [program, ...rest] = thisPlatform.hasSandbox ? withLimits(limits, command) : command
+  const child = spawn(program, rest, { env: variablesFor(folder) })
   return { child, pid: Promise.resolve(child.pid!) }
 }
 

@@ -40,7 +40,7 @@ const cleaningInterval = 100
 const removedMax = 1000
 const diskRefuses = {
   meaning: "The edge's disk is full or broken.",
-  hint: 'Free some space on it, and run the command again.',
+  hint: '`inxt doctor` names the error of the disk.',
 }
 const bytesOfRow = 'octet_length(key) + ifnull(octet_length(value), 0) + ifnull(octet_length(metadata), 0)'
 

@@ -47,6 +47,7 @@ export interface TestStoreOptions
   readonly settings: Partial<Settings>
   readonly memory?: ProcessMemory
   readonly limits?: Host['limits']
+  readonly diskFault?: Host['diskFault']
   readonly isPrivateNetwork?: boolean
   readonly date?: () => number
   /** By default, every change of `date` is time that has passed. */
@@ -95,6 +96,7 @@ export async function openTestStores(
         clock: realClock,
         date,
         clockHistory: options.clockHistory ?? new ClockHistory(date, date),
+        diskFault: () => options.diskFault?.(),
         stack: own,
         isClockRight: () => true,
         setProblem() {},
@@ -107,7 +109,7 @@ export async function openTestStores(
           registered: () => all,
           members: () => all,
           storesValuesOf: () => true,
-          hasFullDisk: () => false,
+          hasFullDisk: () => options.diskFault?.() !== undefined,
           onChange() {},
         },
       } as unknown as Host

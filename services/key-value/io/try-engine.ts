@@ -1,12 +1,12 @@
 // Finds out whether an engine works, by starting it as a store would. It loads no client library.
 
 import { existsSync } from 'node:fs'
-import { mkdtemp, rm } from 'node:fs/promises'
-import { tmpdir } from 'node:os'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { tryNamespaces } from '../../io/bubblewrap.ts'
+import { makeProcessFolder } from '../../io/process-folder.ts'
 import { type EngineProgram, findEngine, startEngine } from './engine-process.ts'
 
 const selfTestMs = 60_000
@@ -32,7 +32,7 @@ export async function tryEngine(wanted: string): Promise<string> {
 
 /** An engine opens its socket after it has accepted the configuration, which Redis 6 does not. */
 async function failureOf(program: EngineProgram): Promise<string | undefined> {
-  const folder = await mkdtemp(join(tmpdir(), 'inxt-store-'))
+  const folder = await makeProcessFolder('inxt-store-')
   try {
     const data = join(folder, 'data')
     const settings = { label: 'trial', bytesMax: 1024 * 1024 }

@@ -4,7 +4,7 @@
 import { within } from '../../../base/concurrency/within.ts'
 import { isFault, withoutFault } from '../../../base/fault.ts'
 import { commandsOfAll } from '../embedded/engine-commands.ts'
-import { isInternalSpace } from '../value-spaces.ts'
+import { isDatabaseSpace, isInternalSpace } from '../value-spaces.ts'
 import { appendSnapshot, type Leading, leaderChanged } from './append-entries.ts'
 import { nextStep } from './choose-members.ts'
 import { abstainMs, type Effects, isWritten, type Replica } from './replica.ts'
@@ -178,6 +178,17 @@ export class Leader implements Leading {
     return this.#context.edgesOf(this.#options.space).admitted.includes(this.#context.self)
   }
 
+  /** Without a successor, the leader stays for the reads of Redis clients. Its SQLite needs the disk even to read. */
+  #isDisabledByDisk(): boolean {
+    const { self, diskError, edgesOf, stores } = this.#context
+    const [{ space }, { members }] = [this.#options, this.#replica]
+    if (diskError() === undefined) return false
+    const able = edgesOf(space).live.filter(
+      peer => peer !== self && members.includes(peer) && stores(peer, space),
+    )
+    return isDatabaseSpace(space) || 2 * able.length > members.length
+  }
+
   #resign(pauseMs: number): void {
     if (!this.#hasEnded)
       this.#options.carryOut(this.#replica.lease.release(this.#context.clock.now(), pauseMs))
@@ -190,6 +201,7 @@ export class Leader implements Leading {
     while (!this.#hasEnded) {
       const layout = layoutOf(this.#context, this.#options.space)
       if (!isClockRight()) return this.#resign(abstainMs)
+      if (this.#isDisabledByDisk()) return this.#handOver()
       if (this.#running !== undefined && (!this.#isAdmitted() || this.#mayConvert()))
         await this.#retireEngine()
       if (layout !== reviewed || clock.now() >= reviewAt) {

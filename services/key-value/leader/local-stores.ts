@@ -6,8 +6,8 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { DamageFault } from '../../../base/io/damaged-files.ts'
 import { leaseMs } from '../../lease.ts'
 import { createStore, nextId } from './create-store.ts'
-import { FullDiskReads } from './full-disk-reads.ts'
 import { type Leader, layoutOf } from './leader.ts'
+import { LeaderlessReads } from './leaderless-reads.ts'
 import { isWritten } from './replica.ts'
 import { type StoreContext, witnessesMax } from './store-context.ts'
 import { StoreCopy } from './store-copy.ts'
@@ -24,7 +24,7 @@ const startWaitMs = 1000
 const unusedCopyMs = 60_000
 
 export class LocalStores {
-  readonly fullDiskReads: FullDiskReads
+  readonly leaderless: LeaderlessReads
   readonly #context: StoreContext
   #startedAt: number
   readonly #copies = new Map<string, StoreCopy>()
@@ -36,7 +36,7 @@ export class LocalStores {
 
   constructor(context: StoreContext) {
     this.#context = context
-    this.fullDiskReads = new FullDiskReads(context)
+    this.leaderless = new LeaderlessReads(context)
     this.#startedAt = context.clock.now()
     // To the other edges, a salvage looks like a restart.
     context.logs.onSalvage(() => {
@@ -94,12 +94,13 @@ export class LocalStores {
         return { isGranted: this.#recover(space, request.id) }
       default: {
         const leader = this.leaderOf(space)
-        const starting = leader?.engine().catch(error => {
+        if (leader === undefined) return { result: await this.leaderless.run(space, request) }
+        const starting = leader.engine().catch(error => {
           // Without memory here, the request waits for another leader only if there can be one.
           if (!isFault(error, 'function/limited') || admitted.length > 1) return withoutFault(error)
           throw new Fault('store/full', `the store cannot be loaded: ${error.message}`, { hint: error.hint })
         })
-        const engine = await (starting && within(this.#context.clock, startWaitMs, starting))
+        const engine = await within(this.#context.clock, startWaitMs, starting)
         return { result: await engine?.run(request) }
       }
     }
@@ -168,7 +169,7 @@ export class LocalStores {
 
   close(): void {
     for (const space of this.#copies.keys()) this.#close(space)
-    this.fullDiskReads.close()
+    this.leaderless.close()
     this.#isClosed = true
   }
 
@@ -193,6 +194,7 @@ export class LocalStores {
       format: log.snapshot?.format,
       epoch: state.vote.epoch,
       holdsLease: own?.holdsLease,
+      isCurrent: own?.isCurrent,
     }
     const leads = this.leaderOf(space)?.epoch
     const { self, edgesOf, isUnseen } = this.#context
@@ -211,6 +213,7 @@ export class LocalStores {
       isFounding,
       waitsFor,
       isFull: log.isFull,
+      diskError: this.#context.diskError(),
     }
   }
 

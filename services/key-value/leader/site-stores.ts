@@ -8,6 +8,7 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { DamageFault } from '../../../base/io/damaged-files.ts'
 import { isLargeRequest } from '../large-values.ts'
 import { describeSpace } from '../value-spaces.ts'
+import { isRead } from './leaderless-reads.ts'
 import { LocalStores } from './local-stores.ts'
 import { isWritten } from './replica.ts'
 import { pause, type StoreContext, witnessesMax } from './store-context.ts'
@@ -89,17 +90,27 @@ export class SiteStores {
 
   /** Faults: store/full, net/unreachable. After the latter, a write may or may not have happened. */
   async run(space: string, request: KeyRequest): Promise<KeyResult> {
-    const { self, clock, ask, isReachable } = this.#context
-    const isRead =
-      request.kind === 'get' || request.kind === 'list' || (request.kind === 'sql' && request.isRead)
-    const { fullDiskReads } = this.local
-    if (isRead && fullDiskReads.appliesTo(space) && this.local.leaderOf(space) === undefined) {
-      const result = await fullDiskReads.run(space, request)
-      if (result !== undefined) return result
+    if (!isRead(request)) return this.#runAtLeader(space, request)
+    const result = await this.#readAtMembers(space, request)
+    // The search for a leader may be the first to find a broken disk.
+    const again = async (error: unknown) =>
+      (await this.#readAtMembers(space, request)) ?? Promise.reject(error)
+    return result ?? this.#runAtLeader(space, request).catch(again)
+  }
+
+  async #readAtMembers(space: string, request: KeyRequest): Promise<KeyResult | undefined> {
+    for (const peer of this.local.leaderless.membersToAsk(space)) {
+      const reply = await this.#context.ask(peer, space, request).catch(withoutFault)
+      if (reply?.result !== undefined) return reply.result
     }
+    return undefined
+  }
+
+  #runAtLeader(space: string, request: KeyRequest): Promise<KeyResult> {
+    const { self, clock, ask, isReachable } = this.#context
     return this.atLeader(space, async leader => {
       if (leader.peer !== self && !(await isReachable(leader.peer))) return undefined
-      if (leader.peer !== self && !isRead && !(await this.#isAlive(space, leader))) return undefined
+      if (leader.peer !== self && !isRead(request) && !(await this.#isAlive(space, leader))) return undefined
       try {
         const asking = ask(leader.peer, space, request)
         if ((request.kind === 'sql' || isLargeRequest(request)) && leader.peer !== self)
@@ -109,15 +120,15 @@ export class SiteStores {
         return result
       } catch (error) {
         if (!isFault(error) || error.code === 'store/full') throw error
-        if (isRead || error.code === 'access/denied') return undefined
+        if (isRead(request) || error.code === 'access/denied') return undefined
         this.#forget(space, leader)
         const asking = Survey.take(
           this.#context,
           space,
           [leader.peer],
-          ({ fullDisks }) => fullDisks !== undefined,
+          ({ writeFailures }) => writeFailures !== undefined,
         )
-        const cause = (await within(clock, causeMs, asking))?.fullDisks ?? error.message
+        const cause = (await within(clock, causeMs, asking))?.writeFailures ?? error.message
         throw this.#failure(space, `the write may or may not have happened: ${cause}`)
       }
     })
@@ -251,7 +262,11 @@ export class SiteStores {
   }
 
   /** A function learns only a status, so the log has the cause. */
-  #failure(space: string, what: string, hint = '`inxt status` shows which edges are down or full.'): Fault {
+  #failure(
+    space: string,
+    what: string,
+    hint = '`inxt doctor` shows which edges are down or cannot write.',
+  ): Fault {
     this.#context.log.warn({ site: space, what, hint }, 'a store did not answer')
     return new Fault('net/unreachable', what, {
       meaning: 'The store of the site cannot be used now. It resumes automatically once the cause is fixed.',

@@ -33,8 +33,10 @@ export interface StoreContext {
   nameOf(peer: string): string
   /** Returns false for an edge that has a full disk or denies the site. */
   stores(peer: string, space: string): boolean
-  /** Whether the disk of this edge is full. */
-  hasFullDisk(): boolean
+  /** Whether the disk of an edge is full or cannot be written. */
+  hasFullDisk(peer: string): boolean
+  /** Returns why the last test write of this edge failed. */
+  diskError(): string | undefined
   /** An engine lets keys expire by the system clock, so an edge with a wrong one does not lead. */
   isClockRight(): boolean
   /** The message may be lost. */

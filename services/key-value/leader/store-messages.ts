@@ -119,12 +119,14 @@ export const storeReply = v.object({
       /** Epoch of the last vote. */
       epoch: v.optional(epoch),
       holdsLease: v.optional(v.boolean()),
+      isCurrent: v.optional(v.boolean()),
     }),
   ),
   /** Edges that may know what this one forgot in a restart (prove-copy.ts). */
   waitsFor: v.optional(v.pipe(v.array(text), v.maxLength(20))),
-  /** Whether the edge's disk has no room for the store. */
+  /** Whether the edge's last write of the store failed. */
   isFull: v.optional(v.boolean()),
+  diskError: v.optional(text),
   /** Whether the edge may have lost its copy to file damage. */
   hasLostCopy: v.optional(v.boolean()),
   isFounding: v.optional(v.boolean()),

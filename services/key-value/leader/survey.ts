@@ -130,11 +130,14 @@ export class Survey {
   }
 
   /** Names the edges whose disk has refused the store, if there are any. */
-  get fullDisks(): string | undefined {
-    const full = [...this.replies].flatMap(([peer, { isFull }]) => (isFull ? peer : []))
-    if (full.length === 0) return undefined
-    const names = full.map(this.#context.nameOf).join(' and ')
-    return `${names} cannot write the store: the disk is full, or functions.diskBytesMax is reached`
+  get writeFailures(): string | undefined {
+    const failures = [...this.replies]
+      .filter(([, { isFull, diskError, copy }]) => isFull || (diskError && (copy || !this.newest)))
+      .map(
+        ([peer, { diskError = 'its disk refuses the write, or functions.diskBytesMax is reached' }]) =>
+          `${this.#context.nameOf(peer)} cannot write the store: ${diskError}`,
+      )
+    return failures.join('; ') || undefined
   }
 
   /** Names the missing engine, if every member that could win an election now lacks it. */
@@ -172,7 +175,7 @@ export class Survey {
     const unwilling = edges.filter(peer => !stores(peer, space))
     const isRefusedByAll = edges.length > 0 && unwilling.length === edges.length
     const refusal = `the disk is full at ${unwilling.map(nameOf).join(' and ')}, or its operator denies the site`
-    return this.fullDisks ?? (isRefusedByAll ? refusal : undefined)
+    return this.writeFailures ?? (isRefusedByAll ? refusal : undefined)
   }
 
   #witnessesOf(space: string): string[] {

@@ -45,7 +45,8 @@ export interface DatabasesOptions {
   readonly clock: Clock
   readonly date: () => number
   readonly queryMs?: number
-  /** Called when a write is refused for lack of room. */
+  readonly spareDiskBytes?: () => Promise<number>
+  /** Called when a limit refuses a write. */
   readonly onFull?: (limit: 'database' | 'store') => void
 }
 
@@ -188,7 +189,12 @@ export class Databases {
       await sqlite.end()
       return this.#runSql(request, action)
     }
-    if (cause === 'size') throw this.#full(limit)
+    if (cause === 'size') {
+      // SQLite has one code for both causes. The disk is the cause if it has less room than the limit leaves.
+      const spareBytes = (await this.#options.spareDiskBytes?.()) ?? Number.POSITIVE_INFINITY
+      if (spareBytes >= (pagesMax - order.pageCount) * pageBytes) throw this.#full(limit)
+      throw new Fault('store/full', 'the disk of the edge has no space left for this write: SQLITE_FULL')
+    }
     if (error !== undefined) return { error, version: before.version }
     if (pageCount === 0) return { answer, version: before.version }
     try {
@@ -275,7 +281,7 @@ export class Databases {
     onFull?.(limit)
     const why =
       limit === 'database'
-        ? `the database would exceed ${bytesMax} bytes (functions.databaseBytesMax), or the disk is full`
+        ? `the database would exceed ${bytesMax} bytes (functions.databaseBytesMax)`
         : 'the edge has no more space for this site (functions.diskBytesMax)'
     return new Fault('store/full', `Exceeded maximum DB size: ${why}: SQLITE_FULL`)
   }
