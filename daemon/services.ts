@@ -20,7 +20,7 @@ import { openKeyValueService } from '../services/key-value/key-value.ts'
 import { openProxyService } from '../services/proxy/proxy.ts'
 import { openRequestLog } from '../services/request-log/request-log.ts'
 import { banRoutes } from '../services/rules/ban-routes.ts'
-import { type LeavePartners, ruleRoutes } from '../services/rules/rule-routes.ts'
+import { type AddRule, ruleRoutes } from '../services/rules/rule-routes.ts'
 import type { RuleStore } from '../services/rules/rules.ts'
 
 /** Services that take a `BaseHost`. daemon/edge.ts opens them before the zones, which depend on them. */
@@ -32,7 +32,7 @@ export async function openServices(
   { payments, discovery, domains }: EarlyServices,
   rules: RuleStore,
   checks: HealthChecks,
-  leavePartners: LeavePartners,
+  addRule: AddRule | undefined,
 ): Promise<Service> {
   const keyValue = await openKeyValueService(host, secretsInStore(host))
   return combineServices({
@@ -46,7 +46,7 @@ export async function openServices(
     handover: await openHandover(host),
     proxy: openProxyService(host),
     requestLog: openRequestLog(host),
-    rules: { routes: ruleRoutes(host, rules, leavePartners) },
+    rules: { routes: ruleRoutes(host, rules, addRule) },
     bans: { routes: banRoutes(host, rules, [applicationSource]) },
     ipfs: await openIpfs(host, ensResolver(host)),
   })

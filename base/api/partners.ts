@@ -5,6 +5,7 @@ import { isIpAddress } from '../ip-address.ts'
 import { about, hex, type Infer, knownWord, wholeNumber } from '../schema.ts'
 import { webhookFormats } from './notifications.ts'
 import { defineRoutes } from './route.ts'
+import { type SiteRule, siteRule } from './rules.ts'
 
 export const partnerLimits = {
   edgesMax: 8,
@@ -13,7 +14,12 @@ export const partnerLimits = {
   /** Each needs a certificate. */
   hostsMax: 200,
   zoneBytesMax: 16 * 1024 * 1024,
+  /** Rules of all sites, as JSON. Every offer repeats them. */
+  rulesBytesMax: 32 * 1024,
 } as const
+
+/** Begins the subject of the problem `partner` when an owner has been down for longer than a restart takes. */
+export const outagePrefix = 'outage of '
 
 export const partnerInvitationPrefix = 'inxtpartner1_'
 
@@ -54,6 +60,21 @@ export const partnerWebhook = v.object({
   format: v.picklist(webhookFormats),
 })
 
+/** Whether a rule leaves every page public: a redirect, or a block of some visitors. No visitor may be exempt. */
+export function isMirrorable({ action, when = {}, unless = {} }: SiteRule): boolean {
+  if (unless.addresses ?? unless.countries ?? unless.agents ?? unless.headers ?? unless.queries) return false
+  // A few networks of this size are the whole internet.
+  if (when.addresses?.some(network => Number(network.split('/')[1]) < 8)) return false
+  return (
+    action === 'redirect' || (action === 'block' && Boolean(when.addresses ?? when.countries ?? when.agents))
+  )
+}
+
+const rules = v.pipe(
+  v.array(siteRule),
+  v.check(all => all.every(isMirrorable) && JSON.stringify(all).length <= partnerLimits.rulesBytesMax),
+)
+
 export const offer = v.object({
   edges: about(partnerEdges, 'The edges of the owner.'),
   webhook: about(v.optional(partnerWebhook), 'Gets a message when all of them are down.'),
@@ -70,7 +91,11 @@ export const offer = v.object({
       name: label,
       current: about(v.optional(v.object({ root: cid, note })), 'Without it, the host keeps what it has.'),
       isServed: v.boolean(),
-      isApproved: about(v.boolean(), 'The owner has found the right pages at this edge.'),
+      rules: about(
+        v.optional(rules),
+        'The site is served with these. `isServed` is then false, for release 0.6.0.',
+      ),
+      isApproved: about(v.boolean(), 'Always false. Otherwise release 0.6.0 names itself beside the owner.'),
     }),
     2 * partnerLimits.sitesMax,
   ),
@@ -89,6 +114,7 @@ export const zoneCopy = v.object({
 
 const holdings = v.object({
   isEnded: v.boolean(),
+  appliesRules: v.optional(v.boolean()),
   edges: about(partnerEdges, 'The edges of the host.'),
   quota: amounts,
   used: amounts,
@@ -133,6 +159,8 @@ const partner = v.object({
   ),
   registrar: about(v.array(v.string()), 'What the owner has to change at the registrar.'),
   problems: v.array(v.string()),
+  warnings: about(v.optional(v.array(v.string())), 'What an outage does to mail and other services.'),
+  hasAllDomains: about(v.optional(v.boolean()), 'Whether the partner gets later domains too.'),
 })
 
 const partnerName = about(text(253), 'The name or the id of the partnership.')
@@ -175,6 +203,8 @@ export const partnerApi = defineRoutes({
     body: v.object({
       partner: about(text(4096), 'An invitation, or the name or id of a partnership.'),
       domains: about(v.optional(upTo(domainName, partnerLimits.domainsMax)), 'The default is all.'),
+      allDomains: about(v.optional(v.boolean()), 'Includes later domains, until `domains` is given.'),
+      sharesRules: about(v.optional(v.boolean()), 'Lets the partner read the present blocks and redirects.'),
       webhook: v.optional(partnerWebhook),
     }),
     response: partner,
@@ -279,6 +309,15 @@ export const partnerApi = defineRoutes({
     caller: 'partner',
     response: 'application/octet-stream',
   },
+  offeredBlock: {
+    method: 'GET',
+    path: '/inxt/partner/sites/<site>/<cid>',
+    summary: 'Returns a block of an offered site to the host, which proves the offer with its note.',
+    caller: 'anybody',
+    rate: { perS: 1000, burst: 5000 },
+    query: v.object({ note }),
+    response: 'application/octet-stream',
+  },
   ready: {
     method: 'GET',
     path: '/inxt/partner/ready',
@@ -308,8 +347,17 @@ export type Partner = Infer<typeof partner>
 export type PartnerCopy = Partner['copies'][number]
 export type PartnerItem = Infer<typeof item>
 
-/** The partners that had a site when it was withdrawn. */
+export interface NewRule {
+  readonly id: string
+  readonly rule: SiteRule
+  /** Whether the command tells its user which partners can read the rule. */
+  readonly mayShare: boolean
+}
+
+/** The partners that had a site when it was changed. */
 export interface Withdrawal {
+  /** Partners that may read its new rule. */
+  readonly readers?: readonly string[] | undefined
   /** Partners that have stopped serving it. */
   readonly left: readonly string[]
   /** Partners that may still serve it. */

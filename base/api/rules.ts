@@ -222,8 +222,15 @@ export const ruleApi = defineRoutes({
     action: 'manage',
     rate: { perS: 10, burst: 200 },
     bytesMax: ruleLimits.ruleBytesMax,
+    query: v.object({
+      share: about(
+        v.optional(v.literal('partners')),
+        'Lets the partners that mirror the site read a block or a redirect.',
+      ),
+    }),
     body: ruleChange,
     response: v.object({
+      readingPartners: about(v.optional(v.array(v.string())), 'Partners that can read the rule.'),
       leftPartners: about(v.optional(v.array(v.string())), 'Partners that have stopped serving the site.'),
       unreachedPartners: about(v.optional(v.array(v.string())), 'Partners that may still serve the site.'),
     }),

@@ -59,11 +59,15 @@ export async function partnerInvite(options: QuotaOptions): Promise<void> {
   line(`\n  To revoke it: inxt partner remove ${invited.id}\n`)
 }
 
-export async function partnerAdd(typed: string, options: Options & { domain: string[]; webhook?: string }) {
+export async function partnerAdd(
+  typed: string,
+  options: Options & { domain: string[]; allDomains?: boolean; webhook?: string },
+) {
   const added = await addPartner({
     ...(await requestOf(options)),
     partner: await invitationText(typed),
     domains: options.domain,
+    allDomains: options.allDomains,
     webhook: options.webhook,
   })
   if (added.problems.length > 0) process.exitCode = 1
@@ -149,6 +153,7 @@ function print(partner: Partner): void {
     row('disk', `${sizeText(used.diskBytes)} of ${sizeText(quota.diskBytes)}`)
     row('traffic', `${sizeText(used.trafficBytes)} of ${sizeText(quota.trafficBytes)} this month`)
   }
+  if (partner.hasAllDomains) row('domains', 'all, including later ones')
   for (const copy of copies) {
     const facts = [
       copyTexts[copy.state],
@@ -160,5 +165,6 @@ function print(partner: Partner): void {
     row(copy.kind, `${copy.name}  ${facts.filter(Boolean).join(', ')}${reason}`)
   }
   for (const text of problems) row('problem', text)
+  for (const text of partner.warnings ?? []) row('warning', text)
   for (const text of registrar) row('registrar', text)
 }

@@ -39,17 +39,19 @@ export async function leavePartners(
   for (const warning of withdrawalWarnings(name, { left, unreached })) onWarning?.(warning)
 }
 
-export function withdrawalWarnings(site: string, { left, unreached }: Withdrawal): string[] {
-  const warnings: string[] = []
+export function withdrawalWarnings(site: string, { left, unreached, readers = [] }: Withdrawal): string[] {
+  const warnings = readers.map(
+    name => `The partner ${name} can read this rule, to apply it during an outage.`,
+  )
   if (left.length > 0)
     warnings.push(
-      `The partner ${listed(left)} no longer serves ${site}, because it mirrors only static sites without rules. ` +
-        'The site now needs your own servers.',
+      `The partner ${listed(left)} no longer serves ${site}, because it mirrors only public static sites. ` +
+        'The site now needs your own servers. `inxt partner list` gives the reason.',
     )
   if (unreached.length > 0)
     warnings.push(
       `The partner ${listed(unreached)} could not be reached, and may go on serving the public copy of ${site} ` +
-        'until it hears of this change. To stop that now, remove its name server at the registrar.',
+        'until it hears of this change. To stop that now, run `inxt partner remove`, and change the registrar.',
     )
   return warnings
 }

@@ -200,31 +200,37 @@ export class RuleEdges implements AsyncDisposable {
   }
 
   /** Returns the addresses of the edges that confirmed. Faults: rule/unconfirmed, or the refusal of all edges. */
-  async send(change: RuleChange, warn: (text: string) => void = () => {}): Promise<string[]> {
+  async send(change: RuleChange, warn?: (text: string) => void): Promise<string[]> {
     const call = {
       params: { name: this.#site.name },
       body: this.#signed.get(change.signature) ?? change,
       timeoutMs,
     }
+    const query = { share: warn && ('partners' as const) }
+    const warnings = new Set<string>()
     const faults = new Map<string, Fault>()
     const sendTo = async ({ edge }: EdgeReport): Promise<void> => {
-      const answer = await callEdge(this.#channel.encrypted(edge), ruleApi.change, call).catch(asFault)
+      const answer = await callEdge(this.#channel.encrypted(edge), ruleApi.change, { ...call, query }).catch(
+        asFault,
+      )
       // An edge may refuse a repeated change whose signer has left since.
       const isStored = this.#stored.get(edge)?.some(({ signature }) => signature === change.signature)
       if (isFault(answer) && !isStored) faults.set(edge.address, answer)
       if (isFault(answer)) return
-      const { leftPartners: left = [], unreachedPartners: unreached = [] } = answer
-      for (const warning of withdrawalWarnings(this.#site.name, { left, unreached })) warn(warning)
+      const { leftPartners: left = [], unreachedPartners: unreached = [], readingPartners: readers } = answer
+      for (const warning of withdrawalWarnings(this.#site.name, { left, unreached, readers }))
+        warnings.add(warning)
     }
     const reports = this.#reports
     await Promise.all(reports.map(sendTo))
+    for (const warning of warnings) warn?.(warning)
     const confirmed = addressesOf(reports).filter(address => !faults.has(address))
     const [first] = faults.values()
     if (first === undefined) return confirmed
     if (confirmed.length === 0 && ![...faults.values()].some(({ code }) => code.startsWith('net/')))
       throw first
     if (confirmed.length > 0 && this.#areLeftOut(faults)) {
-      warn(`These edges are not in DNS, and get the change when they return: ${listed([...faults.keys()])}`)
+      warn?.(`These edges are not in DNS, and get the change when they return: ${listed([...faults.keys()])}`)
       return confirmed
     }
     const what = `${change.rule ? 'rule' : 'the removal of rule'} ${change.id}`

@@ -27,10 +27,12 @@ import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { formatOf, receiverUrl } from './notifications.ts'
 import {
+  allDomainsNotice,
   lostRulesWarning,
   newerCopyLines,
   partnerToRemove,
   partnerTrust,
+  rulesNotice,
   usualQuota,
 } from './partner-terms.ts'
 import { beginLogs } from './partner-zones.ts'
@@ -74,6 +76,8 @@ export interface AddPartnerRequest extends SignedRequest {
   readonly partner: string
   /** Replaces the list of domains. A new partner gets all by default. */
   readonly domains?: readonly string[] | undefined
+  /** Gives the partner all domains, including later ones, until `domains` is given. */
+  readonly allDomains?: boolean | undefined
   /** URL that the partner notifies when all servers of this network are down. The partner can read it. */
   readonly webhook?: string | undefined
 }
@@ -124,16 +128,23 @@ export async function addPartner(request: AddPartnerRequest): Promise<PartnerSta
     partner: request.partner.trim(),
     domains: request.domains?.length ? request.domains.map(domain => requireDomain(domain)) : undefined,
     webhook: url === undefined ? undefined : { url, format: formatOf(url) },
+    allDomains: request.allDomains,
+    sharesRules: true,
   }
+  const later = request.allDomains ? [allDomainsNotice] : []
   if (body.partner.startsWith(partnerInvitationPrefix))
-    await requireConsent(request, partnerTrust, 'Trust this partner with your visitors?')
-  else await requireConsent(request, [], 'Change what this partner gets?')
+    await requireConsent(request, [...partnerTrust, ...later], 'Trust this partner with your visitors?')
+  else await requireConsent(request, [rulesNotice, ...later], 'Change what this partner gets?')
   return await withEdges(request, true, async (ask, chain) => {
     const added = await ask((edge, signed) => callEdge(edge, partnerApi.add, { ...signed, body }))
     const zones = added.copies.filter(({ kind }) => kind === 'zone')
     const uncopied = zones.filter(({ state }) => state === 'behind').map(({ name }) => name)
     const network = { ...request.network, edges: await edgesInRegistry(chain) }
     const failures = await beginLogs(chain, network, uncopied)
+    if (request.allDomains && !added.hasAllDomains)
+      failures.push(
+        'later domains are not included, because an edge runs release 0.6.0: upgrade it, and repeat this',
+      )
     let last = added
     await poll({ withinMs: firstCopiesMs, pauseMs: 1000 }, async () => {
       const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))

@@ -100,6 +100,7 @@ export class BuiltIn implements Rpc {
   readonly #workMs = new RateLimiter(workMs)
   readonly #turns = createKeyedMutex()
   #problems: Problems | undefined
+  #checkDomain: ((domain: string) => void) | undefined
   #checkContent: ((content: NewContent) => Promise<void>) | undefined
 
   private constructor(parts: Parts) {
@@ -220,6 +221,11 @@ export class BuiltIn implements Rpc {
 
   /** Does nothing: the edge's disposable stack closes the copy. */
   async close(): Promise<void> {}
+
+  /** Sets the check for each domain that a transaction adds or claims. A Fault refuses the transaction. */
+  checkDomains(check: (domain: string) => void): void {
+    this.#checkDomain = check
+  }
 
   /** Sets the check for transactions that point a name to content. A Fault refuses the transaction. */
   checkContent(check: (content: NewContent) => Promise<void>): void {
@@ -360,6 +366,7 @@ export class BuiltIn implements Rpc {
     if (copy.tip.edges.length === 1) this.#parts.context.damage.requireIntact(chainFile, 'the chain')
     const [transaction, mode] = output
     const dryRun = await this.#inTurn(client, () => ledger.attempt(transaction))
+    if ('edges' in dryRun) for (const domain of dryRun.domains ?? []) this.#checkDomain?.(domain)
     if ('edges' in dryRun && dryRun.content !== undefined) await this.#checkContent?.(dryRun.content)
     if (transaction.includes(staleKeyMark) && 'hash' in dryRun) {
       const { replaceStaleRegistration } = await import(

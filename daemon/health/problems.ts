@@ -205,7 +205,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   partner: {
-    effect: 'this reduces redundancy',
+    effect: 'the domains may depend on the servers of one team alone',
     hint: '`inxt partner list` shows the details.',
     end: 'all partnerships work again',
     isWarning: true,

@@ -10,7 +10,7 @@ export function servedSites({ edge, sites }: Pick<HttpSources, 'edge' | 'sites'>
     labelOfDomain: host => domains.labelOf(host) ?? mirrors?.table.labelOf(host),
     isStale: () => !network.standing.isCurrent,
     pending: label => siteRules.pending() ?? content.versions.pending(label),
-    rulesOf: label => siteRules.of(label),
+    rulesOf: label => mirrors?.table.rulesOf(label) ?? siteRules.of(label),
     earlierRoots: (label, root) => otherVersions.kept.earlierRoots(label, root),
     isIsolated: (label, root) => otherVersions.kept.isIsolated(label, root),
     keepsFiles: otherVersions.keepsFiles,

@@ -3,6 +3,7 @@
 // Every edge follows all incidents, so any of them can send the next message without waiting again. What the webhook
 // has been told is shared between the edges (notices.ts).
 
+import { outagePrefix } from '../../base/api/partners.ts'
 import { type Ending, type Fact, keyOf, slowKinds } from './facts.ts'
 
 /** The last notification sent about an incident. */
@@ -109,7 +110,10 @@ export const targetPace: Pace = {
 }
 
 /** Problems that no restart explains (failing-sites.ts, disk-check.ts) wait only one round, for the other edges. */
-const isConfirmed = ({ kind }: Fact): boolean => kind === 'errors' || kind === 'disk'
+const isConfirmed = ({ kind, subjects }: Fact): boolean =>
+  kind === 'errors' ||
+  kind === 'disk' ||
+  (kind === 'partner' && subjects.some(one => one.startsWith(outagePrefix)))
 const confirmedMs = 5000
 
 const hasNewSubjects = ({ subjects }: Fact, told: Told): boolean =>

@@ -7,7 +7,7 @@ import { memoize } from '../../base/memoize.ts'
 import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { sourceOf } from '../../resolver/replica/zone-sources.ts'
-import { nameText } from '../../resolver/wire/name.ts'
+import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { hostText } from '../../services/domains/confirm-claims.ts'
 import type { DomainZones } from '../../services/domains/domain-zones.ts'
 import type { Domains } from '../../services/domains/domains.ts'
@@ -89,11 +89,15 @@ function ownContent(
     rootOf: host.sites.rootOf,
     obstacleOf(label) {
       const { denied } = content
-      if (siteRules.of(label) !== undefined) return 'it has rules'
+      if (siteRules.of(label) === 'unknown') return 'its rules are unknown'
       if (denied.sites().has(label) || denied.partialRoots().has(host.sites.rootOf(label) ?? ''))
         return 'the deny list of this network names it'
       return undefined
     },
+    rulesOf: label => siteRules.inForce(label),
+    listServers: servers => domainZones.listPartners(servers),
+    addressesOf: async name =>
+      (await domains.resolver.addresses(parseName(name)).catch(withoutFault))?.addresses ?? [],
     nameServersOf(domain) {
       const fresh = lookedUp.get(domain)
       if (fresh !== undefined && host.clock.now() - fresh.at < lookedUpMs) return fresh.hosts
@@ -123,7 +127,7 @@ function tellOwner(host: BaseHost): HostSideOptions['tell'] {
       : 'its domains and static sites'
     const fact = {
       kind: 'partner',
-      what: `its partner ${suffix} reaches none of its servers, and answers alone for ${served}`,
+      what: `it has an outage: its partner ${suffix} reaches none of its servers, and answers alone for ${served}`,
       hint: 'Repair or restore a server within 14 days.',
       subjects: [],
     }

@@ -29,6 +29,7 @@ export function storeForCopies({ named }: Network, content: ContentPart): CopySt
       const { pinnedBytes, bytesMax } = store.usage()
       return pinnedBytes / bytesMax
     },
+    bytesMax: () => store.usage().bytesMax,
     denies: (names, root) =>
       !denied.isEmpty &&
       (names.some(name => denied.list.deniesName([name])) ||

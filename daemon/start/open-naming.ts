@@ -100,6 +100,7 @@ export async function openNaming(
   const partners = isPrivate
     ? await openPartners(host, { network, content, domains, domainZones, siteRules })
     : undefined
+  chain.builtIn?.checkDomains(domain => partners?.hosting.requireFree(domain))
   const certificates = await openCertificates(context, network, {
     isPrivate,
     partners,

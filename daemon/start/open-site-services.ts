@@ -67,7 +67,7 @@ export async function openSiteServices(
     { payments, discovery, domains: naming.domainZones },
     early.siteRules,
     early.checks,
-    async label => naming.partners?.owning.withdraw(label),
+    naming.partners?.owning.addRule.bind(naming.partners.owning),
   )
   await tenures.endMigration()
   core.statements.start(host.isClockRight)

@@ -172,6 +172,7 @@ function register(request: Request, label: string | undefined): string {
 const registerSelector = selector('register(string,address,uint256,bytes32,bytes)')
 const storeLabelSelector = selector('storeLabel(string)')
 
+const claimSelector = selector('claim(string,bytes32)')
 const multicallSelector = selector('multicall(bytes[])')
 const contenthashSelector = selector('setContenthash(bytes32,bytes)')
 const zonehashSelector = selector('setZonehash(bytes32,bytes)')
@@ -193,6 +194,13 @@ export function hashesIn(data: string): string[] {
     default:
       return []
   }
+}
+
+/** Returns the domains that an admitted call gives to the team. */
+export function domainsIn(data: string): readonly string[] {
+  if (data.startsWith(claimSelector)) return [domainOfSpelling(textAt(argumentsOf(data), 0))]
+  const change = changeIn(data)
+  return change?.kind === 'domainsAdded' ? change.domains : []
 }
 
 function registerAll(request: Request): string {
@@ -252,7 +260,7 @@ const rules = new Map<string, (request: Request) => string>([
   [registerSelector, request => register(request, textAt(request.values, 0))],
   [storeLabelSelector, request => register(request, textAt(request.values, 0))],
   [multicallSelector, registerAll],
-  [selector('claim(string,bytes32)'), claim],
+  [claimSelector, claim],
   [selector('release(bytes32)'), release],
 ])
 

@@ -2,6 +2,7 @@
 
 import type { ZoneCopy } from '../../base/api/partners.ts'
 import { Fault } from '../../base/fault.ts'
+import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { dataOf } from '../dnssec/canonical-form.ts'
 import { recordsOf } from '../dnssec/rrsig.ts'
@@ -87,6 +88,28 @@ export function* packCopy(copy: Pick<ZoneCopy, 'name' | 'records' | 'sites'>): W
   const whole = packZone(records, apex)
   yield
   return { whole, variants: packZone(variants.flat(), apex), hosts, spans }
+}
+
+/**
+ * Takes the records of a site that name a partner, and returns them with its present addresses. Returns none if they
+ * are signed for another address.
+ */
+export function withAddresses(lines: readonly string[], ipv4: string, ipv6: string): readonly string[] {
+  const base64 = (octets: Uint8Array | undefined) => octets && Buffer.from(octets).toString('base64')
+  const present = new Map<number, string | undefined>([
+    [types.A, base64(parseIpv4(ipv4))],
+    [types.AAAA, base64(parseIpv6(ipv6))],
+    // Its address hints are outdated too.
+    [types.HTTPS, undefined],
+  ])
+  const records = lines.map(line => line.split(' '))
+  if (records.every(([, , type, data]) => Number(type) !== types.A || data === present.get(types.A)))
+    return lines
+  if (records.some(([, , type]) => Number(type) === types.RRSIG)) return []
+  return records.flatMap(([name, ttl, type, before]) => {
+    const data = present.has(Number(type)) ? present.get(Number(type)) : before
+    return data === undefined ? [] : `${name} ${ttl} ${type} ${data}`
+  })
 }
 
 /** All calls of the result count towards the same limits. */

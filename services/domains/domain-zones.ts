@@ -80,6 +80,7 @@ export class DomainZones implements Service {
   /** Targets of ALIAS records with new addresses. A zone with many of them is still built only once a round. */
   readonly #changedTargets = new Set<string>()
   #sync: InitialSync | undefined
+  #partners: ReadonlyMap<string, readonly string[]> = new Map()
   #isStale = true
   #updateAt = 0
 
@@ -213,6 +214,14 @@ export class DomainZones implements Service {
       isEdge: address => edges.some(edge => edge.address === address || edge.ipv6 === address),
       before: this.#built.get(proposal.domain)?.content,
     })
+  }
+
+  /** Sets, by domain, the name servers that its zone lists besides those at the parent. */
+  listPartners(servers: ReadonlyMap<string, readonly string[]>): void {
+    const before = this.#partners
+    this.#partners = servers
+    for (const domain of new Set([...before.keys(), ...servers.keys()]))
+      if (`${before.get(domain)}` !== `${servers.get(domain)}`) this.#update(domain)
   }
 
   signatureEnds(): SignatureEnd[] {
@@ -351,7 +360,11 @@ export class DomainZones implements Service {
     const label = confirmed && this.#options.host.registry.labelOf(confirmed.claim.site)
     const ownFile = log?.settings.published ? published.zoneOf(logKey(log.id)) : undefined
     if (log?.hasZone) {
-      if (this.#built.update(log, confirmed!, this.#childrenOf(domain))) {
+      const delegation = { ...confirmed!.delegation }
+      for (const name of (this.#partners.get(domain) ?? []).map(server => parseName(server)))
+        if (!delegation.hosts.some(host => host.name === name))
+          delegation.hosts = [...delegation.hosts, { name, addresses: [] }]
+      if (this.#built.update(log, { ...confirmed!, delegation }, this.#childrenOf(domain))) {
         this.#invalidate()
         this.protocols.zoneChanged(domain)
       }

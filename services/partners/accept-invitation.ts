@@ -2,6 +2,7 @@
 
 import { type PartnerCopy, partnerApi, partnerLimits } from '../../base/api/partners.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { isPublicName } from '../../base/name-server-pair.ts'
 import { zoneFileReason } from './describe-feed.ts'
 import type { FeedOptions } from './feed.ts'
 import type { OwnContent } from './mirror-plan.ts'
@@ -52,6 +53,13 @@ export async function acceptInvitation(
   return { type: 'owner', id, version: 0, name, seed, edges, domains }
 }
 
+/** A domain stays while the edges cannot build its zone. Internal names have no registrar that could use a partner. */
+export function withLaterDomains(own: OwnContent, domains: readonly string[]): string[] {
+  const kept = domains.filter(domain => own.zoneOf(domain) !== 'released')
+  const all = new Set([...kept, ...defaultDomains(own).filter(isPublicName)])
+  return [...all].slice(0, partnerLimits.domainsMax).sort()
+}
+
 function defaultDomains(own: OwnContent): string[] {
   const isCopyable = (zone: ReturnType<OwnContent['zoneOf']>) =>
     typeof zone !== 'string' || zone === 'generated'
@@ -69,7 +77,8 @@ export function leftOutDomains(own: OwnContent, { domains }: Owned): PartnerCopy
   ])
   const others = own.domains().filter(domain => !domains.includes(domain))
   return others.sort().map(name => {
-    const reason = reasons.get(own.zoneOf(name)) ?? 'it is not in the list: name all domains with --domain'
+    const reason =
+      reasons.get(own.zoneOf(name)) ?? 'it is not in the list: use --all-domains, or name all with --domain'
     return { kind: 'zone', name, state: 'excluded', reason }
   })
 }

@@ -11,7 +11,7 @@ import { walk } from '../../content/dag/walk-blocks.ts'
 import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
-import { redirectsBytesMax } from '../../edge/sites/redirects.ts'
+import { noRedirects, type Redirects, redirectsBytesMax } from '../../edge/sites/redirects.ts'
 import { readRules } from '../../edge/sites/rule-files.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 
@@ -32,8 +32,16 @@ export interface CopyStore {
   erase(root: string): Promise<void>
   /** Returns the share of the store that nothing can evict, from 0 to 1. */
   pinnedShare(): number
+  /** Returns the capacity of the store, which is lower while the disk is short of space. */
+  bytesMax(): number
   /** Whether the deny list has one of these names, or the version. */
   denies(names: readonly string[], root?: string): boolean
+}
+
+export interface Progress {
+  readonly bytes: number
+  /** The part that no known version has. */
+  readonly newBytes: number
 }
 
 export interface Download {
@@ -48,7 +56,7 @@ export interface Download {
   readonly received: Map<string, number>
   readonly bytesMax: number
   /** Called with the size so far, before a block is stored. Throws a Fault to end the download. */
-  readonly admit?: (bytes: number) => void
+  readonly admit?: (progress: Progress) => void
 }
 
 /** A small block still takes a file, so it must not be free. */
@@ -58,9 +66,11 @@ const blockBytesMin = 512
 export async function copyVersion(store: CopyStore, terms: Download): Promise<number> {
   const { root, known, received, bytesMax } = terms
   let bytes = 0
-  const count = (sizeBytes: number): void => {
+  let newBytes = 0
+  const count = (sizeBytes: number, isNew: boolean): void => {
     bytes += Math.max(blockBytesMin, sizeBytes)
-    terms.admit?.(bytes)
+    if (isNew) newBytes += sizeBytes
+    terms.admit?.({ bytes, newBytes })
     if (bytes > bytesMax) throw new Fault('bytes/too-large', `it has more than ${bytesMax} bytes`)
   }
   const visit = async (cid: CID): Promise<Uint8Array | undefined> => {
@@ -68,12 +78,12 @@ export async function copyVersion(store: CopyStore, terms: Download): Promise<nu
     if (inline !== undefined) return inline
     const sizeBytes = received.get(formatCid(cid)) ?? (await store.sizeIn(cid, known))
     if (sizeBytes !== undefined) {
-      count(sizeBytes)
+      count(sizeBytes, received.has(formatCid(cid)))
       store.keep(root, cid)
       return cid.code === dagPbCodec ? store.blocksOf(root)(cid).catch(startAgain) : undefined
     }
     const block = await terms.download(cid)
-    count(block.bytes.length)
+    count(block.bytes.length, true)
     await store.put(block)
     store.keep(root, cid)
     received.set(formatCid(cid), block.bytes.length)
@@ -100,9 +110,13 @@ const markers = [
 export async function obstacleIn(get: GetBlock, root: CID): Promise<string | undefined> {
   for (const [file, obstacle] of markers)
     if ((await resolvePath(get, root, file)).kind !== 'missing') return obstacle
+  const { origins } = await redirectsIn(get, root)
+  return origins.length > 0 ? 'it has an origin or an application in _redirects' : undefined
+}
+
+export async function redirectsIn(get: GetBlock, root: CID): Promise<Redirects> {
   const found = await resolvePath(get, root, '_redirects')
-  if (found.kind !== 'file') return undefined
+  if (found.kind !== 'file') return noRedirects
   const bytes = await buffer(readFile({ get, cid: found.cid, end: redirectsBytesMax + 1 }))
-  const { rules } = readRules({ _redirects: bytes }, { keepsValidLines: true })
-  return rules.redirects.origins.length > 0 ? 'it has an origin or an application in _redirects' : undefined
+  return readRules({ _redirects: bytes }, { keepsValidLines: true }).rules.redirects
 }

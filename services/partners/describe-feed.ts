@@ -9,7 +9,10 @@ import { isAnswering, type Link } from './link.ts'
 import type { PlannedSite, PlannedZone } from './mirror-plan.ts'
 import { itemKey } from './sent-copies.ts'
 
-export type FeedState = Pick<Partner, 'state' | 'quota' | 'used' | 'heardAt' | 'copies' | 'problems'>
+export type FeedState = Pick<
+  Partner,
+  'state' | 'quota' | 'used' | 'heardAt' | 'copies' | 'problems' | 'warnings'
+>
 
 export const zoneFileReason = 'it has a zone file: import its records with `inxt domain import`'
 
@@ -35,6 +38,7 @@ export function describeFeed(feed: Feed, date: number): FeedState {
     heardAt: earliest(links.map(({ heardAt }) => heardAt)),
     copies,
     problems,
+    warnings: feed.plan().warnings,
   }
 }
 
@@ -77,9 +81,12 @@ function copiesAt(feed: Feed, links: readonly Link[], date: number): PartnerCopy
     ...sites.map(site => siteCopy(site, links)),
     ...wildcards.map(wildcardCopy),
   ]
+  const unexplained = planned.filter(
+    ({ state, reason }) => state === 'behind' && !reason && links.every(isAnswering),
+  )
+  feed.lagging = new Map(unexplained.map(itemKey).map(key => [key, feed.lagging.get(key) ?? date]))
   const withLag = (copy: PartnerCopy): PartnerCopy => {
-    const isUnexplained = copy.state === 'behind' && copy.reason === undefined && links.every(isAnswering)
-    const isLate = isUnexplained && date - (feed.sent.lastOf(copy)?.version ?? date) > lagMs
+    const isLate = date - (feed.lagging.get(itemKey(copy)) ?? date) > lagMs
     return isLate ? { ...copy, reason: 'the partner has not confirmed the present version' } : copy
   }
   return [
@@ -123,12 +130,14 @@ function zoneCopy(feed: Feed, zone: PlannedZone, links: readonly Link[]): Partne
   }
 }
 
-function siteCopy({ name, root, hosts, obstacle }: PlannedSite, links: readonly Link[]): PartnerCopy {
+function siteCopy(site: PlannedSite, links: readonly Link[]): PartnerCopy {
+  const { name, obstacle } = site
   if (obstacle !== undefined) return { kind: 'site', name, state: 'excluded', reason: obstacle }
   const all = links.map(({ holdings }) => holdings?.sites.find(there => there.name === name))
   const [refusal] = all.flatMap(there => there?.refusal ?? [])
-  const isCurrent = root !== undefined && links.every(({ checks }) => checks.hasPassed({ name, root, hosts }))
-  const reason = refusal ?? links.flatMap(({ checks }) => checks.failureOf(name) ?? [])[0]
+  const results = links.map(({ checks }) => checks.resultOf(site))
+  const reason = refusal ?? results.find(result => result?.failure)?.failure
+  const isCurrent = reason === undefined && !results.includes(undefined)
   return {
     kind: 'site',
     name,

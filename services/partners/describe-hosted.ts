@@ -21,6 +21,7 @@ export function holdingsOf({ host, mirrors, traffic }: HostedSources, hosted: Ho
   const copies = isEnded ? undefined : mirrors.get(hosted.id)?.copies
   return {
     isEnded,
+    appliesRules: true,
     edges: partnerEdgesOf(host.peers.registered()),
     quota: hosted.quota,
     used: { diskBytes: copies?.bytes ?? 0, trafficBytes: traffic.bytesOf(hosted.id) },
@@ -36,8 +37,13 @@ export function describeHosted(sources: HostedSources, hosted: Hosted): Partner 
   const problems: string[] = []
   if (mirror?.isOwnerForbidden) problems.push(`the edges of ${name} are not in origin.privateNetworks`)
   else if (mirror?.isOwnerDown)
-    problems.push(`all servers of ${name} are down, and only this team answers for it`)
+    problems.push(`all servers of ${name} are down, and this team has taken over its domains`)
   else if (mirror?.isOwnerSilent) problems.push(`${name} sends no updates, although its servers answer`)
+  for (const [domain, { packed }] of mirror?.isOwnerDown ? mirror.copies.zones : [])
+    if ([...packed.hosts.values()].some(hosts => hosts.length === 0))
+      problems.push(
+        `the sites of ${domain} are offline, because ${name} has signed only the former address of this edge`,
+      )
   if (isOverTraffic)
     problems.push(
       `${name} has used its monthly traffic of ${sizeText(quota.trafficBytes)}, so its sites are not served until ` +
@@ -84,7 +90,7 @@ function copiesOf(mirror: Mirror, isOverTraffic: boolean): PartnerCopy[] {
       name,
       state: isOverTraffic
         ? ('refused' as const)
-        : copyState(refusal, held !== undefined && (mirror.isOwnerDown || mirror.isApproved(name))),
+        : copyState(refusal, held !== undefined && (mirror.isOwnerDown || mirror.hasLiveVersion(name))),
       copiedAt: held?.at,
       reason: refusal,
     })),

@@ -7,9 +7,9 @@ import { printableText } from '../../base/text/printable-text.ts'
 import type { BaseHost } from '../host.ts'
 import type { CopyStore } from './copy-store.ts'
 import { isAnswering, type Link, newLink } from './link.ts'
-import type { OwnContent, Plan, PlannedZone, Planner } from './mirror-plan.ts'
+import type { OwnContent, Plan, PlannedSite, PlannedZone, Planner } from './mirror-plan.ts'
 import { offeredCopies } from './offered-copies.ts'
-import { type CheckedSite, PageChecks } from './page-checks.ts'
+import { PageChecks } from './page-checks.ts'
 import { PartnerKey } from './partner-key.ts'
 import { callPartner, type PartnerWire, partnerEdgesOf } from './partner-wire.ts'
 import type { Owned, Partnerships } from './partnerships.ts'
@@ -33,6 +33,8 @@ export class Feed {
   readonly key: PartnerKey
   readonly sent: SentCopies
   readonly zones: ZoneSender
+  /** By `itemKey`, the date since which a copy has been seen to lag. */
+  lagging: ReadonlyMap<string, number> = new Map()
   owned: Owned
   links: readonly Link[] = []
   readonly #options: FeedOptions
@@ -49,23 +51,22 @@ export class Feed {
       key: this.key,
       sent: this.sent,
       plan: () => this.plan(),
-      onAnswer: (link, holdings) => this.#takeAnswer(link, holdings),
+      onAnswer: (link, holdings) => this.#takeAnswer(link, holdings).then(() => this.#shareHoldings()),
     })
     this.update(owned)
   }
 
   update(owned: Owned): void {
-    const { host, wire, store } = this.#options
     this.owned = owned
     this.links = owned.edges.map(
       edge =>
         this.links.find(link => JSON.stringify(link.edge) === JSON.stringify(edge)) ??
-        newLink(edge, new PageChecks(host, wire, store)),
+        newLink(edge, new PageChecks(this.#options)),
     )
   }
 
   plan(): Plan {
-    return this.#options.planner.plan(this.owned.domains)
+    return this.#options.planner.plan(this.owned)
   }
 
   /** Call it once a second. It waits for no partner. */
@@ -77,7 +78,9 @@ export class Feed {
       const hasNews = isFed && JSON.stringify(this.#offerFor(link, plan)) !== link.lastOffer
       if (hasNews || link.syncAt <= host.clock.now()) this.#start(link, 'isSyncing', () => this.sync(link))
       if (!isFed) continue
-      link.checks.round(link.edge.address, currentSitesAt(link, plan))
+      this.#start(link, 'isChecking', () =>
+        link.checks.checkDue(link.edge.address, currentSitesAt(link, plan)),
+      )
       this.#start(link, 'isSendingZones', () => this.zones.sendDue(link))
     }
   }
@@ -91,6 +94,7 @@ export class Feed {
         // An offer deletes what it lacks, so the edge is first asked what it has.
         if (link.holdings === undefined || !own.isReady()) await this.#call(link)
         if (!own.isReady() || link.holdings?.isEnded) return false
+        await this.#shareHoldings()
         await this.sent.record(this.plan())
         const offer = this.#offerFor(link, this.plan())
         link.lastOffer = JSON.stringify(offer)
@@ -104,8 +108,27 @@ export class Feed {
     })
   }
 
+  /** The other edges need this for the NS records, and for new rules. */
+  async #shareHoldings(): Promise<void> {
+    const { partnerships } = this.#options
+    const { id, domains } = this.owned
+    const all = this.links.flatMap(({ holdings }) => holdings ?? [])
+    if (all.length === 0) return
+    const held = all.flatMap(({ zones }) => zones.filter(zone => zone.held).map(zone => zone.name))
+    await partnerships.setList(
+      id,
+      'held zones',
+      domains.filter(domain => held.includes(domain)),
+    )
+    await partnerships.setList(id, 'host features', all.every(one => one.appliesRules) ? ['rules'] : [])
+  }
+
   /** Runs a task in the background, unless its flag says that it is running. */
-  #start(link: Link, flag: 'isSyncing' | 'isSendingZones', task: () => Promise<unknown>): void {
+  #start(
+    link: Link,
+    flag: 'isSyncing' | 'isSendingZones' | 'isChecking',
+    task: () => Promise<unknown>,
+  ): void {
     if (link[flag]) return
     link[flag] = true
     task()
@@ -122,7 +145,7 @@ export class Feed {
     return {
       edges: partnerEdgesOf(host.peers.registered()),
       webhook: this.owned.webhook,
-      ...offeredCopies({ link, plan, own, planner, sent: this.sent, digestOf }),
+      ...offeredCopies({ id: this.owned.id, link, plan, own, planner, sent: this.sent, digestOf }),
     }
   }
 
@@ -149,9 +172,8 @@ export class Feed {
 }
 
 /** Returns the sites of which an edge has the live version. */
-function currentSitesAt({ holdings }: Link, { sites }: Plan): CheckedSite[] {
-  return sites.flatMap(({ name, root, hosts }) => {
-    const held = holdings?.sites.find(site => site.name === name)?.held
-    return root !== undefined && held?.root === root ? { name, root, hosts } : []
-  })
+function currentSitesAt({ holdings }: Link, { sites }: Plan): PlannedSite[] {
+  return sites.filter(
+    ({ name, root }) => root && holdings?.sites.find(site => site.name === name)?.held?.root === root,
+  )
 }

@@ -5,10 +5,12 @@ import {
   type Holdings,
   type Offer,
   offer,
+  partnerApi,
   partnerLimits,
   type ZoneCopy,
   zoneCopy,
 } from '../../base/api/partners.ts'
+import { targetOf } from '../../base/api/route.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
@@ -16,9 +18,9 @@ import type { Infer } from '../../base/schema.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { lifetimeOf } from '../../resolver/dnssec/validate-zone.ts'
-import { type PackedCopy, packCopy } from '../../resolver/transfer/copied-zone.ts'
+import { type PackedCopy, packCopy, withAddresses } from '../../resolver/transfer/copied-zone.ts'
 import type { BaseHost } from '../host.ts'
-import { type CopyStore, copyVersion, obstacleIn } from './copy-store.ts'
+import { type CopyStore, copyVersion, obstacleIn, type Progress } from './copy-store.ts'
 import { downloadBlock, type PartnerWire } from './partner-wire.ts'
 
 export const savedZone = v.object({
@@ -62,13 +64,18 @@ interface Attempt {
   readonly received: Map<string, number>
   retryAt: number
   refusal?: string
+  /** How far the last download came. The next one begins only if that much fits. */
+  reached?: Progress
+  hasDownloaded?: boolean
+  /** Number of downloads whose blocks were thrown away. */
+  wastedCount: number
 }
 
 /** Copies arrive only below the first share of the store, and give way to the host's own sites above the second. */
 const share = { fetchedBelow: 0.8, droppedAbove: 0.9 }
 /** Zones are kept in memory. */
 const zonesBytesMax = 64 * 1024 * 1024
-const retryMs = { usual: 10_000, refused: 60_000 }
+const retryMs = { usual: 10_000, wasted: 60_000, max: 86_400_000 }
 /** After a start, the store first has to find its versions again. */
 const startMs = 60_000
 /**
@@ -77,11 +84,14 @@ const startMs = 60_000
  */
 const previousMs = 10 * 60_000
 const denied = 'it is on the deny list of the host'
-const noRoom = 'the host needs its disk for its own sites'
 
-/** Throws a Fault for an invalid copy. */
-export async function restoreZone(saved: SavedZone): Promise<HeldZone> {
-  return { ...saved, packed: await runInSlices(packCopy(saved.copy)) }
+/** The edge may have moved since it got the copy. Throws a Fault for an invalid one. */
+export async function restoreZone(saved: SavedZone, { settings }: CopiesOptions['host']): Promise<HeldZone> {
+  const sites = saved.copy.sites.map(site => ({
+    ...site,
+    records: withAddresses(site.records, settings['edge.address'], settings['edge.ipv6']),
+  }))
+  return { ...saved, packed: await runInSlices(packCopy({ ...saved.copy, sites })) }
 }
 
 export class HeldCopies {
@@ -141,11 +151,11 @@ export class HeldCopies {
     if (!isSame) this.#options.onChange('sites')
   }
 
-  /** Drops what is no longer offered, and what the host refuses. */
+  /** Drops what is no longer offered, and the sites that the host refuses. A refused zone may be the last copy. */
   enforce(): void {
     const { host, store, onChange } = this.#options
     for (const name of this.zones.keys()) {
-      if (this.offer?.zones.some(zone => zone.name === name) && !this.#zoneRefusal(name)) continue
+      if (this.offer?.zones.some(zone => zone.name === name)) continue
       this.zones.delete(name)
       onChange('zones')
     }
@@ -162,7 +172,7 @@ export class HeldCopies {
     for (const [name, { untilAt }] of this.#previous)
       if (needsRoom || !this.sites.has(name) || untilAt <= host.clock.now()) this.#previous.delete(name)
     for (const [name, { root }] of this.#attempts)
-      if (this.#wantedOf(name)?.root !== root) this.#attempts.delete(name)
+      if (this.wantedOf(name)?.root !== root) this.#attempts.delete(name)
   }
 
   /** Throws a Fault that says why the copy is refused. */
@@ -190,7 +200,7 @@ export class HeldCopies {
   describe(): Pick<Holdings, 'zones' | 'sites'> {
     return {
       zones: (this.offer?.zones ?? []).map(({ name }) => {
-        const zone = this.zones.get(name)
+        const zone = this.isDenied(name) ? undefined : this.zones.get(name)
         const held = zone && { digest: zone.copy.digest, note: zone.copy.note, at: zone.at }
         return {
           name,
@@ -210,7 +220,7 @@ export class HeldCopies {
   async work(): Promise<void> {
     const { host, store } = this.#options
     for (const { name } of this.offer?.sites ?? []) {
-      const root = this.#wantedOf(name)?.root
+      const root = this.wantedOf(name)?.root
       if (root === undefined || this.hostsOf(name).length === 0) continue
       const isLost = host.clock.now() > this.#startedAt + startMs && store.isLost(root)
       if (this.sites.get(name)?.root === root && !isLost) continue
@@ -235,7 +245,12 @@ export class HeldCopies {
 
   async #fetch(name: string, root: string): Promise<void> {
     const { host, store, diskBytes, onChange } = this.#options
-    const attempt: Attempt = this.#attempts.get(name) ?? { root, received: new Map(), retryAt: 0 }
+    const attempt: Attempt = this.#attempts.get(name) ?? {
+      root,
+      received: new Map(),
+      retryAt: 0,
+      wastedCount: 0,
+    }
     if (attempt.retryAt > host.clock.now()) return
     this.#attempts.set(name, attempt)
     try {
@@ -243,7 +258,7 @@ export class HeldCopies {
       // An origin or a function would run with the rights of the host.
       const obstacle = await obstacleIn(store.blocksOf(parseCid(root)), parseCid(root))
       if (obstacle !== undefined) throw new Fault('content/unsupported', obstacle)
-      const wanted = this.#wantedOf(name)
+      const wanted = this.wantedOf(name)
       if (wanted?.root !== root) return
       const former = this.sites.get(name)
       if (former !== undefined) {
@@ -260,33 +275,51 @@ export class HeldCopies {
       if (!isFault(error)) throw error
       const isPassing = error.code === 'net/unreachable' || error.code === 'content/missing'
       if (!isPassing) attempt.received.clear()
-      attempt.retryAt = host.clock.now() + (isPassing ? retryMs.usual : retryMs.refused)
+      const isWasted = attempt.hasDownloaded && attempt.received.size === 0
+      const pauseMs = isWasted
+        ? Math.min(retryMs.max, retryMs.wasted * 4 ** attempt.wastedCount++)
+        : retryMs.usual
+      attempt.retryAt = host.clock.now() + pauseMs
+      attempt.hasDownloaded = false
       attempt.refusal = error.message.slice(0, 500)
     }
   }
 
-  #download(name: string, { root, received }: Attempt): Promise<number> {
+  #download(name: string, attempt: Attempt): Promise<number> {
+    const { root, received } = attempt
     const { host, store, wire, diskBytes, onChange } = this.#options
     // Unfinished downloads count too, or an owner could fill the disk with versions that never arrive whole.
     const unfinished = [...this.#attempts].flatMap(([other, one]) =>
       other === name ? [] : [...one.received.values()],
     )
     const otherBytes = unfinished.reduce((sum, bytes) => sum + bytes, -(this.sites.get(name)?.bytes ?? 0))
-    const admit = (bytes: number): void => {
-      if (this.#wantedOf(name)?.root !== root || host.stack.disposed)
-        throw new Fault('net/unreachable', 'the download was cancelled')
-      if (store.pinnedShare() > share.fetchedBelow) throw new Fault('store/full', noRoom)
+    // The store pins only a part of an unfinished version, so its share does not show that the rest will not fit.
+    const pinnedBytes = [...received.values()].reduce(
+      (sum, bytes) => sum - bytes,
+      store.pinnedShare() * store.bytesMax(),
+    )
+    const requireRoom = ({ bytes, newBytes }: Progress): void => {
+      if (Math.max(store.pinnedShare(), (pinnedBytes + newBytes) / store.bytesMax()) > share.fetchedBelow)
+        throw new Fault('store/full', 'the disk of the host has no room for it')
       if (this.bytes + otherBytes + bytes > diskBytes()) throw this.#overQuota()
+    }
+    const admit = (progress: Progress): void => {
+      if (this.wantedOf(name)?.root !== root || host.stack.disposed)
+        throw new Fault('net/unreachable', 'the download was cancelled')
+      attempt.reached = progress
+      attempt.hasDownloaded ||= progress.newBytes > 0
+      requireRoom(progress)
       // Only what has begun to arrive is ever deleted, so the hash of a version of the host harms nothing.
       if (this.#trash.has(root)) return
       this.#trash.add(root)
       onChange('sites')
     }
     if (store.denies(this.hostsOf(name), root)) throw new Fault('content/denied', denied)
+    if (attempt.reached !== undefined) requireRoom(attempt.reached)
     return copyVersion(store, {
       root: parseCid(root),
       download: cid =>
-        downloadBlock(wire, this.offer?.edges ?? [], cid, { target: `/ipfs/${cid}?format=raw` }),
+        downloadBlock(wire, this.offer?.edges ?? [], cid, { target: this.#targetOf(name, `${cid}`) }),
       known: [...this.sites.values()].map(site => site.root),
       received,
       bytesMax: host.settings['content.siteBytesMax'],
@@ -294,13 +327,23 @@ export class HeldCopies {
     })
   }
 
-  #wantedOf(name: string): Offer['sites'][number]['current'] {
+  /** The public gateway withholds a site that has a block. */
+  #targetOf(name: string, cid: string): string {
+    const { rules, current } = this.offer?.sites.find(site => site.name === name) ?? {}
+    if (rules === undefined) return `/ipfs/${cid}?format=raw`
+    return targetOf(partnerApi.offeredBlock, { params: { site: name, cid }, query: { note: current?.note } })
+  }
+
+  isDenied(domain: string): boolean {
+    return this.#options.store.denies([domain])
+  }
+
+  wantedOf(name: string): Offer['sites'][number]['current'] {
     return this.offer?.sites.find(site => site.name === name)?.current
   }
 
   #zoneRefusal(name: string): string | undefined {
-    const { store, conflictOf } = this.#options
-    return store.denies([name]) ? denied : conflictOf(name)
+    return this.isDenied(name) ? denied : this.#options.conflictOf(name)
   }
 
   /** Throws the Fault of `putZone`. */

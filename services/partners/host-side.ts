@@ -85,17 +85,13 @@ export class HostSide {
     this.#parts.traffic.add(MirrorTable.partnershipOf(label), bytes)
   }
 
-  /** Returns the edges of the owner of a mirrored host, unless they are down. */
-  ownerEdgesOf(host: string): readonly PartnerEdge[] {
-    const label = this.table.labelOf(host)
-    if (label === undefined) return []
-    const mirror = this.#parts.mirrors.get(MirrorTable.partnershipOf(label))
-    return mirror === undefined || mirror.isOwnerDown ? [] : (mirror.copies.offer?.edges ?? [])
+  ownerEdges(): PartnerEdge[] {
+    return this.#parts.mirrors.all().flatMap(({ copies }) => copies.offer?.edges ?? [])
   }
 
-  isOwnerAddress(address: string): boolean {
-    const edges = this.#parts.mirrors.all().flatMap(({ copies }) => copies.offer?.edges ?? [])
-    return edges.some(edge => edge.address === address || edge.ipv6 === address)
+  /** See `Mirrors.requireFree`. */
+  requireFree(domain: string): void {
+    this.#parts.mirrors.requireFree(domain)
   }
 
   describe(hosted: Hosted): Partner {

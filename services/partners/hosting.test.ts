@@ -164,7 +164,7 @@ test('a host with a damaged table keeps its copies, and learns of the end after 
   const { problems } = await owner.call(partnerApi.remove, { body: { partner: host.suffix } })
   assert.match(`${problems}`, /keeps its copies/)
   await world.pass(3)
-  assert.equal(host.addressesOf(domain), host.address)
+  assert.equal(host.addressesOf(domain), owner.address)
   t.mock.restoreAll()
   await world.pass(65)
   assert.deepEqual([host.addressesOf(domain), host.store.blocks.size], [`rcode ${rcodes.REFUSED}`, 0])
@@ -201,10 +201,10 @@ test('a host changes the addresses that it names without packing the zone again'
     return source.whole
   }
   const before = packed()
-  assert.equal(host.addressesOf(domain), host.address)
-  host.alter = () => 'wrong'
-  await world.pass(30)
   assert.equal(host.addressesOf(domain), owner.address)
+  await owner.stop()
+  await world.pass(30)
+  assert.equal(host.addressesOf(domain), host.address)
   assert.equal(packed(), before)
 })
 

@@ -25,10 +25,19 @@ export interface Link {
   syncAt: number
   isSyncing: boolean
   isSendingZones: boolean
+  isChecking: boolean
 }
 
 export function newLink(edge: PartnerEdge, checks: PageChecks): Link {
-  return { edge, checks, deliveries: new Map(), syncAt: 0, isSyncing: false, isSendingZones: false }
+  return {
+    edge,
+    checks,
+    deliveries: new Map(),
+    syncAt: 0,
+    isSyncing: false,
+    isSendingZones: false,
+    isChecking: false,
+  }
 }
 
 export function isAnswering({ holdings, failure }: Link): boolean {

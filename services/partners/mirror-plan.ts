@@ -3,7 +3,8 @@
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import { domainName, partnerLimits } from '../../base/api/partners.ts'
+import { domainName, isMirrorable, partnerLimits } from '../../base/api/partners.ts'
+import type { SiteRule } from '../../base/api/rules.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -13,12 +14,19 @@ import type { LogSource } from '../../resolver/replica/zone-sources.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { BaseHost } from '../host.ts'
 import { type CopyStore, obstacleIn } from './copy-store.ts'
+import { type OtherUse, otherUsesIn, outageWarning } from './other-uses.ts'
+import type { Owned, Partnerships } from './partnerships.ts'
 
 export interface OwnZone {
   /** The same object until the zone is built again. */
   readonly source: LogSource
   readonly log: ChangeLog
   readonly healthy: Healthy
+}
+
+interface OwnRule {
+  readonly id: string
+  readonly rule: SiteRule
 }
 
 /** What an edge knows of the domains and sites of its own team. */
@@ -30,8 +38,14 @@ export interface OwnContent {
   /** A zone is `waiting` while this edge cannot build it, and `generated` until a command starts its record log. */
   zoneOf(domain: string): OwnZone | 'waiting' | 'generated' | 'file' | 'released'
   rootOf(label: string): string | undefined
-  /** Returns what keeps any version of a site from partners, such as its rules. */
+  /** Returns what keeps any version of a site from partners, such as the deny list. */
   obstacleOf(label: string): string | undefined
+  /** Returns the rules in force. */
+  rulesOf(label: string): readonly OwnRule[]
+  /** Sets, by domain, the name servers of partners that its zone lists. */
+  listServers(servers: ReadonlyMap<string, readonly string[]>): void
+  /** Asks the public DNS. Never rejects with a Fault. */
+  addressesOf(host: string): Promise<readonly string[]>
   /** Returns the name servers at the parent zone, if they are known. */
   nameServersOf(domain: string): readonly string[] | undefined
   /** Asks the parent zone again. Never rejects with a Fault. */
@@ -52,6 +66,7 @@ export interface PlannedSite {
   readonly hosts: readonly string[]
   /** Set if the live version is known to be static, and there is no obstacle. */
   readonly root: string | undefined
+  readonly rules: readonly SiteRule[]
   readonly obstacle: string | undefined
 }
 
@@ -60,12 +75,12 @@ export interface Plan {
   readonly sites: readonly PlannedSite[]
   /** Wildcard hosts with a SITE record. They name the owner, also if other hosts of their site are mirrored. */
   readonly wildcards: readonly string[]
+  readonly warnings: readonly string[]
 }
 
 interface ZoneFacts {
   readonly hosts: ReadonlyMap<string, readonly string[]>
-  /** Hosts that MX and SRV records name, with what that means. A partner serves only HTTP. */
-  readonly otherUses: ReadonlyMap<string, string>
+  readonly otherUses: readonly OtherUse[]
   readonly wildcards: readonly string[]
   readonly checked: ReturnType<typeof checkedHosts>
   readonly fingerprint: string
@@ -79,6 +94,7 @@ export class Planner {
   readonly #host: Pick<BaseHost, 'clock'>
   readonly #own: OwnContent
   readonly #store: CopyStore
+  readonly #partnerships: Partnerships
   /** By root. Empty for a static version. */
   readonly #obstacles = new LRUCache<string, string>(entriesUpTo(10_000))
   readonly #reading = new Map<string, Promise<unknown>>()
@@ -87,29 +103,45 @@ export class Planner {
   readonly #wereStatic = new Set<string>()
   readonly #withdrawnUntil = new Map<string, number>()
 
-  constructor(host: Pick<BaseHost, 'clock'>, own: OwnContent, store: CopyStore) {
+  constructor(host: Pick<BaseHost, 'clock'>, own: OwnContent, store: CopyStore, partnerships: Partnerships) {
+    this.#partnerships = partnerships
     this.#host = host
     this.#own = own
     this.#store = store
   }
 
   /** Begins to read the versions that it does not know. */
-  plan(domains: readonly string[]): Plan {
+  plan({ id, domains }: Pick<Owned, 'id' | 'domains'>): Plan {
     const zones = domains.map(name => {
       const own = this.#own.zoneOf(name)
       return { name, own, facts: typeof own === 'string' ? undefined : factsOf(own) }
     })
     const allFacts = zones.flatMap(({ facts }) => facts ?? [])
     const labels = new Set(allFacts.flatMap(facts => [...facts.hosts.keys()]))
-    const room = { sites: partnerLimits.sitesMax as number, hosts: partnerLimits.hostsMax as number }
+    const allUses = allFacts.flatMap(facts => facts.otherUses)
+    const warnings = new Set<string>()
+    const { sitesMax, hostsMax, rulesBytesMax } = partnerLimits
+    const room: Record<'sites' | 'hosts' | 'rulesBytes', number> = {
+      sites: sitesMax,
+      hosts: hostsMax,
+      rulesBytes: rulesBytesMax,
+    }
     const sites = [...labels].sort().map((name): PlannedSite => {
       const hosts = allFacts.flatMap(facts => facts.hosts.get(name) ?? [])
-      const site = this.siteOf(name)
-      let obstacle = site.obstacle ?? hosts.flatMap(host => obstacleAt(host, allFacts) ?? [])[0]
-      if (obstacle === undefined && (room.sites < 1 || room.hosts < hosts.length))
-        obstacle = `a partner takes ${partnerLimits.sitesMax} sites and ${partnerLimits.hostsMax} hosts at most`
-      if (obstacle !== undefined) return { name, hosts, root: undefined, obstacle }
+      const site = this.siteOf(id, name)
+      const uses = site.obstacle === undefined ? allUses.filter(({ host }) => hosts.includes(host)) : []
+      const rulesBytes = site.rules.length === 0 ? 0 : Buffer.byteLength(JSON.stringify(site.rules))
+      let obstacle = site.obstacle ?? hosts.flatMap(host => obstacleAt(host, uses) ?? [])[0]
+      if (
+        obstacle === undefined &&
+        (room.sites < 1 || room.hosts < hosts.length || room.rulesBytes < rulesBytes)
+      )
+        obstacle = `a partner takes only ${sitesMax} sites, ${hostsMax} hosts and ${rulesBytesMax / 1024} KiB of rules`
+      for (const use of uses)
+        if (use.type !== 'SPF' || obstacle === undefined) warnings.add(outageWarning(use))
+      if (obstacle !== undefined) return { name, hosts, root: undefined, rules: [], obstacle }
       room.sites--
+      room.rulesBytes -= rulesBytes
       room.hosts -= hosts.length
       return { ...site, hosts }
     })
@@ -119,6 +151,7 @@ export class Planner {
     )
     return {
       sites,
+      warnings: [...warnings],
       wildcards: allFacts.flatMap(facts => facts.wildcards),
       zones: zones.map(({ name, own, facts }) => {
         const shown = mirrored.flatMap(site => {
@@ -138,19 +171,38 @@ export class Planner {
   }
 
   /** Judges a site without its domains. */
-  siteOf(name: string): PlannedSite {
+  siteOf(id: string, name: string): PlannedSite {
     const root = this.#own.rootOf(name)
     const ofVersion = root === undefined ? 'it has no version' : this.#knownObstacle(root)
     if (ofVersion === '') this.#wereStatic.add(name)
     else if (ofVersion !== undefined) this.#wereStatic.delete(name)
-    const lasting = this.#own.obstacleOf(name) ?? ofVersion
+    const rules = this.#own.rulesOf(name)
+    const other = rules.find(({ rule }) => !isMirrorable(rule))
+    const ofRule =
+      other && `its rule ${other.id} (${other.rule.action}) is of a kind that partners do not get`
+    const lasting = this.#own.obstacleOf(name) ?? ofRule ?? ofVersion
     const isOver = (this.#withdrawnUntil.get(name) ?? 0) <= this.#host.clock.now()
     if (lasting || isOver) this.#withdrawnUntil.delete(name)
     const withdrawal = this.#withdrawnUntil.has(name)
       ? 'it is getting functions, an origin or rules'
       : undefined
-    const obstacle = lasting || withdrawal
-    return { name, hosts: [], root: obstacle === undefined && ofVersion === '' ? root : undefined, obstacle }
+    const obstacle = lasting || withdrawal || this.#obstacleOfRules(id, name, rules)
+    return {
+      name,
+      hosts: [],
+      root: obstacle === undefined && ofVersion === '' ? root : undefined,
+      rules: obstacle === undefined ? rules.map(({ rule: { note: _, ...rule } }) => rule) : [],
+      obstacle,
+    }
+  }
+
+  #obstacleOfRules(id: string, site: string, rules: readonly OwnRule[]): string | undefined {
+    if (rules.length === 0) return undefined
+    if (!this.#partnerships.list(id, 'host features').includes('rules'))
+      return 'it has rules, which a partner with release 0.6.0 cannot apply'
+    const shared = this.#partnerships.list(id, `rules ${site}`)
+    if (rules.every(rule => shared.includes(rule.id))) return undefined
+    return `it has rules that the partner may not read: \`inxt partner add ${id}\` permits that`
   }
 
   withdraw(name: string): void {
@@ -190,11 +242,13 @@ export class Planner {
   }
 }
 
-function obstacleAt(host: string, zones: readonly ZoneFacts[]): string | undefined {
+function obstacleAt(host: string, uses: readonly OtherUse[]): string | undefined {
   // A wildcard alias would lead visitors to the partner, and a wildcard certificate needs the key of the zone.
   if (!v.is(domainName, host)) return `a partner cannot get a certificate for ${host}`
-  const use = zones.find(({ otherUses }) => otherUses.has(host))?.otherUses.get(host)
-  return use && `its host ${host} ${use}`
+  const use = uses.find(one => one.host === host && one.type !== 'SPF')
+  return (
+    use && `its host ${host} ${use.type === 'MX' ? 'also receives mail' : 'is the target of an SRV record'}`
+  )
 }
 
 const knownFacts = new WeakMap<LogSource, ZoneFacts>()
@@ -202,12 +256,6 @@ const knownFacts = new WeakMap<LogSource, ZoneFacts>()
 function factsOf({ source, log }: OwnZone): ZoneFacts {
   const known = knownFacts.get(source)
   if (known !== undefined) return known
-  const otherUses = new Map<string, string>()
-  for (const { type, entries } of log.recordSets()) {
-    if (type !== 'MX' && type !== 'SRV') continue
-    const use = type === 'MX' ? 'also receives mail' : 'is the target of an SRV record'
-    for (const { data } of entries) otherUses.set(data.split(' ').at(-1)!.slice(0, -1).toLowerCase(), use)
-  }
   const wildcards = log
     .recordSets()
     .filter(({ name, type }) => type === 'SITE' && name.split('.')[0] === '*')
@@ -224,7 +272,7 @@ function factsOf({ source, log }: OwnZone): ZoneFacts {
     around.unlinked?.includes(site) ? !cid : cid,
   ])
   const fingerprint = hash('sha256', JSON.stringify([log.digest, keys.length, { ...around, sites }]))
-  const facts = { hosts, otherUses, wildcards, checked: checkedHosts(source), fingerprint }
+  const facts = { hosts, otherUses: otherUsesIn(log), wildcards, checked: checkedHosts(source), fingerprint }
   knownFacts.set(source, facts)
   return facts
 }

@@ -2,15 +2,16 @@
 //
 // A mirrored site gets a label that no registered name can have, so it shares no rules, secrets or data with one.
 
+import { type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import type { Mirror } from './mirror.ts'
+import type { Mirror, MirroredSite } from './mirror.ts'
 
-export interface ServedCopy {
-  readonly root: string
+export interface ServedCopy extends Omit<MirroredSite, 'name'> {
   readonly hosts: readonly string[]
 }
 
 const separator = '~'
+const packed = new WeakMap<ServedCopy, PackedRules>()
 
 export class MirrorTable {
   /** By label. */
@@ -40,6 +41,14 @@ export class MirrorTable {
     return this.#labels.get(host)
   }
 
+  rulesOf(label: string): PackedRules | undefined {
+    const site = this.sites.get(label)
+    if (site === undefined || site.rules.length === 0) return undefined
+    if (!packed.has(site))
+      packed.set(site, packRules(site.rules.map((rule, i) => packSiteRule(`${i}`, rule))))
+    return packed.get(site)
+  }
+
   /** Calls `action` when `sites` or `domains` have changed, with the present and the former labels. */
   onSites(action: (labels: readonly string[]) => void): void {
     this.#onSites.push(action)
@@ -62,8 +71,8 @@ export class MirrorTable {
     const sites = new Map<string, ServedCopy>()
     const domains = new Map<string, Map<string, string>>()
     for (const [id, mirror] of mirrors) {
-      for (const { name, root } of mirror.served())
-        sites.set(name + separator + id, { root, hosts: mirror.copies.hostsOf(name) })
+      for (const { name, ...site } of mirror.served())
+        sites.set(name + separator + id, { ...site, hosts: mirror.copies.hostsOf(name) })
       for (const [domain, { copy }] of mirror.copies.zones) {
         const served = copy.sites.filter(({ name }) => sites.has(name + separator + id))
         const labels = served.flatMap(({ name, hosts }) =>

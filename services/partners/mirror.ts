@@ -1,14 +1,16 @@
 // Decides what one edge of a host answers for one owner, from its copies and from what it knows of the owner.
 //
-//   the owner                      DNS for a current zone                                  for an outdated one
-//   sends offers                   this edge for approved sites, else the owner's edges    SERVFAIL
-//   is silent, but ready           SERVFAIL                                                SERVFAIL
-//   is down                        this edge for all sites that it has                     the same
+//   the owner               DNS for a current zone                  for an outdated one
+//   sends offers            the owner's answers                     SERVFAIL
+//   is silent, but ready    SERVFAIL                                SERVFAIL
+//   is down                 this edge for the sites that it has     the same
 
 import * as v from 'valibot'
 import { type Offer, partnerApi, type ZoneCopy } from '../../base/api/partners.ts'
+import { isInForce, type SiteRule } from '../../base/api/rules.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { Infer } from '../../base/schema.ts'
+import { checkRule } from '../../edge/rules/check-rule.ts'
 import { withSource } from '../../resolver/replica/zone-sources.ts'
 import { copySource, openCopy } from '../../resolver/transfer/copied-zone.ts'
 import { parseName } from '../../resolver/wire/name.ts'
@@ -36,12 +38,13 @@ export interface MirrorOptions {
 export interface MirroredSite {
   readonly name: string
   readonly root: string
+  readonly rules: readonly SiteRule[]
 }
 
 /** Two offers may be late. With the probe and the TTL of 30 s, the owner's addresses are gone within a minute. */
 const silenceMs = 12_000
 const probeEveryMs = 5000
-/** How long a copy may lag, and an approval counts. */
+/** How long a copy may lag. */
 const lagMs = 25_000
 
 export class Mirror {
@@ -75,7 +78,9 @@ export class Mirror {
     return edges !== undefined && !edges.some(({ address }) => this.#options.wire.permits(address))
   }
 
+  /** Fault input/invalid. */
   take(offer: Offer): void {
+    for (const rule of offer.sites.flatMap(({ rules }) => rules ?? [])) checkRule(rule)
     const { clock, date } = this.#options.host
     this.#offeredAt = clock.now()
     this.contact.heardAt = Math.floor(date())
@@ -113,17 +118,16 @@ export class Mirror {
     const { host, isOverTraffic } = this.#options
     if (!isOverTraffic()) this.#withinTrafficAt = host.clock.now()
     if (host.clock.now() - this.#withinTrafficAt > 60_000) return []
-    return (this.copies.offer?.sites ?? []).flatMap(({ name, isServed }) => {
+    return (this.copies.offer?.sites ?? []).flatMap(({ name, isServed, rules }) => {
       const root = this.copies.sites.get(name)?.root
-      return isServed && root !== undefined ? { name, root } : []
+      if (root === undefined || !(isServed || rules)) return []
+      return { name, root, rules: rules?.filter(rule => isInForce({ rule }, host.date())) ?? [] }
     })
   }
 
-  /** Whether the owner has approved the version that this edge has. */
-  isApproved(site: string): boolean {
-    const offered = this.copies.offer?.sites.find(({ name }) => name === site)
+  hasLiveVersion(site: string): boolean {
     const root = this.copies.sites.get(site)?.root
-    return offered?.isApproved === true && root !== undefined && offered.current?.root === root
+    return root !== undefined && this.copies.wantedOf(site)?.root === root
   }
 
   isCurrent(domain: string): boolean {
@@ -134,12 +138,11 @@ export class Mirror {
   zones(): Zone[] {
     const served = this.#options.isOverTraffic() ? [] : this.served().map(({ name }) => name)
     for (const name of this.#built.keys()) if (!this.copies.zones.has(name)) this.#built.delete(name)
-    return [...this.copies.zones].map(([name, { copy, packed }]) => {
+    const permitted = [...this.copies.zones].filter(([name]) => !this.copies.isDenied(name))
+    return permitted.map(([name, { copy, packed }]) => {
       const isOrphan = this.copies.offer?.zones.find(zone => zone.name === name)?.isOrphan === true
       const isAlone = this.isOwnerDown || isOrphan
-      const named = copy.sites
-        .map(site => site.name)
-        .filter(site => served.includes(site) && (isAlone || this.isApproved(site)))
+      const named = isAlone ? copy.sites.map(site => site.name).filter(site => served.includes(site)) : []
       const isAnswered = isAlone || this.isCurrent(name)
       const mode = isAnswered ? `${isAlone} ${named}` : ''
       const known = this.#built.get(name)

@@ -35,6 +35,9 @@ const sitesFile = v.object({
 })
 const zonesFile = v.object({ version: v.literal(1), zones: v.array(v.tuple([v.string(), savedZone])) })
 
+const overlap = (domain: string, other: string): boolean =>
+  other !== '' && (isWithinDomain(domain, other) || isWithinDomain(other, domain))
+
 export class Mirrors {
   readonly table = new MirrorTable()
   readonly #options: MirrorsOptions
@@ -55,8 +58,6 @@ export class Mirrors {
     const { host, partnerships } = options
     const all = new Mirrors(options)
     await all.#restore()
-    // A domain that the host has just added must not wait for the next round.
-    host.peers.onChange(() => all.#update())
     // A damaged table may lack the partnerships of these copies.
     if (all.#mirrors.size > 0) partnerships.startTimers()
     partnerships.every(1000, 'serving the copies of partners', async () => all.#round())
@@ -76,6 +77,23 @@ export class Mirrors {
   require(id: string): Mirror {
     if (this.#hasEnded(id)) throw new Fault('access/denied', 'the partnership has ended')
     return this.#mirrors.get(id) ?? this.#add(id)
+  }
+
+  /** Refuses a domain of the host that would hide a copy. Fault access/denied. */
+  requireFree(domain: string): void {
+    for (const [id, { copies }] of this.#mirrors) {
+      const held = [...copies.zones.keys()].find(name => overlap(domain, name))
+      if (held === undefined) continue
+      const owner = this.#options.partnerships.hostedById(id)?.name ?? id
+      throw new Fault(
+        'access/denied',
+        `${domain} conflicts with the zone ${held} of the partner ${owner} (${id})`,
+        {
+          meaning: 'Nothing was changed. This network may have the last copy of that zone.',
+          hint: `Only its owner can change it. \`inxt partner remove ${id}\` deletes all copies of that team.`,
+        },
+      )
+    }
   }
 
   /** Resolves when the changes are in effect and on the disk. */
@@ -107,7 +125,7 @@ export class Mirrors {
     this.#files = { zones, sites }
     for (const [id, copies, contact] of sites.restored) {
       const saved = zones.restored.filter(([owner]) => owner === id)
-      const held = await Promise.all(saved.map(([, zone]) => restoreZone(zone).catch(withoutFault)))
+      const held = await Promise.all(saved.map(([, zone]) => restoreZone(zone, host).catch(withoutFault)))
       this.#add(id, { copies, contact, zones: held.filter(zone => zone !== undefined) })
     }
     host.stack.defer(async () => {
@@ -149,8 +167,6 @@ export class Mirrors {
   /** A zone above one of the host would answer for its DS records, and one below would hide its hosts. */
   #conflictOf(id: string, domain: string): string | undefined {
     const { settings, registry } = this.#options.host
-    const overlaps = (other: string): boolean =>
-      other !== '' && (isWithinDomain(domain, other) || isWithinDomain(other, domain))
     const own = [
       settings['edge.suffix'],
       settings['gateway.domain'],
@@ -160,7 +176,8 @@ export class Mirrors {
       other === id ? [] : [...copies.zones.keys()],
     )
     // A numeric last label could make a host that is the address of an edge.
-    const isTaken = !/\.[a-z][^.]*$/.test(domain) || own.some(overlaps) || ofOthers.some(overlaps)
+    const isTaken =
+      !/\.[a-z][^.]*$/.test(domain) || [...own, ...ofOthers].some(other => overlap(domain, other))
     return isTaken ? 'the host serves this name, or one above or below it' : undefined
   }
 

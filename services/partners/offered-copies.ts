@@ -6,6 +6,8 @@ import type { OwnContent, Plan, PlannedZone, Planner } from './mirror-plan.ts'
 import type { SentCopies } from './sent-copies.ts'
 
 interface Terms {
+  /** The id of the partnership. */
+  readonly id: string
   readonly link: Link
   readonly plan: Plan
   readonly own: OwnContent
@@ -43,25 +45,23 @@ function offeredZones({ plan, own, digestOf }: Terms, newer: readonly string[]):
 
 /** The host learns the name of a site only when that is known to be static. */
 function offeredSites(terms: Terms, newer: readonly string[], keepsZone: boolean): OfferedSite[] {
-  const { link, plan, own, planner, sent } = terms
+  const { id, link, plan, own, planner, sent } = terms
   const held = namesOf(sent.heldAt(link), 'site')
   // A zone that is only kept may show sites that the plan does not know.
   const names = new Set([...plan.sites.map(({ name }) => name), ...newer, ...(keepsZone ? held : [])])
   return [...names].flatMap((name): OfferedSite[] => {
     const planned = plan.sites.find(site => site.name === name)
-    const { root, obstacle, hosts } = planned ?? planner.siteOf(name)
+    const { root, obstacle, rules } = planned ?? planner.siteOf(id, name)
+    const kept = { name, isServed: false, isApproved: false }
+    const served = rules.length === 0 ? { ...kept, isServed: true } : { ...kept, rules }
     if (newer.includes(name)) {
       // A site that the backup lacks has no version, which is no reason to take it offline.
-      const isLost = own.rootOf(name) === undefined && own.obstacleOf(name) === undefined
-      return [{ name, isServed: isLost || obstacle === undefined, isApproved: false }]
+      const isLost = own.rootOf(name) === undefined && !own.obstacleOf(name) && own.rulesOf(name).length === 0
+      return [isLost || obstacle === undefined ? served : kept]
     }
     if (obstacle !== undefined) return []
     const note = planned && root && sent.noteFor({ kind: 'site', name }, root)
-    if (root !== undefined && note) {
-      const isApproved = link.checks.hasPassed({ name, root, hosts })
-      return [{ name, current: { root, note }, isServed: true, isApproved }]
-    }
-    const isKnown = root !== undefined || held.includes(name)
-    return isKnown ? [{ name, isServed: true, isApproved: false }] : []
+    if (root !== undefined && note) return [{ ...served, current: { root, note } }]
+    return root !== undefined || held.includes(name) ? [served] : []
   })
 }

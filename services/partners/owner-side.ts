@@ -1,6 +1,9 @@
 // The side of a team that uses partners: it adds and ends partnerships, and runs a feed for each.
 
+import type { CID } from 'multiformats/cid'
 import {
+  isMirrorable,
+  type NewRule,
   type Partner,
   type PartnerEdge,
   type PartnerItem,
@@ -12,10 +15,11 @@ import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { pairHosts } from '../../base/name-server-pair.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
-import { acceptInvitation, leftOutDomains, requireCopyable } from './accept-invitation.ts'
+import { acceptInvitation, leftOutDomains, requireCopyable, withLaterDomains } from './accept-invitation.ts'
 import { describeFeed } from './describe-feed.ts'
 import { Feed, type FeedOptions } from './feed.ts'
 import { NewerFetcher } from './fetch-newer.ts'
+import { findMovedHost } from './find-moved-host.ts'
 import { Planner } from './mirror-plan.ts'
 import { isInvitation, PartnerKey } from './partner-key.ts'
 import { askAny, callPartner } from './partner-wire.ts'
@@ -25,15 +29,22 @@ import { nameServerOf, RegistrarAdvice } from './registrar-advice.ts'
 export interface OwnerSideOptions extends Omit<FeedOptions, 'planner'> {
   /** Whether this edge acts for its team. */
   readonly isInCharge: () => boolean
+  /** Returns the edges of the teams that have copies here. */
+  readonly ownerEdges: () => readonly PartnerEdge[]
 }
 
 export interface NewPartner {
   /** An invitation, or the name or id of a partnership. */
   readonly partner: string
   readonly domains?: readonly string[] | undefined
+  readonly allDomains?: boolean | undefined
+  readonly sharesRules?: boolean | undefined
   readonly webhook?: PartnerWebhook | undefined
 }
 
+/** Rules that are being added at the same time are not in force yet. */
+const pendingRulesMax = 20
+const findEveryMs = 10_000
 const lookUpEveryMs = 600_000
 const tellEveryMs = 60_000
 /** A host that is gone for good must not remain a problem. The signatures of its copies have expired by then. */
@@ -49,14 +60,17 @@ export class OwnerSide {
 
   constructor(options: OwnerSideOptions) {
     const { host, own, store, partnerships } = options
-    this.#options = { ...options, planner: new Planner(host, own, store) }
+    this.#options = { ...options, planner: new Planner(host, own, store, partnerships) }
     this.#advice = new RegistrarAdvice(own, () => this.#active())
     this.#fetcher = new NewerFetcher(options)
     partnerships.every(1000, 'updating partners', () => this.#round())
     partnerships.every(tellEveryMs, 'telling former partners', () =>
       this.#forEach(owned => this.#tellEnd(owned)),
     )
-    // The NS set of a zone follows the parent, and resolvers that prefer it must find the partner there too.
+    partnerships.every(findEveryMs, 'finding moved partners', () =>
+      this.#forEach(owned => this.#follow(owned)),
+    )
+    this.#listServers()
     partnerships.every(lookUpEveryMs, 'looking up the name servers of partners', () =>
       this.#forEach(owned => this.#advice.lookUp(owned)),
     )
@@ -67,8 +81,9 @@ export class OwnerSide {
   }
 
   /** Faults: input/invalid, access/denied, net/unreachable. */
-  async add({ partner, domains, webhook }: NewPartner): Promise<Partner> {
-    const { own, partnerships } = this.#options
+  async add({ partner, domains, allDomains, sharesRules, webhook }: NewPartner): Promise<Partner> {
+    const { own, partnerships, planner } = this.#options
+    if (allDomains && domains) throw new Fault('input/invalid', 'choose either all domains or a list')
     if (!own.isReady())
       throw new Fault(
         'net/unreachable',
@@ -79,8 +94,16 @@ export class OwnerSide {
     const before = isInvitation(partner)
       ? await acceptInvitation(this.#options, partner, chosen)
       : partnerships.find(partner, this.#active())
-    const owned = { ...before, domains: chosen ?? before.domains, webhook: webhook ?? before.webhook }
-    await partnerships.put(owned)
+    const hasAll = allDomains || (chosen === undefined && this.#hasAllDomains(before))
+    const covered = hasAll ? withLaterDomains(own, before.domains) : (chosen ?? before.domains)
+    const owned = { ...before, domains: covered, webhook: webhook ?? before.webhook }
+    await this.#put(owned, hasAll)
+    for (const { name } of sharesRules ? planner.plan(owned).sites : [])
+      await partnerships.setList(
+        owned.id,
+        `rules ${name}`,
+        own.rulesOf(name).map(({ id }) => id),
+      )
     await this.#round()
     const described = await this.refreshed(owned)
     const dropped = before.domains.filter(domain => !owned.domains.includes(domain))
@@ -117,7 +140,8 @@ export class OwnerSide {
     const feed = this.#feedOf(owned)
     if (feed !== undefined) {
       const state = describeFeed(feed, this.#options.host.date())
-      return { ...common, ...state, registrar: this.#advice.additions(owned, heldZones(state.copies)) }
+      const registrar = this.#advice.additions(owned, this.#heldZones(owned))
+      return { ...common, ...state, registrar, hasAllDomains: this.#hasAllDomains(owned) }
     }
     const problems: string[] = []
     if (owned.endedBy === 'host' && !owned.isRemoved)
@@ -141,40 +165,83 @@ export class OwnerSide {
       return { left: [], unreached: [] }
     // Every edge notes it, because any of them may be in charge a moment later.
     planner.withdraw(label)
-    if (!isInCharge()) return undefined
+    return isInCharge() ? this.#syncWith(concerned) : undefined
+  }
+
+  async #syncWith(concerned: readonly Owned[]): Promise<Withdrawal> {
     const feeds = concerned.flatMap(owned => this.#feedOf(owned) ?? [])
     const taken = await Promise.all(feeds.map(feed => this.#syncAll(feed)))
     const names = feeds.map(feed => feed.owned.name)
     return { left: names.filter((_, i) => taken[i]), unreached: names.filter((_, i) => !taken[i]) }
   }
 
+  /** Runs `store`, which adds a rule to a site. A site that becomes private leaves the partners before. */
+  async addRule(label: string, added: NewRule, store: () => Promise<void>): Promise<Withdrawal | undefined> {
+    const { own, partnerships, planner, isInCharge } = this.#options
+    if (!isMirrorable(added.rule)) {
+      const withdrawal = await this.withdraw(label)
+      await store()
+      return withdrawal
+    }
+    const concerned = this.#active().filter(owned => this.#mayHave(owned, label))
+    const readers = concerned.filter(
+      ({ id }) => added.mayShare && partnerships.list(id, 'host features').includes('rules'),
+    )
+    for (const { id } of readers) {
+      const shared = partnerships.list(id, `rules ${label}`)
+      const inForce = own
+        .rulesOf(label)
+        .map(rule => rule.id)
+        .filter(rule => shared.includes(rule))
+      await partnerships.setList(id, `rules ${label}`, [
+        ...new Set([...inForce, ...shared.slice(-pendingRulesMax), added.id]),
+      ])
+    }
+    await store()
+    const leaving = concerned.filter(owned =>
+      planner.plan(owned).sites.some(site => site.name === label && site.obstacle),
+    )
+    return {
+      ...(await this.#syncWith(isInCharge() ? leaving : [])),
+      readers: readers.map(({ name }) => name),
+    }
+  }
+
   /** Returns the edges of the partners that may order a certificate for a host. */
   edgesFor(host: string): (readonly PartnerEdge[])[] {
     const mirrors = (owned: Owned): boolean =>
       this.#options.planner
-        .plan(owned.domains.filter(domain => isWithinDomain(host, domain)))
+        .plan({ ...owned, domains: owned.domains.filter(domain => isWithinDomain(host, domain)) })
         .sites.some(({ root, hosts }) => root !== undefined && hosts.includes(host))
     return this.#active()
       .filter(mirrors)
       .map(({ edges }) => edges)
   }
 
-  isPartnerAddress(address: string): boolean {
-    return this.#active().some(({ edges }) =>
-      edges.some(edge => edge.address === address || edge.ipv6 === address),
-    )
+  hostEdges(): PartnerEdge[] {
+    return this.#active().flatMap(({ edges }) => edges)
+  }
+
+  /** Only a host that was offered this version has its note. Fault content/missing. */
+  async offeredBlock(site: string, cid: CID, note: string): Promise<Uint8Array> {
+    const { partnerships, planner, store } = this.#options
+    for (const { id, seed } of this.#active()) {
+      const opened =
+        partnerships.sent(id, `site ${site}`) && new PartnerKey(seed).open(`note site ${site}`, note)
+      const root = opened && planner.siteOf(id, site).root
+      if (!root || JSON.parse(opened).content !== root) continue
+      if ((await store.sizeIn(cid, [root])) !== undefined) return store.blocksOf(cid)(cid)
+    }
+    throw new Fault('content/missing', 'no offered site has that block at this edge')
   }
 
   /** Returns the domains that a partner holds, and whose parent zones are known to lack its name server. */
-  undelegated({ id, copies }: Partner): string[] {
+  undelegated({ id }: Partner): string[] {
     const owned = this.#active().find(one => one.id === id)
-    return owned === undefined ? [] : this.#advice.confirmedMissing(owned, heldZones(copies))
+    return owned === undefined ? [] : this.#advice.confirmedMissing(owned, this.#heldZones(owned))
   }
 
-  /**
-   * Returns what to change at the registrar of a domain, which has these name servers. Only the edge in charge knows
-   * whether a partner has the zone, so only that one advises additions.
-   */
+  /** Returns what to change at the registrar of a domain, which has these name servers. */
   registrarAdvice(domain: string, servers: readonly string[]): string[] {
     const advice = new RegistrarAdvice({ ...this.#options.own, nameServersOf: () => servers }, () =>
       this.#active(),
@@ -182,9 +249,7 @@ export class OwnerSide {
     const owned = this.#options.partnerships.owned().filter(({ domains }) => domains.includes(domain))
     const texts = owned.flatMap(one => {
       if (one.endedBy !== undefined) return advice.removals(one, [domain])
-      const feed = this.#feeds.get(one.id)
-      const held = feed === undefined ? [] : heldZones(describeFeed(feed, this.#options.host.date()).copies)
-      return held.includes(domain) ? advice.additions(one, [domain]) : []
+      return this.#heldZones(one).includes(domain) ? advice.additions(one, [domain]) : []
     })
     return [...new Set(texts)]
   }
@@ -232,7 +297,7 @@ export class OwnerSide {
   /** Whether a partner may have a copy of a site. An edge that is not ready may see rules where there are none. */
   #mayHave({ id, domains }: Owned, label: string): boolean {
     const { own, planner } = this.#options
-    const planned = planner.plan(domains).sites.find(({ name }) => name === label)
+    const planned = planner.plan({ id, domains }).sites.find(({ name }) => name === label)
     if (planned !== undefined && (planned.obstacle === undefined || !own.isReady())) return true
     const feed = this.#feeds.get(id)
     const held = feed?.links.flatMap(link => feed.sent.heldAt(link)) ?? []
@@ -248,14 +313,55 @@ export class OwnerSide {
 
   async #round(): Promise<void> {
     const { host, planner, isInCharge } = this.#options
+    this.#listServers()
     if (!this.hasPartners) return this.#feeds.clear()
     // Any edge may be asked for a challenge, so all of them know which versions are static.
-    for (const { domains } of this.#active()) planner.plan(domains)
+    for (const owned of this.#active()) planner.plan(owned)
     const reading = planner.reading()
     if (reading !== undefined) await within(host.clock, waitMs.reading, reading)
     const fed = isInCharge() ? this.#active() : []
     for (const id of this.#feeds.keys()) if (!fed.some(owned => owned.id === id)) this.#feeds.delete(id)
     for (const owned of fed) this.#feedOf(owned)?.round()
+    await Promise.all(
+      fed.filter(owned => this.#hasAllDomains(owned)).map(owned => this.#addLaterDomains(owned)),
+    )
+  }
+
+  async #addLaterDomains(owned: Owned): Promise<void> {
+    const { own } = this.#options
+    const domains = withLaterDomains(own, owned.domains)
+    if (own.isReady() && `${domains}` !== `${owned.domains}`) await this.#put({ ...owned, domains }, true)
+  }
+
+  async #put(owned: Owned, hasAllDomains: boolean): Promise<void> {
+    const { partnerships } = this.#options
+    const all = hasAllDomains ? ['*', ...owned.domains] : []
+    await Promise.all([partnerships.put(owned), partnerships.setList(owned.id, 'all domains', all)])
+  }
+
+  #hasAllDomains({ id, domains }: Owned): boolean {
+    return `${this.#options.partnerships.list(id, 'all domains')}` === `${['*', ...domains]}`
+  }
+
+  #heldZones({ id, domains }: Owned): string[] {
+    return this.#options.partnerships.list(id, 'held zones').filter(domain => domains.includes(domain))
+  }
+
+  /** Some registries, such as that of .de, accept only name servers that the zone already lists. */
+  #listServers(): void {
+    const servers = new Map<string, string[]>()
+    for (const owned of this.#active())
+      for (const domain of this.#heldZones(owned))
+        servers.set(domain, [...(servers.get(domain) ?? []), nameServerOf(owned)])
+    this.#options.own.listServers(servers)
+  }
+
+  async #follow(owned: Owned): Promise<void> {
+    const { own, partnerships, ownerEdges } = this.#options
+    const isLost = this.#feeds.get(owned.id)?.links.every(({ failure }) => failure) ?? this.#mustTell(owned)
+    const edges = isLost && own.isReady() && (await findMovedHost(this.#options, owned, ownerEdges()))
+    if (edges && JSON.stringify(edges) !== JSON.stringify(owned.edges))
+      await partnerships.put({ ...this.#present(owned), edges })
   }
 
   /** Runs a task for all partnerships, also ended ones, if this edge is in charge. */
@@ -281,10 +387,4 @@ export class OwnerSide {
     }
     await partnerships.put({ ...this.#present(owned), isTold: true })
   }
-}
-
-function heldZones(copies: Partner['copies']): string[] {
-  return copies
-    .filter(({ kind, copiedAt }) => kind === 'zone' && copiedAt !== undefined)
-    .map(({ name }) => name)
 }

@@ -30,7 +30,6 @@ export interface PageRequest {
 
 export interface Page {
   readonly status: number
-  readonly location: string | undefined
   /** Size of the whole file. */
   readonly sizeBytes: number | undefined
   readonly body: Uint8Array
@@ -42,8 +41,8 @@ export interface PartnerWire {
   permits(address: string): boolean
   /** Sends nothing unless the edge proves its key. */
   request(edge: PartnerEdge, request: WireRequest): Promise<{ status: number; body: Uint8Array }>
-  /** Requests a page as a visitor does, from this edge if `address` is undefined. */
-  visit(address: string | undefined, request: PageRequest): Promise<Page>
+  /** Requests a page as a visitor does. */
+  visit(address: string, request: PageRequest): Promise<Page>
 }
 
 type Call<R extends JsonRoute> = Target<R> &

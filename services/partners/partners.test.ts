@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { partnerApi } from '../../base/api/partners.ts'
+import type { SiteRule } from '../../base/api/rules.ts'
 import { toHex } from '../../base/bytes.ts'
+import { parseCid } from '../../content/dag/cid.ts'
 import { testKey } from '../../overlay/testing-peers.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { adding, edited, logWith } from '../../resolver/changes/testing-changes.ts'
@@ -92,7 +94,7 @@ async function otherOwner(world: World, host: Team) {
 }
 
 describe('while both teams are healthy', () => {
-  test('the host serves the static site, and names itself only for that', async () => {
+  test('the host has the static site, and gives the answers of the owner', async () => {
     const { world, owner, host } = await partnered()
     assert.deepEqual(await statesOf(owner), [
       'site blog excluded',
@@ -101,7 +103,7 @@ describe('while both teams are healthy', () => {
     ])
     assert.deepEqual(
       [domain, `www.${domain}`, blog].map(name => host.addressesOf(name)),
-      [host.address, host.address, owner.address],
+      [owner.address, owner.address, owner.address],
     )
     assert.deepEqual([await textAt(host), await textAt(host, blog)], ['first', 'status 421'])
     for (const name of [domain, blog, `missing.${domain}`])
@@ -124,7 +126,7 @@ describe('while both teams are healthy', () => {
     await owner.publish('shop', page('second'))
     owner.log = await edited(owner.log!, adding('new A 198.51.100.7'))
     await world.pass(15)
-    assert.deepEqual([await textAt(host), host.addressesOf(domain)], ['second', host.address])
+    assert.deepEqual([await textAt(host), host.addressesOf(domain)], ['second', owner.address])
     assert.equal(host.addressesOf(`new.${domain}`), '198.51.100.7')
     await world.pass(600)
     assert.ok(!host.store.blocks.has(first))
@@ -168,12 +170,12 @@ describe('while both teams are healthy', () => {
     assert.ok(!sent.includes('"name":"blog"'))
   })
 
-  test('each side relays challenges for mirrored hosts only', async () => {
+  test('the owner relays challenges for mirrored hosts only', async () => {
     const { owner, host } = await partnered()
     const [ofOwner, ofHost] = ['owner', 'host'].map(token => `${token}.${'k'.repeat(43)}`)
     owner.challenges.push(ofOwner!)
     host.challenges.push(ofHost!)
-    assert.deepEqual(await host.partners.challengesFor(domain), [ofOwner])
+    assert.deepEqual(await host.partners.challengesFor(domain), [])
     assert.deepEqual(await owner.partners.challengesFor(domain), [ofHost])
     assert.deepEqual(
       [await owner.partners.challengesFor(blog), await host.partners.challengesFor(blog)],
@@ -237,7 +239,7 @@ describe('while both teams are healthy', () => {
       'site shop current',
       `zone ${domain} current`,
     ])
-    assert.equal(host.addressesOf(domain), host.address)
+    assert.equal(host.addressesOf(domain), owner.address)
     assert.equal(host.addressesOf(`one.apps.${domain}`), owner.address)
     requireValid(host, `*.apps.${domain}`, types.A, world.date())
   })
@@ -251,6 +253,184 @@ describe('while both teams are healthy', () => {
       const { owner, host } = await partnered({ records: [record] })
       assert.match((await owner.listed('owner'))!.copies.find(({ name }) => name === 'shop')!.reason!, reason)
       assert.equal(host.addressesOf(domain), owner.address)
+    })
+})
+
+describe('a standby', () => {
+  test('takes over within 30 s, reports the outage within a minute, and steps back', async () => {
+    const { world, owner, host } = await partnered()
+    assert.ok(!host.received.join().includes('"isApproved":true'), 'release 0.6.0 would name itself')
+    await owner.stop()
+    await world.pass(30)
+    assert.deepEqual([host.addressesOf(domain), host.subjects], [host.address, [owner.suffix]])
+    await world.pass(25)
+    assert.deepEqual([host.subjects, host.news.length], [[`outage of ${owner.suffix}`], 1])
+    await owner.start()
+    await world.pass(3)
+    assert.equal(host.addressesOf(domain), owner.address)
+  })
+
+  test('is checked rarely, without a visit to the owner, and rules for the start page are no failure', async () => {
+    const { world, owner, host } = await partnered()
+    await world.pass(300)
+    assert.deepEqual([owner.visits, host.visits], [0, 2])
+    owner.wire.visit = async () => ({ status: 302, sizeBytes: 0, body: new Uint8Array() })
+    for (const [_redirects, state] of [
+      ['/ /en/ 302!', 'current'],
+      ['/old /en/ 302!', 'behind'],
+      [`https://www.${domain}/* https://${domain}/:splat 302!`, 'current'],
+    ] as const) {
+      await owner.publish('shop', { 'index.html': 'start', _redirects })
+      await world.pass(15)
+      assert.equal((await owner.listed('owner'))!.state, state, _redirects)
+    }
+  })
+
+  test('is in the NS records only while it has the zone', async () => {
+    const { world, owner, host } = await partnered()
+    assert.deepEqual([...owner.listedServers], [[domain, [`a.ns.${host.suffix}`]]])
+    await host.stop()
+    await owner.stop()
+    await owner.start()
+    await world.pass(10)
+    assert.equal(owner.listedServers.size, 1)
+    await owner.call(partnerApi.remove, { body: { partner: host.suffix } })
+    await world.pass(2)
+    assert.equal(owner.listedServers.size, 0)
+  })
+
+  for (const [record, expected] of [
+    ['@ TXT "v=spf1 a mx -all"', /^An SPF record depends on the address of example.com/],
+    ['news TXT "v=spf1 +a:WWW.exam" "ple.com/24 -all"', /address of www.example.com/],
+    ['lists MX 10 example.com.', /^An MX record names example.com. During an outage/],
+    ['@ TXT "v=spf1 mx a:blog.example.com all"', /^$/],
+  ] as const)
+    test(`has the right warning for ${record}`, async () => {
+      const { owner } = await partnered({ records: [record] })
+      const { warnings, problems } = (await owner.listed('owner'))!
+      assert.match(`${warnings}`, expected)
+      assert.deepEqual(problems, [])
+    })
+
+  test('gets later domains only on request', async () => {
+    const { world, owner, host } = await partnered()
+    const gets = async (name: string): Promise<boolean> => {
+      owner.otherZones.set(name, 'generated')
+      await world.pass(10)
+      return host.received.join().includes(name)
+    }
+    assert.equal(await gets('one.example'), false)
+    await owner.call(partnerApi.add, { body: { partner: host.suffix, allDomains: true } })
+    await owner.call(partnerApi.add, { body: { partner: host.suffix } })
+    assert.deepEqual([await gets('two.example'), await gets('office.internal')], [true, false])
+    await owner.call(partnerApi.add, { body: { partner: host.suffix, domains: [domain] } })
+    assert.equal(await gets('three.example'), false)
+  })
+})
+
+describe('a new address', () => {
+  async function move(team: Team, address: string): Promise<void> {
+    await team.stop()
+    team.address = address
+    await team.start()
+  }
+
+  test('of both sides is found', async () => {
+    const { world, owner, host } = await partnered()
+    await move(host, '192.0.2.102')
+    await move(owner, '192.0.2.101')
+    await owner.publish('shop', page('second'))
+    await world.pass(30)
+    assert.equal((await owner.listed('owner'))!.state, 'current')
+    await owner.stop()
+    await world.pass(25)
+    assert.deepEqual([host.addressesOf(domain), await textAt(host)], ['192.0.2.102', 'second'])
+    requireValid(host, domain, types.A, world.date())
+  })
+
+  for (const isSigned of [false, true])
+    test(`of the host in an outage ends the old one in ${isSigned ? 'a signed' : 'an unsigned'} zone`, async () => {
+      const { world, owner, host } = await partnered()
+      if (!isSigned) owner.log = await logWith()
+      await world.pass(10)
+      await owner.stop()
+      await move(host, '192.0.2.102')
+      await world.pass(25)
+      assert.equal(host.addressesOf(domain), isSigned ? owner.address : host.address)
+      assert.equal(/signed only the former address/.test(`${host.problems}`), isSigned)
+      if (isSigned) requireValid(host, domain, types.A, world.date())
+    })
+})
+
+describe('a site with a rule', () => {
+  const addresses = ['198.51.100.66']
+  const block: SiteRule = { action: 'block', when: { addresses }, note: 'a former colleague' }
+  const addRule = (owner: Team, rule: SiteRule, mayShare = true) => {
+    const added = { id: `${owner.rules.length}`, rule, mayShare }
+    return owner.partners.owning.addRule('shop', added, async () => void owner.rules.push(added))
+  }
+  const actionsAt = ({ table }: Team) =>
+    table.rulesOf(table.labelOf(domain)!)?.rules.map(({ effect }) => effect.action)
+
+  test('stays mirrored with blocks and redirects, which outlast a restart and expire without the owner', async () => {
+    const { world, owner, host } = await partnered()
+    const expiresAt = world.date() + 60_000
+    assert.deepEqual(await addRule(owner, { ...block, expiresAt }), { ...untouched, readers: [host.suffix] })
+    await addRule(owner, { action: 'redirect', to: '/new', when: { paths: ['/a'] } })
+    const cid = await owner.publish('shop', page('second'))
+    await world.pass(15)
+    assert.ok(!host.received.join().includes('colleague'))
+    const { note } = JSON.parse(host.received.findLast(json => json.includes('"offer"'))!).offer.sites[0]
+      .current
+    for (const [site, root, proof] of [
+      ['shop', cid, 'wrong'],
+      ['shop', owner.roots.get('blog'), note],
+      ['blog', cid, note],
+    ])
+      await assert.rejects(owner.partners.owning.offeredBlock(site, parseCid(root), proof), {
+        code: 'content/missing',
+      })
+    await owner.stop()
+    await host.stop()
+    await host.start()
+    assert.deepEqual([await textAt(host), actionsAt(host)], ['second', ['block', 'redirect']])
+    await world.pass(50)
+    assert.deepEqual([host.addressesOf(domain), actionsAt(host)], [host.address, ['redirect']])
+  })
+
+  test('leaves if the rule hides pages, or is too large', async () => {
+    for (const rule of [
+      { action: 'password', secret: 'STAFF' },
+      { action: 'block', unless: { addresses } },
+      { action: 'block', when: { paths: ['/drafts/*'] } },
+      { action: 'block', when: { addresses: ['0.0.0.0/0'] } },
+      { action: 'redirect', to: '/soon', unless: { headers: [{ name: 'X-Key', value: 'secret' }] } },
+      { action: 'block', when: { addresses: Array(3000).fill(addresses[0]) } },
+    ] satisfies SiteRule[]) {
+      const { world, owner, host } = await partnered()
+      assert.deepEqual((await addRule(owner, rule))!.left, [host.suffix])
+      await owner.call(partnerApi.add, { body: { partner: host.suffix, sharesRules: true } })
+      await world.pass(10)
+      assert.deepEqual([host.store.blocks.size, host.received.join().includes('"action"')], [0, false])
+    }
+  })
+
+  for (const earlier of ['command', 'host'])
+    test(`of a ${earlier} of release 0.6.0 is mirrored only after an administrator has agreed`, async () => {
+      const { world, owner, host } = await partnered()
+      if (earlier === 'host') host.misreport = ({ appliesRules: _, ...holdings }) => holdings
+      await world.pass(15)
+      assert.deepEqual(await addRule(owner, block, earlier === 'host'), {
+        left: [host.suffix],
+        unreached: [],
+        readers: [],
+      })
+      host.misreport = holdings => holdings
+      await world.pass(20)
+      assert.deepEqual([await textAt(host), host.received.join().includes('"action"')], ['status 421', false])
+      await owner.call(partnerApi.add, { body: { partner: host.suffix, sharesRules: true } })
+      await world.pass(10)
+      assert.deepEqual([await textAt(host), actionsAt(host)], ['first', ['block']])
     })
 })
 
@@ -277,7 +457,7 @@ describe('a domain without a record log', () => {
     owner.log = await logWith()
     owner.otherZones.delete(domain)
     await world.pass(15)
-    assert.deepEqual([host.addressesOf(domain), await textAt(host)], [host.address, 'first'])
+    assert.deepEqual([host.addressesOf(domain), await textAt(host)], [owner.address, 'first'])
   })
 
   test('can be chosen, unless it has a zone file', async () => {
@@ -298,10 +478,10 @@ test('a network without partners runs no timers for them, and writes no copies',
   await team.start()
   assert.deepEqual([team.timers, team.closedFiles], [[], []])
   await team.call(partnerApi.invite, { body: { quota: roomy } })
-  assert.equal(team.timers.length, 6)
+  assert.equal(team.timers.length, 7)
 })
 
-describe('a host leaves the answers within 30 s, which is a minute with the TTL', () => {
+describe('the owner learns that the host could not take over', () => {
   const cases: Record<string, (owner: Team, host: Team) => unknown> = {
     'for wrong pages': (_, host) => {
       host.alter = text => text.replace('first', 'forst')
@@ -324,7 +504,7 @@ describe('a host leaves the answers within 30 s, which is a minute with the TTL'
       await world.pass(30)
       assert.equal(host.addressesOf(domain), owner.address)
       requireValid(host, domain, types.A, world.date())
-      await world.pass(50)
+      await world.pass(title === 'for wrong pages' ? 630 : 50)
       assert.equal(host.addressesOf(domain), owner.address)
       assert.equal(owner.problems.length, 1, `${owner.problems}`)
     })
@@ -338,7 +518,7 @@ describe('a host leaves the answers within 30 s, which is a minute with the TTL'
     assert.match(`${owner.problems}`, /cannot be updated/)
     host.isReachable = true
     await world.pass(15)
-    assert.deepEqual([host.addressesOf(domain), owner.problems], [host.address, []])
+    assert.deepEqual([host.addressesOf(domain), owner.problems], [owner.address, []])
   })
 })
 
@@ -448,7 +628,7 @@ describe('after a restore from an older backup', () => {
       'site shop current',
       `zone ${domain} current`,
     ])
-    assert.deepEqual([owner.problems, host.addressesOf(domain)], [[], host.address])
+    assert.deepEqual([owner.problems, host.addressesOf(domain)], [[], owner.address])
   })
 
   test('a discarded site is overwritten', async () => {
@@ -495,7 +675,7 @@ describe('a site that stops being static', () => {
     await world.pass(2)
     owner.withRules.clear()
     await world.pass(15)
-    assert.deepEqual([host.addressesOf(domain), await textAt(host)], [host.address, 'first'])
+    assert.deepEqual([host.addressesOf(domain), await textAt(host)], [owner.address, 'first'])
   })
 
   test('names a host that cannot be reached, which drops it later', async () => {
@@ -527,7 +707,7 @@ describe('an owner with two edges', () => {
     await leader.stop()
     await other.publish('shop', page('third'))
     await world.pass(15)
-    assert.deepEqual([await textAt(host), host.addressesOf(domain), host.news], ['third', host.address, []])
+    assert.deepEqual([await textAt(host), host.addressesOf(domain), host.news], ['third', other.address, []])
     assert.equal((await other.listed('owner'))!.state, 'current')
   })
 
@@ -606,12 +786,37 @@ describe('the host keeps control', () => {
     assert.equal(host.table.zones().length, 2)
   })
 
-  test('a domain that the host adds later replaces the copy at once', async () => {
-    const { host } = await partnered()
-    host.network.claims = [{ name: domain } as ClaimEntry]
-    host.network.changed()
-    assert.deepEqual([host.addressesOf(domain), host.table.labelOf(domain)], [refusal, undefined])
+  test('a domain that would hide a copy is refused, and neither a claim nor the deny list deletes one', async () => {
+    const { world, owner, host } = await partnered()
+    await owner.stop()
+    for (const name of [domain, blog, 'com'])
+      assert.throws(() => host.partners.hosting.requireFree(name), /example.com of the partner cdn.team1.org/)
+    host.partners.hosting.requireFree('myexample.com')
+    host.network.claims = [{ name: blog } as ClaimEntry]
+    host.store.denied.add(domain)
+    await world.pass(30)
+    host.store.denied.clear()
+    await world.pass(2)
+    assert.equal(host.addressesOf(`mail.${domain}`), '198.51.100.25')
   })
+
+  for (const limit of ['disk', 'quota'])
+    test(`a site beyond the ${limit} is downloaded once, and again when it fits`, async () => {
+      const { world, owner, host } = await partnered()
+      const setRoom = async (diskBytes: number) => {
+        if (limit === 'disk') host.store.capacity = diskBytes
+        else await host.call(partnerApi.setQuota, { body: { partner: owner.suffix, quota: { diskBytes } } })
+      }
+      await setRoom(30_000)
+      const large = `large${Array.from({ length: 8000 }, (_, i) => i)}`
+      await owner.publish('shop', { 'index.html': large })
+      await world.pass(400)
+      assert.equal(host.received.filter(text => text.includes('large0,1')).length, 1)
+      assert.match(`${owner.problems}`, limit === 'disk' ? /no room for it/ : /disk quota/)
+      await setRoom(1_000_000)
+      await world.pass(20)
+      assert.deepEqual([await textAt(host), owner.problems], [large, []])
+    })
 
   test("an owner can neither run code at the host, nor have the host's files served by their hash", async () => {
     const { world, host } = await partnered()
@@ -656,7 +861,7 @@ describe('the host keeps control', () => {
     const { state, quota } = (await owner.listed('owner'))!
     assert.deepEqual(
       [state, quota, host.addressesOf(domain)],
-      ['current', { ...roomy, trafficBytes }, host.address],
+      ['current', { ...roomy, trafficBytes }, owner.address],
     )
   })
 

@@ -2,10 +2,12 @@
 //
 //   owner: plan ─► offers, signed zones, page checks ─► host: copies ─► table ─► DNS and HTTP
 
-import { type Partner, type PartnerEdge, partnerApi } from '../../base/api/partners.ts'
+import { outagePrefix, type Partner, type PartnerEdge, partnerApi } from '../../base/api/partners.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { parseCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import { chunksOf } from '../../edge/semantics/body.ts'
 import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import type { BaseHost, Host } from '../host.ts'
 import { HostSide, type HostSideOptions } from './host-side.ts'
@@ -46,7 +48,12 @@ export class Partners {
     this.#wire = options.wire
     this.#partnerships = partnerships
     this.hosting = hosting
-    this.owning = new OwnerSide({ ...options, partnerships, isInCharge: () => isInCharge(host) })
+    this.owning = new OwnerSide({
+      ...options,
+      partnerships,
+      ownerEdges: () => hosting.ownerEdges(),
+      isInCharge: () => isInCharge(host),
+    })
     partnerships.every(2000, 'reporting the problems of partners', async () => this.#report())
   }
 
@@ -63,13 +70,20 @@ export class Partners {
 
   /** Whether an address belongs to an edge of a partner, at which a certificate authority may arrive. */
   isPartnerAddress(address: string): boolean {
-    return this.owning.isPartnerAddress(address) || this.hosting.isOwnerAddress(address)
+    const edges = [...this.owning.hostEdges(), ...this.hosting.ownerEdges()]
+    return edges.some(edge => edge.address === address || edge.ipv6 === address)
   }
 
-  /** Returns the key authorizations of the orders that partners have placed for a mirrored host. */
+  /** Returns the key authorizations of the orders that standbys have placed, because DNS leads the authority here. */
   challengesFor(host: string): Promise<readonly string[]> {
-    const ownerEdges = this.hosting.ownerEdgesOf(host)
-    return this.#ask(host, ownerEdges.length > 0 ? [ownerEdges] : this.owning.edgesFor(host))
+    const call = { params: { host }, timeoutMs: challengeMs }
+    const askOne = async (edges: readonly PartnerEdge[]): Promise<readonly string[]> => {
+      const asking = askAny(edges, edge => callPartner(this.#wire, edge, partnerApi.challenges, call))
+      return (await asking.catch(withoutFault))?.challenges ?? []
+    }
+    return this.#asking.join(host, async () =>
+      (await Promise.all(this.owning.edgesFor(host).map(askOne))).flat(),
+    )
   }
 
   routes({ administrators, publishers, challengesOf }: PartnerCallers): Routes {
@@ -107,28 +121,16 @@ export class Partners {
       ...serve(partnerApi.prepare, publishers, async ({ params, caller }) => ({
         ...(await owning.withdraw(params.name, caller.grant.root)),
       })),
+      ...serve(partnerApi.offeredBlock, async ({ params, query }) =>
+        chunksOf(await owning.offeredBlock(params.site, parseCid(params.cid), query.note)),
+      ),
       ...serve(partnerApi.ready, () => ({ isReady: this.#own.isReady() })),
       ...serve(partnerApi.challenges, async ({ params: { host } }) => {
-        const partners = owning.edgesFor(host)
-        if (partners.length === 0 && !this.isMirrored(host)) return { challenges: [] }
-        // An authority may reach one partner for the order of another. Only the owner asks on, so there is no loop.
-        const all = await Promise.all([
-          challengesOf(host),
-          partners.length > 1 ? this.#ask(host, partners) : [],
-        ])
-        return { challenges: all.flat().slice(0, challengesMax) }
+        // A host of release 0.6.0 asks for the orders of the owner too.
+        const isShared = this.isMirrored(host) || owning.edgesFor(host).length > 0
+        return { challenges: isShared ? (await challengesOf(host)).slice(0, challengesMax) : [] }
       }),
     }
-  }
-
-  #ask(host: string, partners: readonly (readonly PartnerEdge[])[]): Promise<readonly string[]> {
-    if (partners.length === 0) return Promise.resolve([])
-    const call = { params: { host }, timeoutMs: challengeMs }
-    const askOne = async (edges: readonly PartnerEdge[]): Promise<readonly string[]> => {
-      const asking = askAny(edges, edge => callPartner(this.#wire, edge, partnerApi.challenges, call))
-      return (await asking.catch(withoutFault))?.challenges ?? []
-    }
-    return this.#asking.join(host, async () => (await Promise.all(partners.map(askOne))).flat())
   }
 
   /** A removed partnership is listed for as long as something remains to be done. */
@@ -153,14 +155,15 @@ export class Partners {
           problems.length > 0 || (state === 'ended' && registrar.length > 0),
       )
     this.#troubledSince = new Map(troubled.map(({ key }) => [key, this.#troubledSince.get(key) ?? now]))
-    const findings = troubled.flatMap(({ key, name, state, problems, registrar, copies }) => {
+    const findings = troubled.flatMap(({ key, name, state, problems, registrar, copies, heardAt = 0 }) => {
       const isCertain =
         state === 'ended' || state === 'owner-down' || copies.some(copy => copy.state === 'newer')
       if (!isCertain && now - this.#troubledSince.get(key)! < problemAfterMs) return []
       const causes = problems.length > 0 ? problems : [`the former partner ${name} is still a name server`]
       const removal = state === 'ended' ? registrar.slice(0, 3) : []
       const hint = [...removal, '`inxt partner list` shows the details.'].join(' ')
-      return causes.map(cause => ({ subject: name, cause, hint }))
+      const isUrgent = state === 'owner-down' && this.#host.date() - heardAt > problemAfterMs
+      return causes.map(cause => ({ subject: isUrgent ? outagePrefix + name : name, cause, hint, isUrgent }))
     })
     const owned = partners.filter(({ role }) => role === 'owner')
     this.#host.setProblem('partner', [...findings, ...owned.flatMap(one => this.#registrarFindings(one))])

@@ -63,6 +63,9 @@ export type Hosted = Of<'host'>
 export type Owned = Of<'owner'>
 export type Sent = Pick<Of<'sent'>, 'version' | 'content'>
 
+/** `all domains` has `*` and the domains. It lapses when the partnership gets others, also from release 0.6.0. */
+type ListName = 'held zones' | 'host features' | 'all domains' | `rules ${string}`
+
 /** No name can have these labels. */
 const labelOf = ({ type, id }: Pick<Statement, 'type' | 'id'>): string =>
   type === 'host' || type === 'owner' ? '*' : `*${type} ${id}`
@@ -153,6 +156,16 @@ export class Partnerships {
 
   sent(id: string, item: string): Sent | undefined {
     return this.#table.get(labelOf({ type: 'sent', id }), item) as Of<'sent'> | undefined
+  }
+
+  list(id: string, name: ListName): string[] {
+    return this.sent(id, name)?.content.split(' ').filter(Boolean) ?? []
+  }
+
+  /** A list is a row of the type `sent`, because edges of release 0.6.0 would drop a new field of the partnership. */
+  async setList(id: string, name: ListName, words: readonly string[]): Promise<void> {
+    if (`${words}` !== `${this.list(id, name)}`)
+      await this.put({ type: 'sent', id, item: name, content: words.join(' ') })
   }
 
   /** Returns the bytes of a month by edge. */

@@ -1,6 +1,7 @@
 // Tells an owner which name servers of partners to add or remove at the registrar.
 
 import { pairHosts } from '../../base/name-server-pair.ts'
+import { registrationHints } from '../../base/text/registered-hosts.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
 import type { OwnContent } from './mirror-plan.ts'
 import type { Owned } from './partnerships.ts'
@@ -19,9 +20,14 @@ export class RegistrarAdvice {
 
   /** `held` are the domains that the partner has. For any other, its name server would be lame. */
   additions(owned: Owned, held: readonly string[]): string[] {
-    return this.#undelegated(owned)
-      .filter(domain => held.includes(domain))
-      .map(domain => `Add the name server ${nameServerOf(owned)} to those of ${domain}.`)
+    const domains = this.#undelegated(owned).filter(domain => held.includes(domain))
+    const host = nameServerOf(owned)
+    const addresses = owned.edges.flatMap(({ address, ipv6 }) => (ipv6 ? [address, ipv6] : address))
+    const hints = registrationHints(domains.map(domain => ({ domain, servers: [{ host, addresses }] })))
+    return [
+      ...hints.map(hint => `Pass this on to the team of ${owned.name}: ${hint}`),
+      ...domains.map(domain => `Add the name server ${host} to those of ${domain}.`),
+    ]
   }
 
   /** Like `additions`, but returns domains, and omits those whose parent has not answered. */

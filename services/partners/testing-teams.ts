@@ -5,6 +5,7 @@ import { buffer } from 'node:stream/consumers'
 import type { CID } from 'multiformats/cid'
 import { type Holdings, type Partner, partnerApi } from '../../base/api/partners.ts'
 import type { JsonRoute } from '../../base/api/response.ts'
+import type { SiteRule } from '../../base/api/rules.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { ClockHistory } from '../../base/clock-history.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -53,6 +54,8 @@ class TestStore implements CopyStore {
   }
 
   blocksOf = () => getFrom(this.blocks)
+  capacity = 1e9
+  bytesMax = () => this.capacity
   isLost = () => false
   pinnedShare = () => this.share
   denies = (names: readonly string[], root = '') => [...names, root].some(one => this.denied.has(one))
@@ -92,11 +95,14 @@ class TestStore implements CopyStore {
 
 export class Team {
   readonly network: TestNetwork
-  readonly address: string
+  /** A change takes effect at the next start. */
+  address: string
   readonly suffix: string
   /** By label. */
   readonly roots = new Map<string, string>()
   readonly withRules = new Set<string>()
+  /** The rules of the site `shop`. */
+  readonly rules: { id: string; rule: SiteRule }[] = []
   /** Addresses that fail their health checks. */
   readonly failing = new Set<string>()
   readonly store = new TestStore(root => [...this.roots.values(), ...this.table.roots].includes(root))
@@ -112,6 +118,9 @@ export class Team {
   log: ChangeLog | undefined
   nameServers: string[] = []
   problems: string[] = []
+  subjects: string[] = []
+  listedServers: ReadonlyMap<string, readonly string[]> = new Map()
+  visits = 0
   partners!: Partners
   clockErrorMs = 0
   isReady = true
@@ -145,15 +154,21 @@ export class Team {
   async start(): Promise<void> {
     const date = (): number => this.#world.date() + this.clockErrorMs
     const host: Host = Object.assign(
-      this.network.start(this.#number, { settings: { 'edge.suffix': this.suffix } }),
+      this.network.start(this.#number, {
+        settings: { 'edge.suffix': this.suffix, 'edge.address': this.address },
+      }),
       {
         date,
         clockHistory: new ClockHistory(() => this.#world.date(), date),
-        setProblem: (_: string, findings: readonly { cause: string }[]) => {
+        setProblem: (_: string, findings: readonly { subject: string; cause: string }[]) => {
+          this.subjects = findings.map(({ subject }) => subject)
           this.problems = findings.map(({ cause }) => cause)
         },
       },
     )
+    Object.assign(host.peers.registered().find(({ peer }) => peer === host.peers.self)!, {
+      address: this.address,
+    })
     const { every, openStateFile } = host
     const recorders: Pick<Host, 'every' | 'openStateFile'> = {
       every: (intervalMs, what, task) => {
@@ -217,16 +232,16 @@ export class Team {
   }
 
   async page({ host, path, range }: PageRequest): Promise<Page> {
+    this.visits++
     const own = this.#zoneOf()?.source.hosts?.sites.get(parseName(host))
     const root = own ? this.roots.get(own) : this.table.sites.get(this.table.labelOf(host) ?? '')?.root
     const get = this.store.blocksOf()
     const file = path.slice(1).replace(/(^|\/)$/, '$1index.html')
     const found = root === undefined ? undefined : await resolvePath(get, parseCid(root), file)
-    if (found?.kind !== 'file')
-      return { status: root ? 404 : 421, location: undefined, sizeBytes: 0, body: utf8('') }
+    if (found?.kind !== 'file') return { status: root ? 404 : 421, sizeBytes: 0, body: utf8('') }
     const body = utf8(this.alter(`${await buffer(readFile({ get, cid: found.cid }))}`))
     const part = range ? body.subarray(range[0], range[1] + 1) : body
-    return { status: range ? 206 : 200, location: undefined, sizeBytes: body.length, body: part }
+    return { status: range ? 206 : 200, sizeBytes: body.length, body: part }
   }
 
   readonly wire: PartnerWire = {
@@ -238,7 +253,7 @@ export class Team {
       this.received.push(`${Buffer.from(response.body)}`)
       return response
     },
-    visit: async (address, request) => (address === undefined ? this : this.#reach(address)).page(request),
+    visit: async (address, request) => this.#reach(address).page(request),
   }
 
   #reach(address: string): Team {
@@ -256,16 +271,17 @@ export class Team {
   }: WireRequest): Promise<{ status: number; body: Uint8Array }> {
     const cid = /^\/ipfs\/(\w+)/.exec(target)?.[1]
     if (cid !== undefined) {
-      const block = this.store.blocks.get(cid)
+      const block = this.rules.length > 0 ? undefined : this.store.blocks.get(cid)
       return block ? { status: 200, body: block.bytes } : { status: 404, body: utf8('') }
     }
+    const [path = '', query] = target.split('?')
     for (const { definition, answer } of Object.values(this.#routes!)) {
-      const match = new RegExp(`^${definition.path.replace(/<(\w+)>/g, '(?<$1>[^/]+)')}$`).exec(target)
+      const match = new RegExp(`^${definition.path.replace(/<(\w+)>/g, '(?<$1>[^/]+)')}$`).exec(path)
       if (match === null || definition.method !== method) continue
       try {
         const result = await answer({
           params: { ...match.groups },
-          query: new URLSearchParams(),
+          query: new URLSearchParams(query),
           fields: [],
           body: (async function* () {
             yield utf8(json)
@@ -314,6 +330,12 @@ export class Team {
         (this.hasZone ? (name === domain && this.#zoneOf()) || 'released' : 'waiting'),
       rootOf: label => this.roots.get(label),
       obstacleOf: label => (this.withRules.has(label) ? 'it has rules' : undefined),
+      rulesOf: label => (label === 'shop' ? this.rules : []),
+      listServers: servers => {
+        this.listedServers = servers
+      },
+      addressesOf: async name =>
+        this.#world.teams.filter(({ suffix }) => name === `a.ns.${suffix}`).map(({ address }) => address),
       nameServersOf: () => this.nameServers,
       async lookUp() {},
     }

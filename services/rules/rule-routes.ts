@@ -1,12 +1,13 @@
 // The routes that list, add and remove the rules of a site.
 
-import type { Withdrawal } from '../../base/api/partners.ts'
+import type { NewRule, Withdrawal } from '../../base/api/partners.ts'
 import { isInForce, type RuleChange, ruleApi, ruleChange } from '../../base/api/rules.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseJson } from '../../base/schema.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
 import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
@@ -14,22 +15,32 @@ import type { AnyChange } from './later-rules.ts'
 import { requireRoom, requireSigned } from './rule-statements.ts'
 import type { RuleStore } from './rules.ts'
 
-/** Withdraws a site from the partners. */
-export type LeavePartners = (label: string) => Promise<Withdrawal | undefined>
+/** Runs `store`, and updates the partners that mirror the site. */
+export type AddRule = (
+  label: string,
+  added: NewRule,
+  store: () => Promise<void>,
+) => Promise<Withdrawal | undefined>
 
-export function ruleRoutes(host: Host, store: RuleStore, leavePartners?: LeavePartners): Routes {
+export function ruleRoutes(host: Host, store: RuleStore, addRule?: AddRule): Routes {
   return {
     ...serve(ruleApi.list, host.publishers, async ({ params: { name } }) => {
       await store.requireKnown()
       // The command of a later release needs its own rules in the list to remove them.
       return { changes: store.changesOf(name) as RuleChange[] }
     }),
-    ...serve(ruleApi.change, signers(host), async ({ params: { name }, body: change }) => {
+    ...serve(ruleApi.change, signers(host), async ({ params: { name }, query, body: change }) => {
       await store.requireKnown()
       requireAcceptable(name, change, store.changesOf(name), store.now())
-      const withdrawal = change.rule && (await leavePartners?.(name))
-      await store.add(name, change)
-      return { leftPartners: withdrawal?.left, unreachedPartners: withdrawal?.unreached }
+      const add = () => store.add(name, change)
+      const added = change.rule && {
+        id: change.id,
+        rule: decodeRule(change.rule),
+        mayShare: query.share !== undefined,
+      }
+      if (added === undefined || addRule === undefined) return add().then(() => ({}))
+      const { left, unreached, readers } = (await addRule(name, added, add)) ?? {}
+      return { leftPartners: left, unreachedPartners: unreached, readingPartners: readers }
     }),
   }
 }

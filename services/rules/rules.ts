@@ -1,7 +1,7 @@
 // The rules that are in force for each site at this edge. docs/decisions/0071 has the reasons.
 
 import { LRUCache } from 'lru-cache'
-import { isInForce, keepsOut, type RuleChange } from '../../base/api/rules.ts'
+import { isInForce, keepsOut, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { ClientLimits } from '../../edge/rules/client-limits.ts'
@@ -113,6 +113,10 @@ export class RuleStore {
   /** Returns the same object until the rules of the site change. */
   of(label: string): PackedRules | 'unknown' | undefined {
     return this.#knows(label) ? this.#snapshotOf(label)?.packed : 'unknown'
+  }
+
+  inForce(label: string): { id: string; rule: SiteRule }[] {
+    return (this.#snapshotOf(label)?.changes ?? []).map(({ id, rule }) => ({ id, rule: decodeRule(rule!) }))
   }
 
   isRestricted(label: string): boolean {

@@ -42,7 +42,8 @@ export const otherPaths = {
     /inxt/partner/blocks/<cid>`),
   'the request has a signature or a secret': paths(`
     /nic/update /inxt/following/<name>/note /inxt/handover/<name> /v1/apps/<name>/orders
-    /inxt/versions/<name> /inxt/services /inxt/carried/<host> /inxt/sessions/<ticket> /inxt/visits`),
+    /inxt/versions/<name> /inxt/services /inxt/carried/<host> /inxt/sessions/<ticket> /inxt/visits
+    /inxt/partner/sites/<site>/<cid>`),
   'public, about the edges': paths(`
     /.well-known/inxt-network.json /inxt/edges /inxt/ports /inxt/load /inxt/supply /inxt/pinned
     /v1/machines /routing/v1/peers/<id> /inxt/partner/ready`),

@@ -38,7 +38,7 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
   terminal.line(`\n  ${file} holds the key. It may change ${scopeText(key)}.`)
   terminal.line(`  Commands take it as --key ${file}, and need no wallet then.`)
   const server = key.isKnownToEdges
-    ? 'any name server of the domain'
+    ? "any of the network's own name servers"
     : `\`inxt domain dns bridge ${result.domain}\``
   terminal.line(`  Tools for RFC 2136 use ${server}, with the TSIG key ${tsig.name} and ${tsig.algorithm}.`)
   if (key.isKnownToEdges && key.types.some(type => type === 'A' || type === 'AAAA'))

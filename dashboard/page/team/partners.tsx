@@ -33,14 +33,16 @@ const copyStates = {
   refused: ['bad', 'Refused'],
 } as const
 
-const domainsIn = ({ domains = '' }: FormValues): string[] => domains.split(/[\s,]+/).filter(Boolean)
+const domainsIn = ({ domains = '', all }: FormValues): string[] =>
+  all !== undefined ? [] : domains.split(/[\s,]+/).filter(Boolean)
 const quotaIn = ({ disk, traffic }: FormValues): Quota => ({
   diskBytes: gib * Number(disk),
   trafficBytes: gib * Number(traffic),
 })
 const quotaOptionsIn = ({ disk, traffic }: FormValues) => ({ disk: `${disk}GiB`, traffic: `${traffic}GiB` })
-const warningsOf = ({ problems, registrar }: Partner): string[] => [
+const warningsOf = ({ problems, warnings = [], registrar }: Partner): string[] => [
   ...problems.map(sentenceText),
+  ...warnings,
   ...registrar,
 ]
 
@@ -218,12 +220,17 @@ function AddButton({ partner }: { readonly partner?: Partner }) {
       input={values => ({
         partner: partnerIn(values),
         domains: domainsIn(values),
+        allDomains: values['all'] !== undefined,
         webhook: values['webhook'] || undefined,
       })}
       command={values => ({
         command: 'partner add',
         arguments: [partnerIn(values)],
-        options: { domain: domainsIn(values), webhook: values['webhook'] || undefined },
+        options: {
+          domain: domainsIn(values),
+          'all-domains': values['all'] !== undefined,
+          webhook: values['webhook'] || undefined,
+        },
       })}
       warningsOf={added => [
         ...warningsOf(added),
@@ -245,6 +252,7 @@ function AddButton({ partner }: { readonly partner?: Partner }) {
         value={domains?.join('\n')}
         hint={!partner && 'Leave it empty for all.'}
       />
+      <Check name="all" label="All domains instead, including later ones" isOn={partner?.hasAllDomains} />
       <Field
         label="Webhook (optional)"
         name="webhook"

@@ -21,7 +21,12 @@ export const partnerOperations = {
     run: (input, { request }) => invitePartner({ ...input, ...request }),
   }),
   'partner.add': operation({
-    input: { partner: text(4096), domains: listOf(domain, 100), webhook: v.optional(text(2048)) },
+    input: {
+      partner: text(4096),
+      domains: listOf(domain, 100),
+      allDomains: flag,
+      webhook: v.optional(text(2048)),
+    },
     run: (input, { request }) => addPartner({ ...input, ...request }),
   }),
   'partner.quota': operation({

@@ -12,7 +12,7 @@ import { fromHex, toHex } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { makeFolder, syncFolder, unwritten } from '../../../base/io/file.ts'
 import type { RpcAnswer, RpcRefusal } from '../../io/rpc-endpoint.ts'
-import { hashesIn } from '../admit-call.ts'
+import { domainsIn, hashesIn } from '../admit-call.ts'
 import { type ChainEdge, compareTerms, type SealedBlock, type Term, type Tip } from '../blocks.ts'
 import {
   type ChainRules,
@@ -44,7 +44,12 @@ export interface LedgerOptions extends ChainRules {
 export type DryRun =
   | { readonly refusal: RpcRefusal }
   | { readonly hash: string; readonly block: number }
-  | { readonly hash: string; readonly edges: readonly ChainEdge[]; readonly content?: NewContent }
+  | {
+      readonly hash: string
+      readonly edges: readonly ChainEdge[]
+      readonly content?: NewContent
+      readonly domains?: readonly string[]
+    }
 
 /** The hashes of content and zones that a transaction gives to a name, and its sender. */
 export interface NewContent {
@@ -150,7 +155,12 @@ export class Ledger {
     if ('refusal' in executed) return executed
     const { from, data } = this.#evm.callIn(transaction)
     const hashes = hashesIn(data)
-    return { hash, edges: executed.edges, ...(hashes.length > 0 && { content: { sender: from, hashes } }) }
+    return {
+      hash,
+      edges: executed.edges,
+      domains: domainsIn(data),
+      ...(hashes.length > 0 && { content: { sender: from, hashes } }),
+    }
   }
 
   /** Adds a block of this edge. Faults as `attempt`, and those of the disk. */

@@ -6,7 +6,6 @@ import { Fault } from '../../../base/fault.ts'
 import { checkUserAgent } from '../../../base/health/check-http.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
-import { visitedAt } from '../../../base/io/own-edge.ts'
 import { receivePage } from '../../../base/io/page-response.ts'
 import { dialEdge, edgeOrigin } from '../../../base/io/pinned/dial.ts'
 import { pageFailures } from '../../../base/pages/page-failure.ts'
@@ -54,15 +53,14 @@ export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWir
       return { status, body }
     },
     async visit(address, { host: name, path, range }) {
-      if (address !== undefined) requirePermitted(address)
+      requirePermitted(address)
       const { httpPort, httpsPort } = publicPorts(settings)
       // A local authority issues no certificates for domains.
       const isSecure = httpsPort !== 0 && settings['certificates.authority'] !== 'local'
       const port = isSecure ? httpsPort : httpPort
-      const endpoint =
-        address === undefined ? visitedAt(settings['edge.address'], port) : { host: address, port }
+      const endpoint = { host: address, port }
       // The edge cannot know the root of a private authority.
-      const rejectUnauthorized = address !== undefined && settings['certificates.trustFile'] === ''
+      const rejectUnauthorized = settings['certificates.trustFile'] === ''
       const socket = isSecure
         ? connectTls({ ...endpoint, servername: name, rejectUnauthorized })
         : connect(endpoint)
@@ -87,7 +85,7 @@ export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWir
           )
         const size = headerOf(headers, 'content-range')?.split('/')[1] ?? headers['content-length']
         const sizeBytes = size === undefined ? undefined : Number(size)
-        return { status, location: headerOf(headers, 'location'), sizeBytes, body }
+        return { status, sizeBytes, body }
       } catch (cause) {
         return unreachable(endpoint.host, cause as Error)
       } finally {
