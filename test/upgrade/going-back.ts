@@ -35,15 +35,18 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   await ada(present, block('mixed'))
 
   beginStage('a stopped edge of the earlier release prevents only what it lacks')
-  await untilRemembered(false)
-  await servers.stopEdge(third)
   assert.ok(existsSync(fileOf('newer-rules.json')))
   await servers.startEdge(present, first, create)
   assert.deepEqual(['newer-rules.json', 'device-previews.json'].map(fileOf).filter(existsSync), [])
-  await servers.startEdge(present, second, enter)
+  // A restarted sequencer makes its first change only when it has heard all edges.
+  await servers.invite(present, first, 'publisher')
+  await untilRemembered(false)
+  await servers.stopEdge(third)
   await ada(present, 'domain add added.test --yes')
-  await servers.refuses(present, 'ada', invite, new RegExp(`${third} runs release 0.6.0`))
   await servers.refuses(present, 'ada', block('missed'), /only 2 of 3 edges confirmed/)
+  await servers.stopAll()
+  await Promise.all([servers.startEdge(present, first, create), servers.startEdge(present, second, enter)])
+  await servers.refuses(present, 'ada', invite, new RegExp(`${third} runs release 0.6.0`))
   await servers.startEdge(earlier, third, enter)
   await requireBlocked(third, pages.slice(0, 3))
 
