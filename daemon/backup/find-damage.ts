@@ -2,7 +2,7 @@
 
 import { existsSync } from 'node:fs'
 import { readdir } from 'node:fs/promises'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { isFault } from '../../base/fault.ts'
 import { type Damage, readMarks } from '../../base/io/damage-marks.ts'
@@ -10,6 +10,7 @@ import { deletedText } from '../../base/io/damaged-files.ts'
 import { isDamage } from '../../base/io/database.ts'
 import { unlessMissing } from '../../base/io/file.ts'
 import { checkState, mirrorOf } from '../../base/io/state-file.ts'
+import { faultOfLocalRoot } from '../../edge/io/tls/check-local-root.ts'
 import { readIdentity } from '../../overlay/io/identity.ts'
 import { countBlocks } from '../../registry-contract/built-in/io/block-file.ts'
 import { checkLogFile } from '../../services/domains/io/log-file.ts'
@@ -27,6 +28,8 @@ export const unlimited = { bytesMax: 2 ** 43 }
 
 const fileChecks: readonly Check[] = [
   [/^identity\.pem$/, readIdentity],
+  // The two files only work together, so a repair takes both.
+  [/^authority\/local-authority\.(pem|key)$/, async path => faultOfLocalRoot(dirname(path))],
   [/^chain\/blocks$/, countBlocks],
   [/^domains\/\w+\.json$/, checkLogFile],
   // The settings may have comments, and every command checks them.
@@ -73,7 +76,7 @@ export async function findDamage(folder: string, { isCopy = false } = {}): Promi
     if (!isKnown && !(isCopy && file.startsWith('blocks/'))) found.push({ file, part: '', what: deletedText })
   }
   const checks = isCopy ? [...fileChecks, ...databaseChecks] : fileChecks
-  for (const prefix of ['', 'chain/', 'domains/', 'statements/', 'hosting/']) {
+  for (const prefix of ['', 'authority/', 'chain/', 'domains/', 'statements/', 'hosting/']) {
     for (const name of (await readdir(join(folder, prefix)).catch(unlessMissing)) ?? []) {
       const file = prefix + name
       if (!isEdgeFile(file) || classOfFile(file) === 'rebuildable' || found.some(one => one.file === file))

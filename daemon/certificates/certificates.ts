@@ -11,9 +11,10 @@
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { openOnce } from '../../base/concurrency/open-once.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
+import { faultOfLocalRoot } from '../../edge/io/tls/check-local-root.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { Domains } from '../../services/domains/domains.ts'
@@ -128,7 +129,11 @@ function openLocal(
   return {
     find: async name => {
       if (name !== undefined && !serves(name)) return undefined
-      return (await open()).find(name)
+      const authority = await open().catch(error => {
+        // The problem `certificate` reports it once for all handshakes.
+        if (!isFault(error, 'state/broken')) throw error
+      })
+      return authority?.find(name)
     },
     challengeText: async () => undefined,
     pendingChallenges: async () => [],
@@ -136,6 +141,7 @@ function openLocal(
       throw new Fault('certificate/refused', `${host}: certificates of a local authority are not shared`)
     },
     ends: () => localRootEnds(rootFolder, Date.now()),
+    rootFault: () => faultOfLocalRoot(rootFolder),
     lacking: () => [],
     accountRefusals: () => [],
     status: () => ({ held: 0, problems: [], letters: [] }),
@@ -151,6 +157,8 @@ export interface CertificatePart extends Certificates {
   sealedFor(host: string, question: string): Promise<SealedCertificate>
   status(): EdgeStatus['certificates']
   ends(): End[]
+  /** Returns the damage to the files of a local authority. */
+  rootFault?(): Fault | undefined
   /** Returns the hosts whose first certificate cannot be obtained. */
   lacking(): string[]
   /** Returns the answers of the authorities that refuse the account of this edge. */

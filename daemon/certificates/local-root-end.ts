@@ -16,7 +16,7 @@ export function localRootEnds(folder: string, date: number): End[] {
       'In its last 90 days, any restart replaces the root.'
     return endsAt - date > noticeMs ? [] : [{ name: 'the local authority', endsAt, isNear: true, hint }]
   } catch {
-    // The first handshake creates the file, or reports its damage.
+    // The first handshake creates the file, and `faultOfLocalRoot` finds its damage.
     return []
   }
 }

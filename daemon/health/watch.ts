@@ -38,7 +38,9 @@ export interface WatchSources {
   readonly isPrivate: boolean
   readonly network: Network
   readonly problems: Problems
-  readonly certificates: Pick<CertificatePart, 'ends' | 'lacking' | 'accountRefusals'> | undefined
+  readonly certificates:
+    | Pick<CertificatePart, 'ends' | 'rootFault' | 'lacking' | 'accountRefusals'>
+    | undefined
   readonly signatures: () => readonly End[]
   readonly credentials: () => readonly Finding[]
   readonly domains: Pick<Domains, 'wrongDelegations'>
@@ -135,11 +137,19 @@ export class Watch {
     const certificates = this.#sources.certificates?.ends() ?? []
     const signatures = this.#sources.signatures()
     this.#ends = { certificates: soonestOf(certificates), signatures: soonestOf(signatures) }
-    if (!isPrivate) return
+    const fault = this.#sources.certificates?.rootFault?.()
+    const root = fault
+      ? [{ subject: 'authority', cause: fault.message, hint: fault.hint, isFailing: true }]
+      : []
+    if (!isPrivate) {
+      problems.setAll('certificate', root)
+      return
+    }
     const findings = (noun: string, ends: readonly End[]): Finding[] =>
       ends.flatMap(end => endFinding(noun, end, Date.now()) ?? [])
     const lacking = this.#sources.certificates?.lacking() ?? []
     problems.setAll('certificate', [
+      ...root,
       ...findings('the certificate', certificates),
       ...lacking.map(host => ({ subject: host, cause: `${host} gets no certificate` })),
     ])

@@ -4,6 +4,7 @@
 // browsers trust it.
 
 import { join } from 'node:path'
+import { isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
 import type { Log } from '../../base/io/log.ts'
@@ -68,12 +69,15 @@ export async function openLocalGateway(
         clock: realClock,
         serves,
         log,
+      }).catch(error => {
+        if (!isFault(error, 'state/broken')) throw error
+        log.error({ what: error.message, hint: error.hint }, `the sites of .${suffix} have no HTTPS`)
       }),
     ),
   )
   return {
     http,
-    https: await open(at.https, { find: name => opened[indexOf(name)]!.find(name) }),
+    https: await open(at.https, { find: name => opened[indexOf(name)]?.find(name) }),
     authorities: all.map(({ suffix, authorityFolder }) => ({
       suffix,
       file: join(authorityFolder, 'local-authority.pem'),

@@ -1,10 +1,12 @@
+import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { mkdtemp, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect, createServer } from 'node:tls'
 import { realClock } from '../../../base/io/clock.ts'
+import { damageFile, damageKinds } from '../../../base/io/testing-damage.ts'
 import { listen } from '../testing-proxy.ts'
 import { openLocalAuthority } from './local-authority.ts'
 
@@ -22,4 +24,27 @@ test('clients accept the root of an authority for many hosts', async t => {
     await once(socket, 'secureConnect')
     socket.destroy()
   }
+})
+
+test('a damaged file of the root is named, and not replaced', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-authority-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const open = () =>
+    openLocalAuthority({
+      folder,
+      suffixes: ['inxt'],
+      ownNames: ['inxt'],
+      clock: realClock,
+      serves: () => true,
+    })
+  const { root } = await open()
+  for (const name of ['local-authority.pem', 'local-authority.key'])
+    for (const kind of damageKinds) {
+      const file = join(folder, name)
+      const intact = await readFile(file)
+      await damageFile(file, kind, 0.45)
+      await assert.rejects(open(), { code: 'state/broken', message: `${file} is damaged or unreadable` })
+      await writeFile(file, intact)
+    }
+  assert.equal((await open()).root, root)
 })

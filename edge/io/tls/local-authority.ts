@@ -18,6 +18,7 @@ import { writeWhole } from '../../../base/io/file.ts'
 import type { Certificate } from '../../../base/io/tls-parameters.ts'
 import { algorithm, createKeys, keyPem } from '../../acme/x509.ts'
 import type { Certificates } from '../../tls/certificate-source.ts'
+import { faultOfLocalRoot } from './check-local-root.ts'
 
 export interface LocalAuthorityOptions {
   /** Folder of the root: `local-authority.pem` (to be trusted) and `local-authority.key`. */
@@ -52,7 +53,10 @@ interface Root {
   readonly keys: webcrypto.CryptoKeyPair
 }
 
+/** Fault state/broken. */
 export async function openLocalAuthority(options: LocalAuthorityOptions): Promise<LocalAuthority> {
+  const fault = faultOfLocalRoot(options.folder)
+  if (fault !== undefined) throw fault
   x509.cryptoProvider.set(webcrypto)
   const root = await readRoot(options)
   const { clock, ownNames, suffixes, serves } = options
