@@ -18,10 +18,12 @@ import { copyValues } from '../../services/key-value/io/salvage-values.ts'
 import { openValueTable } from '../../services/key-value/io/value-table.ts'
 import { storesFile } from '../../services/key-value/leader/regain-stores.ts'
 import { isInPart, isLastingSpace, valuesFile } from '../../services/key-value/lost-values.ts'
+import { chainFile, lostBlocks } from '../chain/damaged-chain.ts'
 import { blocksFolder } from '../content/damaged-blocks.ts'
 import { readArchive } from './archive.ts'
 import { findDeleted } from './deleted-files.ts'
 import { type FoundDamage, findDamage, unlimited } from './find-damage.ts'
+import { restoreMarkIn, writeRestoreMark } from './restore-mark.ts'
 import { openScratchFolder } from './scratch-folder.ts'
 
 export interface Repair {
@@ -29,10 +31,15 @@ export interface Repair {
   readonly remaining: readonly (FoundDamage & { readonly why: string })[]
 }
 
+export const hasLostChain = (all: readonly FoundDamage[]): boolean =>
+  all.some(({ file, part }) => file === chainFile && part === lostBlocks)
+
 /** Returns why neither a backup's file nor consent can resolve the damage. */
-function obstacleOf({ file, part }: FoundDamage): string | undefined {
+function obstacleOf({ file, part }: FoundDamage, all: readonly FoundDamage[]): string | undefined {
   if (part === salvagePart)
     return 'the edge has not finished copying it: let the edge run, with free disk space'
+  if (file === chainFile)
+    return hasLostChain(all) ? undefined : 'the edge may repair it without a loss: restart the edge'
   if (!file.startsWith('chain/')) return undefined
   return 'all other data depends on the chain: move the data folder away, and run `inxt edge restore`'
 }
@@ -45,7 +52,7 @@ async function resolveEach(
   const resolved: FoundDamage[] = []
   const remaining: Repair['remaining'][number][] = []
   for (const damage of all) {
-    const why = obstacleOf(damage) ?? (await resolve(damage))
+    const why = obstacleOf(damage, all) ?? (await resolve(damage))
     if (why === undefined) resolved.push(damage)
     else remaining.push({ ...damage, why })
   }
@@ -64,6 +71,7 @@ export async function acceptLoss(data: string, accepted: readonly FoundDamage[])
   // The edge must see the loss of tenures.json, or it would guess the owners as for the data of an early release.
   const deleted = (await findDeleted(data)).filter(file => file !== 'tenures.json')
   return resolveEach(accepted, async damage => {
+    if (damage.file === chainFile) return 'all other data depends on the chain: use --from'
     const isDeleted = deleted.includes(damage.file)
     if (isDeleted) removeFromInventory(data, damage.file)
     if (unmark(data, damage) || isDeleted) return undefined
@@ -84,7 +92,9 @@ export async function repairFromBackup(
   const all = await findDamage(data)
   const files = new Set(['identity.pem', ...all.map(({ file }) => file)])
   // An earlier index or list may name blocks that have been deleted since.
-  const needsBlocks = [blocksFolder, storesFile, 'statements/versions.json'].some(file => files.has(file))
+  const needsBlocks = [blocksFolder, chainFile, storesFile, 'statements/versions.json'].some(file =>
+    files.has(file),
+  )
   using scratch = await openScratchFolder()
   const { createdAt } = await readArchive(archive, scratch.path, async (name, bytes) => {
     const file = name.startsWith('data/') ? name.slice('data/'.length) : ''
@@ -117,6 +127,7 @@ export async function repairFromBackup(
       const isTaken =
         file === blocksFolder ? blocks > 0 : await take(join(saved, file), join(data, file), damage)
       if (!isTaken) return 'this backup does not contain it'
+      if (file === chainFile) await forgetLaterBlocks(data)
       // The edge clears the damage marks of blocks itself, once their sites are complete.
       if (file !== blocksFolder) unmark(data, damage)
       return undefined
@@ -124,6 +135,13 @@ export async function repairFromBackup(
   } catch (error) {
     throw !isFault(error) && (isSystemError(error) || isEnvironmental(error)) ? unwritten(data, error) : error
   }
+}
+
+/** Sets aside what was computed from blocks that the backup lacks. */
+async function forgetLaterBlocks(data: string): Promise<void> {
+  for (const file of ['chain/state.sqlite', 'registry.bin', 'changes.bin', 'access-rules.json'])
+    keepAside(join(data, file), true)
+  if (!existsSync(restoreMarkIn(data))) await writeRestoreMark(data, undefined)
 }
 
 /** New files must belong to the edge's user, and root must not follow the links of that user. */

@@ -271,8 +271,10 @@ async function copyData(
   if (folder === '' && existsSync(join(data, inventoryFolder)))
     await copyData(data, target, inventoryFolder, room)
   const names = (await fs.readdir(join(data, folder))).filter(name => only?.includes(name) ?? true)
-  // The chain comes first, because it names versions whose keys are in other files.
-  for (const name of names.toSorted((a, b) => Number(b === 'chain') - Number(a === 'chain'))) {
+  // The chain comes first, because it names versions whose keys are in other files. Its blocks follow its role,
+  // which names the last one.
+  const rank = (name: string): number => Number(name === 'blocks') - Number(name === 'chain')
+  for (const name of names.toSorted((a, b) => rank(a) - rank(b))) {
     const path = join(folder, name)
     if (path === 'blocks' || path === inventoryFolder || isBackedUp(path) === false) continue
     const [from, to] = [join(data, path), join(target, path)]

@@ -56,7 +56,7 @@ import type { Problems } from '../health/problems.ts'
 import { needsPlainCalls } from '../http/plain-calls.ts'
 import type { Caller } from '../privacy/key-check.ts'
 import { answerRead, type ReadParts } from './client-reads.ts'
-import { chainFile, checkChainFiles, watchChainFiles } from './damaged-chain.ts'
+import { chainFile, checkChainFiles, refuseOlderChain, watchChainFiles } from './damaged-chain.ts'
 import { operatorKey } from './operator-key.ts'
 import { PossibleEdges } from './possible-edges.ts'
 
@@ -122,7 +122,7 @@ export class BuiltIn implements Rpc {
     const edgeRegistry = addresses.contracts.EdgeRegistry.address
     // A new edge is a member before it is registered.
     await offerWalletFile(addresses, settings['chain.wallet'] || join(context.folder, 'operator.json'))
-    await checkChainFiles(context, peerKeyOf(key))
+    const { guards, intactBlocks } = await checkChainFiles(context, peerKeyOf(key))
     const ledger = openLedger({
       folder,
       chainId: addresses.chainId,
@@ -130,9 +130,10 @@ export class BuiltIn implements Rpc {
       edgeRegistry,
       genesis,
       key,
-      guardsOnlyCopy: true,
+      ...guards,
     })
     stack.defer(() => ledger.close())
+    if (guards.guardsOnlyCopy) await ledger.tip().catch(error => refuseOlderChain(context, error))
     const self = peerKeyOf(key)
     const copy = await ChainCopy.open({
       ledger,
@@ -161,7 +162,7 @@ export class BuiltIn implements Rpc {
       await replica.download()
     }
     await replica.start()
-    await watchChainFiles(context, copy)
+    await watchChainFiles(context, copy, intactBlocks)
     return new BuiltIn({ context, addresses, key, ledger, copy, replica, possibleEdges, follower })
   }
 
@@ -282,9 +283,10 @@ export class BuiltIn implements Rpc {
 
   /** Returns the address of the sequencer, and why no change could be made through this edge now. */
   changes(): Pick<EdgeStatus['chain'], 'sequencer' | 'obstacle'> {
-    const { copy, replica } = this.#parts
+    const { context, copy, replica } = this.#parts
     const obstacle = copy.isEdge(this.#self) ? replica.obstacle() : notRegistered
-    return { sequencer: copy.addressOf(copy.term.sequencer), obstacle }
+    const isDamaged = copy.tip.edges.length === 1 && context.damage.has(chainFile)
+    return { sequencer: copy.addressOf(copy.term.sequencer), obstacle: isDamaged ? damaged : obstacle }
   }
 
   /** Returns whether neither the chain nor the parent zone knows of another edge. */
@@ -462,6 +464,8 @@ export class BuiltIn implements Rpc {
     }
   }
 }
+
+const damaged = { what: `${chainFile} is damaged`, hint: 'Run `sudo inxt edge repair` on the server.' }
 
 const notRegistered = {
   what: 'this edge was removed from the network, or is not registered yet',

@@ -51,7 +51,9 @@ export function createCheckpointFile(
       if (file !== undefined) await action(file)
     } catch (error) {
       if (!isFault(error)) throw error
-      options.onFault(error)
+      const hint = 'The file is rebuilt from the chain. Check the disk.'
+      const isDamaged = error.code === 'state/broken'
+      options.onFault(isDamaged ? new Fault(error.code, `${file}: ${error.message}`, { hint }) : error)
     }
   }
   const write = (): Promise<void> =>

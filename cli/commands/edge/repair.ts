@@ -8,7 +8,12 @@ import { isInInventory } from '../../../base/io/file-inventory.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { identityFile } from '../../../daemon/backup/deleted-files.ts'
 import { type FoundDamage, findDamage } from '../../../daemon/backup/find-damage.ts'
-import { acceptLoss, type Repair, repairFromBackup } from '../../../daemon/backup/repair-damage.ts'
+import {
+  acceptLoss,
+  hasLostChain,
+  type Repair,
+  repairFromBackup,
+} from '../../../daemon/backup/repair-damage.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 
@@ -24,6 +29,9 @@ const choices =
   '\n  Other edges repair this automatically if they have a copy. Otherwise, run this command again with one of:\n' +
   '\n    --from BACKUP   restores only this data from a backup; stop the edge first\n' +
   '    --accept-loss   continues without this data\n'
+
+const chainEffect =
+  ' Sites return to their versions of that time, and members and keys that were removed since are valid again.'
 
 const lineOf = ({ file, what }: FoundDamage): string => `    ${printableText(`${file}: ${what}`)}`
 
@@ -42,7 +50,8 @@ export async function edgeRepair(options: RepairOptions): Promise<void> {
   else if (options.from !== undefined) {
     repair = await repairFromBackup(data, options.from, createdAt =>
       confirm(
-        `This data returns to ${createdAt.slice(0, 16).replace('T', ' ')} UTC. Its later changes are lost.`,
+        `This data returns to ${createdAt.slice(0, 16).replace('T', ' ')} UTC. Its later changes are lost.` +
+          (hasLostChain(damaged) ? chainEffect : ''),
       ),
     )
     if (repair.resolved.length > 0)

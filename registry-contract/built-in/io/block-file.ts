@@ -24,13 +24,14 @@ import { inSlice } from '../../../base/io/yield.ts'
 import { parse, parseJson } from '../../../base/schema.ts'
 import { blockSchema, type SealedBlock } from '../blocks.ts'
 
-const formatLine = '{"version":1}\n'
+export const formatLine = '{"version":1}\n'
 /** Block 0 has the code of all contracts, and is by far the longest. */
 const readBytesMax = 1024 * 1024
 const readBlocksMax = 100
 
 export interface StoredBlock {
   readonly block: SealedBlock
+  readonly line: string
   /** Offset of the next block. */
   readonly endsAt: number
 }
@@ -61,13 +62,21 @@ export async function countBlocks(path: string): Promise<number | Fault> {
   return Math.max(0, number)
 }
 
+export function isLineOfBlock(line: string, hash: string): boolean {
+  try {
+    return line.endsWith('\n') && (parseChecksummed(line) as SealedBlock).hash === hash
+  } catch {
+    return false
+  }
+}
+
 export class BlockFile {
   /** Offset of block 0. */
   static readonly start = formatLine.length
   readonly path: string
   readonly #descriptor: number
 
-  /** Creates a missing file. Faults: config/unreadable, state/broken, state/unwritten, store/full. */
+  /** Creates a missing file. Faults: config/unreadable, state/unwritten, store/full. */
   constructor(path: string) {
     this.path = path
     try {
@@ -75,13 +84,18 @@ export class BlockFile {
     } catch (cause) {
       throw unreadable(path, cause)
     }
-    const first = `${this.#bytes(0, BlockFile.start)}`
-    if (first === formatLine) return
-    if (formatLine.startsWith(first)) this.#replace(0, formatLine)
-    else {
-      this.close()
+    const first = this.text(0, BlockFile.start)
+    if (first !== formatLine && formatLine.startsWith(first)) this.#replace(0, formatLine)
+  }
+
+  /** Fault state/broken. */
+  requireFormat(): void {
+    if (this.text(0, BlockFile.start) !== formatLine)
       throw this.damaged('it does not begin with a format that this version reads')
-    }
+  }
+
+  text(from: number, to: number): string {
+    return `${this.#bytes(from, to - from)}`
   }
 
   /** Returns some of the blocks between two offsets, and at least one if there is one. Fault state/broken. */
@@ -93,7 +107,7 @@ export class BlockFile {
       if (end < 0) break
       try {
         const block = parseJson(blockSchema, `${bytes.subarray(at, end)}`, 'state/broken', 'a block')
-        found.push({ block, endsAt: from + end + 1 })
+        found.push({ block, endsAt: from + end + 1, line: `${bytes.subarray(at, end + 1)}` })
       } catch {
         throw this.damaged(`the line at byte ${from + at} is not a block`)
       }
@@ -109,7 +123,7 @@ export class BlockFile {
     const lines = blocks.map(block => `${withChecksum(JSON.stringify(block))}\n`)
     this.#replace(from, lines.join(''))
     let endsAt = from
-    return blocks.map((block, i) => ({ block, endsAt: (endsAt += lines[i]!.length) }))
+    return blocks.map((block, i) => ({ block, endsAt: (endsAt += lines[i]!.length), line: lines[i]! }))
   }
 
   /** Copies everything from an offset on to a file beside this one, and returns its path. */
@@ -129,7 +143,7 @@ export class BlockFile {
 
   damaged(what: string): Fault {
     return new Fault('state/broken', `${this.path} is damaged: ${what}`, {
-      hint: 'Move the file away: the edge then fetches it from the others. Without another edge, restore a backup.',
+      hint: 'Move the file away: the edge then fetches it from the others.',
     })
   }
 

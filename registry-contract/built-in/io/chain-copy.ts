@@ -63,6 +63,7 @@ export class ChainCopy {
       copy.#confirmed = { number: confirmed, edges: await ledger.edgesAt(confirmed) }
       await copy.#confirm(confirmed)
     }
+    await copy.#save({ lastBlock: copy.#lastBlock }).catch(withoutFault)
     return copy
   }
 
@@ -85,6 +86,10 @@ export class ChainCopy {
   get promise(): Term {
     const { promise = noTerm } = this.#role
     return compareTerms(promise, this.term) > 0 ? promise : this.term
+  }
+
+  get #lastBlock(): number | undefined {
+    return this.isSequencer && this.#tip.edges.length === 1 ? this.#confirmed.number : undefined
   }
 
   get isTakenOver(): boolean {
@@ -200,6 +205,11 @@ export class ChainCopy {
     return this.#exclusively(() => writeRole(this.#options.roleFile, this.#role))
   }
 
+  /** As `Ledger.rebuildFile`. */
+  rebuildFile(): Promise<void> {
+    return this.#exclusively(() => this.#options.ledger.rebuildFile())
+  }
+
   /** Notes that an edge has the chain up to a block. Returns whether the edge is a witness on the same chain. */
   acknowledge(key: string, block: Pick<Tip, 'number' | 'hash'>, promise: Term): Promise<boolean> {
     return this.#exclusively(async () => {
@@ -249,7 +259,12 @@ export class ChainCopy {
     const peers = this.#tip.edges.map(({ peerKey, address, httpPort }) => ({ peerKey, address, httpPort }))
     const isNew =
       this.#tip.number >= this.#role.height && JSON.stringify(peers) !== JSON.stringify(this.#role.peers)
-    await this.#save({ confirmed, ...(isNew && { peers, height: this.#tip.number }) }).catch(withoutFault)
+    const changes = {
+      confirmed,
+      lastBlock: this.#lastBlock,
+      ...(isNew && { peers, height: this.#tip.number }),
+    }
+    await this.#save(changes).catch(withoutFault)
   }
 
   async #save(changes: Partial<SavedRole>): Promise<void> {

@@ -6,6 +6,7 @@ import { queryObjects } from 'node:v8'
 import { gunzipSync } from 'node:zlib'
 import { MerkleStateManager } from '@ethereumjs/statemanager'
 import { Wallet as KeyWallet } from 'ethers/wallet'
+import { damageFile, damageKinds } from '../../../base/io/testing-damage.ts'
 import { proveName } from '../../io/request-proof.ts'
 import { edgesOn } from '../../io/wallet/domain-claim-transactions.ts'
 import { createEdgeTransactions } from '../../io/wallet/edge-transactions.ts'
@@ -220,6 +221,29 @@ describe('the built-in chain', () => {
     const ledger = await Ledger.open({ folder, chainId, ...builtIn, edgeRegistry, key: edge.key })
     const tip = await ledger.tip().finally(() => ledger.close())
     assert.equal(tip?.hash, '0x939962575709d74870addd24b8ac5fcb0729da751e29484745b5e6290190a599')
+  })
+
+  test('an only copy rebuilds its damaged file, and does not open with fewer blocks', async () => {
+    const folder = join(network.folder, 'only')
+    const file = join(folder, 'blocks')
+    await cp(join(edge.folder, 'blocks'), file)
+    const intact = await readFile(file)
+    const { chainId, builtIn, contracts } = network.addresses
+    const rules = { chainId, ...builtIn!, edgeRegistry: contracts.EdgeRegistry.address }
+    const guards = { guardsOnlyCopy: true, lastBlock: edge.copy.tip.number }
+    const open = () => Ledger.open({ folder, key: edge.key, ...rules, ...guards })
+    await (await open()).close()
+    const harms = damageKinds.flatMap(kind => [0, 0.5, 0.999].map(at => () => damageFile(file, kind, at)))
+    for (const harm of [...harms, () => rm(file), () => appendFile(file, 'x\n')]) {
+      await harm()
+      const ledger = await open()
+      assert.deepEqual(await ledger.tip(), edge.copy.tip)
+      await ledger.rebuildFile().finally(() => ledger.close())
+      assert.ok(intact.equals(await readFile(file)))
+    }
+    await damageFile(file, 'a cut', 0.999)
+    await rm(join(folder, 'state.sqlite'))
+    for (const start of ['first', 'second']) await assert.rejects(open(), /block \d+ is missing/, start)
   })
 
   test('the file of blocks is enough to restore a copy, and damage is reported', async () => {

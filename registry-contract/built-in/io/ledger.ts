@@ -5,12 +5,12 @@
 // that only one call at a time changes the ledger.
 
 import type { KeyObject } from 'node:crypto'
-import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { fromHex, toHex } from '../../../base/bytes.ts'
-import { Fault, isFault } from '../../../base/fault.ts'
-import { makeFolder, syncFolder, unwritten } from '../../../base/io/file.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { keepAside } from '../../../base/io/damaged-files.ts'
+import { makeFolder, syncFolder, unwritten, writeWhole } from '../../../base/io/file.ts'
 import type { RpcAnswer, RpcRefusal } from '../../io/rpc-endpoint.ts'
 import { domainsIn, hashesIn } from '../admit-call.ts'
 import { type ChainEdge, compareTerms, type SealedBlock, type Term, type Tip } from '../blocks.ts'
@@ -25,7 +25,7 @@ import {
 } from '../evm.ts'
 import { contentChangedCode, replacesUnexpected } from '../expected-content.ts'
 import { isTextSigned, signText } from '../signatures.ts'
-import { BlockFile } from './block-file.ts'
+import { BlockFile, formatLine } from './block-file.ts'
 import { ChainTeam } from './chain-team.ts'
 import { ReadMethods } from './read-methods.ts'
 import { StateDatabase } from './state-database.ts'
@@ -36,8 +36,10 @@ export interface LedgerOptions extends ChainRules {
   readonly genesis: string | undefined
   /** Identity key of this edge, which signs the blocks that it seals. */
   readonly key: KeyObject
-  /** Refuses a file that lacks blocks of the database, unless other edges have them. */
+  /** Keeps the blocks of the database that the file lacks, unless other edges have them. */
   readonly guardsOnlyCopy?: boolean
+  /** Number of a block without which the ledger does not open. */
+  readonly lastBlock?: number | undefined
 }
 
 /** Result of a dry run: refused, already in a block, or the edges that would be registered afterwards. */
@@ -77,7 +79,7 @@ function refusalOf(error: unknown): { readonly refusal: RpcRefusal } {
 export class Ledger {
   readonly #options: LedgerOptions
   readonly #evm: Evm
-  readonly #file: BlockFile
+  #file: BlockFile
   readonly #database: StateDatabase
   readonly #team: ChainTeam
   /** Last execution, reused when a tried transaction is sealed: the same draft and parent give the same block. */
@@ -97,16 +99,23 @@ export class Ledger {
     using stack = new DisposableStack()
     await makeFolder(folder, 0o700).catch(cause => Promise.reject(unwritten(folder, cause)))
     const database = stack.adopt(await StateDatabase.open(join(folder, 'state.sqlite')), one => one.close())
-    const isGuarded = options.guardsOnlyCopy && existsSync(join(folder, 'blocks'))
     const file = stack.adopt(new BlockFile(join(folder, 'blocks')), one => one.close())
     await syncFolder(folder)
     const ledger = new Ledger(options, file, database)
     const height = database.height()
     const isOnlyCopy =
-      height > 0 && database.header(0)!.hash === options.genesis && database.edgesAt(height).length === 1
-    if (isGuarded && isOnlyCopy && !ledger.#isDatabaseOfFile())
-      throw file.damaged(`block ${height} is missing`)
-    await ledger.#replay()
+      height >= 0 && database.header(0)!.hash === options.genesis && database.edgesAt(height).length === 1
+    const isGuarded = options.guardsOnlyCopy && isOnlyCopy
+    try {
+      if (!isGuarded || ledger.#isDatabaseOfFile()) await ledger.#replay()
+    } catch (error) {
+      const isComplete = isGuarded && database.height() >= (options.lastBlock ?? Number.POSITIVE_INFINITY)
+      if (!isComplete || !isFault(error, 'state/broken')) throw error
+    }
+    if (database.height() < (options.lastBlock ?? -1))
+      throw file.damaged(`block ${database.height() + 1} is missing`)
+    // An edge also starts on a full disk.
+    await database.copyLines(file).catch(withoutFault)
     stack.move()
     return ledger
   }
@@ -129,7 +138,9 @@ export class Ledger {
   async blocksAfter(number: number): Promise<SealedBlock[]> {
     const height = this.#database.height()
     if (number >= height) return []
-    return this.#file.read(this.#endOf(number), this.#endOf(height)).map(({ block }) => block)
+    return this.#file
+      .read(this.#database.endOf(number), this.#database.endOf(height))
+      .map(({ block }) => block)
   }
 
   /** Answers a method of read-methods.ts as if `height` were the last block. */
@@ -203,7 +214,7 @@ export class Ledger {
     const last = this.#database.header(this.#database.height())
     const isFork = last !== undefined && from <= Number(last.number)
     const file = isFork
-      ? this.#file.setAside(this.#endOf(from - 1), `discarded-${nowS()}-${last.hash.slice(2, 10)}`)
+      ? this.#file.setAside(this.#database.endOf(from - 1), `discarded-${nowS()}-${last.hash.slice(2, 10)}`)
       : undefined
     if (isFork) this.#database.truncate(from - 1)
     this.#store(verified, nodes)
@@ -213,6 +224,23 @@ export class Ledger {
   /** Executes a block that may differ from the stored one, and stores nothing. Throws Fault proof/invalid. */
   async check(block: SealedBlock): Promise<void> {
     await this.#verify([block], new Nodes(this.#database.node))
+  }
+
+  /** Writes the file again from the database. Faults: state/broken if that lacks a block, and those of the disk. */
+  async rebuildFile(): Promise<void> {
+    const [database, damaged] = [this.#database, this.#file]
+    function* lines() {
+      yield Buffer.from(formatLine)
+      for (let number = 0; number <= database.height(); number++) yield Buffer.from(database.lineOf(number))
+    }
+    keepAside(damaged.path, false, true)
+    try {
+      await writeWhole(damaged.path, lines(), { file: 0o600 })
+    } finally {
+      // A write can also fail after it has replaced the file.
+      this.#file = new BlockFile(damaged.path)
+      damaged.close()
+    }
   }
 
   async close(): Promise<void> {
@@ -256,10 +284,6 @@ export class Ledger {
     return header && { header, edges: this.#database.edgesAt(number) }
   }
 
-  #endOf(number: number): number {
-    return this.#database.endOf(number) ?? BlockFile.start
-  }
-
   async #verify(blocks: readonly SealedBlock[], nodes: Nodes): Promise<Verified[]> {
     const from = blocks[0]!.number
     let parent = this.#blockAt(from - 1)
@@ -288,7 +312,7 @@ export class Ledger {
   }
 
   #store(verified: readonly Verified[], nodes: Nodes): void {
-    const from = this.#endOf(verified[0]!.block.number - 1)
+    const from = this.#database.endOf(verified[0]!.block.number - 1)
     const stored = this.#file.write(
       from,
       verified.map(({ block }) => block),
@@ -306,9 +330,10 @@ export class Ledger {
   }
 
   async #replay(): Promise<void> {
+    this.#file.requireFormat()
     if (!this.#isDatabaseOfFile()) this.#database.truncate(-1)
     for (;;) {
-      const stored = this.#file.read(this.#endOf(this.#database.height()))
+      const stored = this.#file.read(this.#database.endOf(this.#database.height()))
       if (stored.length === 0) return
       if (stored[0]!.block.number !== this.#database.height() + 1)
         throw this.#file.damaged('a block is out of order')
@@ -331,7 +356,7 @@ export class Ledger {
     const height = this.#database.height()
     if (height < 0 || this.#database.header(0)!.hash !== this.#options.genesis) return false
     try {
-      const [last] = this.#file.read(this.#endOf(height - 1), this.#endOf(height))
+      const [last] = this.#file.read(this.#database.endOf(height - 1), this.#database.endOf(height))
       return last?.block.hash === this.#database.header(height)!.hash
     } catch (error) {
       if (!isFault(error, 'state/broken')) throw error

@@ -69,6 +69,7 @@ export function openLedger(options: LedgerOptions): LedgerCalls {
     adopt: remote('adopt'),
     replace: remote('replace'),
     check: remote('check'),
+    rebuildFile: remote('rebuildFile'),
     async close() {
       const closed = worker && remote('close')()
       isClosed = true

@@ -20,6 +20,8 @@ const schema = v.object({
   peers: v.array(v.object({ peerKey: hex(32), address: v.string(), httpPort: wholeNumber })),
   /** Block at which the peers were registered. */
   height: wholeNumber,
+  /** Newest block of an only edge. No other edge could tell it that its file was cut. */
+  lastBlock: v.optional(wholeNumber),
 })
 
 export type SavedRole = Omit<Infer<typeof schema>, 'version'>

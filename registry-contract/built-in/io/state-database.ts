@@ -1,4 +1,5 @@
-// What follows from the blocks of the built-in chain, in SQLite: states, headers, receipts and logs.
+// What follows from the blocks of the built-in chain, in SQLite: states, headers, receipts and logs. It also has a
+// copy of each line of the block file, from which a damaged file is rebuilt.
 
 import type { DatabaseSync, SQLInputValue, StatementSync } from 'node:sqlite'
 import { LRUCache } from 'lru-cache'
@@ -8,11 +9,12 @@ import type { LatestLog } from '../../io/read-names.ts'
 import type { ChainEdge, TermEnd } from '../blocks.ts'
 import type { ExecutedBlock, ExecutedTransaction, Header } from '../evm.ts'
 import type { NewestFilter } from '../newest-transactions.ts'
-import type { StoredBlock } from './block-file.ts'
+import { BlockFile, isLineOfBlock, type StoredBlock } from './block-file.ts'
 
 const schema = `
   CREATE TABLE IF NOT EXISTS nodes (key BLOB PRIMARY KEY, value BLOB);
   CREATE TABLE IF NOT EXISTS blocks (number INTEGER PRIMARY KEY, hash TEXT UNIQUE, ends_at INTEGER, header TEXT);
+  CREATE TABLE IF NOT EXISTS lines (hash TEXT PRIMARY KEY, line TEXT);
   CREATE TABLE IF NOT EXISTS terms (number INTEGER PRIMARY KEY, term INTEGER, sequencer TEXT);
   CREATE TABLE IF NOT EXISTS edges (number INTEGER PRIMARY KEY, list TEXT);
   CREATE TABLE IF NOT EXISTS transactions (
@@ -60,10 +62,7 @@ export class StateDatabase {
 
   /** A damaged file is replaced by an empty one. Faults: state/locked, config/unreadable. */
   static async open(path: string): Promise<StateDatabase> {
-    return new StateDatabase(
-      await openDatabase({ path, schema, bytesMax: 2 ** 40, mayLoseLatest: true, onBroken() {} }),
-      path,
-    )
+    return new StateDatabase(await openDatabase({ path, schema, bytesMax: 2 ** 40, onBroken() {} }), path)
   }
 
   readonly node = (key: string): Uint8Array | undefined => {
@@ -89,8 +88,27 @@ export class StateDatabase {
     return this.#one('SELECT number FROM blocks WHERE hash = ?', hash) as number | undefined
   }
 
-  endOf(number: number): number | undefined {
-    return this.#one('SELECT ends_at FROM blocks WHERE number = ?', number) as number | undefined
+  endOf(number: number): number {
+    return Number(this.#one('SELECT ends_at FROM blocks WHERE number = ?', number) ?? BlockFile.start)
+  }
+
+  /** Returns a block as its file had it. Fault state/broken. */
+  lineOf(number: number): string {
+    const hash = `${this.header(number)?.hash}`
+    const line = `${this.#one('SELECT line FROM lines WHERE hash = ?', hash)}`
+    if (isLineOfBlock(line, hash) && line.length === this.endOf(number) - this.endOf(number - 1)) return line
+    throw new Fault('state/broken', `there is no other copy of block ${number}`)
+  }
+
+  /** Copies the intact lines of the blocks that releases up to 0.6.0 have stored. Fault state/unwritten. */
+  async copyLines(file: BlockFile): Promise<void> {
+    const rows = this.#all('SELECT number, hash FROM blocks WHERE hash NOT IN (SELECT hash FROM lines)')
+    this.#change(() => {
+      for (const { number, hash } of rows) {
+        const line = file.text(this.endOf(Number(number) - 1), this.endOf(Number(number)))
+        if (isLineOfBlock(line, `${hash}`)) this.#run('INSERT INTO lines VALUES (?, ?)', `${hash}`, line)
+      }
+    })
   }
 
   edgesAt(number: number): ChainEdge[] {
@@ -222,9 +240,10 @@ export class StateDatabase {
     this.#database.close()
   }
 
-  #insert({ block, endsAt, header, transactions, edges }: StoredBlock & ExecutedBlock): void {
+  #insert({ block, line, endsAt, header, transactions, edges }: StoredBlock & ExecutedBlock): void {
     const { number, term } = block
     this.#run('INSERT INTO blocks VALUES (?, ?, ?, ?)', number, header.hash, endsAt, JSON.stringify(header))
+    this.#run('INSERT OR REPLACE INTO lines VALUES (?, ?)', header.hash, line)
     if (this.#one('SELECT max(term) FROM terms') !== term.number)
       this.#run('INSERT INTO terms VALUES (?, ?, ?)', number, term.number, term.sequencer)
     const list = JSON.stringify(edges)
