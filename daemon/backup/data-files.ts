@@ -53,6 +53,7 @@ const mirrored = [
   'statements/rules.json',
   'hosting/applications.json',
   'hosting/claims.json',
+  'earlier-release.json',
 ]
 
 /** Rebuildable files that a backup contains, so that a restored edge serves at once. */
@@ -60,8 +61,6 @@ const rebuildable = [
   'chosen-addresses.json',
   'format.json',
   'peer-features.json',
-  // Without it, the defaults of release 0.5.0 apply
-  'earlier-release.json',
   // Release 0.6.0 wrote these, and the edge migrates them
   'newer-rules.json',
   'device-previews.json',
@@ -139,6 +138,8 @@ const backedUp = [...irreplaceable, ...mirrored, ...rebuildable]
 const leftOut = [
   'lock',
   'local-secret',
+  // The dry run of an upgrade must fail if the new release rejects the settings
+  'last-settings.json',
   'admin-address',
   'edge.log',
   'countries',

@@ -2,23 +2,35 @@
 
 import { join } from 'node:path'
 import { isFault, withoutFault } from '../../base/fault.ts'
+import { deletedText } from '../../base/io/damaged-files.ts'
 import { fileLimits, readJson } from '../../base/io/file.ts'
+import { isInInventory } from '../../base/io/file-inventory.ts'
 import type { Log } from '../../base/io/log.ts'
+import { readState } from '../../base/io/state-file.ts'
 import { parseRoots } from '../../content/io/pinned-roots-file.ts'
 import { applicationsFileIn, type Kept } from '../../services/hosting/io/applications-file.ts'
-import { readEarlierRelease, writeEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
+import {
+  noteFile,
+  parseEarlierRelease,
+  writeEarlierRelease,
+} from '../../services/io/earlier-releases/folder-note.ts'
 import { earlierFormatOf } from '../../services/io/folder-format.ts'
 import { readSavedVersions } from '../content/follow-versions.ts'
+import { openDamagedFiles } from '../health/watch-damage.ts'
 
-/** Call it before the folder gets its new mark. */
+/** Call it before the folder gets its new mark. A lost note is marked as damage, and replaced by a guess. */
 export async function noteEarlierRelease(folder: string, log: Pick<Log, 'warn'>): Promise<void> {
-  if (readEarlierRelease(folder) !== undefined) return
-  const format = await earlierFormatOf(folder)
-  const versions = format === 1 ? await servedVersions(folder) : { sites: [], roots: [] }
-  await writeEarlierRelease(folder, { format, ...versions }).catch(error => {
+  try {
+    const damage = await openDamagedFiles({ folder, log })
+    if (await readState(join(folder, noteFile), parseEarlierRelease, damage)) return
+    if (isInInventory(folder, noteFile)) await damage.setAside(noteFile, deletedText)
+    const format = await earlierFormatOf(folder)
+    const versions = format === 1 ? await servedVersions(folder) : { sites: [], roots: [] }
+    await writeEarlierRelease(folder, { format, ...versions })
+  } catch (error) {
     if (!isFault(error)) throw error
     log.warn({ what: error.message }, 'the versions of the earlier release get the current defaults')
-  })
+  }
 }
 
 /** Skips damaged files, which their own parts report. */

@@ -2,10 +2,13 @@
 
 import { readFile, stat } from 'node:fs/promises'
 import { join } from 'node:path'
+import { withoutFault } from '../../base/fault.ts'
 import { marksIn } from '../../base/io/damage-marks.ts'
 import { DamagedFiles, deletedText } from '../../base/io/damaged-files.ts'
 import { makeFolder, writeWhole } from '../../base/io/file.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import type { Log } from '../../base/io/log.ts'
+import { readState } from '../../base/io/state-file.ts'
 import { classOfFile } from '../backup/data-files.ts'
 import { identityFile, updateInventory } from '../backup/deleted-files.ts'
 import type { StorageContext } from '../edge-context.ts'
@@ -14,9 +17,16 @@ import type { Problems } from './problems.ts'
 const reportMs = 2000
 const scrubMs = 10_000
 
+/** Notes that commands read and that nothing can rebuild, with the effect of their loss. */
+const notes = new Map([
+  ['chosen-addresses.json', 'the set-up no longer follows a change of address by itself'],
+  ['backup-destinations.json', 'the next backup cannot tell whether its disk is mounted'],
+  ['.backup-upgrade/note.json', 'an upgrade at this or the next start saves no data and runs no smoke test'],
+])
+
 /** Fault config/unreadable. */
 export async function openDamagedFiles(
-  { folder, log }: Pick<StorageContext, 'folder' | 'log'>,
+  { folder, log }: { readonly folder: string; readonly log: Pick<Log, 'warn'> },
   hasPeers?: () => boolean,
 ): Promise<DamagedFiles> {
   // A full disk has no space for the folder later.
@@ -56,11 +66,19 @@ export function watchDamage({ folder, damage, stack, log }: StorageContext, prob
     )
     problems.setAll(
       'repaired',
-      damage.repaired().map(file => ({ subject: file, cause: `${file} was damaged and has been rebuilt` })),
+      damage.repaired().map(file => ({
+        subject: file,
+        cause: `${file} was damaged${notes.has(file) ? `, so ${notes.get(file)}` : ' and has been rebuilt'}`,
+      })),
     )
     deleted = await updateInventory(folder)
   }
   const onError = (err: unknown): void => log.error({ err }, 'checking the data folder failed')
+  for (const file of notes.keys()) {
+    const verify = async () => void (await readState(join(folder, file), json => json, damage))
+    verify().catch(withoutFault).catch(onError)
+    damage.watch(file, verify)
+  }
   report().catch(onError)
   watchIdentity({ folder, damage }).catch(onError)
   stack.defer(startInterval(reportMs, report, onError))

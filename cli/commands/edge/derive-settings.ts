@@ -114,7 +114,8 @@ export async function deriveSettings(
   const offer = options.hosting
     ? usualOffer(await measureMachine(options.foreground ? data : serviceFolder))
     : {}
-  const defaults = Object.entries({ ...usualSettings(data, given, network), ...offer }).filter(
+  const ofNewEdge = member === undefined && { 'origin.defaultCheck': 'on' }
+  const defaults = Object.entries({ ...usualSettings(data, given, network), ...ofNewEdge, ...offer }).filter(
     ([name, value]) => value !== '' && !spans.has(name),
   )
   const chosen = { ...Object.fromEntries(defaults), ...given, ...values }

@@ -195,7 +195,7 @@ describe('an application in a pod', { skip }, () => {
     await addEarlierVersion(root, 'app', 'earlier')
     assert.match(await deployAndResolve('earlier'), /192\.0\.2\.3 web/)
     // Release 0.5.0 adopted such pods without a record of them.
-    await rm(join(root, 'earlier-release.json'))
+    for (const end of ['', '.mirror']) await rm(join(root, `earlier-release.json${end}`))
     running = (await restartEdge())[0]
     assert.deepEqual(readEarlierRelease(root)?.roots, ['earlier'])
     assert.match(await deployAndResolve('earlier'), /192\.0\.2\.3 web/)

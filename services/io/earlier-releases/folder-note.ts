@@ -4,9 +4,12 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import * as v from 'valibot'
+import { parseChecksummed, withChecksum } from '../../../base/checksummed-json.ts'
 import { writeWhole } from '../../../base/io/file.ts'
+import { mirrorOf } from '../../../base/io/state-file.ts'
 
-const fileName = 'earlier-release.json'
+export const noteFile = 'earlier-release.json'
+const copiesIn = (folder: string): string[] => [join(folder, noteFile), join(folder, mirrorOf(noteFile))]
 const schema = v.object({
   version: v.literal(1),
   /** Format of the folder at the first start of a release after 0.5.0; 0 for a new folder. */
@@ -19,19 +22,27 @@ const schema = v.object({
 export type EarlierRelease = Omit<v.InferOutput<typeof schema>, 'version'>
 export type IsEarlierVersion = (label: string, root: string) => boolean
 
-/** Returns undefined for a missing or damaged file. The defaults of release 0.5.0 then apply. */
+export const parseEarlierRelease = (json: unknown): EarlierRelease | undefined =>
+  v.is(schema, json) ? json : undefined
+
+/** Returns undefined if neither the file nor its mirror is intact. The next start reports that as damage. */
 export function readEarlierRelease(folder: string): EarlierRelease | undefined {
-  try {
-    return v.parse(schema, JSON.parse(readFileSync(join(folder, fileName), 'utf8')))
-  } catch {
-    return undefined
-  }
+  for (const file of copiesIn(folder))
+    try {
+      return v.parse(schema, parseChecksummed(readFileSync(file, 'utf8')))
+    } catch {
+      // The other copy may be intact.
+    }
+  return undefined
 }
 
 /** Faults: store/full, state/unwritten. */
-export function writeEarlierRelease(folder: string, { format, sites, roots }: EarlierRelease): Promise<void> {
+export async function writeEarlierRelease(
+  folder: string,
+  { format, sites, roots }: EarlierRelease,
+): Promise<void> {
   const json = { version: 1, format, sites: [...new Set(sites)], roots: [...new Set(roots)] }
-  return writeWhole(join(folder, fileName), `${JSON.stringify(json)}\n`)
+  for (const file of copiesIn(folder)) await writeWhole(file, withChecksum(`${JSON.stringify(json)}\n`))
 }
 
 /** Reads the file at the first question, because most threads never ask. */
