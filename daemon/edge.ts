@@ -9,7 +9,7 @@
 
 import { resolve } from 'node:path'
 import type { EdgeStatus } from '../base/api/edge.ts'
-import { isFault, withoutFault } from '../base/fault.ts'
+import { type Fault, isFault, withoutFault } from '../base/fault.ts'
 import { removeFromInventory } from '../base/io/file-inventory.ts'
 import { ignoreProxy } from '../base/io/https-proxy.ts'
 import type { SettingName, Settings } from '../config/all-settings.ts'
@@ -49,6 +49,8 @@ export interface Edge {
   stop(hurry?: AbortSignal): Promise<void>
   /** Applies the reloadable settings. Returns the names of all that changed. */
   reload(settings: Settings): { applied: SettingName[]; needRestart: SettingName[] }
+  /** Reports why the settings file is not applied, or ends that problem. */
+  reportSettings(fault: Fault | undefined): void
 }
 
 export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log'> {
@@ -100,6 +102,7 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
         await updateInventory(folder).catch(withoutFault)
       },
       reload: control.reload,
+      reportSettings: fault => control.settingFiles.reportSettings(fault),
     }
     await test?.(edge.status).catch(async error => {
       await edge.stop(AbortSignal.abort())

@@ -496,7 +496,7 @@ test('damage to the identity, the chain and the ledger is found, and consent giv
   const { resolved, remaining } = await acceptLoss(folder, await run(open, () => findDamage(folder)))
   assert.deepEqual(
     [resolved, remaining].map(list => list.map(({ file }) => file)),
-    [['payments.sqlite'], ['chain/blocks', 'identity.pem']],
+    [['payments.sqlite'], ['identity.pem', 'chain/blocks']],
   )
 })
 

@@ -13,6 +13,7 @@ import { readForSetting } from '../../base/io/setting-file.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Problems } from '../health/problems.ts'
+import type { Finding } from '../health/warnings.ts'
 import { type FileSetting, fileChecks } from './file-checks.ts'
 
 const fileSettings = Object.keys(fileChecks) as FileSetting[]
@@ -63,6 +64,7 @@ export class SettingFiles {
   /** As last given, including the values that need a restart. */
   #settings: Settings
   #problems: Problems | undefined
+  #unapplied: readonly Finding[] = []
 
   /** Throws a Fault that lists the files without which the edge cannot start. */
   static async open({ settings, log, stack }: Context): Promise<SettingFiles> {
@@ -90,6 +92,16 @@ export class SettingFiles {
 
   reportTo(problems: Problems): void {
     this.#problems = problems
+    this.#report()
+  }
+
+  reportSettings(fault: Fault | undefined): void {
+    // A problem leaves the server, so it ends before the first quoted value, which may be a secret.
+    const what = fault?.message.split(/\n|(?:, not|:)? ["'[{]/)[0]
+    const hint = 'Correct the settings, and restart the edge. Its log has the whole error.'
+    this.#unapplied = fault
+      ? [{ subject: 'settings', cause: `the settings are not applied (${what})`, hint }]
+      : []
     this.#report()
   }
 
@@ -135,6 +147,6 @@ export class SettingFiles {
       subject: setting,
       cause: first!.split('\n')[0] + (more.length === 0 ? '' : ` (and ${more.length} more in the log)`),
     }))
-    this.#problems?.setAll('file', findings)
+    this.#problems?.setAll('file', [...this.#unapplied, ...findings])
   }
 }

@@ -62,11 +62,12 @@ export function withFullPaths(settings: GivenSettings, file: string): GivenSetti
   }
 }
 
-/** Faults: as `readConfiguration`, and state/unwritten. */
-export async function writeConfiguration(file: string, changes: GivenSettings): Promise<void> {
+/** Returns the new text. Faults: as `readConfiguration`, and state/unwritten. */
+export async function writeConfiguration(file: string, changes: GivenSettings): Promise<string> {
   const { changedYaml } = await import('../yaml-settings.ts')
   const text = changedYaml((await readOptionalText(file)) ?? '', changes, file)
   await saveConfiguration(file, text, Boolean(changes.passwordHash))
+  return text
 }
 
 /** Fault state/unwritten. */

@@ -167,6 +167,39 @@ describe('the local resolver', { concurrency: true }, () => {
     }
   })
 
+  test('starts with its last settings if the file is wrong, empty or gone', async t => {
+    const { file, lookUp, status, restart } = await open(t, 'queryLog: names\n')
+    await replaceFile(file, 'queryLog: names\nblock: list.txt\n')
+    await eventually('the list is in use', () => status().lists.length > 0)
+    const rows: [text: string | undefined, problem: RegExp][] = [
+      ['safesearch: true\n', /no setting "safesearch"/],
+      ['block: missing.txt\n', /no such file/],
+      ['listen: 192.0.2.77:5353\n', /does not have this address/],
+      ['', /is empty.*last-settings\.yaml/],
+      [undefined, /is gone/],
+    ]
+    for (const [text, problem] of rows) {
+      await (text === undefined ? rm(file) : replaceFile(file, text))
+      await restart()
+      assert.match(status().configuration!.problem!, problem)
+      assert.equal(await lookUp('ads.example'), '0.0.0.0')
+    }
+    await replaceFile(file, '{}\n')
+    await eventually('the defaults apply', () => status().configuration!.problem === null)
+    assert.deepEqual(status().lists, [])
+  })
+
+  test('starts without a list that was deleted, and uses it when it returns', async t => {
+    const { folder, lookUp, status, restart } = await open(t, 'block: list.txt\nrules: [own.example]\n')
+    await rm(join(folder, 'list.txt'))
+    await restart()
+    assert.match(status().lists[0]!.problem!, /no such file/)
+    assert.equal(await lookUp('own.example'), '0.0.0.0')
+    await replaceFile(join(folder, 'list.txt'), '||ads.example^\n')
+    await eventually('the list is back', () => status().lists[0]!.problem === undefined)
+    assert.equal(await lookUp('ads.example'), '0.0.0.0')
+  })
+
   test('without a gateway or a network, its check asks only name servers, and only for this machine', async t => {
     const { call } = await open(t, `allow: ${other}\n`)
     assert.equal((await call('/check', {}, other)).status, 401)

@@ -5,9 +5,9 @@
 import { join } from 'node:path'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, faultCodes, isFault } from '../../base/fault.ts'
-import { readOptionalText } from '../../base/io/file.ts'
 import { type FileWatch, watchFiles } from '../../base/io/file-watcher.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { LastSettings, type StartAttempt } from '../../base/io/last-settings.ts'
 import type { Log } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { ResolverStatus } from '../../base/resolver-api/status.ts'
@@ -85,7 +85,9 @@ export class LocalResolver implements AsyncDisposable {
   readonly devices: Devices
   readonly listeners: ResolverListeners
   readonly pageSecret: PageSecret
+  readonly log: Log
   readonly #options: LocalResolverOptions
+  readonly #last: LastSettings
   readonly #stack = new AsyncDisposableStack()
   readonly #inTurn = createKeyedMutex()
   readonly #meter = createMeter()
@@ -99,20 +101,22 @@ export class LocalResolver implements AsyncDisposable {
   #digest = ''
 
   /** Faults: input/invalid, net/port-taken, config/*. */
-  static async start(options: LocalResolverOptions): Promise<LocalResolver> {
-    const resolver = new LocalResolver(options)
-    try {
-      await resolver.#start()
+  static start(options: LocalResolverOptions): Promise<LocalResolver> {
+    const last = new LastSettings(options.configurationFile, join(options.folder, 'last-settings.yaml'))
+    return last.start(async attempt => {
+      await using stack = new AsyncDisposableStack()
+      const resolver = stack.use(new LocalResolver(options, last))
+      await resolver.#start(attempt)
+      stack.move()
       return resolver
-    } catch (error) {
-      await resolver[Symbol.asyncDispose]()
-      throw error
-    }
+    })
   }
 
-  private constructor(options: LocalResolverOptions) {
+  private constructor(options: LocalResolverOptions, last: LastSettings) {
     const { log } = options
+    this.log = log
     this.#options = options
+    this.#last = last
     const { responder, repeated } = openResponder(this, log)
     this.#responder = responder
     this.#repeated = repeated
@@ -184,9 +188,11 @@ export class LocalResolver implements AsyncDisposable {
   change(changesOf: (before: GivenSettings) => GivenSettings): Promise<void> {
     const { configurationFile: file } = this.#options
     return this.#inTurn('', async () => {
-      const before = (await readConfiguration(file)) ?? {}
+      const before = await parseConfiguration((await this.#last.read()) ?? '', file)
       const changes = changesOf(before)
-      await this.#apply({ ...before, ...changes }, () => writeConfiguration(file, changes))
+      await this.#apply({ ...before, ...changes }, async () =>
+        this.#last.keep(await writeConfiguration(file, changes), this.log),
+      )
       this.hasFile = true
     })
   }
@@ -198,11 +204,12 @@ export class LocalResolver implements AsyncDisposable {
   ): Promise<void> {
     const { configurationFile: file } = this.#options
     return this.#inTurn('', async () => {
-      const before = (await readOptionalText(file)) ?? ''
+      const before = (await this.#last.read()) ?? ''
       const text = edit({ text: before, settings: await parseConfiguration(before, file) })
       await this.#apply(await parseConfiguration(text, file), async policy => {
         await check?.(policy)
         if (text !== before) await saveConfiguration(file, text)
+        await this.#last.keep(text, this.log)
       })
       this.hasFile = true
     })
@@ -212,7 +219,7 @@ export class LocalResolver implements AsyncDisposable {
     return this.#inTurn('', () => this.#stack.disposeAsync())
   }
 
-  async #start(): Promise<void> {
+  async #start({ source, isProven, fault }: StartAttempt): Promise<void> {
     const { network, gateway, folder, configurationFile: file, log } = this.#options
     const stack = this.#stack
     this.history = await QueryHistory.open({ folder, collect: () => this.#repeated?.reportSent(), log })
@@ -247,12 +254,13 @@ export class LocalResolver implements AsyncDisposable {
     const reload = (): void => void this.#reload().catch(logBug)
     this.#watch = stack.use(await watchFiles([file], reload, log))
     await this.#inTurn('', async () => {
-      const read = await readConfiguration(file)
+      const read = await readConfiguration(source)
       this.hasFile = read !== undefined
-      await this.#apply(read ?? {})
+      await this.#apply(read ?? {}, undefined, isProven)
+      if (fault !== undefined) this.#report(fault)
     })
     const check = async (): Promise<void> => {
-      await this.#inTurn('', async () => stack.disposed || this.listeners.update(this.settings))
+      await this.#inTurn('', async () => stack.disposed || this.listeners.update(this.settings, true))
       await this.policy.neighbours?.refresh()
     }
     stack.defer(startInterval(checkedEveryMs, check, error => isFault(error) || logBug(error)))
@@ -263,27 +271,40 @@ export class LocalResolver implements AsyncDisposable {
     return this.#inTurn('', async () => {
       if (this.#stack.disposed) return
       try {
-        const read = await readConfiguration(file)
-        if (read === undefined && this.hasFile)
+        const text = await this.#last.read()
+        if (text === undefined && this.hasFile)
           throw new Fault('config/unreadable', `${file}: the file is gone`)
-        this.hasFile = read !== undefined
-        if (digestOf(read ?? {}) !== this.#digest) await this.#apply(read ?? {})
+        this.hasFile = text !== undefined
+        const read = await parseConfiguration(text ?? '', file)
+        if (digestOf(read) !== this.#digest) await this.#apply(read)
+        await this.#last.keep(text, log)
         this.#fileProblem = null
       } catch (error) {
         if (!isFault(error)) throw error
-        const { message: what, hint, code } = withAccessHint(error, file)
-        // The general hint of a code speaks of commands, and adds nothing here.
-        this.#fileProblem = hint === faultCodes[code][1] ? what : `${what} (${hint})`
-        log.warn(
-          { what: this.#fileProblem },
-          'the configuration file is not applied, and the last settings stay',
-        )
+        this.#report(error)
       }
     })
   }
 
-  /** `save` is called when all parts are open, so that no failure follows it. */
-  async #apply(fileSettings: GivenSettings, save?: (policy: NamePolicy) => Promise<void>): Promise<void> {
+  #report(fault: Fault): void {
+    const { message: what, hint, code } = withAccessHint(fault, this.#options.configurationFile)
+    // The general hint of a code speaks of commands, and adds nothing here.
+    this.#fileProblem = hint === faultCodes[code][1] ? what : `${what} (${hint})`
+    this.log.warn(
+      { what: this.#fileProblem },
+      'the configuration file is not applied, and the last settings stay',
+    )
+  }
+
+  /**
+   * `save` is called when all parts are open, so that no failure follows it. Settings that have worked before
+   * (`isProven`) apply without the lists and certificates that have become unusable since.
+   */
+  async #apply(
+    fileSettings: GivenSettings,
+    save?: (policy: NamePolicy) => Promise<void>,
+    isProven = false,
+  ): Promise<void> {
     const { given, configurationFile, folder, log, system = systemNetwork() } = this.#options
     const settings = mergeSettings(given, withFullPaths(fileSettings, configurationFile))
     const before = {
@@ -302,6 +323,7 @@ export class LocalResolver implements AsyncDisposable {
       log,
       resolveHost: (host: string) => resolveListHost(host, kept.recursor),
       onChange: () => this.filters.update(),
+      isProven,
     }
     const policy = opened.use(
       await NamePolicy.open(settings, lists, before.policy).catch(error => {
@@ -327,7 +349,7 @@ export class LocalResolver implements AsyncDisposable {
     if (kept !== before.kept) await before.kept?.[Symbol.asyncDispose]()
     // At the start, all parts must be there before the first query. The log waits for the ports, which show that no
     // other resolver uses this folder.
-    if (before.settings === undefined) await this.listeners.update(settings)
+    if (before.settings === undefined) await this.listeners.update(settings, isProven)
     await this.history.apply(settings)
   }
 }

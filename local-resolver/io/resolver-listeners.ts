@@ -62,7 +62,7 @@ export class ResolverListeners implements AsyncDisposable {
   }
 
   /** After a Fault (input/invalid, net/port-taken, config/*), the listeners are as before. */
-  async update(settings: ResolverSettings): Promise<void> {
+  async update(settings: ResolverSettings, isProven = false): Promise<void> {
     const { tlsCert, tlsKey } = settings
     const keyOf = (one: Wanted): string =>
       `${one.kind} ${listenAddressText(one)}${one.kind.startsWith('do') ? ` ${tlsCert} ${tlsKey}` : ''}`
@@ -80,13 +80,16 @@ export class ResolverListeners implements AsyncDisposable {
           added.set(key, await this.#open(one, settings))
           this.#failed.delete(key)
         } catch (error) {
-          if (!isFault(error) || one.ifFailed === 'throw') throw error
+          // Plain DNS must not depend on a certificate that has been lost since these settings worked.
+          const isLeftOut =
+            isProven && isFault(error) && error.code.startsWith('config/') && one.kind !== 'listen'
+          if (!isFault(error) || (one.ifFailed === 'throw' && !isLeftOut)) throw error
           if (one.kind === 'listen') failure ??= error
           const what =
             one.kind === 'page'
               ? 'there is no page: choose another address with --page'
               : 'an address is left out'
-          if (one.ifFailed === 'warn' && !this.#failed.has(key))
+          if (one.ifFailed !== 'quiet' && !this.#failed.has(key))
             this.#serving.log.warn({ what: error.message }, what)
           this.#failed.set(key, error)
         }

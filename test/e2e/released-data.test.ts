@@ -2,8 +2,15 @@
 // Redis, so released-stores.test.ts checks the key-value store and the function that reads it.
 
 import assert from 'node:assert/strict'
+import { readFile, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { DatabaseSync } from 'node:sqlite'
 import { after, before, describe, test } from 'node:test'
+import { edgeApi } from '../../base/api/edge.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { eventually } from '../../base/io/eventually.ts'
+import { damageFile } from '../../base/io/testing-damage.ts'
+import { offerEdgeSecretAt } from '../../client/server/offer-edge-secret.ts'
 import { earlierVersionsIn } from '../../services/io/earlier-releases/folder-note.ts'
 import { lostIn } from '../releases/compare-json.ts'
 import { releasesWith } from '../releases/recordings.ts'
@@ -56,4 +63,74 @@ for (const version of releasesWith('data.tar.gz'))
       await network.run('ada', 'rollback shop --yes')
       assert.equal((await visit())[`http://shop.${sample.suffix}/`], 'the first version')
     })
+
+    if (version === '0.6.0') testBadStarts(() => network)
   })
+
+async function problems(): Promise<string> {
+  const { problems = [] } = await callEdge(sample.edge, edgeApi.status)
+  return problems.map(({ kind, what }) => `${kind}: ${what}`).join('\n')
+}
+
+/** Restarts the server with wrong settings and damaged files. */
+function testBadStarts(network: () => ReleasedNetwork): void {
+  const at = (file: string): string => join(network().folder, 'edge', file)
+  const visit = () => sample.visitNetwork(network().recorded('release.json').previewUrl, sample.staticPaths)
+  const run = (line: string) => network().run('ada', line)
+  const onServer = (line: string) => network().run('server', `${line} --data ${at('')}`)
+
+  test('the edge starts with a typo, a cut chain and damaged notes, names them, and loses nothing', async () => {
+    offerEdgeSecretAt(at(''), sample.edge)
+    const visits = await visit()
+    await network().edge.stop()
+    const [settings, blocks] = [await readFile(at('edge.json')), await readFile(at('chain/blocks'))]
+    await writeFile(at('edge.json'), '{ "certificates.externalAccount": s3cret }')
+    for (const file of ['chain/blocks', 'registry.bin', 'chosen-addresses.json'])
+      await damageFile(at(file), 'a cut')
+    const edge = await network().resume()
+    assert.deepEqual(await visit(), visits)
+    assert.ok(blocks.equals((await readFile(at('chain/blocks'))).subarray(0, blocks.length)))
+    assert.match(edge.output(), /registry\.bin: .*rebuilt from the chain/)
+    await eventually('the note is named', async () =>
+      /chosen-addresses.json was damaged, so/.test(await problems()),
+    )
+    assert.match(await problems(), /^repaired: chain\/blocks/m)
+    assert.match(await problems(), /^file: the settings are not applied .*edge\.json: not JSON/m)
+    assert.doesNotMatch(await problems(), /s3cret|^damage/m)
+    await assert.rejects(onServer('doctor'), /not JSON/)
+    await writeFile(at('edge.json'), settings)
+    edge.child.kill('SIGHUP')
+    await eventually('the problem ends', async () => !/^file/m.test(await problems()))
+  })
+
+  test('lost blocks stop changes, never bring back an earlier state, and a repair keeps the databases', async () => {
+    const backup = join(network().folder, 'backup.tar.gz')
+    await onServer(`edge backup ${backup}`)
+    await run(`rollback shop ${network().recorded('outputs.json')['name show shop'].content} --yes`)
+    await run(`db query "INSERT INTO goods VALUES ('later', 1)" shop --database shop`)
+    await run('rule add shop block --path /staff/* --yes')
+    const [visits, rules] = [await visit(), await run('rule list shop')]
+    await network().edge.stop()
+    await damageFile(at('chain/blocks'), 'a cut', 0.999)
+    {
+      // Release 0.6.0 kept no second copy.
+      using database = new DatabaseSync(at('chain/state.sqlite'))
+      database.exec('DROP TABLE lines')
+    }
+    await network().resume()
+    assert.deepEqual(await visit(), visits)
+    await assert.rejects(run('network invite viewer'), /chain\/blocks is damaged/)
+    await assert.rejects(onServer('edge repair --accept-loss --yes'), /use --from/)
+
+    await network().edge.stop()
+    await rm(at('chain/state.sqlite'))
+    await assert.rejects(network().resume(), /block \d+ is missing.*edge repair --from/s)
+    await onServer(`edge repair --from ${backup} --yes`)
+    await network().resume()
+    assert.equal((await visit())[`http://shop.${sample.suffix}/`], 'the first version')
+    assert.match(JSON.stringify(await run('db query "SELECT * FROM goods" shop --database shop')), /later/)
+    assert.deepEqual(await run('rule list shop'), rules)
+    await run('network invite viewer')
+    assert.doesNotMatch(await problems(), /^damage/m)
+  })
+}

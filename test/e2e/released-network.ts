@@ -53,7 +53,8 @@ export async function openReleasedNetwork(
     home: join(folder, 'server'),
     stopSignal: 'SIGTERM',
   } as const
-  const edge = stack.use(await resumePrivateEdge(join(folder, 'edge'), launch))
+  const start = async () => stack.use(await resumePrivateEdge(join(folder, 'edge'), launch))
+  let edge = await start()
 
   /** Runs some of the recorded commands again, and returns what their output has lost. */
   async function lostOutputs(isWanted: (line: string) => boolean): Promise<string[]> {
@@ -65,7 +66,16 @@ export async function openReleasedNetwork(
     }
     return lost
   }
-  return { folder, edge, run, recorded, lostOutputs }
+  return {
+    folder,
+    get edge() {
+      return edge
+    },
+    resume: async () => (edge = await start()),
+    run,
+    recorded,
+    lostOutputs,
+  }
 }
 
 function unpack(version: string, folder: string): void {

@@ -105,6 +105,7 @@ describe('a restart under systemd', () => {
 
   test('a program that cannot start leaves nobody waiting', async () => {
     await first.run('cp -p /etc/inxt/edge.json /var/tmp; echo broken >/etc/inxt/edge.json')
+    await first.run('rm /var/lib/inxt/last-settings.json')
     assert.notEqual((await first.attempt(restart)).code, 0)
     assert.equal(await first.run('ss -Hlntu "( sport = :53 or sport = :80 or sport = :443 )"'), '')
     await first.run(`cp -p /var/tmp/edge.json /etc/inxt; ${restart}`)

@@ -7,11 +7,12 @@ import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { damageFile, damageKinds } from '../../base/io/testing-damage.ts'
 import type { CheckResult } from '../../client/check-result.ts'
+import { until } from '../harness/processes.ts'
 import { backUp } from './actions.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
 import type { Soak, Steps } from './soak.ts'
-import { alone } from './suffer.ts'
+import { alone, away } from './suffer.ts'
 import { absence } from './troubles.ts'
 
 const rule = 10
@@ -22,13 +23,12 @@ const patterns = [
   'statements/versions.json',
   'statements/*.json',
   'objects/*.json',
-  '{tenures.json,chain/role.json}',
+  '{tenures.json,chain/role.json,earlier-release.json}',
+  'chain/blocks',
   '{sites.json,versions.json,registry.bin,usage.sqlite}',
   'inxt-response-cache/*/responses/*',
   '{inxt-response-cache/*/purges.json,blocks/half/response-cache.json}',
 ]
-/** Files whose damage would force a full restore on a single server. */
-const patternsWithPeers = ['chain/blocks']
 /** Files and folders whose deletion an edge must report, or repair from other edges. */
 const deletable = [
   'stores.sqlite',
@@ -43,6 +43,26 @@ const deletableFolders = ['domains', 'blocks']
 export const damageFaults: Steps = {
   'damaged files': alone(4, soak => harmFiles(soak, damageSome)),
   'deleted files': alone(3, soak => harmFiles(soak, deleteSome)),
+  'mistyped setting': alone(2, restartWithTypo),
+}
+
+async function restartWithTypo(soak: Soak): Promise<void> {
+  const server = soak.pick(soak.network.edges)!
+  const end = soak.troubles.begin(away(server))
+  await server.stopEdge('SIGTERM')
+  const correct = server.mistypeSetting()
+  await server.startEdge()
+  await soak.untilAnswering([server])
+  correct()
+  await until(`${server} reports its mistyped setting (rule 31)`, 60_000, async () => {
+    const { stdout } = await server.run('NODE_EXTRA_CA_CERTS=/usr/local/issuer.pem inxt doctor --json')
+    return stdout.includes('the settings are not applied') || undefined
+  })
+  await soak.work()
+  await server.stopEdge('SIGTERM')
+  await server.startEdge()
+  await soak.untilAnswering([server])
+  end()
 }
 
 /** Returns whether the edge must report damage. A changed byte may hit an unused page or a mirrored file. */
@@ -65,8 +85,7 @@ async function harmFiles(soak: Soak, harm: Harm): Promise<void> {
 }
 
 async function damageSome(soak: Soak, server: Host, data: string): Promise<boolean> {
-  const isOnly = soak.network.edges.length === 1
-  for (const pattern of isOnly ? patterns : [...patterns, ...patternsWithPeers]) {
+  for (const pattern of patterns) {
     const file = soak.pick(globSync(pattern, { cwd: data }).sort())
     if (file === undefined || soak.chance(0.4)) continue
     const [kind, share] = [soak.pick(damageKinds)!, soak.pick([0, 0.1, 0.3, 0.5, 0.7, 0.9])!]
@@ -78,14 +97,15 @@ async function damageSome(soak: Soak, server: Host, data: string): Promise<boole
 
 async function deleteSome(soak: Soak, server: Host, data: string): Promise<boolean> {
   const isOnly = soak.network.edges.length === 1
-  const possible = [...deletable, ...(isOnly ? deletableFolders : patternsWithPeers)]
+  const possible = [...deletable, 'chain/blocks', ...(isOnly ? deletableFolders : [])]
   const chosen = [soak.pick(possible)!, ...possible.filter(() => soak.chance(0.3))]
   const files = globSync(chosen, { cwd: data }).sort()
   for (const file of files) {
     soak.log(`${file} of ${server} is deleted`)
     await rm(join(data, file), { recursive: true, force: true })
   }
-  return files.length > 0
+  // The edge rebuilds the chain's file from its database.
+  return files.some(file => file !== 'chain/blocks')
 }
 
 async function repairOnlyServer(soak: Soak, server: Host, mustReport: boolean): Promise<void> {

@@ -170,6 +170,13 @@ export class Host {
     writeFileSync(this.#on.root + settingsFile, text, { flush: true })
   }
 
+  /** Returns a function that corrects the file. */
+  mistypeSetting(): () => void {
+    const [file, text] = [this.#on.root + settingsFile, this.#settings]
+    writeFileSync(file, text.replace('"dns.port"', '"dns.prot"'))
+    return () => writeFileSync(file, text, { flush: true })
+  }
+
   /** Returns a function that puts the disk back to its present state. Call that while the power is off. */
   async snapshot(): Promise<() => void> {
     const copy = `${this.#image}.snapshot`

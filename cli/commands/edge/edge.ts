@@ -1,18 +1,21 @@
 // `inxt edge`: runs one edge as a process.
 
 import { flushCompileCache } from 'node:module'
-import { isFault } from '../../../base/fault.ts'
+import { join } from 'node:path'
+import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
+import { type Fault, isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
+import { LastSettings } from '../../../base/io/last-settings.ts'
 import { openLog } from '../../../base/io/log.ts'
 import { fixOwnEdge } from '../../../base/io/own-edge.ts'
 import { type EdgeOptions, edgeSettings } from '../../../client/server/edge-settings.ts'
 import { logRenamed } from '../../../config/io/read-settings.ts'
-import { type Edge, handoverMsMax, startEdge } from '../../../daemon/edge.ts'
+import { handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { limitHeapGrowth, prepareHeap } from '../../../daemon/io/heap-growth.ts'
 import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
-import { checkFilesOf } from '../../../daemon/setting-files/setting-files.ts'
+import { checkFilesOf, findFaultyFiles } from '../../../daemon/setting-files/setting-files.ts'
 import { dashboardOfEdge } from '../../../dashboard/server/edge-dashboard.ts'
 import { backgroundMs } from '../../../services/functions/process-supervisor.ts'
 import type { IpcMessage } from '../../devnet/ipc-message.ts'
@@ -31,40 +34,25 @@ interface AfterSetup {
 
 export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<void> {
   prepareHeap()
-  const { data, settings, renamed } = await edgeSettings(options)
-  fixOwnEdge()
-  await checkFilesOf('log.file', settings)
-  const logging = openLog({
-    name: settings['edge.address'],
-    level: settings['log.level'],
-    file: settings['log.file'],
-  })
-  const { log } = logging
-  logRenamed(renamed, log)
   const stopped = shutdownSignal()
+  const { config, data: folder } = options
+  const last = config && folder ? new LastSettings(config, join(folder, 'last-settings.json')) : undefined
+  let running: Running | undefined
+  let isReloadDue = false
+  const inTurn = createKeyedMutex()
+  const onReload = (): void => {
+    isReloadDue = running === undefined
+    if (!isReloadDue) void inTurn('', () => reload(options, running!, last))
+  }
+  onReloadSignal(onReload)
   try {
-    // A devnet has no earlier release to go back to.
-    const beginsUpgrade = setup === undefined && options.preset !== 'devnet'
-    const upgrade = beginsUpgrade ? await beginUpgrade(data, log) : setup?.upgrade
-    const unlock = await lockEdgeFolder(data)
-    let started: Edge | undefined
-    onReloadSignal(() => void reload(options, started, logging))
-    const node = await startEdge({
-      settings,
-      folder: data,
-      log,
-      checkSuffix,
-      dashboard: dashboardOfEdge({ ...options, data }, settings, async server =>
-        (await import('./check-server.ts')).checkServer(server),
-      ),
-      test: upgrade && (status => upgrade.test(settings, status)),
-    }).catch(async error => {
-      await unlock()
-      if (upgrade && !isFault(error, 'edge/not-upgraded'))
-        printWarning(`the first start after the upgrade has failed. To go back: ${upgrade.wayBack}`)
-      throw error
-    })
-    started = node
+    running = await (last?.start(
+      ({ source, fault }) => start({ ...options, config: source }, setup, fault),
+      ({ code }) => code.startsWith('config/'),
+    ) ?? start(options, setup))
+    fixOwnEdge()
+    if (isReloadDue) onReload()
+    const { node, data, log, unlock } = running
     await noteRelease(data)
     setup?.onReady()
     log.info({ peer: node.peer, data }, 'edge serves')
@@ -96,22 +84,63 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
   process.exit(0)
 }
 
-/** Handles SIGHUP. Invalid settings are logged and not applied. While the edge starts, only the log is reopened. */
+type Running = Awaited<ReturnType<typeof start>>
+
+/** `fault` is the error of the settings file, if the options name its copy. */
+async function start(options: EdgeOptions, setup: AfterSetup | undefined, fault?: Fault) {
+  const { data, settings, renamed } = await edgeSettings(options)
+  await checkFilesOf('log.file', settings)
+  const { log, reopen } = openLog({
+    name: settings['edge.address'],
+    level: settings['log.level'],
+    file: settings['log.file'],
+  })
+  logRenamed(renamed, log)
+  if (fault) log.error({ what: fault.message }, 'the edge starts with the last settings that worked')
+  // A devnet has no earlier release to go back to.
+  const beginsUpgrade = setup === undefined && options.preset !== 'devnet'
+  const upgrade = beginsUpgrade ? await beginUpgrade(data, log) : setup?.upgrade
+  const unlock = await lockEdgeFolder(data)
+  const node = await startEdge({
+    settings,
+    folder: data,
+    log,
+    checkSuffix,
+    dashboard: dashboardOfEdge({ ...options, data }, settings, async server =>
+      (await import('./check-server.ts')).checkServer(server),
+    ),
+    test: upgrade && (status => upgrade.test(settings, status)),
+  }).catch(async error => {
+    await unlock()
+    if (upgrade && !isFault(error, 'edge/not-upgraded'))
+      printWarning(`the first start after the upgrade has failed. To go back: ${upgrade.wayBack}`)
+    throw error
+  })
+  node.reportSettings(fault)
+  return { node, data, log, reopen, unlock, fault }
+}
+
+/** Handles SIGHUP. Invalid settings are reported and not applied. */
 async function reload(
   options: EdgeOptions,
-  edge: Edge | undefined,
-  { log, reopen }: ReturnType<typeof openLog>,
+  { node: edge, log, reopen, fault }: Running,
+  last: LastSettings | undefined,
 ): Promise<void> {
   try {
-    reopen(edge?.settings['log.file'])
-    if (edge === undefined) return
+    reopen(edge.settings['log.file'])
+    const text = await last?.read()
     const { settings, renamed } = await edgeSettings(options)
     await checkFilesOf('log.file', settings)
     if (settings['log.file'] !== edge.settings['log.file']) reopen(settings['log.file'])
     logRenamed(renamed, log)
     const { applied, needRestart } = edge.reload(settings)
+    // Only a start proves the settings that need one.
+    if (needRestart.length === 0 && !(await findFaultyFiles(settings)).some(file => file.preventsStart))
+      await last?.keep(text, log)
+    if (needRestart.length === 0 || fault === undefined) edge.reportSettings(undefined)
     log.info({ applied, needRestart }, 'SIGHUP: reopening the log, reloading certificates and settings')
   } catch (error) {
+    if (isFault(error)) edge.reportSettings(error)
     log.error(
       { what: error instanceof Error ? error.message : error },
       'SIGHUP: the settings were not changed',

@@ -106,7 +106,12 @@ export class ServerSetup {
       found ?? (isService && data === service.data ? service.config : join(data, 'edge.json')),
     )
     if (isService) requireSystemd({ data, config })
-    const before = await readSettingsFile(config)
+    const before = await readSettingsFile(config).catch(async error => {
+      // A container runs the set-up at each start. The edge falls back to its last settings, and then never returns.
+      if (options.foreground)
+        await (await import('./edge.ts')).edge({ data, config, preset: 'internet', set: [] })
+      throw error
+    })
     const joined = await readAddresses(before.settings['chain.addresses'] || join(data, 'contracts.json'))
     return new ServerSetup(options, { data, config }, joined, before)
   }

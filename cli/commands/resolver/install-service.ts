@@ -71,6 +71,10 @@ export async function installService(
     startOrUndo({ ...draft, added }, [serviceAddress.address, ...(home ? [home.ipv4] : [])]),
   )
   try {
+    // The service also answers if it has fallen back to its last settings.
+    const problem = await lastingProblem(page)
+    if (problem)
+      throw new Fault('config/invalid', problem, { hint: 'Correct it, and run this command again.' })
     await terminal.step('it looks up names', () => requireLookups(page))
     await terminal.step('this machine uses it', () => switchSystemDns(serviceAddress))
     if (page !== undefined) await downloadPendingLists(page)
@@ -105,7 +109,6 @@ async function requireUsable(
   await requireFreePort(serviceAddress.port, ['udp', 'tcp'], addresses)
   if (page !== undefined)
     await requireFreePort(page.port, ['tcp'], page.address === '0.0.0.0' ? addresses : [page.address])
-  // A restart would stop a service that still runs with its last valid settings.
   const problem = source === servicePaths.configuration && (await lastingProblem(page))
   if (problem) refuse(problem, `Correct ${source}, and run this command again.`)
 }

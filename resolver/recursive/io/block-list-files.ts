@@ -45,6 +45,8 @@ export interface BlockListOptions {
   readonly onChange: () => void
   /** Full paths and URLs of block and allow lists that are shown, but neither read nor downloaded. */
   readonly disabled?: readonly string[]
+  /** Whether these sources have worked before. An unusable file then has a problem, and does not fail `open`. */
+  readonly isProven?: boolean
 }
 
 const isHuge = ({ state }: FoundList): boolean => state !== undefined && state.size > hugeBytes
@@ -139,7 +141,9 @@ export class BlockLists implements Disposable {
     for (const source of this.#sources) {
       const earlier = before?.get(source)
       // Somebody else's list must not prevent the start, even if it has outgrown the memory.
-      if (isUrl(source.file) && source.kind !== 'records') await this.#readOrKeep(source, earlier)
+      const isForeign = isUrl(source.file) && source.kind !== 'records'
+      if (isForeign || (this.#options.isProven && source.text === undefined))
+        await this.#readOrKeep(source, earlier)
       else await this.#read(source, earlier)
     }
     this.#compiled.isBackground = true
