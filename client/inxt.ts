@@ -100,6 +100,7 @@ const partners = () => import('./team/partners.ts')
 export const invitePartner = lazy(partners, 'invitePartner')
 export const addPartner = lazy(partners, 'addPartner')
 export const listPartners = lazy(partners, 'listPartners')
+export const readRecoveryKey = lazy(partners, 'readRecoveryKey')
 export const setPartnerQuota = lazy(partners, 'setPartnerQuota')
 export const takeFromPartner = lazy(partners, 'takeFromPartner')
 export const removePartner = lazy(partners, 'removePartner')
@@ -111,6 +112,7 @@ export type {
   PartnerQuotaRequest,
   PartnerRequest,
   PartnerState,
+  RecoveryKey,
   TakenCopy,
   TakeRequest,
 } from './team/partners.ts'

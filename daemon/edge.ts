@@ -14,6 +14,7 @@ import { removeFromInventory } from '../base/io/file-inventory.ts'
 import { ignoreProxy } from '../base/io/https-proxy.ts'
 import type { SettingName, Settings } from '../config/all-settings.ts'
 import type { Domains } from '../services/domains/domains.ts'
+import type { BackUp } from '../services/partners/backups/backup-schedule.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
 import type { Lifecycle } from './admin/edge-phase.ts'
 import { identityFile, updateInventory } from './backup/deleted-files.ts'
@@ -57,6 +58,7 @@ export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 
   /** Handles the requests for which the admin interface has no route. */
   readonly dashboard?: Dashboard
   readonly checkSuffix?: CheckSuffix
+  readonly backUpAtPartner?: BackUp
   /** Runs when the edge listens, before it counts as ready. If it throws, the edge stops. */
   readonly test?: ((status: Edge['status']) => Promise<void>) | undefined
 }
@@ -85,6 +87,7 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
       lifecycle,
       checkSuffix,
       dashboard,
+      backUp: given.backUpAtPartner,
     })
     const edge: Edge = {
       peer,
@@ -125,11 +128,12 @@ interface PartsOptions {
   readonly lifecycle: Lifecycle
   readonly checkSuffix: CheckSuffix | undefined
   readonly dashboard: Dashboard | undefined
+  readonly backUp: BackUp | undefined
 }
 
 async function startParts(
   context: ServiceContext,
-  { control, lifecycle, checkSuffix, dashboard }: PartsOptions,
+  { control, lifecycle, checkSuffix, dashboard, backUp }: PartsOptions,
 ): Promise<LeavingEdge & Pick<Edge, 'peer' | 'status'>> {
   const workers = startWorkers(context, { kind: 'edge' })
   context.addThreadMeters(workers.meters)
@@ -140,7 +144,7 @@ async function startParts(
   control.settingFiles.reportTo(problems)
 
   const early = await openEarlyServices(context, core)
-  const naming = await openNaming(context, core, early)
+  const naming = await openNaming(context, core, early, backUp)
   const countryOfClient = await openCountries(context, context.folder)
   const reports = await openReports(context, { core, early, naming, countryOfClient, checkSuffix })
   reportToAdmin(context, lifecycle, core, reports.status)

@@ -9,6 +9,7 @@ const packages = {
   '/usr/lib/python3/dist-packages/zeroconf': 'python3-zeroconf',
   '/usr/sbin/sshd': 'openssh-server',
   'ansible-playbook': 'ansible-core',
+  age: 'age',
   'avahi-browse': 'avahi-utils',
   'avahi-daemon': 'avahi-daemon',
   busybox: 'busybox-static',

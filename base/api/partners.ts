@@ -16,6 +16,9 @@ export const partnerLimits = {
   zoneBytesMax: 16 * 1024 * 1024,
   /** Rules of all sites, as JSON. Every offer repeats them. */
   rulesBytesMax: 32 * 1024,
+  backupsMax: 7,
+  /** Size of the parts in which a backup is sent. */
+  partBytes: 1024 * 1024,
 } as const
 
 /** Begins the subject of the problem `partner` when an owner has been down for longer than a restart takes. */
@@ -132,6 +135,16 @@ const holdings = v.object({
   ),
 })
 
+const sha256 = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))
+const backupLabel = v.object({
+  number: about(wholeNumber, 'Rises with each backup.'),
+  createdAt: date,
+  bytes: wholeNumber,
+  sha256,
+  mac: about(sha256, 'Proves to the owner that the other fields are its own.'),
+})
+const backupPart = about(text(4 * Math.ceil(partnerLimits.partBytes / 3)), 'In base64.')
+
 const copyKind = v.picklist(['zone', 'site'])
 
 const partner = v.object({
@@ -144,6 +157,17 @@ const partner = v.object({
   used: v.optional(amounts),
   expiresAt: about(v.optional(v.number()), 'When an unused invitation expires.'),
   heardAt: about(v.optional(v.number()), 'The last contact.'),
+  backup: about(
+    v.optional(
+      v.object({
+        count: v.number(),
+        bytes: v.number(),
+        createdAt: about(v.optional(v.number()), 'The date of the newest.'),
+        problem: v.optional(v.string()),
+      }),
+    ),
+    'The encrypted backups at the host. Absent if it does not answer.',
+  ),
   copies: v.array(
     v.object({
       kind: copyKind,
@@ -242,6 +266,15 @@ export const partnerApi = defineRoutes({
     body: v.object({ partner: partnerName, item }),
     response: v.object({}),
   },
+  recoveryKey: {
+    ...forAdministrators,
+    method: 'POST',
+    path: '/inxt/partners/key',
+    summary: 'Returns the recovery key, and begins the daily backups. Only administrators may call it.',
+    bytesMax: 1024,
+    body: v.object({ partner: partnerName }),
+    response: v.object({ partner: v.string(), recoveryKey: v.string() }),
+  },
   prepare: {
     method: 'POST',
     path: '/inxt/mirrors/<name>',
@@ -318,6 +351,32 @@ export const partnerApi = defineRoutes({
     query: v.object({ note }),
     response: 'application/octet-stream',
   },
+  backups: {
+    ...forPartners,
+    method: 'GET',
+    path: '/inxt/partner/backups',
+    summary: 'Lists the backups of the owner at this edge.',
+    response: v.object({ backups: upTo(backupLabel, partnerLimits.backupsMax) }),
+  },
+  writeBackup: {
+    method: 'POST',
+    path: '/inxt/partner/backups/write',
+    summary: 'Adds a part to an encrypted backup, which counts once all of it matches its hash.',
+    caller: 'partner',
+    bytesMax: 2 * partnerLimits.partBytes,
+    body: v.object({ label: backupLabel, offset: wholeNumber, part: backupPart }),
+    response: v.object({}),
+  },
+  readBackup: {
+    method: 'POST',
+    path: '/inxt/partner/backups/read',
+    summary: 'Returns a part of an encrypted backup to its owner.',
+    caller: 'partner',
+    bytesMax: 1024,
+    responseBytesMax: 2 * partnerLimits.partBytes,
+    body: v.object({ label: backupLabel, offset: wholeNumber }),
+    response: v.object({ part: backupPart }),
+  },
   ready: {
     method: 'GET',
     path: '/inxt/partner/ready',
@@ -340,6 +399,7 @@ export const partnerApi = defineRoutes({
 
 export type PartnerEdge = Infer<typeof partnerEdges>[number]
 export type PartnerWebhook = Infer<typeof partnerWebhook>
+export type BackupLabel = Infer<typeof backupLabel>
 export type Offer = Infer<typeof offer>
 export type ZoneCopy = Infer<typeof zoneCopy>
 export type Holdings = Infer<typeof holdings>

@@ -43,15 +43,23 @@ export async function savedSites(backup: UnpackedBackup): Promise<SavedItem[]> {
   return [...backup.registry.names()].flatMap(({ label, contenthash }) => {
     // The chain has no CID for a site that follows IPNS or ENS.
     const root = contenthash === '0x' ? undefined : (decodeRoot(contenthash) ?? served.get(label)?.root)
-    return root === undefined
-      ? []
-      : { name: label, extract: path => extract(backup, label, parseCid(root), path) }
+    if (root === undefined) return []
+    const cid = parseCid(root)
+    return {
+      name: label,
+      extract: async path => extractSite(backup, label, cid, path, await privateEntries(backup, label, cid)),
+    }
   })
 }
 
-async function extract(backup: UnpackedBackup, site: string, root: CID, folder: string): Promise<Extracted> {
+export async function extractSite(
+  backup: UnpackedBackup,
+  site: string,
+  root: CID,
+  folder: string,
+  entries: readonly PrivateEntry[],
+): Promise<Extracted> {
   const stored = await listFiles(backup.get, root)
-  const entries = await privateEntries(backup, site, root)
   const files = new Map(
     [...stored].filter(([path]) => entries.length === 0 || !path.startsWith(`${privateFolder}/`)),
   )

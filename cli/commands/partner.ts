@@ -1,4 +1,4 @@
-// `inxt partner invite`, `add`, `list`, `quota`, `take` and `remove`.
+// `inxt partner invite`, `add`, `list`, `key`, `quota`, `take` and `remove`.
 
 import type { Partner, PartnerCopy } from '../../base/api/partners.ts'
 import { sizeText } from '../../base/bytes.ts'
@@ -13,11 +13,15 @@ import {
   addPartner,
   invitePartner,
   listPartners,
+  type RecoveryKey,
+  readRecoveryKey,
   removePartner,
   setPartnerQuota,
+  type TakenCopy,
   takeFromPartner,
 } from '../../client/team/partners.ts'
 import { parseQuantity } from '../../config/units.ts'
+import { isInvitation } from '../../services/partners/partner-key.ts'
 import { askerFor } from '../cost-confirmation.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 import { type AdministrationOptions, administrator } from './network/administration.ts'
@@ -63,22 +67,41 @@ export async function partnerAdd(
   typed: string,
   options: Options & { domain: string[]; allDomains?: boolean; webhook?: string },
 ) {
+  const request = await requestOf(options)
+  const partner = await invitationText(typed)
   const added = await addPartner({
-    ...(await requestOf(options)),
-    partner: await invitationText(typed),
+    ...request,
+    partner,
     domains: options.domain,
     allDomains: options.allDomains,
     webhook: options.webhook,
   })
   if (added.problems.length > 0) process.exitCode = 1
   if (options.json) return printJson(added)
-  print(added)
+  // Edges of release 0.6.0 report no backups, and have no key.
+  const isKeyDue = isInvitation(partner) && added.backup?.count === 0
+  print(isKeyDue ? { ...added, backup: undefined } : added)
   const { line } = createTerminal()
   if (added.copies.some(({ kind, state }) => kind === 'site' && state === 'excluded'))
     line('\n  The DNS records of sites that are not mirrored survive, but their pages need your own servers.')
   if (added.state !== 'current')
     line('\n  The settings are stored, and the edges keep trying. `inxt partner list` shows the progress.')
-  line('')
+  if (isKeyDue) printKey(await readRecoveryKey({ ...request, partner: added.id }))
+  else line('')
+}
+
+export async function partnerKey(partner: string, options: Options): Promise<void> {
+  const key = await readRecoveryKey({ ...(await requestOf(options)), partner })
+  return options.json ? printJson(key) : printKey(key)
+}
+
+function printKey({ partner, recoveryKey }: RecoveryKey): void {
+  const { line, paint } = createTerminal()
+  line(`\n  This recovery key opens your daily backups at ${partner}, with all secrets of the network:\n`)
+  line(`    ${paint('cyan', recoveryKey)}\n`)
+  line('  Store it away from your servers, and never give it to the partner.')
+  line('  Check that the first backup has arrived: inxt partner list')
+  line(`  To recover on an empty server: sudo inxt edge restore --partner ${partner}\n`)
 }
 
 export async function partnerList(options: Options): Promise<void> {
@@ -117,10 +140,14 @@ export async function partnerTake(partner: string, options: Options & { discard:
   const copies = await takeFromPartner({ ...request, network, partner, discard: options.discard })
   if (copies.some(({ error }) => error !== undefined)) process.exitCode = 1
   if (options.json) return printJson({ copies })
+  printTaken(copies, options.discard ? 'discarded' : 'taken')
+}
+
+export function printTaken(copies: readonly TakenCopy[], success: string): void {
   const { line } = createTerminal()
   line(copies.length === 0 ? '\n  Nothing is newer at the partner.' : '')
   for (const { kind, name, difference, error } of copies) {
-    const outcome = error === undefined ? (options.discard ? 'discarded' : 'taken') : `not taken: ${error}`
+    const outcome = error === undefined ? success : `not taken: ${error}`
     line(printableText(`  ${kind} ${name}: ${outcome}`))
     for (const text of difference) line(`    ${printableText(text)}`)
   }
@@ -154,6 +181,10 @@ function print(partner: Partner): void {
     row('traffic', `${sizeText(used.trafficBytes)} of ${sizeText(quota.trafficBytes)} this month`)
   }
   if (partner.hasAllDomains) row('domains', 'all, including later ones')
+  const { backup } = partner
+  if (backup?.createdAt !== undefined)
+    row('backup', `made ${ago(backup.createdAt)}; ${backup.count} stored, ${sizeText(backup.bytes)}`)
+  else if (backup !== undefined) row('backup', 'none yet')
   for (const copy of copies) {
     const facts = [
       copyTexts[copy.state],
@@ -164,7 +195,7 @@ function print(partner: Partner): void {
       copy.reason !== undefined && (copy.state === 'excluded' || role === 'host') ? `: ${copy.reason}` : ''
     row(copy.kind, `${copy.name}  ${facts.filter(Boolean).join(', ')}${reason}`)
   }
-  for (const text of problems) row('problem', text)
+  for (const text of problems.concat(backup?.problem ?? [])) row('problem', text)
   for (const text of partner.warnings ?? []) row('warning', text)
   for (const text of registrar) row('registrar', text)
 }

@@ -36,6 +36,11 @@ export function addPartners(program: Command): void {
     .description('show the state of each partnership, the age of the copies and the use of the quota')
     .action(async options => (await commands()).partnerList(options))
 
+  example(administering(partner.command('key')), 'inxt partner key cdn.example.net')
+    .description('print the recovery key for the backups at a partner, which begin once you have it')
+    .argument(...name)
+    .action(async (typed, options) => (await commands()).partnerKey(typed, options))
+
   example(administering(partner.command('quota')), 'inxt partner quota cdn.example.org --traffic 200GiB')
     .description('change the quota of a team that has copies here')
     .argument(...name)

@@ -282,6 +282,15 @@ function addBackup(edge: Command): void {
       wholeNumber,
     )
     .option('--no-content', 'leave out the files of sites and the objects in buckets')
+    .option('--encrypt', 'encrypt the archive with the recovery keys of `inxt partner key`')
+    .addOption(
+      new Option('--partner <name>', 'store an encrypted backup at this partner now').conflicts([
+        'pipe',
+        'schedule',
+        'keep',
+        'content',
+      ]),
+    )
     .action(async (file, options) => (await import('../commands/edge/backup.ts')).edgeBackup(file, options))
 
   example(withJson(edge.command('repair')), 'sudo inxt edge repair --from inxt-backup.tar.gz')
@@ -323,6 +332,14 @@ function addBackup(edge: Command): void {
   example(withJson(edge.command('restore')), 'inxt edge restore inxt-backup.tar.gz --address 203.0.113.8')
     .description('unpack a backup on a machine without an edge, and start the service')
     .argument('[file]', archive)
+    .addOption(
+      new Option(
+        '--partner <name>',
+        'fetch the backup from this partner, and take its newer zones and sites',
+      ).conflicts('beforeUpgrade'),
+    )
+    .option('--key <file>', 'file with the recovery key (default with --partner: a prompt)')
+    .option('--skip <count>', 'pass over this many of the newest backups at the partner', wholeNumber)
     .option(
       '--original-is-gone',
       'confirm that this is not a test restore; without a file, for an earlier restore',

@@ -82,6 +82,12 @@ export interface AddPartnerRequest extends SignedRequest {
   readonly webhook?: string | undefined
 }
 
+export interface RecoveryKey {
+  readonly partner: string
+  /** An identity of age. Whoever has it can fetch and read the backups, and act as the owner at the partner. */
+  readonly recoveryKey: string
+}
+
 export interface TakeRequest extends PartnerRequest {
   /** Keeps the restored state, and overwrites the newer copies. */
   readonly discard?: boolean | undefined
@@ -179,6 +185,14 @@ export async function listPartners(request: SignedRequest): Promise<readonly Par
   }
 }
 
+/** Returns the key of the backups at a partner. The first call begins the daily backups. Faults as `invitePartner`. */
+export function readRecoveryKey(request: PartnerRequest): Promise<RecoveryKey> {
+  const body = { partner: request.partner }
+  return withEdges(request, false, ask =>
+    ask((edge, signed) => callEdge(edge, partnerApi.recoveryKey, { ...signed, body })),
+  )
+}
+
 /** Changes the given parts of the quota of a team that has copies here. Faults as `invitePartner`. */
 export function setPartnerQuota(request: PartnerQuotaRequest): Promise<ChangedPartner> {
   const { partner, diskBytes, trafficBytes } = request
@@ -200,7 +214,7 @@ export function removePartner(request: PartnerRequest): Promise<PartnerState> {
     // Anything else is unknown, which the edge reports, or has been removed already.
     if (found?.state === 'invited') await requireConsent(request, [], `Revoke the invitation ${partner}?`)
     else if (found !== undefined) {
-      const details = ['The host deletes the copies, and stops answering for the domains.']
+      const details = ['The host deletes the copies and the backups, and stops answering for the domains.']
       await requireConsent(request, details, `End the partnership ${partner}?`)
     }
     return await ask((edge, signed) => callEdge(edge, partnerApi.remove, { ...signed, body: { partner } }))

@@ -1,4 +1,4 @@
-// The archive of a backup: a tar file with gzip, which is written and read as a stream.
+// The archive of a backup: a tar file with gzip, which is written and read as a stream, and may be encrypted.
 //
 //   backup.json            format, and where the data folder was
 //   edge.json              the settings
@@ -23,6 +23,7 @@ import { fileLimits, unreadable, unwritten } from '../../base/io/file.ts'
 import { type Infer, parseJson } from '../../base/schema.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { copy } from '../../services/hosting/volume-replica.ts'
+import { ageMagic, decrypted, encrypted } from './encryption.ts'
 
 export const manifestName = 'backup.json'
 const sumsName = 'SHA256SUMS'
@@ -46,6 +47,9 @@ export interface ArchiveFile extends Pick<Header, 'name' | 'size' | 'mode' | 'mt
   readonly type?: 'directory'
   readonly parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>
 }
+
+/** Recovery keys. Without them, an archive is not encrypted. */
+export type ArchiveKeys = readonly string[] | undefined
 
 export type AddFile = (file: ArchiveFile) => Promise<void>
 
@@ -71,13 +75,17 @@ export function fileOf(name: string, bytes: Uint8Array): ArchiveFile {
 }
 
 /** Passes the archive of the files that `fill` adds to `write`, part by part. */
-export async function writeArchive(write: WritePart, fill: (add: AddFile) => Promise<void>): Promise<void> {
+export async function writeArchive(
+  write: WritePart,
+  fill: (add: AddFile) => Promise<void>,
+  keys?: ArchiveKeys,
+): Promise<void> {
   const pack = tar.pack()
   const sums: string[] = []
   // Most bytes are compressed already, and the edge needs the processor.
   const gzip = createGzip({ level: 1, chunkSize: 256 * 1024 })
   const written = pipeline(pack as unknown as Readable, gzip, async (parts: AsyncIterable<Uint8Array>) => {
-    for await (const part of parts) await write(part)
+    for await (const part of keys ? await encrypted(parts, keys) : parts) await write(part)
   })
   const add: AddFile = async ({ parts, ...header }) => {
     if (/[\r\n]/.test(header.name))
@@ -111,10 +119,11 @@ type IsWanted = (name: string, bytes: number) => Promise<boolean>
  * config/unreadable, store/full, state/unwritten.
  */
 export async function readArchive(
-  path: string,
+  archive: string | { readonly path: string; readonly keys: ArchiveKeys },
   into?: string,
   isWanted: IsWanted = async () => true,
 ): Promise<Manifest> {
+  const { path, keys } = typeof archive === 'string' ? { path: archive, keys: undefined } : archive
   const isInput = path === standardStream || path === '/dev/stdin'
   const file = isInput ? 'standard input' : path
   if (isInput && process.stdin.isTTY)
@@ -126,7 +135,7 @@ export async function readArchive(
       })
   try {
     const input = handle?.createReadStream({ autoClose: false, highWaterMark: 256 * 1024 }) ?? process.stdin
-    return await readEntries(input, into, isWanted)
+    return await readEntries(await sniff(input, keys), into, isWanted)
   } catch (cause) {
     if (isFault(cause) && cause.code !== 'state/broken') throw cause
     const why = printableText((cause as Error).message.slice(0, 300))
@@ -140,11 +149,16 @@ export async function readArchive(
 
 const hint = 'Specify a file that `inxt edge backup` wrote, or copy it again. Nothing was changed.'
 
+interface Sniffed {
+  readonly isCompressed: boolean
+  readonly input: Readable
+}
+
 /** Detects gzip by its magic bytes, because browsers and deduplicating stores decompress archives. */
-async function sniff(source: Readable): Promise<{ isCompressed: boolean; input: Readable }> {
+async function sniff(source: Readable, keys?: ArchiveKeys): Promise<Sniffed> {
   const parts = source[Symbol.asyncIterator]()
   let head = Buffer.alloc(0)
-  while (head.length < 2) {
+  while (head.length < ageMagic.length) {
     const { done, value } = await parts.next()
     if (done) break
     head = Buffer.concat([head, value])
@@ -153,15 +167,16 @@ async function sniff(source: Readable): Promise<{ isCompressed: boolean; input: 
     yield head
     yield* parts
   }
+  if (head.toString('latin1', 0, ageMagic.length) === ageMagic)
+    return sniff(Readable.from(await decrypted(all(), keys)))
   return { isCompressed: head.length > 1 && head.readUInt16BE() === gzipMagic, input: Readable.from(all()) }
 }
 
 async function readEntries(
-  source: Readable,
+  { isCompressed, input }: Sniffed,
   into: string | undefined,
   isWanted: IsWanted,
 ): Promise<Manifest> {
-  const { isCompressed, input } = await sniff(source)
   const entries = tar.extract()
   const filters = isCompressed ? [createGunzip({ chunkSize: 256 * 1024 })] : []
   const read = pipeline([input, ...filters, entries as unknown as Writable])

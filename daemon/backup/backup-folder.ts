@@ -23,7 +23,7 @@ export interface AddedBackup extends Backup {
 }
 
 export const incompleteEnd = '.incomplete.tar.gz'
-const isIncomplete = (file: string): boolean => file.endsWith(incompleteEnd)
+const isIncomplete = (file: string): boolean => file.replace(/\.age$/, '').endsWith(incompleteEnd)
 
 /**
  * An incomplete backup replaces only other incomplete ones. On a full disk, the oldest backups make room one by one,
@@ -39,11 +39,13 @@ export async function addBackup(
     throw unreadable(folder, cause, 'Specify an existing folder, or mount its disk.')
   })
   const isOwn = (name: string): boolean =>
-    name.startsWith(prefix) && /^\d{8}T\d{9}Z(\.incomplete)?\.tar\.gz$/.test(name.slice(prefix.length))
+    name.startsWith(prefix) &&
+    /^\d{8}T\d{9}Z(\.incomplete)?\.tar\.gz(\.age)?$/.test(name.slice(prefix.length))
   const earlier = names
     .filter(isOwn)
     .sort()
     .map(name => join(folder, name))
+  const end = source.keys === undefined ? '' : '.age'
   const deleted: string[] = []
   const remove = async (file: string): Promise<void> => {
     await rm(file, { force: true }).catch(cause => {
@@ -56,13 +58,13 @@ export async function addBackup(
   for (let spare: string[] | undefined; ; ) {
     const stem = join(folder, `${prefix}${new Date().toISOString().replaceAll(/[-:.]/g, '')}`)
     try {
-      const backup = await writeBackup(`${stem}.tar.gz`, source, stem + incompleteEnd)
+      const backup = await writeBackup(`${stem}.tar.gz${end}`, source, stem + incompleteEnd + end)
       const rest = earlier.filter(one => !deleted.includes(one))
       for (const old of outdated([...rest, backup.file], keep ?? Number.POSITIVE_INFINITY)) await remove(old)
       return { ...backup, deleted }
     } catch (error) {
       if (!isFault(error, 'store/full') || keep === undefined) throw error
-      const oldest = (spare ??= await spareOf(earlier, source.data)).shift()
+      const oldest = (spare ??= await spareOf(earlier, source)).shift()
       if (oldest !== undefined) await remove(oldest)
       else if (deleted.length === 0) throw error
       else {
@@ -81,16 +83,23 @@ function outdated(files: readonly string[], keep: number): string[] {
 }
 
 /** After damage or an incomplete backup, the next one may be incomplete, so the complete ones stay. */
-async function spareOf(files: readonly string[], data: string): Promise<string[]> {
+async function spareOf(files: readonly string[], { data, keys }: BackupSource): Promise<string[]> {
   const incomplete = files.filter(isIncomplete)
-  if (isIncomplete(files.at(-1) ?? '') || readMarks(data).size > 0) return exceptLastGood(incomplete)
-  return [...incomplete, ...(await exceptLastGood(files.filter(file => !isIncomplete(file))))]
+  if (isIncomplete(files.at(-1) ?? '') || readMarks(data).size > 0) return exceptLastGood(incomplete, keys)
+  return [
+    ...incomplete,
+    ...(await exceptLastGood(
+      files.filter(file => !isIncomplete(file)),
+      keys,
+    )),
+  ]
 }
 
 /** Spares the newest valid backup. If none is valid, all stay: the disk or this release may be at fault. */
-async function exceptLastGood(files: readonly string[]): Promise<string[]> {
+async function exceptLastGood(files: readonly string[], keys: BackupSource['keys']): Promise<string[]> {
   for (const file of files.toReversed())
-    if ((await readArchive(file).catch(withoutFault)) !== undefined) return files.filter(one => one !== file)
+    if ((await readArchive({ path: file, keys }).catch(withoutFault)) !== undefined)
+      return files.filter(one => one !== file)
   return []
 }
 

@@ -155,6 +155,8 @@ const leftOut = [
   'chain/state.sqlite',
   'chain/from-backup',
   'backup-destinations.json',
+  // Their owners send new ones. Mutual partners would otherwise nest their backups
+  'partner-backups',
   // A backup may be made without content, and its manifest says so
   'damage/inventory/blocks+shards.seen',
   'blocks/half',

@@ -39,9 +39,13 @@ interface Contents {
   /** Blocks whose files do not match their hashes, and are left out. */
   readonly damaged: ReadonlySet<string>
   readonly volumes: readonly { readonly tenure: string }[]
+  /** Whether the parts that need root were left out. */
+  readonly lacksRoot: boolean
+  readonly dropIns?: string | undefined
 }
 
 const namedMax = 50
+const onlyByRoot = 'which only a backup by root contains'
 
 /** Phrases that complete the sentence "It does not contain …". */
 export interface MissingParts {
@@ -98,8 +102,9 @@ export async function missingParts(contents: Contents): Promise<MissingParts> {
     naming(
       'the volumes',
       await volumesOfOthers(contents, roots),
-      'which are on other machines or in a cluster',
+      contents.lacksRoot ? onlyByRoot : 'which are on other machines or in a cluster',
     ),
+    contents.lacksRoot && existsSync(contents.dropIns ?? '') ? `${contents.dropIns}, ${onlyByRoot}` : [],
     edges > replicasMax ? 'the secrets that only other servers hold' : [],
     hasObjects && edges > Math.max(2, contents.settings['content.replicas'])
       ? 'the objects that only other servers hold'
@@ -172,7 +177,9 @@ async function volumesOfOthers({ data, volumes }: Contents, roots: Map<string, s
   const claims = (await readJson(join(data, 'hosting', 'claims.json')).catch(withoutFault)) as
     | { tenures?: object }
     | undefined
-  const labels = [...(await tenuresIn(data)), ...Object.keys(claims?.tenures ?? {})].map(labelOfTenure)
+  const labels = [...(await tenuresIn(data).catch(() => [])), ...Object.keys(claims?.tenures ?? {})].map(
+    labelOfTenure,
+  )
   for (const label of roots.keys()) {
     const found = await find(label, new AbortController()).catch(withoutFault)
     if (found !== undefined && volumesOf(found.application).length > 0) labels.push(label)

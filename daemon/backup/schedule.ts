@@ -23,6 +23,7 @@ const schema = v.object({
   period: v.picklist(Object.keys(periodsMs) as Period[]),
   keep: wholeNumber,
   hasContent: v.boolean(),
+  isEncrypted: v.optional(v.boolean()),
   /** The command that makes a backup now and installs this schedule again. */
   command: v.string(),
   /** The time of the last complete backup. */

@@ -26,6 +26,7 @@ import { spareBytes } from '../../content/io/disk-space.ts'
 import { labelOfTenure } from '../../services/tenures.ts'
 import {
   type AddFile,
+  type ArchiveKeys,
   fileOf,
   type Manifest,
   manifestName,
@@ -48,6 +49,9 @@ export interface BackupSource {
   readonly hasContent: boolean
   /** Folder with the operator's overrides of the systemd unit. */
   readonly dropIns?: string | undefined
+  readonly keys?: ArchiveKeys
+  /** Allows a file in the data folder, and a backup without the parts that only root can read. */
+  readonly isForPartner?: boolean
 }
 
 export interface Backup extends MissingParts {
@@ -81,7 +85,7 @@ export async function writeBackup(
 ): Promise<Backup> {
   const folder = dirname(file)
   try {
-    await requirePlace(file, source.data)
+    if (!source.isForPartner) await requirePlace(file, source.data)
     await using stack = new AsyncDisposableStack()
     await removeDrafts(folder)
     const stage = await fs.mkdtemp(join(folder, `.inxt-backup-${process.pid}-`))
@@ -92,9 +96,10 @@ export async function writeBackup(
     await writeArchive(
       part => requireRoom(part.length).then(() => output.writeFile(part)),
       async add => void (await addAll(add, source, join(stage, 'copies'), requireRoom)),
+      source.keys,
     )
     await output.sync()
-    const { volumes, without, lost } = await readArchive(draft)
+    const { volumes, without, lost } = await readArchive({ path: draft, keys: source.keys })
     const { size: bytes } = await output.stat()
     const target = lost.length > 0 ? fileIfIncomplete : file
     await fs.rename(draft, target)
@@ -118,6 +123,7 @@ export async function streamBackup(write: WritePart, source: BackupSource): Prom
     async add => {
       manifest = await addAll(add, source, join(scratch.path, 'copies'), scratch.requireRoom)
     },
+    source.keys,
   ).catch(error => Promise.reject(explained(error, 'the backup', source)))
   const { volumes, without, lost } = manifest!
   return {
@@ -173,10 +179,11 @@ async function addAll(
   room: RequireRoom,
 ): Promise<Manifest> {
   const { data, settings, hasContent } = source
+  const lacksRoot = source.isForPartner === true && process.getuid?.() !== 0
   await fs.mkdir(copies)
   await fs.copyFile(source.config, join(copies, 'edge.json'))
   await copyNamedFiles(settings, data, join(copies, 'files'))
-  if (source.dropIns !== undefined && existsSync(source.dropIns))
+  if (source.dropIns !== undefined && existsSync(source.dropIns) && !lacksRoot)
     await fs.cp(source.dropIns, join(copies, 'service'), { recursive: true, dereference: true })
   const blocks = new Set<string>()
   const damaged = new Set<string>()
@@ -184,8 +191,15 @@ async function addAll(
   const createdAt = new Date().toISOString()
   await copyData(data, join(copies, 'data'), '', room)
   if (hasContent) await addBlocks(add, data, blocks, damaged)
-  const volumes = await addVolumes(add, data)
-  const missing = await missingParts({ ...source, copies: join(copies, 'data'), blocks, damaged, volumes })
+  const volumes = lacksRoot ? [] : await addVolumes(add, data)
+  const missing = await missingParts({
+    ...source,
+    copies: join(copies, 'data'),
+    blocks,
+    damaged,
+    volumes,
+    lacksRoot,
+  })
   const manifest: Manifest = {
     version: 2,
     createdAt,

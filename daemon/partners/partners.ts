@@ -12,6 +12,8 @@ import { hostText } from '../../services/domains/confirm-claims.ts'
 import type { DomainZones } from '../../services/domains/domain-zones.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { BaseHost } from '../../services/host.ts'
+import type { BackUp } from '../../services/partners/backups/backup-schedule.ts'
+import { StoredBackups } from '../../services/partners/io/stored-backups.ts'
 import type { HostSideOptions } from '../../services/partners/host-side.ts'
 import { openWire } from '../../services/partners/io/open-wire.ts'
 import { partnerAddresses } from '../../services/partners/io/partner-addresses.ts'
@@ -30,6 +32,7 @@ interface Parts {
   readonly domains: Domains
   readonly domainZones: DomainZones
   readonly siteRules: RuleStore
+  readonly backUp: BackUp | undefined
 }
 
 /** How long the answer of a parent zone stands in for the claim monitor, which reads it a moment later. */
@@ -37,13 +40,14 @@ const lookedUpMs = 60_000
 
 /** Call it before the exchange of statements starts. */
 export async function openPartners(host: BaseHost, parts: Parts): Promise<Partners> {
-  const { network, content } = parts
+  const { network, content, backUp } = parts
   const partners = await Partners.open({
     host,
     own: ownContent(host, parts),
     store: storeForCopies(network, content),
     wire: openWire(host),
     tell: tellOwner(host),
+    backups: backUp && { backUp, storedFor: id => new StoredBackups(host.folder, id) },
   })
   const { table } = partners.hosting
   network.addReferences(() => table.roots)

@@ -9,6 +9,7 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 import { DomainZones } from '../../services/domains/domain-zones.ts'
 import { type Domains, openDomains } from '../../services/domains/domains.ts'
 import { openDomainSockets } from '../../services/domains/io/domain-sockets.ts'
+import type { BackUp } from '../../services/partners/backups/backup-schedule.ts'
 import type { Partners } from '../../services/partners/partners.ts'
 import { type CertificatePart, openCertificates } from '../certificates/certificates.ts'
 import { ChallengeTable } from '../certificates/challenge-table.ts'
@@ -56,6 +57,7 @@ export async function openNaming(
     siteRules,
     checks,
   }: Pick<EarlyServices, 'host' | 'discovery' | 'admission' | 'siteRules' | 'checks'>,
+  backUp: BackUp | undefined,
 ): Promise<NamingParts> {
   const { events, chain, network, content, access } = core
   const suffix = context.settings['edge.suffix']
@@ -98,7 +100,7 @@ export async function openNaming(
   const isPending = createPendingCheck(context.settings, domains, ownerZones)
   const isPrivate = isPrivateNetwork(chain.addresses)
   const partners = isPrivate
-    ? await openPartners(host, { network, content, domains, domainZones, siteRules })
+    ? await openPartners(host, { network, content, domains, domainZones, siteRules, backUp })
     : undefined
   chain.builtIn?.checkDomains(domain => partners?.hosting.requireFree(domain))
   const certificates = await openCertificates(context, network, {

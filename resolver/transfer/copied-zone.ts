@@ -53,7 +53,7 @@ export function copiedLines(set: Rrset): string[] {
 }
 
 /** Throws a Fault for a line that is no record of a zone. */
-function copiedRecord(line: string): ResourceRecord {
+export function copiedRecord(line: string): ResourceRecord {
   const [, name, ttl, code, base64 = ''] = linePattern.exec(line) ?? []
   const type = Number(code)
   const octets = Buffer.from(base64, 'base64')

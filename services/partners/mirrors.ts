@@ -29,11 +29,11 @@ interface Restored {
   readonly contact: Infer<typeof savedContact>
 }
 
-const sitesFile = v.object({
+export const sitesFile = v.object({
   version: v.literal(1),
   owners: v.array(v.tuple([v.string(), savedCopies, savedContact])),
 })
-const zonesFile = v.object({ version: v.literal(1), zones: v.array(v.tuple([v.string(), savedZone])) })
+export const zonesFile = v.object({ version: v.literal(1), zones: v.array(v.tuple([v.string(), savedZone])) })
 
 const overlap = (domain: string, other: string): boolean =>
   other !== '' && (isWithinDomain(domain, other) || isWithinDomain(other, domain))

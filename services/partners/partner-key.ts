@@ -75,6 +75,10 @@ export class PartnerKey {
     }
   }
 
+  mac(text: string): string {
+    return this.#derive(`mac\n${text}`).toString('hex')
+  }
+
   #derive(purpose: string): Buffer {
     return createHmac('sha256', this.#seed).update(purpose).digest()
   }

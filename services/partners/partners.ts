@@ -10,13 +10,14 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { chunksOf } from '../../edge/semantics/body.ts'
 import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import type { BaseHost, Host } from '../host.ts'
+import { type BackupParts, Backups } from './backups/backups.ts'
 import { HostSide, type HostSideOptions } from './host-side.ts'
 import { OwnerSide, type OwnerSideOptions } from './owner-side.ts'
 import { askAny, callPartner, type PartnerWire } from './partner-wire.ts'
 import { Partnerships } from './partnerships.ts'
 
 export type PartnersOptions = Pick<OwnerSideOptions, 'host' | 'own' | 'store' | 'wire'> &
-  Pick<HostSideOptions, 'tell'>
+  Pick<HostSideOptions, 'tell'> & { readonly backups?: BackupParts | undefined }
 
 export interface PartnerCallers {
   readonly administrators: CallerCheck<'member', void>
@@ -37,6 +38,7 @@ export class Partners {
   readonly #own: PartnersOptions['own']
   readonly #wire: PartnerWire
   readonly #partnerships: Partnerships
+  readonly #backups: Backups | undefined
   readonly #asking = createSingleFlight<readonly string[]>()
   /** By partnership. */
   #troubledSince = new Map<string, number>()
@@ -54,6 +56,16 @@ export class Partners {
       ownerEdges: () => hosting.ownerEdges(),
       isInCharge: () => isInCharge(host),
     })
+    this.#backups =
+      options.backups &&
+      new Backups({
+        ...options,
+        ...options.backups,
+        partnerships,
+        isInCharge: () => isInCharge(host),
+        isReady: options.own.isReady,
+        describe: one => (one.type === 'host' ? hosting.describe(one) : this.owning.describe(one)),
+      })
     partnerships.every(2000, 'reporting the problems of partners', async () => this.#report())
   }
 
@@ -98,11 +110,15 @@ export class Partners {
     }
     return {
       ...hosting.routes(),
+      ...this.#backups?.routes(inCharge),
       ...serve(partnerApi.list, inCharge, async () => {
         if (!partnerships.isIntact())
           throw new Fault('net/unreachable', 'the list of partners is damaged here')
-        await Promise.all(partnerships.owned().map(owned => owning.refreshed(owned)))
-        return { partners: this.#list() }
+        await Promise.all([
+          ...partnerships.owned().map(owned => owning.refreshed(owned)),
+          this.#backups?.refresh(),
+        ])
+        return { partners: await Promise.all(this.#list().map(one => this.#backups?.withBackup(one) ?? one)) }
       }),
       ...serve(partnerApi.invite, inCharge, ({ body }) => hosting.invite(body.quota)),
       ...serve(partnerApi.setQuota, inCharge, ({ body }) => hosting.setQuota(body.partner, body.quota)),
@@ -149,6 +165,7 @@ export class Partners {
     const now = this.#host.clock.now()
     const partners = isInCharge(this.#host) ? this.#list() : []
     const troubled = partners
+      .map(one => ({ ...one, problems: one.problems.concat(this.#backups?.stateAt(one)?.problem ?? []) }))
       .map(partner => ({ ...partner, key: `${partner.role} ${partner.id}` }))
       .filter(
         ({ problems, state, registrar }) =>

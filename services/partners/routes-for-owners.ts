@@ -80,7 +80,7 @@ function requirePermitted(wire: PartnerWire, edges: readonly PartnerEdge[]): voi
   })
 }
 
-function callersBy(
+export function callersBy(
   partnerships: Partnerships,
   key: 'ownerKey' | 'invitationKey',
 ): CallerCheck<'partner', Hosted> {

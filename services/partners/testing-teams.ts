@@ -27,6 +27,7 @@ import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
 import type { Host } from '../host.ts'
 import { TestNetwork } from '../testing-host.ts'
+import type { BackupParts } from './backups/backups.ts'
 import type { CopyStore } from './copy-store.ts'
 import type { OwnContent, OwnZone } from './mirror-plan.ts'
 import type { OwnerNews } from './owner-alarms.ts'
@@ -122,6 +123,8 @@ export class Team {
   listedServers: ReadonlyMap<string, readonly string[]> = new Map()
   visits = 0
   partners!: Partners
+  /** Takes effect at the next start. */
+  backups: BackupParts | undefined
   clockErrorMs = 0
   isReady = true
   /** Whether its edge can build the zone. */
@@ -182,7 +185,14 @@ export class Team {
     }
     Object.assign(host, recorders)
     const tell = async (_: unknown, news: OwnerNews): Promise<boolean> => this.news.push(news) > 0
-    this.partners = await Partners.open({ host, own: this.#own(), store: this.store, wire: this.wire, tell })
+    this.partners = await Partners.open({
+      host,
+      own: this.#own(),
+      store: this.store,
+      wire: this.wire,
+      tell,
+      backups: this.backups,
+    })
     this.#routes = this.partners.routes({
       administrators: { caller: 'member', check() {} },
       publishers: { caller: 'publisher', check: () => assert.fail('tests call `withdraw`') },

@@ -25,6 +25,7 @@ export const administratorPaths: Readonly<Record<string, string>> = {
   '/inxt/partners/add': partnersRoot,
   '/inxt/partners/remove': partnersRoot,
   '/inxt/partners/fetch': partnersRoot,
+  '/inxt/partners/key': partnersRoot,
   '/inxt/partners/settle': partnersRoot,
   '/inxt/tls-keys': tlsKeysRoot,
   '/inxt/zone-keys': zoneKeysRoot,
@@ -39,7 +40,7 @@ export const otherPaths = {
     /inxt/chain/repair`),
   'only for partners': paths(`
     /inxt/partner/accept /inxt/partner/sync /inxt/partner/zones /inxt/partner/zones/<domain>
-    /inxt/partner/blocks/<cid>`),
+    /inxt/partner/blocks/<cid> /inxt/partner/backups /inxt/partner/backups/write /inxt/partner/backups/read`),
   'the request has a signature or a secret': paths(`
     /nic/update /inxt/following/<name>/note /inxt/handover/<name> /v1/apps/<name>/orders
     /inxt/versions/<name> /inxt/services /inxt/carried/<host> /inxt/sessions/<ticket> /inxt/visits

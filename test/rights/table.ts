@@ -260,6 +260,7 @@ export const rights: readonly Right[] = [
       'partner invite',
       { line: 'partner add nobody --yes', ends: /no such partner/ },
       'partner list',
+      { line: 'partner key nobody', ends: /no such partner/ },
       { line: 'partner quota nobody --disk 1GiB', ends: /no such partner/ },
       { line: 'partner take nobody --yes', ends: /no such partner/ },
       { line: 'partner remove nobody --yes', ends: /no such partner/ },

@@ -18,12 +18,14 @@ const timer = 'inxt-backup.timer'
 const units = ['inxt-backup.service', timer] as const
 const online = 'Wants=network-online.target\nAfter=network-online.target'
 
-export type Plan = Pick<Schedule, 'folder' | 'pipe' | 'period' | 'keep' | 'hasContent'> & ServicePaths
+export type Plan = Pick<Schedule, 'folder' | 'pipe' | 'period' | 'keep' | 'hasContent' | 'isEncrypted'> &
+  ServicePaths
 
-function backupArgs({ folder, pipe, keep, hasContent, data, config }: Plan): string[] {
+function backupArgs({ folder, pipe, keep, hasContent, isEncrypted, data, config }: Plan): string[] {
   const paths = data === service.data && config === service.config ? [] : ['--data', data, '--config', config]
   const destination = pipe === undefined ? [folder, '--keep', `${keep}`] : ['--pipe', pipe]
-  return ['edge', 'backup', ...destination, ...(hasContent ? [] : ['--no-content']), ...paths]
+  const flags = [...(hasContent ? [] : ['--no-content']), ...(isEncrypted ? ['--encrypt'] : [])]
+  return ['edge', 'backup', ...destination, ...flags, ...paths]
 }
 
 /** Returns the command that makes a backup now and installs the timer. */
@@ -90,9 +92,9 @@ export async function installBackupTimer(plan: Plan, last: BackupResult): Promis
   run('systemctl', 'daemon-reload')
   run('systemctl', 'enable', '--now', timer)
   await flushFileSystem(unitFolder)
-  const { folder, pipe, period, keep, hasContent } = plan
+  const { folder, pipe, period, keep, hasContent, isEncrypted } = plan
   const command = publicCommand(plan)
-  await writeSchedule(plan.data, { folder, pipe, period, keep, hasContent, command, ...last })
+  await writeSchedule(plan.data, { folder, pipe, period, keep, hasContent, isEncrypted, command, ...last })
 }
 
 export async function removeBackupTimer(data: string): Promise<void> {

@@ -21,11 +21,16 @@ import { isOffDisk, recordDestination, requireMounted } from '../../../daemon/ba
 import { pipeIntoCommand } from '../../../daemon/backup/pipe-into-command.ts'
 import { lostHint, type Period, readSchedule, resultOf } from '../../../daemon/backup/schedule.ts'
 import { type BackupSource, streamBackup, writeBackup } from '../../../daemon/backup/write-backup.ts'
+import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
+import { backUpAtPartner } from './backup-at-partner.ts'
 import { installBackupTimer, removeBackupTimer, requireTimers } from './backup-timer.ts'
+import { partnersWithKey } from './saved-partners.ts'
 
 interface BackupOptions extends EdgeOptions {
   content: boolean
+  encrypt?: boolean | undefined
+  partner?: string | undefined
   keep?: number | undefined
   pipe?: string | undefined
   schedule?: Period | 'off'
@@ -56,6 +61,7 @@ export async function edgeBackup(
       hint: 'For example: `sudo inxt edge backup inxt-backup.tar.gz`, or `sudo inxt edge backup --pipe COMMAND`.',
     })
   }
+  if (options.partner !== undefined) return sendToPartner(options.partner, options)
   const isStreamed = isOutput || pipe !== undefined
   const folder = isStreamed ? standardStream : resolve(typed!)
   if (period !== undefined) requireTimers()
@@ -72,7 +78,10 @@ export async function edgeBackup(
   if (schedule !== undefined) {
     const source = await sourceOf(options)
     const before = await readSchedule(source.data).catch(withoutFault)
-    await installBackupTimer({ ...source, ...schedule }, resultOf(backup.lost, Date.now(), before))
+    await installBackupTimer(
+      { ...source, ...schedule, isEncrypted: options.encrypt },
+      resultOf(backup.lost, Date.now(), before),
+    )
   }
   const isComplete = backup.lost.length === 0
   if (!isComplete) process.exitCode = 1
@@ -93,10 +102,25 @@ export async function edgeBackup(
     line(`  Another one follows ${period}${isStreamed ? '' : `, and the newest ${keep} are kept`}.`)
   if (!isStreamed && !(await isOffDisk(dirname(file), (await sourceOf(options)).data)))
     line(`  It is ${paint('yellow', 'not on a separate disk')}, so it would be lost with the data.`)
-  line('  It contains the keys of this edge. Keep it secret, and on another machine.\n')
+  if (options.encrypt) line('  It is encrypted. Only a recovery key from `inxt partner key` opens it.\n')
+  else line('  It contains the keys of this edge. Keep it secret, and on another machine.\n')
 }
 
-function mistakeIn(typed: string | undefined, { pipe, keep, schedule }: BackupOptions, isOutput: boolean) {
+async function sendToPartner(partner: string, options: BackupOptions & { json: boolean }): Promise<void> {
+  const backup = await backUpAtPartner(partner, await sourceOf(options))
+  if (options.json) return printJson(backup)
+  const { line } = createTerminal()
+  line(`\n  The encrypted backup (${sizeText(backup.bytes)}) is stored at ${backup.file}.`)
+  for (const part of backup.without) line(`  It does not contain ${printableText(part)}.`)
+  line('')
+}
+
+function mistakeIn(
+  typed: string | undefined,
+  { pipe, keep, schedule, partner }: BackupOptions,
+  isOutput: boolean,
+) {
+  if (partner !== undefined) return typed && `--partner conflicts with the file ${typed}.`
   if (keep === 0) return '--keep must be at least 1.'
   if (keep !== undefined && (isOutput || pipe !== undefined)) return '--keep needs a folder.'
   if (pipe?.trim() === '') return 'The command of --pipe is empty.'
@@ -179,11 +203,15 @@ async function sourceOf(options: BackupOptions): Promise<Source> {
   const { settings, data: typedData } = await edgeSettings(options)
   const data = resolve(typedData)
   const { id: peer } = await identityIn(data)
-  if (options.config === undefined || options.set.length > 0) {
+  // An edge passes its own command line on to its daily backup.
+  if (options.config === undefined || (options.set.length > 0 && options.partner === undefined)) {
     throw new Fault('input/invalid', 'A backup takes its settings from one file.', {
       hint: 'Write all settings to a file, pass it with --config, and omit --set.',
     })
   }
   const dropIns = data === service.data ? service.dropIns : undefined
-  return { data, config: resolve(options.config), settings, hasContent: options.content, dropIns, peer }
+  const keys = options.encrypt
+    ? (await partnersWithKey(data)).map(({ seed }) => recoveryKeyOf(seed))
+    : undefined
+  return { data, config: resolve(options.config), settings, hasContent: options.content, dropIns, peer, keys }
 }

@@ -1,10 +1,16 @@
 // The checks of `inxt doctor` for the backups of a server in a private network.
 
+import { withoutFault } from '../../../base/fault.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
 import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
+import { durationText } from '../../../client/duration-text.ts'
+import type { OwnEdgeOptions } from '../../../client/server/own-settings.ts'
+import { listPartners } from '../../../client/team/partners.ts'
 import { readDestinations } from '../../../daemon/backup/destinations.ts'
 import { confirmationHint, readOriginal, testRestoreEffect } from '../../../daemon/backup/restore-mark.ts'
 import { refusedCopy } from '../../../daemon/backup/restored-copy.ts'
+import { administrator } from '../network/administration.ts'
+import { savedPartners } from './saved-partners.ts'
 
 export const containerBackupHint =
   'Let cron on the host run the line of "Back up and restore" in docs/operating/containers.md.'
@@ -15,6 +21,22 @@ const oldDays = 8
 
 export async function checkBackups(data: string, isOnlyServer: boolean, now: number): Promise<CheckResult[]> {
   return [...(await checkCopy(data)), ...(isOnlyServer ? [await checkOffDisk(data, now)] : [])]
+}
+
+/** The edge itself reports a backup that is missing or has failed. */
+export async function checkPartnerBackups(
+  paths: OwnEdgeOptions & { data: string },
+  now: number,
+): Promise<CheckResult[]> {
+  if (!(await savedPartners(paths.data).catch(withoutFault))?.active.length) return []
+  const list = async () => listPartners((await administrator(paths)).request)
+  return ((await list().catch(withoutFault)) ?? []).flatMap(({ name, role, backup }) => {
+    if (role === 'host' || backup?.createdAt === undefined) return []
+    const what = `${name} has a backup that was made ${durationText(Math.max(0, now - backup.createdAt))} ago`
+    return backup.problem === undefined
+      ? ok('backup', what)
+      : warning('backup', what, '`inxt partner list` shows the problem.')
+  })
 }
 
 async function checkCopy(data: string): Promise<CheckResult[]> {

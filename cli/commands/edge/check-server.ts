@@ -17,7 +17,7 @@ import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import { promptFor } from '../../open-chain.ts'
 import { checkWebServer, webServerCheck } from '../../web-server/check-web-server.ts'
-import { checkBackups } from './check-backups.ts'
+import { checkBackups, checkPartnerBackups } from './check-backups.ts'
 import { MachineCheck } from './check-machine.ts'
 import { checkEdgeServices } from './check-services.ts'
 
@@ -56,6 +56,7 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
     const role = await readRole(join(data, 'chain', 'role.json')).catch(withoutFault)
     const isOnlyServer = (role?.peers.length || opened.network.edges.length) <= 1
     const backups = await checkBackups(data, isOnlyServer, Date.now())
+    backups.push(...(await checkPartnerBackups({ ...options, data, json: true }, Date.now())))
     return [...(cause === undefined ? checks : causedBy(cause, checks)), ...backups]
   }
   return [

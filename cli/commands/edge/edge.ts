@@ -106,6 +106,8 @@ async function start(options: EdgeOptions, setup: AfterSetup | undefined, fault?
     folder: data,
     log,
     checkSuffix,
+    backUpAtPartner: async (id, signal) =>
+      (await import('./backup-at-partner.ts')).runBackupProcess({ ...options, data }, id, signal),
     dashboard: dashboardOfEdge({ ...options, data }, settings, async server =>
       (await import('./check-server.ts')).checkServer(server),
     ),

@@ -9,14 +9,26 @@ import { typedLine } from '../../../base/io/shell.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { standardStream } from '../../../daemon/backup/archive.ts'
 import { savedBuckets } from '../../backups/saved-buckets.ts'
+import { copiedSites, copiedZones } from '../../backups/saved-copies.ts'
 import { savedDatabases } from '../../backups/saved-databases.ts'
 import { savedSites } from '../../backups/saved-sites.ts'
 import { savedZones } from '../../backups/saved-zones.ts'
-import { type Extracted, notInBackup, type SavedItem, unpackBackup } from '../../backups/unpacked-backup.ts'
+import {
+  type Extracted,
+  notInBackup,
+  type SavedItem,
+  type UnpackedBackup,
+  unpackBackup,
+} from '../../backups/unpacked-backup.ts'
 import { markFailed } from '../../standard-streams.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 
-const readers = { site: savedSites, database: savedDatabases, bucket: savedBuckets, zone: savedZones }
+const readers = {
+  site: async (backup: UnpackedBackup) => [...(await savedSites(backup)), ...(await copiedSites(backup))],
+  database: savedDatabases,
+  bucket: savedBuckets,
+  zone: async (backup: UnpackedBackup) => [...(await savedZones(backup)), ...(await copiedZones(backup))],
+}
 
 interface Wanted {
   readonly kind: keyof typeof readers

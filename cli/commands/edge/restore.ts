@@ -8,6 +8,7 @@ import * as fs from 'node:fs/promises'
 import { isAbsolute, join, relative, resolve } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import {
+  fileLimits,
   isSystemError,
   makeFolder,
   readTextFile,
@@ -30,16 +31,21 @@ import { isStream, type Manifest, readArchive } from '../../../daemon/backup/arc
 import { confirmationHint, readOriginal, writeRestoreMark } from '../../../daemon/backup/restore-mark.ts'
 import { refusedCopy } from '../../../daemon/backup/restored-copy.ts'
 import { readSchedule, resultOf, writeSchedule } from '../../../daemon/backup/schedule.ts'
+import { openScratchFolder } from '../../../daemon/backup/scratch-folder.ts'
 import { restoreVolumes } from '../../../daemon/backup/volume-parts.ts'
 import { pathSettings } from '../../../daemon/backup/write-backup.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { ownerFile, serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { requireVolumeTools } from '../../../services/hosting/privileged/volume-backup.ts'
+import { recoveryKeyOf, seedIn } from '../../../services/partners/backups/recovery-key.ts'
 import { labelOfTenure } from '../../../services/tenures.ts'
+import { promptSecret } from '../../passphrase-prompt.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { installBackupTimer, publicCommand, scheduleCommand } from './backup-timer.ts'
 import { deriveSettings, memberIn, type ServerState } from './derive-settings.ts'
+import { downloadBackup } from './download-backup.ts'
 import { requireOriginalGone } from './find-original.ts'
+import { finishRecovery, printRecovery } from './finish-recovery.ts'
 import {
   installHostingPackages,
   installHostingService,
@@ -50,6 +56,7 @@ import { installSandbox } from './install-engine.ts'
 import { newerAtPartners } from './newer-at-partners.ts'
 import { disableUnits } from './remove-service.ts'
 import { confirmMissingEngine, findMissingEngine, installedFormat } from './restored-stores.ts'
+import { savedPartners } from './saved-partners.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
 import { readSettingsFile, usualConfig, writeSettings } from './settings-file.ts'
 import { prepareService, type ServicePaths, startService } from './systemd-service.ts'
@@ -61,6 +68,16 @@ interface RestoreOptions {
   listen?: string
   ipv6?: string
   originalIsGone?: boolean
+  keys?: readonly string[] | undefined
+}
+
+interface CommandOptions extends RestoreOptions {
+  partner?: string
+  /** File with the recovery key. */
+  key?: string
+  skip?: number
+  start: boolean
+  json: boolean
 }
 
 interface Restored {
@@ -85,12 +102,54 @@ interface Restored {
   readonly missingEngine: string | undefined
 }
 
-export async function edgeRestore(
-  file: string | undefined,
-  options: RestoreOptions & { start: boolean; json: boolean },
-): Promise<void> {
+export async function edgeRestore(file: string | undefined, options: CommandOptions): Promise<void> {
+  const { partner, key, skip } = options
+  if (partner !== undefined && file === undefined) return restoreFromPartner(partner, options)
+  if ((partner ?? skip) !== undefined)
+    throw new Fault('input/invalid', '--partner and --skip choose a backup at a partner, and take no file.')
   if (file === undefined) return confirmCopy(options)
-  const restored = await restoreBackup(file, options)
+  const keys = key === undefined ? undefined : [recoveryKeyOf(await readSeed(key))]
+  await startAndReport(await restoreBackup(file, { ...options, keys }), options)
+}
+
+async function readSeed(file: string | undefined): Promise<string> {
+  // An error about the file would quote the key.
+  if (file === undefined ? !process.stdin.isTTY : /AGE-SECRET-KEY-1/i.test(file))
+    throw new Fault('input/invalid', '--key must name a file that contains the recovery key.')
+  return seedIn(
+    await (file === undefined ? promptSecret('Recovery key: ') : readTextFile(file, fileLimits.secret)),
+  )
+}
+
+/** With the restored edge running, it repeats only the last step. */
+async function restoreFromPartner(partner: string, options: CommandOptions): Promise<void> {
+  const { skip = 0 } = options
+  const data = resolve(options.data)
+  const config = resolve(options.config ?? usualConfig(data))
+  const seed = await readSeed(options.key)
+  const findId = async () => (await savedPartners(data)).active.find(one => one.seed === seed)?.id
+  const id = skip === 0 && (await lockOwner(data)) !== undefined ? await findId() : undefined
+  if (id !== undefined) {
+    const recovery = await finishRecovery({ data, config }, id)
+    if (options.json) return printJson({ data, isStarted: true, recovery })
+    createTerminal().line(`\n  The edge in ${data} runs already, so no backup was unpacked.`)
+    return recovery && printRecovery(recovery)
+  }
+  await requireNoEdge(data, config)
+  using scratch = await openScratchFolder()
+  const file = await downloadBackup({ partner, seed, skip }, scratch)
+  const restored = await restoreBackup(file, { ...options, keys: [recoveryKeyOf(seed)] })
+  await fs.rm(file)
+  // Whoever asks for an older backup may not want the newer copies.
+  await startAndReport(restored, options, skip === 0 ? await findId() : undefined)
+}
+
+/** With the id of a `partnership`, it takes the copies that are newer there. */
+async function startAndReport(
+  restored: Restored,
+  options: CommandOptions,
+  partnership?: string,
+): Promise<void> {
   const { data, config, createdAt, changes } = restored
   const isService = isServiceFolder(data)
   if (isService) {
@@ -110,9 +169,13 @@ export async function edgeRestore(
   // The timer of a test restore would delete archives of the real server.
   const schedule = isStarted ? await resumeSchedule(restored) : undefined
   const command = schedule === undefined ? restored.scheduleCommand : undefined
-  const partnerNotes = await newerAtPartners(restored, isStarted)
+  const recovery = partnership && isStarted ? await finishRecovery(restored, partnership) : undefined
+  const partnerNotes =
+    partnership && !isStarted
+      ? ['Repeat this command when the edge runs. It then takes newer zones and sites from the partner.']
+      : await newerAtPartners(restored, isStarted)
   if (options.json)
-    return printJson({ ...restored, scheduleCommand: command, schedule, isStarted, partnerNotes })
+    return printJson({ ...restored, scheduleCommand: command, schedule, isStarted, partnerNotes, recovery })
   const { line, paint } = createTerminal()
   line(
     `\n  The backup of ${printableText(createdAt.slice(0, 16)).replace('T', ' ')} UTC is restored in ${data}.`,
@@ -139,6 +202,7 @@ export async function edgeRestore(
     line('  other edges or the parent zone name its new address.')
     line(`  ${confirmationHint(data)}`)
   }
+  if (recovery !== undefined) printRecovery(recovery)
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
   line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
   const isUsual = isService && config === service.config
@@ -202,7 +266,7 @@ export async function restoreBackup(file: string, options: RestoreOptions): Prom
   const data = resolve(options.data)
   const config = resolve(options.config ?? usualConfig(data))
   await requireNoEdge(data, config)
-  if (!(await isStream(file))) await readArchive(file)
+  if (!(await isStream(file))) await readArchive({ path: file, keys: options.keys })
   const stage = join(data, stageName)
   try {
     await fs.rm(stage, { recursive: true, force: true })
@@ -247,7 +311,7 @@ async function unpack(
   options: RestoreOptions & { config: string },
 ): Promise<Restored> {
   const { data, config } = options
-  const manifest = await readArchive(file, stage)
+  const manifest = await readArchive({ path: file, keys: options.keys }, stage)
   await identityIn(join(stage, 'data'))
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
   const original = { ...publicEdgeAddress(settings), wasRunning: false }
@@ -310,13 +374,16 @@ export async function resumeSchedule(
 ) {
   const schedule = await readSchedule(data).catch(withoutFault)
   if (schedule === undefined) return undefined
-  const { folder, period, keep, hasContent } = schedule
+  const { folder, period, keep, hasContent, isEncrypted } = schedule
   // The path is untrusted and goes into a systemd unit. Commands are never taken from the archive.
   if (!isAbsolute(folder) || /\p{Cc}/u.test(folder)) return undefined
   if (!(await fs.stat(folder).catch(() => undefined))?.isDirectory()) return undefined
   try {
     const last = resultOf(lost, Date.parse(createdAt) || 0, schedule)
-    await install({ data, config, folder, period, keep, hasContent }, last)
+    await install(
+      { data, config, folder, period, keep, hasContent, ...(isEncrypted && { isEncrypted }) },
+      last,
+    )
     return { folder, period, keep }
   } catch (error) {
     if (!isFault(error)) throw error

@@ -1,0 +1,75 @@
+// `inxt edge backup --partner`, and the process in which a running edge calls it each day (docs/decisions/0056).
+
+import { type ExecFileException, execFile } from 'node:child_process'
+import { join, resolve } from 'node:path'
+import { promisify } from 'node:util'
+import * as v from 'valibot'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { makeFolder } from '../../../base/io/file.ts'
+import type { EdgeOptions } from '../../../client/server/edge-settings.ts'
+import type { AddedBackup } from '../../../daemon/backup/backup-folder.ts'
+import { recordDestination } from '../../../daemon/backup/destinations.ts'
+import { confirmationHint, readOriginal } from '../../../daemon/backup/restore-mark.ts'
+import { lostHint } from '../../../daemon/backup/schedule.ts'
+import { openScratchFolder } from '../../../daemon/backup/scratch-folder.ts'
+import { type BackupSource, writeBackup } from '../../../daemon/backup/write-backup.ts'
+import { backupsFolder } from '../../../services/partners/io/stored-backups.ts'
+import { uploadBackup } from '../../../services/partners/io/upload-backup.ts'
+import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
+import { openWire } from '../../../services/partners/io/open-wire.ts'
+import { partnersWithKey } from './saved-partners.ts'
+
+const timeout = 12 * 3_600_000
+const printedError = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ error: v.object({ code: v.string(), message: v.string() }) }),
+)
+
+export async function backUpAtPartner(typed: string, source: BackupSource): Promise<AddedBackup> {
+  const { data, settings } = source
+  if (await readOriginal(data))
+    throw new Fault('input/invalid', 'a test restore must not replace the backups of its original', {
+      hint: confirmationHint(data),
+    })
+  const owned = (await partnersWithKey(data, typed))[0]!
+  await using stack = new AsyncDisposableStack()
+  const file = join(stack.use(await openScratchFolder()).path, 'backup')
+  const createdAt = Date.now()
+  const backup = await writeBackup(file, { ...source, keys: [recoveryKeyOf(owned.seed)], isForPartner: true })
+  if (backup.lost.length > 0)
+    throw new Fault('content/missing', `the backup does not contain ${backup.lost.join(', and ')}`, {
+      meaning: 'It was not sent, so that it cannot replace a complete backup.',
+      hint: lostHint,
+    })
+  await uploadBackup(openWire({ settings, stack }), owned, file, createdAt)
+  await recordDestination(data, undefined, backup.without.length === 0)
+  return { ...backup, file: owned.name, deleted: [] }
+}
+
+/** Returns why the backup has failed. */
+export async function runBackupProcess(
+  { data, config, preset, set }: EdgeOptions & { data: string },
+  id: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const program = [process.execPath, ...process.execArgv, process.argv[1]!]
+  const settings = [...(config ? ['--config', config] : []), ...set.flatMap(one => ['--set', one])]
+  const args = ['edge', 'backup', '--partner', id, '--data', data, '--preset', preset, ...settings, '--json']
+  // In a container, only the data folder is on a disk.
+  const env = { ...process.env, TMPDIR: resolve(data, backupsFolder, 'outgoing') }
+  try {
+    await makeFolder(env.TMPDIR, 0o700)
+    await promisify(execFile)('nice', [...program, ...args], { env, signal, timeout })
+    return undefined
+  } catch (error) {
+    if (isFault(error)) return error.message
+    // The messages of Node.js and of invalid settings may quote secrets.
+    const { stdout, code, signal: killedBy } = error as ExecFileException
+    const sent = v.safeParse(printedError, stdout)
+    if (!sent.success) return `its process has ended with ${killedBy ?? code}`
+    return sent.output.error.code === 'config/invalid'
+      ? 'the settings are not valid'
+      : sent.output.error.message
+  }
+}

@@ -1,0 +1,94 @@
+// Fetches a backup from a partner with nothing but its name and the recovery key. The partner is not trusted.
+
+import { lookup } from 'node:dns/promises'
+import { writeFile } from 'node:fs/promises'
+import { isIP } from 'node:net'
+import { join } from 'node:path'
+import { type BackupLabel, partnerApi, partnerLimits } from '../../../base/api/partners.ts'
+import { inTurn } from '../../../base/concurrency/in-turn.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { keyAt } from '../../../base/io/pinned/dial.ts'
+import { retry } from '../../../base/io/poll.ts'
+import { pairHosts } from '../../../base/name-server-pair.ts'
+import type { ScratchFolder } from '../../../daemon/backup/scratch-folder.ts'
+import { genuineLabels } from '../../../services/partners/backups/backup-label.ts'
+import { sha256Of } from '../../../services/partners/io/stored-backups.ts'
+import { PartnerKey } from '../../../services/partners/partner-key.ts'
+import { printWarning } from '../../terminal.ts'
+
+interface Wanted {
+  /** Name or address, with the HTTP port unless that is 80. */
+  readonly partner: string
+  readonly seed: string
+  /** Number of newer backups to pass over. */
+  readonly skip: number
+}
+
+/** Returns the file. Faults: net/unreachable, access/denied, content/missing, content/mismatch, store/full. */
+export async function downloadBackup(
+  { partner, seed, skip }: Wanted,
+  scratch: ScratchFolder,
+): Promise<string> {
+  const key = new PartnerKey(seed)
+  const results = await Promise.allSettled((await edgesOf(partner)).map(edge => listAt(edge, key)))
+  const lists = results.flatMap(result => (result.status === 'fulfilled' ? result.value : []))
+  const failures = results.flatMap(result => (result.status === 'rejected' ? result.reason : []))
+  if (lists.length === 0) throw failures[0]
+  for (const { message } of failures) printWarning(`one edge may have a newer backup: ${message}`)
+  const all = lists.flatMap(({ backups }) => backups)
+  const labels = [...new Map(genuineLabels(key, all).map(label => [label.mac, label])).values()]
+  const label = labels[skip]
+  const nobody = new Fault('content/missing', `${partner} has ${labels.length || 'none'} of your backups`, {
+    meaning: 'Nothing was restored.',
+    hint: labels.length > 0 ? 'Use a lower number for --skip.' : exportHint,
+  })
+  if (label === undefined) throw nobody
+  await scratch.requireRoom(label.bytes)
+  const file = join(scratch.path, 'backup')
+  const download = async ({ edge }: (typeof lists)[number]): Promise<string> => {
+    await writeFile(file, partsFrom(edge, label))
+    if ((await sha256Of(file)) === label.sha256) return file
+    throw new Fault('content/mismatch', `the backup at ${edge.address} is damaged or altered`, {
+      meaning: 'Nothing was restored.',
+      hint: `--skip ${skip + 1} takes the backup before it.`,
+    })
+  }
+  const holders = lists.filter(({ backups }) => backups.some(({ mac }) => mac === label.mac))
+  return inTurn(holders, download, { isPassedOver: error => isFault(error), nobody })
+}
+
+const exportHint = 'Its team can export your zones and public sites: see docs/operating/recovery.md.'
+
+async function edgesOf(partner: string): Promise<EdgeEndpoint[]> {
+  const { hostname = '', port = '' } = URL.parse(`http://${partner}`) ?? {}
+  const hosts = isIP(hostname) ? [hostname] : pairHosts(hostname)
+  const found = await Promise.all(hosts.map(host => lookup(host, { all: true, family: 4 }).catch(() => [])))
+  const addresses = [...new Set(found.flat().map(({ address }) => address))].slice(0, partnerLimits.edgesMax)
+  if (addresses.length > 0) return addresses.map(address => ({ address, httpPort: Number(port || 80) }))
+  throw new Fault('net/unreachable', `DNS has no address for ${hosts.join(' or ')}`, {
+    hint: "Use the suffix of the partner's network, or the IPv4 address of one of its servers.",
+  })
+}
+
+async function listAt(server: EdgeEndpoint, key: PartnerKey) {
+  const peerKey = await keyAt(server)
+  if (peerKey === undefined) throw new Fault('net/unreachable', `no edge answers at ${server.address}`)
+  const edge = { ...server, peerKey, ownKey: key.privateKey }
+  const { backups } = await callEdge(edge, partnerApi.backups).catch(cause => {
+    if (!isFault(cause, 'access/denied')) throw cause
+    throw new Fault(cause.code, `${server.address} has no partnership with this recovery key`, {
+      meaning: 'Each partnership has its own key, and its end deletes the backups.',
+      hint: `Check the name of the partner. ${exportHint}`,
+    })
+  })
+  return { edge, backups }
+}
+
+async function* partsFrom(edge: EdgeEndpoint, label: BackupLabel): AsyncGenerator<Uint8Array> {
+  for (let offset = 0; offset < label.bytes; offset += partnerLimits.partBytes) {
+    const read = () => callEdge(edge, partnerApi.readBackup, { body: { label, offset }, timeoutMs: 60_000 })
+    const isPassing = (error: unknown): boolean => isFault(error, 'net/unreachable')
+    yield Buffer.from((await retry({ withinMs: 120_000, pauseMs: 2000 }, read, isPassing)).part, 'base64')
+  }
+}

@@ -1,0 +1,50 @@
+// The end of `inxt edge restore --partner`: the running edge takes what is newer than its backup.
+
+import { isFault } from '../../../base/fault.ts'
+import { retry } from '../../../base/io/poll.ts'
+import { withRegisteredEdges } from '../../../client/registry-from-edges.ts'
+import { edgeAccount } from '../../../client/server/edge-settings.ts'
+import { type TakenCopy, takeFromPartner } from '../../../client/team/partners.ts'
+import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { openChainFor } from '../../open-chain.ts'
+import { createTerminal, printWarning } from '../../terminal.ts'
+import { administrator } from '../network/administration.ts'
+import { findRecordChanges, printRecordChanges, type RecordChanges } from '../network/record-changes.ts'
+import { printTaken } from '../partner.ts'
+import type { ServicePaths } from './systemd-service.ts'
+
+interface Recovery {
+  readonly suffix: string
+  readonly copies: readonly TakenCopy[]
+  readonly records: RecordChanges
+}
+
+/** Returns undefined after a warning, because the report of the restore must not be lost. */
+export async function finishRecovery(paths: ServicePaths, id: string): Promise<Recovery | undefined> {
+  try {
+    const recovery = await retry({ withinMs: 30_000, pauseMs: 2000 }, () => takeNewer(paths, id), isFault)
+    if (recovery.copies.some(({ error }) => error !== undefined)) process.exitCode = 1
+    return recovery
+  } catch (error) {
+    if (!isFault(error)) throw error
+    printWarning(`newer zones and sites were not taken: ${error.message}. Repeat this command to try again.`)
+    process.exitCode = 1
+    return undefined
+  }
+}
+
+async function takeNewer({ data, config }: ServicePaths, partner: string): Promise<Recovery> {
+  const { request, settings } = await administrator({ data, config, json: true })
+  const network = await withRegisteredEdges(request.network)
+  const copies = await takeFromPartner({ ...request, network, partner, ask: async () => true })
+  await using chain = await openChainFor(edgeAccount(data, settings!))
+  const records = await findRecordChanges(chain, await edgesOn(chain.rpc, chain.addresses), settings!)
+  return { suffix: chain.addresses.suffix, copies, records }
+}
+
+export function printRecovery({ suffix, copies, records }: Recovery): void {
+  const terminal = createTerminal()
+  printTaken(copies, 'taken')
+  terminal.line('  Other changes after the backup are lost. Repeat new rules and removals of members first.')
+  printRecordChanges(terminal, suffix, records)
+}

@@ -1,0 +1,32 @@
+// Reads the partnerships from a data folder, whose edge need not run.
+
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { checkState } from '../../../base/io/state-file.ts'
+import { keyShownItem } from '../../../services/partners/backups/recovery-key.ts'
+import { type Owned, partnerStatement } from '../../../services/partners/partnerships.ts'
+
+const tableFile = v.object({ statements: v.array(v.tuple([v.string(), partnerStatement])) })
+
+/** Throws a Fault if the table is damaged. */
+export async function savedPartners(data: string) {
+  const parse = (json: unknown) => (v.is(tableFile, json) ? json.statements : undefined)
+  const table = await checkState(join(data, 'statements', 'partners.json'), parse)
+  if (isFault(table)) throw table
+  const statements = table?.state.map(([, one]) => one) ?? []
+  const active = statements.filter(one => one.type === 'owner').filter(one => one.endedBy === undefined)
+  return { statements, active }
+}
+
+/** Returns the partnerships whose recovery key was shown, or the one with a name or id. Fault input/invalid. */
+export async function partnersWithKey(data: string, typed?: string): Promise<Owned[]> {
+  const { statements, active } = await savedPartners(data)
+  const found = active
+    .filter(({ id, name }) => typed === undefined || typed === id || typed === name)
+    .filter(({ id }) => statements.some(one => one.id === id && 'item' in one && one.item === keyShownItem))
+  if (found.length > 0) return found
+  throw new Fault('input/invalid', `this network has no recovery key${typed ? ` for ${typed}` : ''}`, {
+    hint: 'Run `inxt partner key PARTNER` for a partner from `inxt partner list`, and store the key.',
+  })
+}

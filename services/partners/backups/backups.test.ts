@@ -1,0 +1,177 @@
+import assert from 'node:assert/strict'
+import { hash, randomBytes } from 'node:crypto'
+import * as fs from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { type TestContext, test } from 'node:test'
+import { partnerApi, partnerLimits } from '../../../base/api/partners.ts'
+import { logWith } from '../../../resolver/changes/testing-changes.ts'
+import { PartnerKey, parseInvitation } from '../partner-key.ts'
+import { callPartner } from '../partner-wire.ts'
+import { World } from '../testing-teams.ts'
+import { labelFor } from './backup-label.ts'
+import { backupsFolder, StoredBackups } from '../io/stored-backups.ts'
+import { uploadBackup } from '../io/upload-backup.ts'
+import { recoveryKeyOf, seedIn } from './recovery-key.ts'
+
+const dayMs = 86_400_000
+
+async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 } = {}) {
+  const folder = await fs.mkdtemp(join(tmpdir(), 'inxt-partner-backups-'))
+  t.after(() => fs.rm(folder, { recursive: true, force: true }))
+  const world = new World()
+  const [owner, host] = [await world.add(), await world.add()]
+  const second = hostEdges > 1 ? await world.add(host) : undefined
+  const made = { count: 0, bytes: 1000 }
+  const showKey = async () =>
+    seedIn((await owner.call(partnerApi.recoveryKey, { body: { partner: host.suffix } })).recoveryKey)
+  const upload = async (): Promise<void> => {
+    await fs.writeFile(join(folder, 'archive'), randomBytes(made.bytes))
+    await uploadBackup(owner.wire, { seed: await showKey(), edges }, join(folder, 'archive'), world.date())
+  }
+  let running: Promise<string | undefined> | undefined
+  const backUp = () => {
+    made.count++
+    return (running = upload().then(
+      () => undefined,
+      error => error.message,
+    ))
+  }
+  for (const team of world.teams) {
+    team.backups = { storedFor: id => new StoredBackups(join(folder, team.address), id), backUp }
+    await team.stop()
+    await team.start()
+  }
+  owner.log = await logWith()
+  const quota = { diskBytes, trafficBytes: 1_000_000 }
+  const invitations = world.teams.slice(1).map(team => team.call(partnerApi.invite, { body: { quota } }))
+  const [{ id, invitation }] = await Promise.all([Promise.any(invitations), world.pass(2)])
+  const { edges } = parseInvitation(invitation)
+  await Promise.all([owner.call(partnerApi.add, { body: { partner: invitation } }), world.pass(5)])
+  /** The disk is real, and a listing waits for all earlier requests to it. */
+  const pass = async (seconds: number) => {
+    for (let passed = 0; passed < seconds; passed += 5) {
+      await world.pass(5)
+      await owner.listed('owner')
+      await running
+    }
+    return (await owner.listed('owner'))!.backup!
+  }
+  const stored = join(folder, host.address, backupsFolder, id)
+  return { world, owner, host, second, edge: edges[0]!, id, made, stored, showKey, upload, pass }
+}
+
+test('a recovery key is found in any text, and a typing error is not quoted', () => {
+  const seed = '5a'.repeat(32)
+  const key = recoveryKeyOf(seed)
+  assert.equal(seedIn(`# our key\n  ${key.toLowerCase()}\n`), seed)
+  for (const wrong of ['', key.slice(0, -1), key.replace(/1./, '1Q')])
+    assert.throws(() => seedIn(wrong), { message: 'the recovery key is incomplete or mistyped' })
+})
+
+test('backups begin when the key was shown, and the last seven days are kept', async t => {
+  const { world, owner, host, made, stored, showKey, pass } = await partners(t)
+  assert.equal((await pass(55)).count, 0)
+  assert.match(`${owner.problems}`, /run `inxt partner key cdn.team2.org`/)
+  const seed = await showKey()
+  assert.partialDeepStrictEqual(await pass(70), { count: 1, bytes: 1000 })
+  assert.doesNotMatch(`${owner.problems}`, /backup/)
+  await owner.stop()
+  await owner.start()
+  await pass(10)
+  assert.equal(made.count, 1)
+  for (let day = 0; day < 8; day++) {
+    world.skip(dayMs)
+    assert.equal((await pass(65)).problem, undefined)
+  }
+  assert.deepEqual([made.count, (await fs.readdir(stored)).length], [9, 7])
+  assert.equal((await host.listed('host'))!.backup!.bytes, 7000)
+  assert.ok(!host.received.join().includes(seed))
+})
+
+test('repeated backups of one day displace no earlier day', async t => {
+  const { world, stored, upload } = await partners(t)
+  world.teams[0]!.isReady = false
+  await upload()
+  world.skip(dayMs)
+  for (let i = 0; i < 8; i++) await upload()
+  assert.deepEqual((await fs.readdir(stored)).map(name => name[0]).sort(), ['1', '8', '9'])
+})
+
+test('sites come first in the quota, and a backup that does not fit leaves the last one', async t => {
+  const { world, owner, made, showKey, pass } = await partners(t, { diskBytes: 100_000 })
+  made.bytes = 60_000
+  await showKey()
+  await pass(65)
+  world.skip(dayMs)
+  const { count, createdAt } = await pass(10)
+  assert.deepEqual([made.count, count], [2, 1])
+  await owner.publish('shop', { 'index.html': randomBytes(30_000).toString('hex') })
+  await pass(60)
+  assert.equal((await owner.listed('owner'))!.copies.find(({ name }) => name === 'shop')!.state, 'current')
+  world.skip(dayMs)
+  const refused = await pass(170)
+  assert.match(refused.problem!, /failed: .*the quota has room for/)
+  assert.deepEqual([made.count, refused.createdAt], [4, createdAt])
+})
+
+test('a cut, altered or overlong upload replaces nothing, and only the owner gets a backup', async t => {
+  const { owner, edge, made, showKey, pass } = await partners(t)
+  made.bytes = partnerLimits.partBytes + 1
+  const key = new PartnerKey(await showKey())
+  const before = await pass(10)
+  assert.equal(before.bytes, made.bytes)
+  const label = labelFor(key, { number: 2, createdAt: 0, bytes: 4, sha256: hash('sha256', 'abcd') })
+  const write = (offset: number, text: string, caller = key) =>
+    callPartner(owner.wire, edge, partnerApi.writeBackup, {
+      key: caller,
+      body: { label, offset, part: btoa(text) },
+    })
+  await write(0, 'ab')
+  assert.deepEqual(await pass(0), before)
+  await assert.rejects(write(2, 'xx'), /does not match its hash/)
+  await assert.rejects(write(2, 'cd'), /does not continue/)
+  await assert.rejects(write(0, 'abcde'), /does not continue/)
+  const other = new PartnerKey('1'.repeat(64))
+  await assert.rejects(write(0, 'abcd', other), { code: 'access/denied' })
+  const { backups } = await callPartner(owner.wire, edge, partnerApi.backups, { key })
+  const call = { key: other, body: { label: backups[0]!, offset: 0 } }
+  await assert.rejects(callPartner(owner.wire, edge, partnerApi.readBackup, call), { code: 'access/denied' })
+  assert.deepEqual(await pass(0), before)
+})
+
+test('a backup that the host has relabelled or cut does not count, and is made again', async t => {
+  const { stored, showKey, pass } = await partners(t)
+  await showKey()
+  const changes = [
+    (name: string) => fs.truncate(join(stored, name), 10),
+    (name: string) => fs.rename(join(stored, name), join(stored, name.replace(/^1/, '0'))),
+  ]
+  for (const change of changes) {
+    assert.equal((await pass(65)).count, 1)
+    await change((await fs.readdir(stored))[0]!)
+    assert.match((await pass(0)).problem!, /has no backup of the last day/)
+  }
+})
+
+test('a test restore makes no backup, and each edge of the host gets one', async t => {
+  const { owner, second, id, made, showKey, pass } = await partners(t, { hostEdges: 2 })
+  owner.isReady = false
+  await showKey()
+  await pass(10)
+  assert.equal(made.count, 0)
+  owner.isReady = true
+  assert.equal((await pass(10)).count, 1)
+  assert.equal((await second!.backups!.storedFor(id).list()).length, 1)
+})
+
+test('a host of release 0.6.0 is a problem of the backup only', async t => {
+  const { owner, made, showKey, pass } = await partners(t)
+  const { request } = owner.wire
+  owner.wire.request = async (edge, sent) =>
+    sent.target.includes('/backups') ? { status: 404, body: new Uint8Array() } : request(edge, sent)
+  await pass(0)
+  await showKey()
+  assert.match((await pass(10)).problem!, /need a release after 0.6.0/)
+  assert.deepEqual([made.count, (await owner.listed('owner'))!.problems], [0, []])
+})

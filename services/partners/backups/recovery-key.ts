@@ -1,0 +1,25 @@
+// The recovery key is the seed of a partnership, written as an identity of age (https://c2sp.org/age). It thus decrypts
+// the backups, proves the owner to the host, and verifies what the host returns (docs/decisions/0117).
+
+import { bech32 } from '@scure/base'
+import { Fault } from '../../../base/fault.ts'
+
+/** Marks a partnership whose key an administrator has. Release 0.6.0 keeps it, as it does any `sent` statement. */
+export const keyShownItem = 'recovery key'
+
+const prefix = 'age-secret-key-'
+
+export function recoveryKeyOf(seed: string): string {
+  return bech32.encode(prefix, bech32.toWords(Buffer.from(seed, 'hex'))).toUpperCase()
+}
+
+/** Finds the key in a text, and returns its seed. Fault input/invalid, which does not quote the text. */
+export function seedIn(text: string): string {
+  const [key = ''] = text.toLowerCase().match(`${prefix}1[a-z0-9]{58}`) ?? []
+  const decoded = bech32.decodeUnsafe(key)
+  const bytes = decoded && bech32.fromWordsUnsafe(decoded.words)
+  if (bytes) return Buffer.from(bytes).toString('hex')
+  throw new Fault('input/invalid', 'the recovery key is incomplete or mistyped', {
+    hint: 'It begins with AGE-SECRET-KEY-1, and has 74 characters.',
+  })
+}
