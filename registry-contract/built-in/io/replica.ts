@@ -278,7 +278,9 @@ export class Replica {
     const [copy, exchange] = [this.#copy, this.#exchange]
     const [sequencer, own] = [copy.addressOf(copy.promise.sequencer), this.#options.place.address]
     if (this.#winners().length > 0) return this.split()
-    if (exchange.unstored !== undefined && !copy.isSequencer) return exchange.witnessObstacle()
+    // A sequencer that cannot write has not recorded that it was replaced.
+    const isFollower = !copy.isSequencer || exchange.isAnyAhead()
+    if (exchange.unstored !== undefined && isFollower) return exchange.witnessObstacle()
     if (copy.isTakenOver)
       return {
         what: `${sequencer} has begun to take over`,

@@ -66,6 +66,7 @@ describe('the built-in chain when a server is lost, moved or reinstalled', () =>
     a.times.goneMs = 600_000
     await level(b, c)
     await eventually('the former sequencer refuses clients', () => a.replica.outdated() !== undefined)
+    await hasText(a, /^192.0.2.1 cannot store changes/)
     for (const edge of [b, c]) {
       await edge.stop()
       await edge.start()
