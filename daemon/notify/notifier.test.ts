@@ -125,6 +125,16 @@ test('each site with lasting errors is reported at once and by name, also right 
   assert.equal(world.taken.length, 2)
 })
 
+test('the outage of a partner is reported at once, unlike its restart', async () => {
+  const world = await World.of(1)
+  world.setAll(problem('partner', ['cdn.example.org']))
+  await world.pass(0.75)
+  assert.deepEqual(world.taken, [])
+  world.setAll(problem('partner', ['outage of cdn.example.org']))
+  await world.pass(0.34)
+  assert.deepEqual(world.taken, ['+partner'])
+})
+
 test('all edges honour Retry-After, and the message arrives once with its first id', async () => {
   const world = await World.of(3)
   world.answer = () => ({ why: '429', isAnswered: true, retryAfterMs: 20 * 60_000 })

@@ -26,7 +26,31 @@ export class PartnerTeam {
   readonly actions: Steps = {
     'give the partner all domains': {
       weight: 2,
-      run: async soak => (this.#isUsable(soak) ? this.#add(soak, partnerSuffix) : impossible),
+      run: async soak => {
+        if (!this.#isUsable(soak)) return impossible
+        await soak.insist(() =>
+          soak.on(soak.network.sequencer, `partner add ${partnerSuffix} --all-domains --yes`),
+        )
+        if (!(await this.#partner(soak))?.hasAllDomains)
+          throw new Violation(20, 'the partner gets no later domains')
+        // A later domain that is only claimed would keep the partner from being current.
+        return this.#add(soak, partnerSuffix)
+      },
+    },
+    'block an address at a mirrored site': {
+      weight: 1,
+      run: async soak => {
+        const site = this.#mirrored[0]?.site.name
+        if (!this.#isUsable(soak) || site === undefined) return impossible
+        const copy = async () => (await this.#partner(soak))?.copies.find(({ name }) => name === site)
+        if ((await copy())?.state !== 'current') return impossible
+        const words = `rule add ${site} block --address 192.0.2.66 --yes`
+        const { id } = await soak.insist(() => soak.on<{ id: string }>(soak.network.sequencer, words))
+        const reason = (await copy())?.reason
+        if (reason?.startsWith('it has rules'))
+          throw new Violation(20, `${site} has left the partner: ${reason}`)
+        return soak.insist(() => soak.on(soak.network.sequencer, `rule remove ${site} ${id} --yes`))
+      },
     },
     'end the partnership, and begin another': {
       weight: 1,
@@ -64,7 +88,7 @@ export class PartnerTeam {
       soak.log('all servers lose power, and stay off until the partner answers alone')
       const end = soak.troubles.begin(away(...edges))
       await Promise.all(edges.map(edge => edge.cutPower()))
-      await within(failoverMs, 'the partner answers alone', () => this.#requireAnswers(soak))
+      await within(failoverMs, 'the partner answers alone', () => this.#requireAnswers(soak, true))
       await Promise.all(edges.map(edge => edge.boot()))
       await Promise.any(edges.map(edge => edge.untilReady()))
       end()
@@ -139,12 +163,16 @@ export class PartnerTeam {
     }
   }
 
-  async #requireAnswers({ team }: Soak): Promise<true> {
+  async #requireAnswers({ team }: Soak, isAlone = false): Promise<true> {
     const { address } = this.#host
     for (const domain of this.#domains) {
       const isMirrored = this.#mirrored.includes(domain)
       const addresses = await lookUp(address, domain.name, 'A')
-      if (isMirrored ? `${addresses}` !== address : addresses.length === 0 || addresses.includes(address))
+      if (
+        isMirrored && isAlone
+          ? `${addresses}` !== address
+          : addresses.length === 0 || addresses.includes(address)
+      )
         throw new Error(`it names ${addresses} for ${domain.name}`)
       const record = team.record(domain, 'a')
       const text = await record.read(address)
