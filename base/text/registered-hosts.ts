@@ -29,9 +29,10 @@ export function registrationHints(
     if (siblings.length === 0) return []
     const holder = glueHolderOf(domain, siblings[0]!.host)
     const hosts = siblings.map(({ host, addresses }) => `${host} (${addresses.join(', ')})`).join(' and ')
+    const [kind, them] = siblings.length === 1 ? ['a host', 'it'] : ['hosts', 'them']
     return (
-      `Most registries accept name servers within their own domains only with addresses. Register ${hosts} as hosts ` +
-      `at the registrar of ${holder}, and update them when a server changes.`
+      `Most registries accept name servers within their own domains only with addresses. Register ${hosts} ` +
+      `as ${kind} at the registrar of ${holder}, and update ${them} when a server changes.`
     )
   })
   return [...new Set(hints)]

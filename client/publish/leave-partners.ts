@@ -45,7 +45,7 @@ export function withdrawalWarnings(site: string, { left, unreached, readers = []
   )
   if (left.length > 0)
     warnings.push(
-      `The partner ${listed(left)} no longer serves ${site}, because it mirrors only public static sites. ` +
+      `The partner ${listed(left)} no longer serves ${site}. ` +
         'The site now needs your own servers. `inxt partner list` gives the reason.',
     )
   if (unreached.length > 0)

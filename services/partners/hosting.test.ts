@@ -9,7 +9,8 @@ import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { partnerAddresses } from './io/partner-addresses.ts'
 import { PartnerKey, parseInvitation } from './partner-key.ts'
 import { callPartner } from './partner-wire.ts'
-import { Partnerships } from './partnerships.ts'
+import { type Owned, Partnerships } from './partnerships.ts'
+import { RegistrarAdvice } from './registrar-advice.ts'
 import { domain, World } from './testing-teams.ts'
 
 const digest = '0'.repeat(32)
@@ -168,6 +169,15 @@ test('a host with a damaged table keeps its copies, and learns of the end after 
   t.mock.restoreAll()
   await world.pass(65)
   assert.deepEqual([host.addressesOf(domain), host.store.blocks.size], [`rcode ${rcodes.REFUSED}`, 0])
+})
+
+test('the host must register its name server only for a domain of the same registry', () => {
+  const advice = new RegistrarAdvice({ nameServersOf: () => [], async lookUp() {} }, () => [])
+  const edges = [{ address: '192.0.2.2', ipv6: '', httpPort: 80, httpsPort: 443, peerKey: '' }]
+  const domains = ['shop.com', 'shop.de']
+  const owned: Owned = { type: 'owner', id: '', version: 0, seed: '', name: 'cdn.host.com', edges, domains }
+  assert.match(advice.additions(owned, domains)[0]!, /Register a.ns.cdn.host.com \(192.0.2.2\) as a host/)
+  assert.equal(advice.additions(owned, ['shop.de']).length, 1)
 })
 
 test('a used invitation cannot rename the partner', async () => {

@@ -8,12 +8,14 @@ import type { Owned } from './partnerships.ts'
 
 export const nameServerOf = ({ name }: Owned): string => pairHosts(name)[0]!
 
+type Parents = Pick<OwnContent, 'nameServersOf' | 'lookUp'>
+
 export class RegistrarAdvice {
-  readonly #own: OwnContent
+  readonly #own: Parents
   readonly #active: () => readonly Owned[]
 
   /** `active` returns the partnerships that have not ended. */
-  constructor(own: OwnContent, active: () => readonly Owned[]) {
+  constructor(own: Parents, active: () => readonly Owned[]) {
     this.#own = own
     this.#active = active
   }
