@@ -14,6 +14,7 @@ export const allDomainsNotice =
 
 export const partnerTrust = [
   'The host gets the DNS records of the chosen domains, and their public static sites. It gets no secret or key.',
+  'It also keeps encrypted backups of the network, which it cannot read.',
   rulesNotice,
   'Like any CDN, it sees the requests that it answers, and could alter those pages. It could also alter the answers ' +
     'of a zone without DNSSEC.',

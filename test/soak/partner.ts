@@ -22,8 +22,21 @@ export class PartnerTeam {
   #domains: readonly Domain[] = []
   /** The domains whose pages it served at the last check. */
   #mirrored: readonly Domain[] = []
+  #recoveryKey = ''
+  /** Date of the newest backup that the partner has listed. */
+  #backupAt = 0
 
   readonly actions: Steps = {
+    'back up at the partner': {
+      weight: 1,
+      run: async soak => {
+        if (!this.#isUsable(soak)) return impossible
+        await soak.insist(() => soak.on(soak.network.sequencer, `edge backup --partner ${partnerSuffix}`))
+        if ((await this.#readKey(soak)) !== this.#recoveryKey)
+          throw new Violation(34, 'the recovery key has changed')
+        return this.#checkBackup(soak)
+      },
+    },
     'give the partner all domains': {
       weight: 2,
       run: async soak => {
@@ -126,6 +139,22 @@ export class PartnerTeam {
   async #begin(soak: Soak): Promise<void> {
     const invite = () => soak.on<{ invitation: string }>(this.#host, 'partner invite')
     await this.#add(soak, (await soak.insist(invite)).invitation)
+    this.#recoveryKey = await this.#readKey(soak)
+    this.#backupAt = 0
+  }
+
+  async #readKey(soak: Soak): Promise<string> {
+    const read = () =>
+      soak.on<{ recoveryKey: string }>(soak.network.sequencer, `partner key ${partnerSuffix}`)
+    return (await soak.insist(read)).recoveryKey
+  }
+
+  async #checkBackup(soak: Soak): Promise<void> {
+    this.#backupAt = await until('the partner has the last backup', catchUpMs, async () => {
+      const { backup } = (await this.#partner(soak))!
+      if ((backup?.createdAt ?? -1) >= this.#backupAt) return backup?.createdAt
+      throw new Error(JSON.stringify(backup))
+    }).catch(({ message }: Error) => Promise.reject(new Violation(34, message)))
   }
 
   async #add(soak: Soak, partner: string): Promise<void> {
@@ -151,6 +180,7 @@ export class PartnerTeam {
       this.#mirrored = this.#domains.filter(({ site }) => current.some(({ name }) => name === site.name))
       return this.#requireAnswers(soak)
     })
+    await this.#checkBackup(soak)
     for (const { name, site } of this.#domains) {
       const page = await soak.browser
         .load(this.#host.address, name, `/${staffPage.file}`)

@@ -40,8 +40,8 @@ const quotaIn = ({ disk, traffic }: FormValues): Quota => ({
   trafficBytes: gib * Number(traffic),
 })
 const quotaOptionsIn = ({ disk, traffic }: FormValues) => ({ disk: `${disk}GiB`, traffic: `${traffic}GiB` })
-const warningsOf = ({ problems, warnings = [], registrar }: Partner): string[] => [
-  ...problems.map(sentenceText),
+const warningsOf = ({ problems, backup, warnings = [], registrar }: Partner): string[] => [
+  ...problems.concat(backup?.problem ?? []).map(sentenceText),
   ...warnings,
   ...registrar,
 ]
@@ -97,6 +97,7 @@ function Partnership({ partner }: { readonly partner: Partner }) {
           {sizeText(used.trafficBytes)} of {sizeText(quota.trafficBytes)}.
           {expiresAt !== undefined && ` It expires on ${dayText(expiresAt)}.`}
           {heardAt !== undefined && ` Last contact: ${agoText(heardAt)}.`}
+          {partner.backup?.createdAt !== undefined && ` Last backup: ${agoText(partner.backup.createdAt)}.`}
         </p>
       )}
       {copies.length > 0 && (
