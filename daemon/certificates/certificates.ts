@@ -13,6 +13,7 @@ import type { EdgeStatus } from '../../base/api/edge.ts'
 import { openOnce } from '../../base/concurrency/open-once.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
 import { faultOfLocalRoot } from '../../edge/io/tls/check-local-root.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
@@ -123,6 +124,7 @@ function openLocal(
       suffixes: [settings['edge.suffix']],
       ownNames: [settings['edge.address']],
       clock: realClock,
+      clockHistory: realClockHistory,
       serves,
     })
   }, realClock.now)

@@ -11,6 +11,7 @@ import { entriesUpTo } from '../../base/cache-bound.ts'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { parentHost, wildcardFor } from '../../base/text/wildcard-names.ts'
 import type { CertificateManager } from '../../edge/acme/certificate-manager.ts'
@@ -76,6 +77,7 @@ async function openLocal(
     suffixes,
     ownNames: [own[0]],
     clock: realClock,
+    clockHistory: realClockHistory,
     serves: () => true,
   })
   log.info({ file: join(at, 'local-authority.pem') }, 'browsers must trust the local authority')

@@ -1,10 +1,12 @@
 import assert from 'node:assert/strict'
+import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { connect, createServer } from 'node:tls'
+import { ClockHistory } from '../../../base/clock-history.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { damageFile, damageKinds } from '../../../base/io/testing-damage.ts'
 import { listen } from '../testing-proxy.ts'
@@ -47,4 +49,20 @@ test('a damaged file of the root is named, and not replaced', async t => {
       await writeFile(file, intact)
     }
   assert.equal((await open()).root, root)
+})
+
+test('a start with a wrong clock keeps the root, and issues certificates that are valid today', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-authority-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const options = { folder, suffixes: ['inxt'], ownNames: ['inxt'] as const, serves: () => true }
+  const { root } = await openLocalAuthority({ ...options, clock: realClock })
+  for (const years of [-1, 1, 20]) {
+    const now = (): number => Date.now() + years * 365 * 86_400_000
+    const clockHistory = new ClockHistory(now, now)
+    clockHistory.restore(new ClockHistory(Date.now, Date.now).saved())
+    const authority = await openLocalAuthority({ ...options, clock: { ...realClock, now }, clockHistory })
+    const { validFromDate, validToDate } = new X509Certificate((await authority.find('inxt'))!.chain)
+    assert.equal(authority.root, root)
+    assert.ok(validFromDate < new Date() && new Date() < validToDate)
+  }
 })

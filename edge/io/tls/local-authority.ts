@@ -4,6 +4,7 @@
 // suffixes of this network and for loopback addresses (RFC 5280 §4.2.1.10), so a stolen key cannot impersonate other
 // sites. A certificate is created when its name is first requested, cached, and valid for three months.
 
+import { ClockHistory, type DateRange } from '../../../base/clock-history.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { isWithinDomain } from '../../../base/text/within-domain.ts'
 import 'reflect-metadata'
@@ -28,6 +29,8 @@ export interface LocalAuthorityOptions {
   /** Names and loopback addresses of the certificate for clients that connect to an address and so send no name. */
   readonly ownNames: readonly [string, ...string[]]
   readonly clock: Clock
+  /** Source of the dates in certificates. Defaults to `clock`. */
+  readonly clockHistory?: ClockHistory
   readonly log?: Pick<Log, 'warn'>
   /** Whether a name is served. Others are rejected before a key is created. */
   readonly serves: (name: string) => boolean
@@ -58,17 +61,17 @@ export async function openLocalAuthority(options: LocalAuthorityOptions): Promis
   const fault = faultOfLocalRoot(options.folder)
   if (fault !== undefined) throw fault
   x509.cryptoProvider.set(webcrypto)
-  const root = await readRoot(options)
-  const { clock, ownNames, suffixes, serves } = options
+  const { clock, clockHistory = new ClockHistory(clock.now, clock.now), ownNames, suffixes, serves } = options
+  const root = await readRoot(options, clockHistory.signingDates().earliest)
   const leaves = new LRUCache<string, { certificate: Promise<Certificate>; untilAt: number }>({
     max: leavesMax,
   })
   const certificateFor = (names: readonly [string, ...string[]]): Promise<Certificate> => {
     const now = clock.now()
-    const key = names.join()
+    const key = `${clockHistory.jumpCount()} ${names}`
     const cached = leaves.get(key)
     if (cached !== undefined && cached.untilAt > now) return cached.certificate
-    const certificate = createLeaf(root, names, now)
+    const certificate = createLeaf(root, names, clockHistory.signingDates())
     leaves.set(key, { certificate, untilAt: now + (leafDays - renewDays) * dayMs })
     return certificate
   }
@@ -83,7 +86,10 @@ export async function openLocalAuthority(options: LocalAuthorityOptions): Promis
   }
 }
 
-async function readRoot({ folder, suffixes, clock, log }: LocalAuthorityOptions): Promise<Root> {
+async function readRoot(
+  { folder, suffixes, clock, log }: LocalAuthorityOptions,
+  earliest: number,
+): Promise<Root> {
   const certificateFile = join(folder, 'local-authority.pem')
   const keyFile = join(folder, 'local-authority.key')
   try {
@@ -92,7 +98,7 @@ async function readRoot({ folder, suffixes, clock, log }: LocalAuthorityOptions)
       readFile(keyFile, 'utf8'),
     ])
     const root = await rootOf(certificate, key)
-    if (root.certificate.notAfter.getTime() > clock.now() + leafDays * dayMs) return root
+    if (root.certificate.notAfter.getTime() > earliest + leafDays * dayMs) return root
     log?.warn({ file: certificateFile }, 'replacing the expiring local root: browsers must trust the new one')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
@@ -135,7 +141,7 @@ async function createRoot(suffixes: readonly string[], now: number): Promise<Roo
 async function createLeaf(
   root: Root,
   names: readonly [string, ...string[]],
-  now: number,
+  { earliest, latest }: DateRange,
 ): Promise<Certificate> {
   const keys = await createKeys()
   const certificate = await x509.X509CertificateGenerator.create({
@@ -143,8 +149,8 @@ async function createLeaf(
     // reject it.
     subject: 'O=INXT edge',
     issuer: root.certificate.subject,
-    notBefore: new Date(now - backdateMs),
-    notAfter: new Date(now + leafDays * dayMs),
+    notBefore: new Date(Math.max(earliest - backdateMs, root.certificate.notBefore.getTime())),
+    notAfter: new Date(latest + leafDays * dayMs),
     signingAlgorithm: algorithm,
     publicKey: keys.publicKey,
     signingKey: root.keys.privateKey,
