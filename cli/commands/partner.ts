@@ -80,7 +80,8 @@ export async function partnerAdd(
   if (options.json) return printJson(added)
   // Edges of release 0.6.0 report no backups, and have no key.
   const isKeyDue = isInvitation(partner) && added.backup?.count === 0
-  print(isKeyDue ? { ...added, backup: undefined } : added)
+  const lacksOnlyKey = isKeyDue && added.backup?.problem?.includes('inxt partner key')
+  print(lacksOnlyKey ? { ...added, backup: undefined } : added)
   const { line } = createTerminal()
   if (added.copies.some(({ kind, state }) => kind === 'site' && state === 'excluded'))
     line('\n  The DNS records of sites that are not mirrored survive, but their pages need your own servers.')

@@ -12,7 +12,7 @@ import { keyAt } from '../../../base/io/pinned/dial.ts'
 import { retry } from '../../../base/io/poll.ts'
 import { pairHosts } from '../../../base/name-server-pair.ts'
 import type { ScratchFolder } from '../../../daemon/backup/scratch-folder.ts'
-import { genuineLabels } from '../../../services/partners/backups/backup-label.ts'
+import { explainListing, genuineLabels } from '../../../services/partners/backups/backup-label.ts'
 import { sha256Of } from '../../../services/partners/io/stored-backups.ts'
 import { PartnerKey } from '../../../services/partners/partner-key.ts'
 import { printWarning } from '../../terminal.ts'
@@ -76,7 +76,7 @@ async function listAt(server: EdgeEndpoint, key: PartnerKey) {
   if (peerKey === undefined) throw new Fault('net/unreachable', `no edge answers at ${server.address}`)
   const edge = { ...server, peerKey, ownKey: key.privateKey }
   const { backups } = await callEdge(edge, partnerApi.backups).catch(cause => {
-    if (!isFault(cause, 'access/denied')) throw cause
+    if (!isFault(cause, 'access/denied')) return explainListing(cause)
     throw new Fault(cause.code, `${server.address} has no partnership with this recovery key`, {
       meaning: 'Each partnership has its own key, and its end deletes the backups.',
       hint: `Check the name of the partner. ${exportHint}`,

@@ -6,7 +6,7 @@ import { withoutFault } from '../../../base/fault.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
 import type { Owned } from '../partnerships.ts'
-import { genuineLabels, labelFor } from '../backups/backup-label.ts'
+import { explainListing, genuineLabels, labelFor } from '../backups/backup-label.ts'
 import { partOf, sha256Of } from './stored-backups.ts'
 
 /** After the last part, the host flushes and hashes the whole file. */
@@ -22,7 +22,7 @@ export async function uploadBackup(
   const key = new PartnerKey(seed)
   const { size: bytes } = await stat(file)
   const sha256 = await sha256Of(file)
-  const lists = edges.map(edge => callPartner(wire, edge, partnerApi.backups, { key }))
+  const lists = edges.map(edge => callPartner(wire, edge, partnerApi.backups, { key }).catch(explainListing))
   const stored = await Promise.all(lists.map(async list => (await list.catch(withoutFault))?.backups ?? []))
   const number = 1 + (genuineLabels(key, stored.flat())[0]?.number ?? 0)
   const label = labelFor(key, { number, createdAt, bytes, sha256 })
