@@ -3,9 +3,11 @@
 import { readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { readClockFile } from '../../base/io/clock-file.ts'
 import { readMarks } from '../../base/io/damage-marks.ts'
 import { unreadable } from '../../base/io/file.ts'
 import { readArchive } from './archive.ts'
+import { saveOrder, sortBackups } from './backup-order.ts'
 import { readOriginal } from './restore-mark.ts'
 import { readSchedule, resultOf, type Schedule, writeSchedule } from './schedule.ts'
 import { type Backup, type BackupSource, writeBackup } from './write-backup.ts'
@@ -41,10 +43,9 @@ export async function addBackup(
   const isOwn = (name: string): boolean =>
     name.startsWith(prefix) &&
     /^\d{8}T\d{9}Z(\.incomplete)?\.tar\.gz(\.age)?$/.test(name.slice(prefix.length))
-  const earlier = names
-    .filter(isOwn)
-    .sort()
-    .map(name => join(folder, name))
+  const note = join(folder, `.${prefix}order`)
+  const own = names.filter(isOwn).map(name => join(folder, name))
+  const earlier = await sortBackups(own, note)
   const end = source.keys === undefined ? '' : '.age'
   const deleted: string[] = []
   const remove = async (file: string): Promise<void> => {
@@ -59,8 +60,10 @@ export async function addBackup(
     const stem = join(folder, `${prefix}${new Date().toISOString().replaceAll(/[-:.]/g, '')}`)
     try {
       const backup = await writeBackup(`${stem}.tar.gz${end}`, source, stem + incompleteEnd + end)
-      const rest = earlier.filter(one => !deleted.includes(one))
-      for (const old of outdated([...rest, backup.file], keep ?? Number.POSITIVE_INFINITY)) await remove(old)
+      const present = (): string[] => [...earlier, backup.file].filter(one => !deleted.includes(one))
+      const count = await countToKeep(present(), keep ?? Number.POSITIVE_INFINITY, source.data)
+      for (const old of outdated(present(), count)) await remove(old)
+      await saveOrder(present(), note)
       return { ...backup, deleted }
     } catch (error) {
       if (!isFault(error, 'store/full') || keep === undefined) throw error
@@ -73,6 +76,13 @@ export async function addBackup(
       }
     }
   }
+}
+
+/** A jump ahead makes a backup due. That one displaces no other, at first or after the clock has returned. */
+async function countToKeep(files: readonly string[], keep: number, data: string): Promise<number> {
+  const isAhead = (await readClockFile(data)).recentJumpMs() > 0
+  const fromFuture = files.filter(file => file > files.at(-1)!)
+  return keep + (isAhead ? keep : Math.min(keep, fromFuture.length))
 }
 
 /** Expects the new backup last in `files`. Only complete backups can displace a complete one. */

@@ -80,7 +80,9 @@ export async function backupProblem(
         hint: `${lostHint} Then run \`${command}\` on this server.`,
       }
     }
-    if (failure === undefined && now <= (succeededAt ?? 0) + periodsMs[period] + graceMs) return undefined
+    // A date from a clock that was ahead must not hide a timer that has stopped.
+    const isRecent = Math.abs(now - (succeededAt ?? 0)) <= periodsMs[period] + graceMs
+    if (failure === undefined && isRecent) return undefined
     return {
       cause: `the ${period} backup ${failure === undefined ? 'is overdue' : `failed (${failure})`}, and ${last}`,
       hint: `Run \`${command}\` on this server. It makes a backup and repairs the timer, or reports the cause.`,

@@ -56,6 +56,7 @@ async function checkOffDisk(data: string, now: number): Promise<CheckResult> {
   if (offDiskAt === undefined)
     return warning('backup', 'this is the only server, and it has no backup off its disk', hint)
   const days = Math.floor((now - offDiskAt) / dayMs)
+  if (days < -1) return warning('backup', 'the last backup off this disk has a date in the future', hint)
   return days < oldDays
     ? ok('backup', `a backup has left this disk in the last ${days < 1 ? '24 hours' : `${days + 1} days`}`)
     : warning('backup', `this is the only server, and its last backup off its disk is ${days} days old`, hint)
