@@ -71,6 +71,20 @@ for (const days of [1, -1, 365, -365])
       assert.equal(machine.history.hasAge(during, weekMs), days < 0)
     })
 
+test('signatures cover a jump of a year only after an hour, but a correction at once', () => {
+  const machine = new Machine()
+  const rightDate = machine.date
+  machine.jump(365 * dayMs)
+  assert.deepEqual(machine.history.signingDates(true), { earliest: rightDate, latest: rightDate })
+  machine.run(hourMs)
+  assert.deepEqual(machine.history.signingDates(true), { earliest: rightDate + hourMs, latest: machine.date })
+
+  const withoutBattery = new Machine()
+  withoutBattery.restart(-3650 * dayMs)
+  withoutBattery.jump(3750 * dayMs)
+  assert.equal(withoutBattery.history.signingDates(true).latest, withoutBattery.date)
+})
+
 test('without a jump, age follows the date, also for things from before the first start', () => {
   const machine = new Machine()
   machine.jump(2000)

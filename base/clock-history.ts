@@ -40,6 +40,8 @@ const jumpMsMin = 30_000
 const largeMsMin = 600_000
 /** How long signatures also cover the date from before a jump. */
 const signingDoubtMs = 30 * dayMs
+/** Hardly any server is suspended for this long. */
+const implausibleMs = 90 * dayMs
 /** A correction during a restart differs from the error by the downtime. */
 const correctionSlack = 0.1
 const jumpsMax = 1000
@@ -103,9 +105,20 @@ export class ClockHistory {
     return { earliest: earliest - retentionMs, latest: latest + hourMs }
   }
 
-  /** Returns the dates at which a new signature must be valid. A corrected error no longer counts. */
-  signingDates(): DateRange {
-    return this.#rangeOf(this.#within(signingDoubtMs), 'openMs')
+  /** Returns the date up to which expired values are swept. A jump or downtime counts after a day. */
+  sweepDate(): number {
+    return this.dates(dayMs).earliest
+  }
+
+  /**
+   * Returns the dates at which a new signature must be valid. A corrected error no longer counts. A signature can be
+   * replayed until its end, so one that `isRenewable` at any time covers an implausible jump only after an hour.
+   */
+  signingDates(isRenewable = false): DateRange {
+    const { earliest, latest } = this.#rangeOf(this.#within(signingDoubtMs), 'openMs')
+    const jumpMs = isRenewable && latest - earliest > implausibleMs ? this.recentJumpMs() : 0
+    const isHeld = jumpMs > implausibleMs && latest - this.#date < dayMs
+    return { earliest, latest: isHeld ? latest - jumpMs : latest }
   }
 
   #within(ms: number): Jump[] {

@@ -1,6 +1,7 @@
 // The engine of a store whose edges have no Valkey or Redis: its values are in the memory of the leader's process.
 
 import type { Duplex } from 'node:stream'
+import type { ClockHistory } from '../../../base/clock-history.ts'
 import { onlyInternal } from '../internal-stores.ts'
 import { readLimitOf, sizeOnly } from '../large-values.ts'
 import type { Engine } from '../leader/engine.ts'
@@ -15,6 +16,7 @@ import { inParts, readRecords, recordOf, type Value } from './value-records.ts'
 export interface EmbeddedEngineOptions extends EmbeddedOptions {
   readonly space: string
   readonly account: StoreAccount
+  readonly clockHistory?: ClockHistory
 }
 
 /** Expired keys that nobody reads are removed at most this often. */
@@ -107,7 +109,7 @@ export class EmbeddedEngine implements Engine {
 
   snapshot(): ReturnType<Engine['snapshot']> {
     return this.#inOneStep(async () => {
-      this.#sweep()
+      this.#sweep(this.#options.clockHistory?.sweepDate())
       const records = Array.from(this.#values, ([key, value]) => recordOf(key, value))
       return { changes: this.#takeChanges(), parts: inParts(records) }
     })
@@ -194,11 +196,10 @@ export class EmbeddedEngine implements Engine {
     else this.#values.set(key, value)
   }
 
-  #sweep(): void {
-    const now = this.#options.now()
-    if (now < this.#sweptAt + sweepMs) return
-    this.#sweptAt = now
-    for (const [key, { expiresAt }] of this.#values) if (expiresAt !== undefined) this.#find(key)
+  #sweep(date = this.#options.now()): void {
+    if (Math.abs(date - this.#sweptAt) < sweepMs) return
+    this.#sweptAt = date
+    for (const [key, { expiresAt = Infinity }] of this.#values) if (expiresAt <= date) this.#find(key)
   }
 
   #takeChanges(): Uint8Array {

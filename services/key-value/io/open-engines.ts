@@ -24,12 +24,12 @@ const retryMs = 10_000
 
 /** The installed engine is first tried when a store needs it. */
 export function openEngines(
-  host: EngineHost,
+  host: EngineHost & Pick<Host, 'clockHistory'>,
   embedded: EmbeddedOptions,
   accounts: StoreAccounts,
   databases: DatabaseEngines,
 ): Engines {
-  const { settings, memory, clock } = host
+  const { settings, memory, clock, clockHistory } = host
   const takeRedisSlot = createEngineSlots(host)
   const takeSqlSlot = createEngineSlots(host)
   const installed = installedEngine(host)
@@ -53,7 +53,8 @@ export function openEngines(
   }
   const load = async (format: number, options: EngineOptions, account: StoreAccount): Promise<Engine> => {
     const { space, content } = options
-    if (format === embeddedFormat) return EmbeddedEngine.open({ ...embedded, space, account }, content)
+    if (format === embeddedFormat)
+      return EmbeddedEngine.open({ ...embedded, space, account, clockHistory }, content)
     const { program } = (await installed())!
     const release = takeRedisSlot(space)
     const onEnd = (why: string): void => {

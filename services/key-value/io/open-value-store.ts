@@ -22,6 +22,7 @@ export async function openValueFiles(
     siteBytesMax: settings['functions.storeBytesMax'],
     host,
     now,
+    clockHistory: host.clockHistory,
     damage,
   })
   stack.defer(() => store.close())

@@ -4,6 +4,7 @@
 
 import { dirname } from 'node:path'
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite'
+import type { ClockHistory } from '../../../base/clock-history.ts'
 import { Fault } from '../../../base/fault.ts'
 import { type DatabaseOptions, isDamage, isEnvironmental, isFull } from '../../../base/io/database.ts'
 import { isDiskFull } from '../../../content/io/disk-space.ts'
@@ -26,6 +27,7 @@ export interface SqliteStoreOptions extends Pick<DatabaseOptions, 'path' | 'byte
   /** Edge whose shared limits apply too. */
   readonly host?: QuotaHost
   readonly now: () => number
+  readonly clockHistory?: ClockHistory
 }
 
 /** A store with synchronous reads. */
@@ -50,7 +52,8 @@ export async function openSqliteStore(options: SqliteStoreOptions): Promise<Sqli
 }
 
 export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOptions): SqliteStore {
-  const { now } = options
+  const { now, clockHistory } = options
+  const sweepDate = (): number => clockHistory?.sweepDate() ?? now()
   const isLive = '(expires IS NULL OR expires > ?)'
   const one = database.prepare(`SELECT * FROM value1 WHERE site = ? AND key = ? AND ${isLive}`)
   const many = database.prepare(
@@ -130,7 +133,7 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
       return row && storedValue(checkValueRow(row))
     },
     async swap(site, key, expected, value) {
-      space.countWrite(now())
+      space.countWrite(sweepDate)
       const name = Buffer.from(key)
       const { bytes, version, expires } = space.ofKey(site, name)
       if ((expires > now() ? version : 0) !== expected) return false
@@ -138,7 +141,7 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
       return true
     },
     async put(site, key, value) {
-      space.countWrite(now())
+      space.countWrite(sweepDate)
       const name = Buffer.from(key)
       return put(site, name, value, space.ofKey(site, name).bytes)
     },
@@ -185,8 +188,8 @@ function measureSpace(database: DatabaseSync) {
       if (before !== undefined) known.set(site, before + bytes)
     },
     forget: (): void => known.clear(),
-    countWrite(now: number): void {
-      if (written++ % cleaningInterval === 0) space.removeExpired(now)
+    countWrite(sweepDate: () => number): void {
+      if (written++ % cleaningInterval === 0) space.removeExpired(sweepDate())
     },
     removeExpired(now: number): void {
       try {

@@ -1,0 +1,55 @@
+// Values with an expiry, and tombstones, while the clock is a year ahead.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { utf8 } from '../../../base/bytes.ts'
+import { ClockHistory } from '../../../base/clock-history.ts'
+import { FairShare } from '../../../base/limits/fair-share.ts'
+import { EmbeddedEngine } from '../embedded/embedded-engine.ts'
+import { fixedAccount } from '../store-accounts.ts'
+import { openSqliteStore } from './sqlite-store.ts'
+
+const dayMs = 86_400_000
+const expiring = { value: utf8('x'.repeat(600)), metadata: undefined, expiresAt: 7 * dayMs }
+
+function createClock() {
+  const time = { steady: dayMs, errorMs: 0 }
+  const now = (): number => time.steady + time.errorMs
+  return { time, now, clockHistory: new ClockHistory(() => time.steady, now) }
+}
+
+test('values.sqlite hides what seems expired, and sweeps it only after a day', async t => {
+  const { time, ...clock } = createClock()
+  const file = { path: ':memory:', bytesMax: 1e7, siteBytesMax: 1e6, onBroken() {} }
+  const store = await openSqliteStore({ ...file, ...clock })
+  t.after(() => store.close())
+  await store.put('site', 'value', { ...expiring, version: 1 })
+  await store.put('site', 'tombstone', { ...expiring, value: undefined, version: 1 })
+  const count = (): number => store.list('site', { prefix: '', after: '', countMax: 9 }).length
+  const countAfterJump = async (lastsMs: number): Promise<number> => {
+    time.errorMs = 365 * dayMs
+    clock.clockHistory.jumpCount()
+    time.steady += lastsMs
+    for (let version = 1; version <= 100; version++) await store.put('other', 'a', { ...expiring, version })
+    assert.equal(count(), 0)
+    time.errorMs = 0
+    return count()
+  }
+  assert.deepEqual([await countAfterJump(100_000), await countAfterJump(dayMs)], [2, 0])
+})
+
+test('a snapshot during a jump keeps the values, and expired ones make room afterwards', async () => {
+  const { time, ...clock } = createClock()
+  const rest = { memory: new FairShare(1e6), random: Math.random, onBug: assert.ifError, space: 'site' }
+  const engine = await EmbeddedEngine.open({ ...clock, ...rest, account: fixedAccount(1000) }, [])
+  await engine.run({ kind: 'put', key: 'first', ...expiring })
+  time.errorMs = 365 * dayMs
+  await engine.snapshot()
+  time.errorMs = 0
+  assert.ok(await engine.get('site', 'first'))
+
+  time.errorMs = 365 * dayMs
+  await engine.run({ kind: 'put', key: 'second', ...expiring })
+  Object.assign(time, { errorMs: 0, steady: 8 * dayMs })
+  await assert.doesNotReject(engine.run({ kind: 'put', key: 'third', ...expiring }))
+})
