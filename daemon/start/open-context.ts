@@ -1,5 +1,7 @@
 // The first step of a start: prepares the data folder, and builds the context that all other parts receive.
 
+import { stat } from 'node:fs/promises'
+import { join } from 'node:path'
 import { realClock } from '../../base/io/clock.ts'
 import { openClockFile } from '../../base/io/clock-file.ts'
 import { makeFolder } from '../../base/io/file.ts'
@@ -10,6 +12,7 @@ import type { SettingName, Settings } from '../../config/all-settings.ts'
 import { changedSettings, isReloadable, reloadSettings } from '../../config/reloadable-settings.ts'
 import { markFolder } from '../../services/io/folder-format.ts'
 import { TrafficMetrics } from '../admin/traffic-metrics.ts'
+import { identityFile } from '../backup/deleted-files.ts'
 import type { ChainPart } from '../chain/chain.ts'
 import { noteEarlierRelease } from '../earlier-releases/note-data-folder.ts'
 import type { EdgeContext, ServiceContext } from '../edge-context.ts'
@@ -35,7 +38,8 @@ export async function openContext(
   await makeFolder(folder)
   await noteEarlierRelease(folder, log)
   await markFolder(folder, log)
-  stack.use(await openClockFile(folder, log))
+  const identity = await stat(join(folder, identityFile)).catch(() => undefined)
+  stack.use(await openClockFile(folder, log, identity?.mtime.getTime()))
   const meter = createMeter()
   let boundChain: ChainPart | undefined
   const hasPeers = (): boolean => boundChain !== undefined && boundChain.follower.registry.edges().length > 1

@@ -31,8 +31,8 @@ export const defaultOnlineOptions = { lifetimeS: 7 * 86_400, leadS: 3600, cacheM
 /** Seconds since the epoch. After a jump of the clock, a signature must be valid at both ends of a range. */
 export type SigningTime = number | readonly [earliestS: number, latestS: number]
 
-export function signingTimeOf(clockHistory: ClockHistory): SigningTime {
-  const { earliest, latest } = clockHistory.signingDates()
+export function signingTimeOf(clockHistory: ClockHistory, isRenewable = true): SigningTime {
+  const { earliest, latest } = clockHistory.signingDates(isRenewable)
   return [Math.floor(earliest / 1000), Math.floor(latest / 1000)]
 }
 

@@ -104,7 +104,8 @@ export class ZoneSender {
         sites,
         healthy: own.healthy,
         signer: this.#signerOf(name, own),
-        nowS: signingTimeOf(host.clockHistory),
+        // This copy may be the last before the owner fails.
+        nowS: signingTimeOf(host.clockHistory, false),
       }),
     )
     const backup = JSON.stringify({ content: contentOfZone(own), sets: own.log.recordSets() })

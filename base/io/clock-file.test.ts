@@ -1,0 +1,32 @@
+// What an edge takes for old when clock.json is new, lost, damaged or from a backup.
+
+import assert from 'node:assert/strict'
+import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { openClockFile, readClockFile } from './clock-file.ts'
+import { silentLog } from './log.ts'
+import { realClockHistory } from './real-clock-history.ts'
+
+const dayMs = 86_400_000
+const yearAgo = Date.now() - 365 * dayMs
+const savedAt = (date: number): string => JSON.stringify({ version: 1, date, runningMs: 0, jumps: [] })
+
+for (const [what, text, createdAt, isOld] of [
+  ['new', () => undefined, Date.now() - 60_000, true],
+  ['lost', () => undefined, yearAgo, false],
+  ['intact', () => savedAt(Date.now()), yearAgo, true],
+  ['damaged', () => '{"vers', yearAgo, false],
+  ['from a backup', () => savedAt(yearAgo), Date.now(), false],
+] as const)
+  test(`if the file is ${what}, last year's data ${isOld ? 'is old' : 'stays'}, and no jump is reported`, async t => {
+    const folder = await mkdtemp(join(tmpdir(), 'inxt-clock-'))
+    t.after(() => rm(folder, { recursive: true }))
+    const before = realClockHistory.saved()
+    t.after(() => realClockHistory.restore(before))
+    if (text()) await writeFile(join(folder, 'clock.json'), text()!)
+    await (await openClockFile(folder, silentLog, createdAt))[Symbol.asyncDispose]()
+    const history = await readClockFile(folder)
+    assert.deepEqual([history.hasAge(yearAgo, 7 * dayMs), history.recentJumpMs()], [isOld, 0])
+  })
