@@ -43,6 +43,8 @@ export class Hosted {
   /** When to poll the other machines next. */
   lookAt = 0
   isBusy = false
+  /** Whether imported data may still be undone, which would lose what visitors write. */
+  isOnTrial = false
   /** Until this machine has decided, the next machines must not start the application. */
   undecidedUntil = 0
   autoscaling: Autoscaling | undefined

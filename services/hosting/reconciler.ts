@@ -98,7 +98,7 @@ export class Reconciler {
     const last = exits.of(name, tenures.keyOf(name))
     const isScaled = running?.application.countMax !== undefined
     return {
-      ...one.state(clock.now(), this.running(name) !== undefined, this.#isLeaving),
+      ...one.state(clock.now(), this.serving(name) !== undefined, this.#isLeaving),
       ...(isScaled && { load: running.instance.load(), visitors: this.#visitors.of(name, clock.now()) }),
       ...(snapshot && { snapshot: { ...snapshot, owner: tenures.ownerOf(name) } }),
       ...(failedRoot !== '' && { failedRoot }),
@@ -115,6 +115,11 @@ export class Reconciler {
     if (running === undefined || !this.#host.tenures.isCurrent(running.tenure)) return undefined
     const needsLease = this.#options.copies !== undefined && volumesOf(running.application).length > 0
     return (replica?.holds ?? !needsLease) ? running : undefined
+  }
+
+  /** Returns the instance if it may get traffic. */
+  serving(name: string): Running | undefined {
+    return this.#hosted.get(name)?.isOnTrial ? undefined : this.running(name)
   }
 
   /** Resolves when an application's writes so far would survive the loss of this machine. Fault app/failed. */
@@ -153,10 +158,13 @@ export class Reconciler {
    */
   async restart(name: string, change: DataChange): Promise<void> {
     const one = this.#hosted.get(name) ?? new Hosted(name)
-    while (one.isBusy) await this.#pause()
+    while (one.isBusy || one.isOnTrial) await this.#pause()
     const { running, root } = one
     if (running === undefined) throw new Fault('app/failed', `${name} is not running here`)
     const wasWorking = isReady(running.instance) && running.instance.problem() === ''
+    one.isOnTrial = wasWorking
+    using stack = new DisposableStack()
+    if (wasWorking) stack.defer(() => void (one.isOnTrial = false))
     const undo = await this.#whileStopped(one, running, change)
     const failure = await this.#startFailure(one, wasWorking)
     if (failure === undefined) return

@@ -177,7 +177,7 @@ class Machines extends TestNetwork {
   }
 
   /** Gives the database new data, with which it follows `script`. Returns the error, or `imported`. */
-  async importData(script: Script): Promise<string> {
+  async importData(script: Script, meanwhile = () => {}): Promise<string> {
     const earlier = this.scripts['db'] ?? {}
     const restarted = this.#machines.get(TestNetwork.peerOf(1))!.reconciler.restart('app', async () => {
       this.containers.get(1)!.startedAt.clear()
@@ -191,7 +191,10 @@ class Machines extends TestNetwork {
       () => 'imported',
       ({ message }: Error) => message,
     )
-    await this.pass(20_000)
+    for (let i = 0; i < 200; i++) {
+      await this.pass(100)
+      meanwhile()
+    }
     return result
   }
 
@@ -206,10 +209,12 @@ class Machines extends TestNetwork {
 }
 
 function definitionOf({ application }: Deployment): Definition {
+  const health = { command: ['check'], intervalMs: 1000, timeoutMs: 1000, retries: 30, startMs: 0 }
   const services = application.services.map(one => ({
     ...withDefaults(one),
     restart: 'no' as const,
     isEntrance: one.name === 'web',
+    ...(application.build === 'checked' && { health }),
   }))
   return { services, healthPath: application.entrance.health }
 }
@@ -432,6 +437,16 @@ test('new data is undone if it breaks any service of a working application', asy
   )
   const { state, why, failedRoot } = machines.answerOf(1)
   assert.deepEqual([state, why, failedRoot], ['running', '', undefined])
+})
+
+test('visitors cannot write to data that is then undone', async () => {
+  const machines = await started(1, all => all.publish('checked'))
+  const broken: Script = { ends: [8, 3], passes: () => false }
+  const states = new Set<string>()
+  await machines.importData(broken, () => {
+    if (machines.scripts['db'] === broken) states.add(machines.answerOf(1).state)
+  })
+  assert.deepEqual([...states], ['starting'])
 })
 
 test('new data stays in an application that was stopped or broken before', async () => {

@@ -133,7 +133,7 @@ export class Runner {
   }
 
   socketOf(name: string): string | undefined {
-    return this.#reconciler.running(name)?.instance.socket
+    return this.#reconciler.serving(name)?.instance.socket
   }
 
   /** Runs a command in a container, in the first one if `service` is empty. Faults: app/failed, input/invalid. */
