@@ -65,16 +65,6 @@ test('a probe tells the failure of an edge from that of one site', async t => {
     assert.equal(await probe(t, front), expected, `row ${i}`)
 })
 
-test('an edge of release 0.4.0 is asked for a receipt, and gets no request for a site', async t => {
-  const hosts = new Set<string | undefined>()
-  const earlier: RequestListener = (request, response) => {
-    hosts.add(request.headers.host)
-    answer(request.url === '/inxt/receipts/shop' ? 200 : 404, { sequence: 6 })(request, response)
-  }
-  assert.equal(await probe(t, earlier, earlier), 'shop')
-  assert.deepEqual([...hosts], ['127.0.0.1'])
-})
-
 test('the port of HTTPS must speak TLS', async t => {
   const unrecognizedName = Buffer.of(21, 3, 3, 0, 2, 2, 112)
   for (const [reply, expected] of [
@@ -182,14 +172,6 @@ test('one failing site among withdrawn ones is no failure of the edge', async t 
     })
     assert.equal(found, 'shop')
   }
-})
-
-test('a proxy in front of release 0.4.0 need only pass on hosts below the suffix', async t => {
-  const earlier = answer(404, '')
-  const front: RequestListener = (request, response) =>
-    (request.headers.host?.endsWith('.inxt') ? earlier : answer(404, '', {}))(request, response)
-  assert.equal(await probe(t, front, earlier), '')
-  assert.equal(await probe(t, badGateway, earlier), 'HTTP')
 })
 
 test("another operator's IPv6 address cannot lead a probe into the prober's machine", async t => {

@@ -2,7 +2,7 @@
 // site.
 
 import * as v from 'valibot'
-import { edgeApi, probePath } from '../../../base/api/edge.ts'
+import { probePath } from '../../../base/api/edge.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import {
   isDeferred,
@@ -37,7 +37,6 @@ const slowMs = 400
 /** Timer lag at which a prober is too busy to measure. */
 const busyMs = 150
 const tickMs = 50
-const releaseCheckMs = 120_000
 /** An edge that seems to have no proxy is checked too, since HAProxy adds no header field. */
 const frontCheckMs = { proxied: 32_000, direct: 300_000 }
 /** Consecutive failing sites after which the whole edge counts as faulty. */
@@ -45,12 +44,7 @@ const sampleSize = 3
 /** Limits the search for sites that the edge has not withdrawn from. */
 const drawsMax = 100
 
-/** What the responses to a probe and to a request for a receipt have in common. */
-const versionSchema = v.pipe(
-  v.string(),
-  v.parseJson(),
-  v.object({ state: v.optional(v.string(), 'served'), sequence: v.number() }),
-)
+const versionSchema = v.pipe(v.string(), v.parseJson(), v.object({ state: v.string(), sequence: v.number() }))
 
 export class EdgeProber implements Prober {
   readonly #options: ProberOptions
@@ -59,8 +53,6 @@ export class EdgeProber implements Prober {
   #frontCheckedAt = Number.NEGATIVE_INFINITY
   /** Sites on which the last check of the front failed. It stays with them, since each may cost a certificate. */
   #sample: readonly string[] = []
-  #hasRoute = false
-  #releaseCheckAt = 0
 
   constructor(options: ProberOptions) {
     this.#options = options
@@ -103,9 +95,6 @@ export class EdgeProber implements Prober {
   }
 
   async speed(): Promise<Outcome> {
-    // For a juror, this may be the first probe of the edge.
-    await this.#checkRelease()
-    if (!this.#hasRoute) return 'unclear'
     const label = this.#client.hasTlsFront ? this.#options.nextSite() : undefined
     // Some fronts have no certificate for the neutral host.
     const host = label === undefined ? this.#client.neutralHost : this.#hostOf(label)
@@ -168,7 +157,7 @@ export class EdgeProber implements Prober {
     const host = this.#hostOf(label)
     const sequence = sequenceOf(label)
     if (sequence === undefined) return undefined
-    if (this.#hasRoute && target().browserPorts.http !== 0) {
+    if (target().browserPorts.http !== 0) {
       const state = await probeStartPage(client, host, sequence, isThorough)
       if (state === 'stale') return state
       if (state !== 'current' && !(state === 'guarded' && isPrivate)) return 'HTTP'
@@ -185,25 +174,17 @@ export class EdgeProber implements Prober {
   ): Promise<{ port: PortState; site: Outcome }> {
     const { target, sequenceOf } = this.#options
     if (target().browserPorts.http === 0) return { port: 'open', site: 'passed' }
-    const state = await this.#checkRelease()
-    if (state !== 'open') return { port: state, site: 'unclear' }
     const sequence = label === undefined ? undefined : sequenceOf(label)
     if (sequence === undefined) return { port: await this.#withoutSite(), site: 'passed' }
-    const reply = this.#hasRoute
-      ? await this.#client[way](this.#hostOf(label!), `${probePath}?site=${encodeURIComponent(label!)}`, {})
-      : await this.#client.get(
-          target().address,
-          edgeApi.receipt.path.replace('<name>', encodeURIComponent(label!)),
-        )
+    const path = `${probePath}?site=${encodeURIComponent(label!)}`
+    const reply = await this.#client[way](this.#hostOf(label!), path, {})
     if (typeof reply === 'string') return { port: reply, site: 'unclear' }
     this.#isProxied = isProxied(reply)
     if (isDeferred(reply)) return { port: 'open', site: reply.status === 429 ? 'unclear' : 'passed' }
     const version = versionIn(reply)
     if (version === undefined) {
-      // A receipt is requested at the edge's address, which a proxy for the hosts of sites need not pass on.
-      const site = this.#hasRoute || isFromEdge(reply) ? 'failed' : 'passed'
       const port = await this.#withoutSite()
-      return { port, site: port === 'open' ? site : 'unclear' }
+      return { port, site: port === 'open' ? 'failed' : 'unclear' }
     }
     return {
       port: 'open',
@@ -211,24 +192,10 @@ export class EdgeProber implements Prober {
     }
   }
 
-  /** An edge of release 0.4.0 would pass the probe to the site and bill its owner, so it is asked for receipts. */
-  async #checkRelease(): Promise<PortState> {
-    if (this.#hasRoute || realClock.now() < this.#releaseCheckAt) return 'open'
-    const { address, httpPort } = this.#options.target()
-    const reply = await this.#client.get(address, edgeApi.probe.path, {}, httpPort)
-    if (typeof reply === 'string') return reply
-    this.#hasRoute = versionIn(reply) !== undefined
-    if (!this.#hasRoute && isFromEdge(reply)) this.#releaseCheckAt = realClock.now() + releaseCheckMs
-    return 'open'
-  }
-
   async #withoutSite(): Promise<PortState> {
     const reply = await this.#client.get(this.#client.neutralHost, probePath)
     if (typeof reply === 'string') return reply
-    if (isDeferred(reply) || versionIn(reply) !== undefined) return 'open'
-    if (!isFromEdge(reply)) return 'failing'
-    this.#hasRoute = false
-    return 'open'
+    return isDeferred(reply) || isFromEdge(reply) || versionIn(reply) !== undefined ? 'open' : 'failing'
   }
 }
 
