@@ -84,6 +84,7 @@ test('a copied file of any type is found, unless the pages use it or the build w
     ['a.*', 'a.html a.jpg a.json a.pdf a.xml', '', 'a.html,a.jpg,a.json,a.pdf,a.xml'],
     ['a.*', 'a.csv a.jpg a.pdf', '<a href=a.csv><a href=a.pdf><img src="https://b.example/a.jpg">', 'a.csv'],
     ['up', 'up/a.png up/a-2x.png up/offer.pdf', '<img src=up/a.png>', 'up/offer.pdf'],
+    ['*.webp', 'a.webp b.webp c.webp', '<img srcset="a.webp 480w, b.webp 800w"> or, c.webp', 'c.webp'],
     ['search', 'search/ui.js search/index/1.bin', '<script src=search/ui.js>', ''],
     ['old', 'old/ui.js old/users.json', '', 'old/users.json'],
     ['static/*', 'robots.txt sitemap-0.xml sw.js sw.js.map', '', ''],
