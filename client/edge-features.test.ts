@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { readFileSync } from 'node:fs'
+import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { type Announcement, announcedFeatures } from '../base/api/features.ts'
-import { missingFeature, refuseOutdated, requireFeature } from './edge-features.ts'
+import { createPinnedServer } from '../base/io/pinned/testing-server.ts'
+import { missingFeature, refuseOutdated, requireCurrentEdges, requireFeature } from './edge-features.ts'
 
 const reportsOf = (...statuses: (Announcement | undefined)[]) =>
   statuses.map((status, i) => ({ edge: { address: `192.0.2.${i + 1}` }, status }))
@@ -36,4 +39,19 @@ test('only edges before the previous release are refused, with the release to in
       '192.0.2.3 runs release 0.2.0 or earlier, which is too old for this release',
     hint: 'Upgrade all edges to release 0.6.0 first, one release at a time. Or accept that with --force.',
   })
+})
+
+test('an offline edge stops a change only if it is remembered as too old', async t => {
+  const remembered = { peer: 'second', address: '127.0.0.2', version: '0.6.0', startedAt: 1 }
+  const server = createPinnedServer((_, response) =>
+    response.end(JSON.stringify({ version: '0.7.0', peerFeatures: [remembered] })),
+  )
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  t.after(() => server.close().closeAllConnections())
+  const httpPort = (server.address() as AddressInfo).port
+  const live = { address: '127.0.0.1', httpPort, peerKey: server.peerKey }
+  const edges = [live, { ...live, address: remembered.address }]
+  await requireCurrentEdges(edges)
+  remembered.version = '0.4.0'
+  await assert.rejects(requireCurrentEdges(edges), /127.0.0.2 runs release 0.4.0/)
 })

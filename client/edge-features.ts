@@ -101,9 +101,9 @@ export function refuseOutdated(reports: Reports, refusal: Refusal = {}): void {
   refuse(outdatedEdges(reports), { meaning: 'Nothing was changed.', ...refusal })
 }
 
-/** Asks the edges for their release, and throws as `refuseOutdated`. */
+/** Throws as `refuseOutdated`. An offline edge counts with the release that the others remember. */
 export async function requireCurrentEdges(edges: readonly EdgeEndpoint[], refusal?: Refusal): Promise<void> {
-  refuseOutdated(await readFeatures(edges), refusal)
+  refuseOutdated(await recallFeatures(edges), refusal)
 }
 
 function refuse(missing: MissingFeature | undefined, refusal: Refusal): void {

@@ -17,7 +17,10 @@ test('a release before the previous one returns only to data that no newer one h
   await requireWayBack(old, data.path)
   await writeNote(data.path, { release: '0.7.0' })
   for (const folder of [data.path, undefined]) {
-    await assert.rejects(requireWayBack(old, folder), { code: 'edge/not-upgraded', hint: /0\.6\.0 first/ })
+    await assert.rejects(requireWayBack(old, folder), {
+      code: 'edge/not-upgraded',
+      hint: /0\.6\.0, or restore a backup/,
+    })
     await requireWayBack('0.6.0 (commit 81fd706)', folder)
   }
 })

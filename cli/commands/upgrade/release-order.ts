@@ -15,8 +15,9 @@ export async function requireWayBack(release: string, data: string | undefined):
   if (!isOutdated(release)) return
   if (data !== undefined && isOutdated((await readNote(data))?.release ?? release)) return
   throw new Fault('edge/not-upgraded', `inxt ${release} is too old to go back to`, {
-    meaning: 'It would ignore or refuse newer data and settings. Nothing was changed.',
-    hint: `Install release ${oldestPeerRelease} first, and go back further with its command. ${goBackSection}`,
+    meaning:
+      'It would ignore newer data and rules, so protected pages could become public. Nothing was changed.',
+    hint: `Go back to release ${oldestPeerRelease}, or restore a backup that the older release made. ${goBackSection}`,
   })
 }
 
