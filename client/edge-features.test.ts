@@ -5,7 +5,13 @@ import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { type Announcement, announcedFeatures } from '../base/api/features.ts'
 import { createPinnedServer } from '../base/io/pinned/testing-server.ts'
-import { missingFeature, refuseOutdated, requireCurrentEdges, requireFeature } from './edge-features.ts'
+import {
+  ignoresRules,
+  missingFeature,
+  refuseOutdated,
+  requireCurrentEdges,
+  requireFeature,
+} from './edge-features.ts'
 
 const reportsOf = (...statuses: (Announcement | undefined)[]) =>
   statuses.map((status, i) => ({ edge: { address: `192.0.2.${i + 1}` }, status }))
@@ -54,4 +60,15 @@ test('an offline edge stops a change only if it is remembered as too old', async
   await requireCurrentEdges(edges)
   remembered.version = '0.4.0'
   await assert.rejects(requireCurrentEdges(edges), /127.0.0.2 runs release 0.4.0/)
+})
+
+test('only an edge before release 0.5.0 ignores rules', () => {
+  const statuses = ['0.4.0', '0.5.0', '0.6.0'].map(release => {
+    const file = new URL(`../test/releases/${release}/responses.json`, import.meta.url)
+    return JSON.parse(readFileSync(file, 'utf8'))['GET /inxt/status']
+  })
+  assert.deepEqual(
+    [...statuses, undefined].map(status => ignoresRules({ status })),
+    [true, false, false, false],
+  )
 })

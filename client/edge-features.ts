@@ -1,7 +1,7 @@
 // Finds the edges that are too old or lack a feature (base/api/features.ts), and says so in the same words.
 
 import * as v from 'valibot'
-import { edgeApi } from '../base/api/edge.ts'
+import { type EdgeStatus, edgeApi } from '../base/api/edge.ts'
 import {
   type Announcement,
   type Feature,
@@ -68,6 +68,11 @@ export function outdatedEdges(reports: Reports): MissingFeature | undefined {
   const found = describe(reports, ({ version }) => isOutdated(version), 'is too old for this release')
   const hint = `Upgrade all edges to release ${oldestPeerRelease} first, one release at a time.`
   return found && { ...found, hint }
+}
+
+/** On an open network, the edge of another operator stops a protection only if it would ignore that. */
+export function ignoresRules({ status }: { readonly status: EdgeStatus | undefined }): boolean {
+  return status !== undefined && !status.content.enforcesRules
 }
 
 function describe(reports: Reports, isMeant: (status: Announcement) => boolean, predicate: string) {

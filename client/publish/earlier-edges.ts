@@ -2,7 +2,7 @@
 
 import type { CID } from 'multiformats/cid'
 import { proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
-import { outdatedEdges, refuseOutdated } from '../edge-features.ts'
+import { ignoresRules, outdatedEdges, refuseOutdated } from '../edge-features.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { Session } from './publication-session.ts'
 
@@ -17,7 +17,8 @@ export async function checkReleases(
   // On an open network, one operator must not stop all publications. Only access rules would be at risk there.
   const isAffected = async (): Promise<boolean> =>
     account.chain.addresses.builtIn !== undefined ||
-    (await readSiteFile(blocks.get, root, proxyFileName, proxyFileBytesMax)) !== undefined
+    (reports.some(ignoresRules) &&
+      (await readSiteFile(blocks.get, root, proxyFileName, proxyFileBytesMax)) !== undefined)
   if (!allowsEarlierEdges && (await isAffected()))
     refuseOutdated(reports, {
       code: 'publish/unsupported',

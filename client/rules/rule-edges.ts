@@ -18,7 +18,13 @@ import {
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
-import { type MissingFeature, missingFeature, outdatedEdges, refuseOutdated } from '../edge-features.ts'
+import {
+  ignoresRules,
+  type MissingFeature,
+  missingFeature,
+  outdatedEdges,
+  refuseOutdated,
+} from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
@@ -72,6 +78,8 @@ export class RuleEdges implements AsyncDisposable {
   readonly rights: SiteRights
   /** The edges that are too old for this release. */
   readonly outdated: MissingFeature | undefined
+  /** The outdated edges that stop a new rule. */
+  readonly blocking: MissingFeature | undefined
   readonly isPrivate: boolean
   readonly #site: RuleSite
   /** Without the outdated edges. */
@@ -90,6 +98,7 @@ export class RuleEdges implements AsyncDisposable {
     this.#reports = reports.filter(({ edge }) => !this.outdated?.addresses.includes(edge.address))
     this.#channel = channel
     this.isPrivate = isPrivateNetwork(site.chain.addresses)
+    this.blocking = this.isPrivate ? this.outdated : outdatedEdges(reports.filter(ignoresRules))
   }
 
   /** Faults: net/unreachable, chain/*. */

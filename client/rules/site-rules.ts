@@ -106,9 +106,9 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
   const rule = completeRule(request)
   const summary = ruleSummary(rule)
   return withRuleEdges(request, 'manage', async (edges, name, chain) => {
-    if (edges.outdated && !request.allowEarlierEdges)
-      throw new Fault('rule/unsupported', edges.outdated.what, {
-        hint: `${edges.outdated.hint} Or accept that with --allow-earlier-edges.`,
+    if (edges.blocking && !request.allowEarlierEdges)
+      throw new Fault('rule/unsupported', edges.blocking.what, {
+        hint: `${edges.blocking.hint} Or accept that with --allow-earlier-edges.`,
       })
     const present = inForce((await edges.read()).changes)
     const same = present.find(one => isSameRule(one.rule, rule))
