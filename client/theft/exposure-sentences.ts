@@ -31,7 +31,8 @@ export function exposureWarnings(server: string, exposure: Exposure): string[] {
     ...about(exposure.keys, list => `It may have seen these keys: ${list}.`),
     ...about(exposure.members, list => `These members got their rights through it, and stay: ${list}.`),
     ...unreadOf(exposure),
-    'If you distrust the server, run `inxt network replace-keys` after the removal.',
+    'If you distrust the server, run `inxt network replace-keys` after the removal. End any partnership before ' +
+      'that, because the server can fetch later backups from a partner.',
   ]
 }
 
@@ -39,6 +40,7 @@ export function tasksAfterTheft(exposure: Exposure, authorities: ReadonlySet<str
   return [
     'Remove the server from the parent zone and from registrars. `inxt doctor` shows the records.',
     'Run `sudo inxt edge join` on each remaining server, so that its own commands forget the removed one.',
+    'End each partnership that the server knew with `inxt partner remove`. It can fetch the later backups there.',
     ...about(
       exposure.members,
       list =>

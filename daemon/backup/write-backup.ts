@@ -181,7 +181,7 @@ async function addAll(
   const { data, settings, hasContent } = source
   const lacksRoot = source.isForPartner === true && process.getuid?.() !== 0
   await fs.mkdir(copies)
-  await fs.copyFile(source.config, join(copies, 'edge.json'))
+  await copyFile(source.config, join(copies, 'edge.json'))
   await copyNamedFiles(settings, data, join(copies, 'files'))
   if (source.dropIns !== undefined && existsSync(source.dropIns) && !lacksRoot)
     await fs.cp(source.dropIns, join(copies, 'service'), { recursive: true, dereference: true })

@@ -7,7 +7,8 @@ import type { SiteAccess } from '../chain/site-access.ts'
 import type { Network } from '../live-network.ts'
 import { checkMember } from './check-member.ts'
 
-export type AdministratorCheck = CallerCheck<'member', void>
+/** Returns the account of the administrator. */
+export type AdministratorCheck = CallerCheck<'member', string>
 
 /** `root` is the purpose that the grant must name, and `meaning` explains a refusal. */
 export function administratorCheck(
@@ -22,7 +23,7 @@ export function administratorCheck(
       if (request.route.method === 'POST' && refusalFor(network, signer) === undefined)
         await access.confirmRights()
       const refusal = refusalFor(network, signer)
-      if (refusal === undefined) return
+      if (refusal === undefined) return signer
       throw new Fault('access/denied', refusal, {
         meaning,
         hint: 'Ask one that `inxt network members` lists, or run the command with sudo on a server of the network.',

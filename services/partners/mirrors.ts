@@ -55,7 +55,7 @@ export class Mirrors {
   }
 
   static async open(options: MirrorsOptions): Promise<Mirrors> {
-    const { host, partnerships } = options
+    const { partnerships } = options
     const all = new Mirrors(options)
     await all.#restore()
     // A damaged table may lack the partnerships of these copies.

@@ -9,9 +9,16 @@ import { isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
 import { resolvePath } from '../../content/dag/resolve-path.ts'
-import { redirectsIn } from './copy-store.ts'
-import type { FeedOptions } from './feed.ts'
+import type { BaseHost } from '../host.ts'
+import { type CopyStore, redirectsIn } from './copy-store.ts'
 import type { PlannedSite } from './mirror-plan.ts'
+import type { PartnerWire } from './partner-wire.ts'
+
+interface CheckOptions {
+  readonly host: Pick<BaseHost, 'clock'>
+  readonly store: CopyStore
+  readonly wire: PartnerWire
+}
 
 interface Result {
   readonly subject: string
@@ -25,11 +32,11 @@ const runningMax = 8
 const partBytes = 1024
 
 export class PageChecks {
-  readonly #options: FeedOptions
+  readonly #options: CheckOptions
   /** By site. */
   readonly #results = new Map<string, Result>()
 
-  constructor(options: FeedOptions) {
+  constructor(options: CheckOptions) {
     this.#options = options
   }
 
@@ -79,7 +86,7 @@ export class PageChecks {
         .map(rule => rule.status),
       ...site.rules.map(rule => (rule.action === 'redirect' ? (rule.status ?? 302) : 403)),
     ]
-    if (statuses.includes(status) || (end === 0 && status !== 421)) return undefined
+    if (statuses.includes(status) || (end === 0 && status !== 421 && status < 500)) return undefined
     if (status !== 200 || file.kind !== 'file') return `it answers with status ${status}`
     const expected = await buffer(readFile({ get, cid: file.cid, end }))
     const isSame = page.sizeBytes === file.sizeBytes && equalBytes(page.body.subarray(0, end), expected)

@@ -486,6 +486,10 @@ describe('the owner learns that the host could not take over', () => {
     'for wrong pages': (_, host) => {
       host.alter = text => text.replace('first', 'forst')
     },
+    'for errors of a site without a start page': async (owner, host) => {
+      host.page = async () => ({ status: 503, sizeBytes: 0, body: new Uint8Array() })
+      await owner.publish('shop', { 'a.txt': 'a file' })
+    },
     'for a version that it cannot fetch': async owner => {
       await owner.publish('shop', { ...page('second'), 'lost.txt': 'lost' })
       owner.store.blocks.delete(await owner.upload('lost'))

@@ -20,7 +20,7 @@ export type PartnersOptions = Pick<OwnerSideOptions, 'host' | 'own' | 'store' | 
   Pick<HostSideOptions, 'tell'> & { readonly backups?: BackupParts | undefined }
 
 export interface PartnerCallers {
-  readonly administrators: CallerCheck<'member', void>
+  readonly administrators: CallerCheck<'member', string>
   readonly publishers: Host['publishers']
   /** Returns the key authorizations of this network's own orders for a host. */
   readonly challengesOf: (host: string) => Promise<readonly string[]>
@@ -40,7 +40,7 @@ export class Partners {
   readonly #partnerships: Partnerships
   readonly #backups: Backups | undefined
   readonly #asking = createSingleFlight<readonly string[]>()
-  /** By partnership. */
+  /** By partnership and subject. */
   #troubledSince = new Map<string, number>()
 
   private constructor(options: PartnersOptions, partnerships: Partnerships, hosting: HostSide) {
@@ -64,7 +64,7 @@ export class Partners {
         partnerships,
         isInCharge: () => isInCharge(host),
         isReady: options.own.isReady,
-        describe: one => (one.type === 'host' ? hosting.describe(one) : this.owning.describe(one)),
+        bytesOfCopies: hosted => hosting.describe(hosted).used?.diskBytes ?? 0,
       })
     partnerships.every(2000, 'reporting the problems of partners', async () => this.#report())
   }
@@ -104,8 +104,9 @@ export class Partners {
     const inCharge: PartnerCallers['administrators'] = {
       caller: 'member',
       check: async request => {
-        await administrators.check(request)
+        const account = await administrators.check(request)
         if (!isInCharge(this.#host)) throw new Fault('net/unreachable', 'another edge talks to the partners')
+        return account
       },
     }
     return {
@@ -165,8 +166,8 @@ export class Partners {
     const now = this.#host.clock.now()
     const partners = isInCharge(this.#host) ? this.#list() : []
     const troubled = partners
-      .map(one => ({ ...one, problems: one.problems.concat(this.#backups?.stateAt(one)?.problem ?? []) }))
-      .map(partner => ({ ...partner, key: `${partner.role} ${partner.id}` }))
+      .flatMap(one => [one, ...this.#backupSubjects(one)])
+      .map(partner => ({ ...partner, key: `${partner.role} ${partner.id} ${partner.name}` }))
       .filter(
         ({ problems, state, registrar }) =>
           problems.length > 0 || (state === 'ended' && registrar.length > 0),
@@ -184,6 +185,16 @@ export class Partners {
     })
     const owned = partners.filter(({ role }) => role === 'owner')
     this.#host.setProblem('partner', [...findings, ...owned.flatMap(one => this.#registrarFindings(one))])
+  }
+
+  /** Only a new subject causes a notification, so a lasting problem of the backups must not have that of the copies. */
+  #backupSubjects(partner: Partner): Partner[] {
+    const rest = { ...partner, copies: [], registrar: [] }
+    const problem = this.#backups?.stateAt(partner)?.problem
+    return [
+      { ...rest, name: `backup at ${partner.name}`, problems: problem === undefined ? [] : [problem] },
+      { ...rest, name: `key for ${partner.name}`, problems: this.#backups?.exposureOf(partner) ?? [] },
+    ]
   }
 
   #registrarFindings(partner: Partner) {

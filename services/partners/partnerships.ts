@@ -64,7 +64,13 @@ export type Owned = Of<'owner'>
 export type Sent = Pick<Of<'sent'>, 'version' | 'content'>
 
 /** `all domains` has `*` and the domains. It lapses when the partnership gets others, also from release 0.6.0. */
-type ListName = 'held zones' | 'host features' | 'all domains' | `rules ${string}`
+type ListName =
+  | 'held zones'
+  | 'host features'
+  | 'all domains'
+  | 'recovery key'
+  | 'last backup'
+  | `rules ${string}`
 
 /** No name can have these labels. */
 const labelOf = ({ type, id }: Pick<Statement, 'type' | 'id'>): string =>

@@ -122,6 +122,9 @@ export class Team {
   subjects: string[] = []
   listedServers: ReadonlyMap<string, readonly string[]> = new Map()
   visits = 0
+  /** The account that `call` acts for. */
+  administrator = `0x${'a'.repeat(40)}`
+  members!: ReturnType<Host['team']>
   partners!: Partners
   /** Takes effect at the next start. */
   backups: BackupParts | undefined
@@ -172,6 +175,7 @@ export class Team {
     Object.assign(host.peers.registered().find(({ peer }) => peer === host.peers.self)!, {
       address: this.address,
     })
+    this.members = host.team()
     const { every, openStateFile } = host
     const recorders: Pick<Host, 'every' | 'openStateFile'> = {
       every: (intervalMs, what, task) => {
@@ -194,7 +198,7 @@ export class Team {
       backups: this.backups,
     })
     this.#routes = this.partners.routes({
-      administrators: { caller: 'member', check() {} },
+      administrators: { caller: 'member', check: () => this.administrator },
       publishers: { caller: 'publisher', check: () => assert.fail('tests call `withdraw`') },
       challengesOf: async () => this.challenges,
     })

@@ -12,7 +12,7 @@ import { keyAt } from '../../../base/io/pinned/dial.ts'
 import { retry } from '../../../base/io/poll.ts'
 import { pairHosts } from '../../../base/name-server-pair.ts'
 import type { ScratchFolder } from '../../../daemon/backup/scratch-folder.ts'
-import { explainListing, genuineLabels } from '../../../services/partners/backups/backup-label.ts'
+import { genuineLabels, newestFirst } from '../../../services/partners/backups/backup-label.ts'
 import { sha256Of } from '../../../services/partners/io/stored-backups.ts'
 import { PartnerKey } from '../../../services/partners/partner-key.ts'
 import { printWarning } from '../../terminal.ts'
@@ -37,7 +37,7 @@ export async function downloadBackup(
   if (lists.length === 0) throw failures[0]
   for (const { message } of failures) printWarning(`one edge may have a newer backup: ${message}`)
   const all = lists.flatMap(({ backups }) => backups)
-  const labels = [...new Map(genuineLabels(key, all).map(label => [label.mac, label])).values()]
+  const labels = [...new Map(all.sort(newestFirst).map(label => [label.mac, label])).values()]
   const label = labels[skip]
   const nobody = new Fault('content/missing', `${partner} has ${labels.length || 'none'} of your backups`, {
     meaning: 'Nothing was restored.',
@@ -75,8 +75,8 @@ async function listAt(server: EdgeEndpoint, key: PartnerKey) {
   const peerKey = await keyAt(server)
   if (peerKey === undefined) throw new Fault('net/unreachable', `no edge answers at ${server.address}`)
   const edge = { ...server, peerKey, ownKey: key.privateKey }
-  const { backups } = await callEdge(edge, partnerApi.backups).catch(cause => {
-    if (!isFault(cause, 'access/denied')) return explainListing(cause)
+  const backups = await genuineLabels(key, callEdge(edge, partnerApi.backups)).catch(cause => {
+    if (!isFault(cause, 'access/denied')) throw cause
     throw new Fault(cause.code, `${server.address} has no partnership with this recovery key`, {
       meaning: 'Each partnership has its own key, and its end deletes the backups.',
       hint: `Check the name of the partner. ${exportHint}`,

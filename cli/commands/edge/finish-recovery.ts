@@ -43,8 +43,6 @@ async function takeNewer({ data, config }: ServicePaths, partner: string): Promi
 }
 
 export function printRecovery({ suffix, copies, records }: Recovery): void {
-  const terminal = createTerminal()
   printTaken(copies, 'taken')
-  terminal.line('  Other changes after the backup are lost. Repeat new rules and removals of members first.')
-  printRecordChanges(terminal, suffix, records)
+  printRecordChanges(createTerminal(), suffix, records)
 }

@@ -140,6 +140,10 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
   const file = await downloadBackup({ partner, seed, skip }, scratch)
   const restored = await restoreBackup(file, { ...options, keys: [recoveryKeyOf(seed)] })
   await fs.rm(file)
+  printWarning(
+    'a site that got a password or was unpublished after the backup is public again, and members and tokens that ' +
+      'were removed since are back. Repeat such changes first.',
+  )
   // Whoever asks for an older backup may not want the newer copies.
   await startAndReport(restored, options, skip === 0 ? await findId() : undefined)
 }

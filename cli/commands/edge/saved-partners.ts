@@ -4,8 +4,9 @@ import { join } from 'node:path'
 import * as v from 'valibot'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { checkState } from '../../../base/io/state-file.ts'
+import { lastBackupItem } from '../../../services/partners/backups/backup-label.ts'
 import { keyShownItem } from '../../../services/partners/backups/recovery-key.ts'
-import { type Owned, partnerStatement } from '../../../services/partners/partnerships.ts'
+import { partnerStatement } from '../../../services/partners/partnerships.ts'
 
 const tableFile = v.object({ statements: v.array(v.tuple([v.string(), partnerStatement])) })
 
@@ -20,11 +21,14 @@ export async function savedPartners(data: string) {
 }
 
 /** Returns the partnerships whose recovery key was shown, or the one with a name or id. Fault input/invalid. */
-export async function partnersWithKey(data: string, typed?: string): Promise<Owned[]> {
+export async function partnersWithKey(data: string, typed?: string) {
   const { statements, active } = await savedPartners(data)
+  const sent = statements.filter(one => one.type === 'sent')
+  const rowOf = (id: string, item: string) => sent.find(one => one.id === id && one.item === item)
   const found = active
     .filter(({ id, name }) => typed === undefined || typed === id || typed === name)
-    .filter(({ id }) => statements.some(one => one.id === id && 'item' in one && one.item === keyShownItem))
+    .filter(({ id }) => rowOf(id, keyShownItem))
+    .map(owned => ({ ...owned, lastNumber: Number(rowOf(owned.id, lastBackupItem)?.content ?? 0) }))
   if (found.length > 0) return found
   throw new Fault('input/invalid', `this network has no recovery key${typed ? ` for ${typed}` : ''}`, {
     hint: 'Run `inxt partner key PARTNER` for a partner from `inxt partner list`, and store the key.',

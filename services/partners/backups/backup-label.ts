@@ -4,6 +4,9 @@ import type { BackupLabel } from '../../../base/api/partners.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { PartnerKey } from '../partner-key.ts'
 
+/** Has the highest number that the owner has seen at a host. */
+export const lastBackupItem = 'last backup'
+
 type Facts = Omit<BackupLabel, 'mac'>
 
 export const labelText = ({ number, createdAt, bytes, sha256 }: Facts): string =>
@@ -16,16 +19,16 @@ export function labelFor(key: PartnerKey, facts: Facts): BackupLabel {
   return { ...facts, mac: key.mac(`backup ${labelText(facts)}`) }
 }
 
-/** Returns the labels that the owner of the key has written, the newest first. */
-export function genuineLabels(key: PartnerKey, labels: readonly BackupLabel[]): BackupLabel[] {
-  return labels.filter(label => labelFor(key, label).mac === label.mac).sort(newestFirst)
-}
-
-/** Rethrows the error of a request for the labels. */
-export function explainListing(cause: unknown): never {
-  if (!isFault(cause, 'edge/failed')) throw cause
-  throw new Fault(cause.code, `the partner lists no backups: ${cause.message}`, {
-    hint: 'Check that its edges run a release after 0.6.0.',
-    cause,
+/** Returns the labels of a host's answer that the owner of the key has written, the newest first. */
+export async function genuineLabels(
+  key: PartnerKey,
+  answer: Promise<{ readonly backups: readonly BackupLabel[] }>,
+): Promise<BackupLabel[]> {
+  const { backups } = await answer.catch(cause => {
+    if (!isFault(cause, 'edge/failed')) throw cause
+    throw new Fault(cause.code, `backups need a release after 0.6.0 at the partner: ${cause.message}`, {
+      cause,
+    })
   })
+  return backups.filter(label => labelFor(key, label).mac === label.mac).sort(newestFirst)
 }

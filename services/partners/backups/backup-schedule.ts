@@ -1,20 +1,24 @@
 // Asks one host for the backups that it has, and makes another when the newest is a day old.
 
 import { type BackupLabel, type Partner, type PartnerEdge, partnerApi } from '../../../base/api/partners.ts'
-import { isFault, withoutFault } from '../../../base/fault.ts'
+import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
 import type { BaseHost } from '../../host.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
-import type { Owned } from '../partnerships.ts'
-import { genuineLabels, newestFirst } from './backup-label.ts'
+import type { Owned, Partnerships } from '../partnerships.ts'
+import { genuineLabels, lastBackupItem, newestFirst } from './backup-label.ts'
+import { keyShownItem } from './recovery-key.ts'
 
 /** Makes a backup, and stores it at the host of a partnership. Returns why that has failed. */
 export type BackUp = (id: string, signal: AbortSignal) => Promise<string | undefined>
 
-interface ScheduleOptions {
-  readonly host: Pick<BaseHost, 'clock' | 'date' | 'stack'>
+export interface ScheduleOptions {
+  readonly host: BaseHost
   readonly wire: PartnerWire
+  readonly partnerships: Partnerships
   readonly backUp: BackUp
+  readonly isReady: () => boolean
 }
 
 const hourMs = 3_600_000
@@ -28,7 +32,9 @@ export class BackupSchedule {
   readonly #stopped = new AbortController()
   /** Backups of each edge that answered, the newest first. */
   #stored: BackupLabel[][] = []
-  #isUnsupported = false
+  /** Why an edge that answered has listed nothing. */
+  #refusal: Fault | undefined
+  readonly #startedAt: number
   readonly #questions = { asked: 0, answered: 0 }
   #askAt = 0
   #retryAt = 0
@@ -38,6 +44,7 @@ export class BackupSchedule {
 
   constructor(options: ScheduleOptions) {
     this.#options = options
+    this.#startedAt = options.host.date()
     options.host.stack.defer(() => this.#stopped.abort())
   }
 
@@ -46,26 +53,28 @@ export class BackupSchedule {
     const key = new PartnerKey(seed)
     this.#askAt = host.clock.now() + askEveryMs
     const ask = (edge: PartnerEdge) =>
-      callPartner(wire, edge, partnerApi.backups, { key }).then(
-        ({ backups }) => genuineLabels(key, backups),
-        error => (isFault(error, 'edge/failed') ? 'unsupported' : withoutFault(error)),
+      genuineLabels(key, callPartner(wire, edge, partnerApi.backups, { key })).catch(error =>
+        isFault(error) ? error : Promise.reject(error),
       )
     const question = ++this.#questions.asked
     const answers = await Promise.all(edges.map(ask))
     if (question < this.#questions.answered) return
     this.#questions.answered = question
     this.#stored = answers.filter(answer => Array.isArray(answer))
-    this.#isUnsupported = answers.every(answer => answer === 'unsupported')
+    this.#refusal = answers.filter(answer => isFault(answer)).find(({ code }) => code !== 'net/unreachable')
     if (this.#stored.length === 0 || this.#isOlderThan(periodMs)) return
     this.#failure = undefined
     this.#pauseMs = pauseMs.min
   }
 
   /** Calls must not overlap. */
-  async round(owned: Owned, mayBackUp: () => boolean): Promise<void> {
-    const { host, backUp } = this.#options
+  async round(owned: Owned): Promise<void> {
+    const { host, partnerships, backUp, isReady } = this.#options
     if (this.#askAt <= host.clock.now()) await this.refresh(owned)
-    if (!this.#isOlderThan(periodMs) || this.#retryAt > host.clock.now() || !mayBackUp()) return
+    if (!isReady() || !partnerships.sent(owned.id, keyShownItem) || this.#isBehindHost(owned)) return
+    const number = Math.max(this.#lastNumber(owned), this.#labels()?.[0]?.number ?? 0)
+    await partnerships.setList(owned.id, lastBackupItem, [`${number}`]).catch(withoutFault)
+    if (!this.#isOlderThan(periodMs) || this.#retryAt > host.clock.now()) return
     this.#isRunning = true
     const failure = await backUp(owned.id, this.#stopped.signal)
     this.#retryAt = host.clock.now() + this.#pauseMs
@@ -76,21 +85,43 @@ export class BackupSchedule {
   }
 
   /** Returns undefined if the host does not answer, which is a problem of its own. */
-  describe({ name }: Owned, isKeyShown: boolean): Partner['backup'] {
-    if (this.#isUnsupported)
-      return {
-        ...summaryOf([]),
-        problem: `${name} lists no backups, for which its edges need a release after 0.6.0`,
-      }
-    const [newest] = this.#stored.flat().sort(newestFirst)
-    const labels = this.#stored.find(([first]) => first === newest)
-    return labels && { ...summaryOf(labels), problem: this.#problem(name, isKeyShown) }
+  describe(owned: Owned): Partner['backup'] {
+    const labels = this.#labels() ?? (this.#refusal && [])
+    return labels && { ...summaryOf(labels), problem: this.#problem(owned) }
   }
 
-  #problem(name: string, isKeyShown: boolean): string | undefined {
-    if (!isKeyShown)
+  /** Returns the backups of the edge that has the newest. */
+  #labels(): BackupLabel[] | undefined {
+    const [newest] = this.#stored.flat().sort(newestFirst)
+    return this.#stored.find(([first]) => first === newest)
+  }
+
+  #lastNumber({ id }: Owned): number {
+    return Number(this.#options.partnerships.sent(id, lastBackupItem)?.content ?? 0)
+  }
+
+  /** Each backup contains the number of the one before it, so a larger gap reveals a restore from an older archive. */
+  #isBehindHost(owned: Owned): boolean {
+    const [newest] = this.#labels() ?? []
+    return (
+      newest !== undefined &&
+      newest.number > this.#lastNumber(owned) + 1 &&
+      newest.createdAt < this.#startedAt
+    )
+  }
+
+  #problem(owned: Owned): string | undefined {
+    const { id, name } = owned
+    if (this.#refusal !== undefined)
+      return `${name} lists no backups: ${printableText(this.#refusal.message)}`
+    if (!this.#options.partnerships.sent(id, keyShownItem))
       return `${name} gets no daily backup until you have the recovery key: run \`inxt partner key ${name}\``
-    if (this.#failure !== undefined) return `the backup at ${name} failed: ${this.#failure}`
+    if (this.#isBehindHost(owned) && this.#isOlderThan(periodMs))
+      return (
+        `the daily backups have stopped, because ${name} has newer ones than this network was restored from: ` +
+        `\`sudo inxt edge backup --partner ${name}\` resumes them, and may replace those`
+      )
+    if (this.#failure !== undefined) return `the backup at ${name} failed: ${printableText(this.#failure)}`
     const isLate = this.#isOlderThan(periodMs + graceMs) && !this.#isRunning
     return isLate ? `${name} has no backup of the last day` : undefined
   }

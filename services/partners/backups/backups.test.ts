@@ -22,16 +22,22 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
   const world = new World()
   const [owner, host] = [await world.add(), await world.add()]
   const second = hostEdges > 1 ? await world.add(host) : undefined
-  const made = { count: 0, bytes: 1000 }
+  const made = { count: 0, bytes: 1000, restores: [] as (() => void)[] }
   const showKey = async () =>
     seedIn((await owner.call(partnerApi.recoveryKey, { body: { partner: host.suffix } })).recoveryKey)
-  const upload = async (): Promise<void> => {
+  const upload = async (lastNumber = 0): Promise<void> => {
     await fs.writeFile(join(folder, 'archive'), randomBytes(made.bytes))
-    await uploadBackup(owner.wire, { seed: await showKey(), edges }, join(folder, 'archive'), world.date())
+    await uploadBackup(
+      owner.wire,
+      { seed: await showKey(), edges, lastNumber },
+      join(folder, 'archive'),
+      world.date(),
+    )
   }
   let running: Promise<string | undefined> | undefined
   const backUp = () => {
     made.count++
+    made.restores.push(owner.network.snapshotOfFiles())
     return (running = upload().then(
       () => undefined,
       error => error.message,
@@ -174,4 +180,94 @@ test('a host of release 0.6.0 is a problem of the backup only', async t => {
   await showKey()
   assert.match((await pass(10)).problem!, /need a release after 0.6.0/)
   assert.deepEqual([made.count, (await owner.listed('owner'))!.problems], [0, []])
+})
+
+test('a host that takes offers and refuses to list the backups is a problem', async t => {
+  const { owner, showKey, pass } = await partners(t)
+  await showKey()
+  await pass(10)
+  const { request } = owner.wire
+  const body = Buffer.from(JSON.stringify({ code: 'state/unwritten', what: 'the disk fails' }))
+  owner.wire.request = async (edge, sent) =>
+    sent.target.includes('/backups') ? { status: 400, body } : request(edge, sent)
+  assert.match((await pass(0)).problem!, /lists no backups: .*the disk fails/)
+})
+
+test('a missing backup neither hides a later problem, nor makes a short one known', async t => {
+  const { world, owner, host, pass } = await partners(t)
+  owner.nameServers = [`a.ns.${host.suffix}`]
+  await pass(55)
+  const lasting = `backup at ${host.suffix}`
+  host.isReachable = false
+  await world.pass(20)
+  assert.deepEqual(owner.subjects, [lasting])
+  await world.pass(35)
+  assert.deepEqual(owner.subjects, [host.suffix, lasting])
+})
+
+/** The quota has room for one backup. The owner returns a day after the third, with the state of one of them. */
+async function restoredFrom(t: TestContext, number: number) {
+  const all = await partners(t, { diskBytes: 100_000 })
+  const { world, owner, made, showKey, pass } = all
+  made.bytes = 60_000
+  await showKey()
+  for (let day = 0; day < 3; day++) {
+    await pass(65)
+    world.skip(dayMs)
+  }
+  await owner.stop()
+  made.restores[number - 1]!()
+  await owner.start()
+  return all
+}
+
+test('a network that was restored from an older archive replaces no backup until it is told to', async t => {
+  const { world, made, upload, pass } = await restoredFrom(t, 2)
+  assert.match((await pass(70)).problem!, /has newer ones than this network was restored from/)
+  assert.equal(made.count, 3)
+  await upload()
+  assert.equal((await pass(10)).problem, undefined)
+  world.skip(dayMs)
+  assert.deepEqual([(await pass(10)).problem, made.count], [undefined, 4])
+})
+
+test('a network that was restored from the newest backup goes on making them', async t => {
+  const { made, pass } = await restoredFrom(t, 3)
+  assert.deepEqual([(await pass(10)).problem, made.count], [undefined, 4])
+})
+
+test('an edge of the host that has no backups gets a number above those of its silent sibling', async t => {
+  const { owner, second, stored, upload } = await partners(t, { hostEdges: 2 })
+  owner.isReady = second!.isReachable = false
+  await assert.rejects(upload(50), /is silent/)
+  assert.match(`${await fs.readdir(stored)}`, /^51-/)
+})
+
+test('an administrator who got the key is a problem after a removal or a lower role, and nobody else is', async t => {
+  const { world, owner, id, showKey, pass } = await partners(t)
+  const setRole = (account: string, role: 'administrator' | 'viewer') =>
+    owner.members.apply({
+      kind: 'changed',
+      block: 2,
+      by: 'server',
+      change: { kind: 'role', account, role, sites: 'all' },
+    })
+  const remove = (account: string) => owner.members.apply({ kind: 'removed', block: 3, account })
+  for (const account of ['server', 'ada', 'bob', 'eve']) {
+    owner.members.apply({ kind: 'joined', block: 1, account, name: account, isEdge: account === 'server' })
+    setRole(account, 'administrator')
+    owner.administrator = account
+    if (account !== 'eve') await showKey()
+    await pass(5)
+  }
+  for (const account of ['eve', 'server']) remove(account)
+  assert.deepEqual((await owner.listed('owner'))!.problems, [])
+  remove('ada')
+  setRole('bob', 'viewer')
+  await pass(50)
+  for (const problems of [owner.problems, (await owner.listed('owner'))!.problems])
+    assert.match(`${problems}`, /ada(,| and) bob got the recovery key/)
+  await owner.call(partnerApi.remove, { body: { partner: id } })
+  await world.pass(5)
+  assert.doesNotMatch(`${owner.problems}`, /recovery key/)
 })

@@ -4,14 +4,14 @@ import { type Partner, partnerApi } from '../../../base/api/partners.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { Fault } from '../../../base/fault.ts'
+import { listed } from '../../../base/text/counted.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { type CallerCheck, serve } from '../../../edge/serve-route.ts'
-import type { BaseHost } from '../../host.ts'
-import type { PartnerWire } from '../partner-wire.ts'
-import type { Hosted, Owned, Partnerships } from '../partnerships.ts'
-import { callersBy } from '../routes-for-owners.ts'
-import { type BackUp, BackupSchedule, summaryOf } from './backup-schedule.ts'
+import { nameOf } from '../../../registry-contract/names/rights.ts'
 import type { StoredBackups } from '../io/stored-backups.ts'
+import type { Hosted, Owned } from '../partnerships.ts'
+import { callersBy } from '../routes-for-owners.ts'
+import { type BackUp, BackupSchedule, type ScheduleOptions, summaryOf } from './backup-schedule.ts'
 import { keyShownItem, recoveryKeyOf } from './recovery-key.ts'
 
 export interface BackupParts {
@@ -19,14 +19,10 @@ export interface BackupParts {
   readonly backUp: BackUp
 }
 
-interface BackupsOptions extends BackupParts {
-  readonly host: BaseHost
-  readonly wire: PartnerWire
-  readonly partnerships: Partnerships
+interface BackupsOptions extends BackupParts, ScheduleOptions {
   readonly isInCharge: () => boolean
-  readonly isReady: () => boolean
-  /** Returns the state of the zones and sites. */
-  readonly describe: (partnership: Hosted | Owned) => Partner
+  /** Returns the size of the zones and sites of an owner. */
+  readonly bytesOfCopies: (hosted: Hosted) => number
 }
 
 export class Backups {
@@ -48,7 +44,23 @@ export class Backups {
   /** Returns what a host last said of this team's backups. */
   stateAt({ id, role }: Partner): Partner['backup'] {
     const owned = this.#active().find(one => role === 'owner' && one.id === id)
-    return owned && this.#scheduleOf(id).describe(owned, this.#isKeyShown(id))
+    return owned && this.#scheduleOf(id).describe(owned)
+  }
+
+  /** Names those who have the key without a right to it. The removal of an edge has its own warning. */
+  exposureOf({ id, name, role, state }: Partner): string[] {
+    const { host, partnerships } = this.#options
+    const { people } = host.team()
+    const former = partnerships.list(id, keyShownItem).filter(account => {
+      const member = people.member(account)
+      return member?.isEdge === false && (member.isRemoved || member.role !== 'administrator')
+    })
+    if (role === 'host' || state === 'ended' || former.length === 0) return []
+    const names = listed(former.map(account => nameOf(people, account)))
+    return [
+      `${names} got the recovery key with a role or device that has ended, and can still read the backups ` +
+        `at ${name}: run \`inxt partner remove ${id}\`, and ask for a new invitation`,
+    ]
   }
 
   async refresh(): Promise<void> {
@@ -59,11 +71,11 @@ export class Backups {
     const stored = partner.role === 'host' ? await this.#options.storedFor(partner.id).list() : []
     const backup = stored.length > 0 ? summaryOf(stored) : this.stateAt(partner)
     const used = partner.used && { ...partner.used, diskBytes: partner.used.diskBytes + (backup?.bytes ?? 0) }
-    return { ...partner, backup, used }
+    return { ...partner, backup, used, problems: [...partner.problems, ...this.exposureOf(partner)] }
   }
 
-  routes(administrators: CallerCheck<'member', void>): Routes {
-    const { partnerships, storedFor, describe } = this.#options
+  routes(administrators: CallerCheck<'member', string>): Routes {
+    const { partnerships, storedFor, bytesOfCopies } = this.#options
     const owners = callersBy(partnerships, 'ownerKey')
     const inTurn = <T>({ id }: Hosted, use: (stored: StoredBackups) => Promise<T>): Promise<T> =>
       this.#inTurn(id, async () => {
@@ -72,11 +84,13 @@ export class Backups {
         return await use(storedFor(id))
       })
     return {
-      ...serve(partnerApi.recoveryKey, administrators, async ({ body }) => {
+      ...serve(partnerApi.recoveryKey, administrators, async ({ caller, body }) => {
         const owned = partnerships.find(body.partner, partnerships.owned())
         const { id, name, seed } = owned
-        if (owned.endedBy === undefined && !this.#isKeyShown(id)) {
-          await partnerships.put({ type: 'sent', id, item: keyShownItem, content: '' })
+        if (owned.endedBy === undefined) {
+          await partnerships.setList(id, keyShownItem, [
+            ...new Set(partnerships.list(id, keyShownItem)).add(caller),
+          ])
           this.#startRound(owned)
         }
         return { partner: name, recoveryKey: recoveryKeyOf(seed) }
@@ -88,7 +102,7 @@ export class Backups {
         part: await inTurn(caller, stored => stored.read(label, offset)),
       })),
       ...serve(partnerApi.writeBackup, owners, async ({ caller, body: { label, offset, part } }) => {
-        const roomBytes = Math.max(0, caller.quota.diskBytes - (describe(caller).used?.diskBytes ?? 0))
+        const roomBytes = Math.max(0, caller.quota.diskBytes - bytesOfCopies(caller))
         await inTurn(caller, stored => stored.write(label, offset, Buffer.from(part, 'base64'), roomBytes))
         return {}
       }),
@@ -96,15 +110,9 @@ export class Backups {
   }
 
   #startRound(owned: Owned): void {
-    const { host, isReady, describe } = this.#options
-    const mayBackUp = (): boolean => {
-      if (!this.#isKeyShown(owned.id) || !isReady()) return false
-      // A network that was restored from an older archive must not displace the newer backups.
-      const { state, copies } = describe(owned)
-      return state !== 'unreachable' && copies.every(copy => copy.state !== 'newer')
-    }
+    const { host } = this.#options
     const onError = (err: unknown) => host.log.error({ err }, 'a backup at a partner failed because of a bug')
-    void this.#rounds.join(owned.id, () => this.#scheduleOf(owned.id).round(owned, mayBackUp).catch(onError))
+    void this.#rounds.join(owned.id, () => this.#scheduleOf(owned.id).round(owned).catch(onError))
   }
 
   async #removeEnded(): Promise<void> {
@@ -118,10 +126,6 @@ export class Backups {
 
   #active(): Owned[] {
     return this.#options.partnerships.owned().filter(({ endedBy }) => endedBy === undefined)
-  }
-
-  #isKeyShown(id: string): boolean {
-    return this.#options.partnerships.sent(id, keyShownItem) !== undefined
   }
 
   #scheduleOf(id: string): BackupSchedule {

@@ -4,7 +4,7 @@
 import { bech32 } from '@scure/base'
 import { Fault } from '../../../base/fault.ts'
 
-/** Marks a partnership whose key an administrator has. Release 0.6.0 keeps it, as it does any `sent` statement. */
+/** Lists the accounts that have asked for the key of a partnership. */
 export const keyShownItem = 'recovery key'
 
 const prefix = 'age-secret-key-'

@@ -6,7 +6,7 @@ import { withoutFault } from '../../../base/fault.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
 import type { Owned } from '../partnerships.ts'
-import { explainListing, genuineLabels, labelFor } from '../backups/backup-label.ts'
+import { genuineLabels, labelFor } from '../backups/backup-label.ts'
 import { partOf, sha256Of } from './stored-backups.ts'
 
 /** After the last part, the host flushes and hashes the whole file. */
@@ -15,16 +15,16 @@ const timeoutMs = 300_000
 /** Throws the Fault of an edge that fails, after the others have got the backup. */
 export async function uploadBackup(
   wire: PartnerWire,
-  { seed, edges }: Pick<Owned, 'seed' | 'edges'>,
+  { seed, edges, lastNumber }: Pick<Owned, 'seed' | 'edges'> & { readonly lastNumber: number },
   file: string,
   createdAt: number,
 ): Promise<void> {
   const key = new PartnerKey(seed)
   const { size: bytes } = await stat(file)
   const sha256 = await sha256Of(file)
-  const lists = edges.map(edge => callPartner(wire, edge, partnerApi.backups, { key }).catch(explainListing))
-  const stored = await Promise.all(lists.map(async list => (await list.catch(withoutFault))?.backups ?? []))
-  const number = 1 + (genuineLabels(key, stored.flat())[0]?.number ?? 0)
+  const lists = edges.map(edge => genuineLabels(key, callPartner(wire, edge, partnerApi.backups, { key })))
+  const stored = await Promise.all(lists.map(list => list.catch(withoutFault)))
+  const number = 1 + Math.max(lastNumber, ...stored.map(labels => labels?.[0]?.number ?? 0))
   const label = labelFor(key, { number, createdAt, bytes, sha256 })
   const upload = async (edge: PartnerEdge): Promise<void> => {
     for (let offset = 0; offset < bytes; offset += partnerLimits.partBytes) {
