@@ -279,12 +279,24 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: ['cli/commands/domain', 'client/domains', 'resolver', 'services/domains', 'docs/domains.md'],
   },
   partners: {
-    summary:
-      'a partner keeps a domain and its site online through the loss and the restore of the only server',
+    summary: 'two teams lose their only servers in turn, stay online, and recover from each other',
     command: 'test/partners/main.ts',
     usualS: 596,
-    covers: ['services/partners', 'daemon/partners', 'client/team', 'resolver', 'docs/operating/partners.md'],
-    debian: ['tcpdump'],
+    covers: [
+      'services/partners',
+      'daemon/partners',
+      'client/team',
+      'resolver',
+      'docs/operating/partners.md',
+      'daemon/backup',
+    ],
+    debian: ['spfquery', 'tcpdump'],
+  },
+  recovery: {
+    summary: 'one command restores the service from the backup at a partner',
+    command: 'test/partners/recovery.ts',
+    usualS: 120,
+    covers: ['services/partners', 'daemon/backup', 'cli/commands/edge', 'docs/operating/recovery.md'],
   },
   'domain-moves': {
     summary: 'Zonemaster before a delegation, and 60 proxied hosts',

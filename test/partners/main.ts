@@ -1,5 +1,5 @@
-// `npm run test:long -- partners`: two teams with one server each, as in docs/operating/partners.md. One loses its
-// server for 13 days, and restores an older backup. Everything runs in a network namespace without a route out.
+// `npm run test:long -- partners`: two teams with one server each host each other. Each loses its server with the disk,
+// and recovers at a new address from the other. Everything runs in a network namespace without a route out.
 
 import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
@@ -9,74 +9,89 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { unlessMissing, writeWhole } from '../../base/io/file.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { seedIn } from '../../services/partners/backups/recovery-key.ts'
 import { providerAddress, recordIn } from '../e2e/domain-lab.ts'
 import { webHost } from '../e2e/https-lab.ts'
 import { stopProcess, until } from '../harness/processes.ts'
 import { searchPath } from '../tools.ts'
 import { useBuild } from '../use-build.ts'
-import { helperAddress, host, owner, Teams } from './teams.ts'
-import { Visitor } from './visitor.ts'
+import { bothTeams, helperAddress, north, otherThan, south, type Team, Teams } from './teams.ts'
+import { type Expected, Visitor } from './visitor.ts'
 
 process.env['PATH'] = searchPath
 useBuild()
 
 const dayMs = 86_400_000
-const records = '@ MX 10 mail.example.com.\nmail A 60.1.1.25\nnote TXT first\n'
-const ownServers = `example NS a.ns.${owner.suffix}.\nexample NS b.ns.${owner.suffix}.\n`
-const partnerServer = `a.ns.${host.suffix}`
-const hidden = {
-  page: 'the salaries of the staff',
-  code: 'the code of a function',
-  preview: 'the prices of next year',
-  secret: 'the-secret-of-a-site',
-  password: 'the-password-of-the-staff',
-}
-const functionFiles = {
-  '_functions.json': '{}',
-  'functions/hello.js': `export default { fetch: () => new Response('${hidden.code}') }`,
-}
+const recordsOf = ({ domain }: Team): string =>
+  `@ MX 10 mail\n@ TXT "v=spf1 a:shop.${domain} -all"\nmail A 60.1.1.25\nnote TXT first\n`
+const ownServers = ({ domain, suffix }: Team): string =>
+  `${domain}. NS a.ns.${suffix}.\n${domain}. NS b.ns.${suffix}.\n`
+const partnerServer = (team: Team): string => `a.ns.${otherThan(team).suffix}`
+const hiddenOf = ({ data }: Team) => ({
+  page: `the salaries of ${data}`,
+  code: `the code of ${data}`,
+  preview: `the next prices of ${data}`,
+  secret: `the-secret-of-${data}`,
+  password: `the-password-of-${data}`,
+  row: `a-customer-of-${data}`,
+})
+const functionFiles = (team: Team) => ({
+  '_functions.json': '{"databases":{"DB":{"name":"customers"}}}',
+  'functions/hello.js': `export default { fetch: (_, env) => new Response('${hiddenOf(team).code} ' + env.TOKEN) }`,
+})
 
-describe('a partner keeps a team online', () => {
+describe('two teams keep each other online', () => {
   const stack = new AsyncDisposableStack()
+  const expected = new Map<Team, Expected>(
+    bothTeams.map(team => [team, { page: `the first of ${team.data}`, note: 'first' }]),
+  )
   let teams: Teams
   let visitor: Visitor
   let capture: ChildProcess
 
   const at = (...path: string[]): string => join(teams.lab.namespace.folder, ...path)
-  /** Runs a command with the key of the owner's edge. */
-  const onServer = (args: string): Promise<string> => teams.on(owner, `${args} --data ${owner.data}`)
-  /** Runs a command as the administrator who joined on that machine. */
-  const asMember = (args: string, input = ''): Promise<string> => teams.on(owner, args, input)
+  const expect = (team: Team, change: Partial<Expected>) =>
+    expected.set(team, { ...expected.get(team)!, ...change })
+  /** Runs a command with the key of the team's edge. */
+  const onServer = (team: Team, args: string): Promise<string> =>
+    teams.on(team, `${args} --data ${team.data}`)
+  const eventually = (what: string, check: () => Promise<unknown>, withinMs = 90_000) =>
+    until(what, withinMs, () => check().then(() => true))
+  const namedBy = async ({ address }: Team, ...names: string[]): Promise<string> =>
+    (await teams.lab.dig(address, '+short', ...names)).trim()
+  const untilProblem = (team: Team, problem: RegExp) =>
+    eventually(`${problem}`, async () =>
+      assert.match(`${(await teams.partnerOf(team, 'owner')).problems}`, problem),
+    )
 
-  async function publish(name: string, page: string, more = {}, options = ''): Promise<string> {
+  async function publish(team: Team, name: string, page: string, more = {}, options = ''): Promise<string> {
     const files = {
       'index.html': page,
       _redirects: '/old / 301\n',
       _headers: '/*\n  X-Shop: open\n',
       ...more,
     }
-    await teams.lab.type('rm -rf site')
-    for (const [path, content] of Object.entries<string>(files)) await writeWhole(at('site', path), content)
-    return asMember(`publish ./site ${name} --yes ${options} 2>&1`)
+    const folder = `${team.data}-site`
+    await teams.lab.type(`rm -rf ${folder}`)
+    for (const [path, content] of Object.entries<string>(files)) await writeWhole(at(folder, path), content)
+    if (name === 'shop' && options === '') expect(team, { page })
+    return teams.on(team, `publish ./${folder} ${name} --yes ${options} 2>&1`)
   }
 
   async function untilCurrent(): Promise<void> {
-    await until('both sides agree', 90_000, async () => {
-      for (const team of [owner, host]) {
-        const { state, problems } = await teams.partnerOf(team)
-        assert.equal(state, 'current', `${team.data}: ${problems.join('; ')}`)
-      }
-      return true
-    })
+    for (const team of bothTeams)
+      await eventually(`the copies and the backup of ${team.data} are current`, async () => {
+        const { state, problems, backup } = await teams.partnerOf(team, 'owner')
+        assert.equal(state, 'current', problems.join('; '))
+        assert.ok(backup?.count && backup.problem === undefined, JSON.stringify(backup))
+        assert.equal((await teams.partnerOf(otherThan(team), 'host')).state, 'current')
+        assert.equal(await namedBy(otherThan(team), `shop.${team.domain}`), team.address)
+      })
   }
 
-  async function namedByHost(name = webHost): Promise<string> {
-    return (await teams.lab.dig(host.address, '+short', name, 'A')).trim()
-  }
-
-  async function filesOfHost(): Promise<Map<string, Buffer>> {
+  async function filesOf({ data }: Team): Promise<Map<string, Buffer>> {
     const files = new Map<string, Buffer>()
-    for (const entry of await readdir(at(host.data), { recursive: true, withFileTypes: true })) {
+    for (const entry of await readdir(at(data), { recursive: true, withFileTypes: true })) {
       const path = join(entry.parentPath, entry.name)
       const bytes = entry.isFile() ? await readFile(path).catch(unlessMissing) : undefined
       if (bytes !== undefined) files.set(path, bytes)
@@ -87,28 +102,87 @@ describe('a partner keeps a team online', () => {
   const pathsWith = (files: ReadonlyMap<string, Buffer>, needle: string | Buffer): string[] =>
     [...files].filter(([, bytes]) => bytes.includes(needle)).map(([path]) => path)
 
-  before(async () => {
-    teams = await Teams.open(stack, records)
-    visitor = new Visitor(teams.lab)
-    const { invitation } = JSON.parse(await onServer('network invite administrator --json'))
-    await asMember(`network join ${invitation} --as ada`)
-    await publish('shop', 'the first version')
-    await publish('shop', hidden.preview, {}, '--preview')
-    await publish('app', 'a site with functions', functionFiles)
-    await publish('staff', hidden.page)
-    await asMember('secret set TOKEN shop', hidden.secret)
-    await teams.lab.namespace.file('export.txt', `$ORIGIN example.com.\n$TTL 30\n${records}`)
-    await asMember('domain add example.com export.txt --yes')
+  async function setUp(team: Team): Promise<void> {
+    const { domain } = team
+    const hidden = hiddenOf(team)
+    const { invitation } = JSON.parse(await onServer(team, 'network invite administrator --json'))
+    await teams.on(team, `network join ${invitation} --as ada`)
+    await publish(team, 'shop', expected.get(team)!.page)
+    await publish(team, 'shop', hidden.preview, {}, '--preview')
+    await publish(team, 'app', 'a site with functions', functionFiles(team))
+    await publish(team, 'staff', hidden.page)
+    await teams.on(team, 'secret set TOKEN app', hidden.secret)
+    await teams.lab.namespace.file(
+      `${team.data}.sql`,
+      `CREATE TABLE c (name); INSERT INTO c VALUES ('${hidden.row}');`,
+    )
+    await teams.on(team, `db import ${team.data}.sql app --database customers`)
+    await teams.lab.namespace.file(`${team.data}.zone`, `$ORIGIN ${domain}.\n$TTL 30\n${recordsOf(team)}`)
+    await teams.on(team, `domain add ${domain} ${team.data}.zone --yes`)
     for (const site of ['shop', 'app', 'staff'])
-      await asMember(`domain dns set example.com ${site} SITE ${site}`)
-    await teams.register('name servers', ownServers)
-    await teams.register('key', recordIn(await asMember('domain dns sign example.com'), 'DS'))
+      await teams.on(team, `domain dns set ${domain} ${site} SITE ${site}`)
+    await teams.on(team, 'rule add staff password --yes', hidden.password)
+  }
+
+  async function delegate(team: Team): Promise<void> {
+    const { domain } = team
+    await teams.register(domain, ownServers(team))
+    const signed = await teams.on(team, `domain dns sign ${domain}`)
+    await teams.register(`key of ${domain}`, recordIn(signed, 'DS'))
+  }
+
+  async function changeAfterBackup(team: Team): Promise<void> {
+    await publish(team, 'shop', `the last of ${team.data}`)
+    await teams.on(team, `domain dns set ${team.domain} note TXT last`)
+    expect(team, { note: 'last' })
+    await untilCurrent()
+  }
+
+  async function destroy(team: Team): Promise<void> {
+    await teams.kill(team)
+    await teams.lab.type(`rm -rf ${team.data}`)
+    await visitor.requireServed(expect(team, { isDown: true }))
+    assert.equal((await teams.partnerOf(otherThan(team), 'host')).state, 'owner-down')
+  }
+
+  function restore(team: Team, options = `--key ${team.data}.key`): Promise<string> {
+    const addresses = `--address ${team.spareAddress} --listen ${team.spareAddress}`
+    return onServer(team, `edge restore --partner ${otherThan(team).suffix} ${options} ${addresses}`)
+  }
+
+  /** Without systemd, the command runs again once the edge has started. */
+  async function recover(team: Team): Promise<void> {
+    const { domain, suffix } = team
+    const hidden = hiddenOf(team)
+    console.log(await restore(team))
+    team.address = team.spareAddress
+    await teams.resume(team)
+    const output = await restore(team)
+    console.log(output)
+    assert.match(output, new RegExp(`site shop: taken\n +zone ${domain}: taken`))
+    const [glue, server] = new RegExp(`(\\S+) \\d+ IN A ${team.address}\n`).exec(output)!
+    await teams.register(suffix, `${suffix}. NS ${server}\n${glue.replace(/ \d+ IN/, '')}`)
+    await visitor.requireServed(expect(team, { isDown: false }))
+    await untilCurrent()
+    assert.match(await visitor.load(team.address, '/', `staff.${domain}`), /^HTTP\/\S+ 401/)
+    assert.match(await visitor.load(team.address, '/hello', `app.${domain}`), new RegExp(hidden.secret))
+    // The member has only her old profile.
+    assert.match(
+      await teams.on(team, "db query 'SELECT * FROM c' app --database customers"),
+      new RegExp(hidden.row),
+    )
+  }
+
+  before(async () => {
+    teams = await Teams.open(stack, recordsOf(north))
+    visitor = new Visitor(teams.lab)
+    await Promise.all(bothTeams.map(setUp))
+    for (const team of bothTeams) await delegate(team)
     await teams.lab.stopProvider()
-    await asMember('rule add staff password --yes', hidden.password)
     const helper = [
       join(import.meta.dirname, 'webhook-and-detour.mjs'),
       helperAddress,
-      host.address,
+      south.address,
       providerAddress,
       webHost,
     ]
@@ -118,174 +192,199 @@ describe('a partner keeps a team online', () => {
   })
   after(() => stack.disposeAsync())
 
-  test('two commands and one name server begin it, and only the static site is mirrored', async () => {
-    const { invitation } = JSON.parse(
-      await teams.on(host, `partner invite --disk 2MiB --json --data ${host.data}`),
-    )
-    const output = await asMember(`partner add ${invitation} --webhook http://${helperAddress}/alarm --yes`)
-    console.log(output)
-    assert.match(output, new RegExp(`Add the name server ${partnerServer}`))
-    assert.match(output, /app +not mirrored: it has functions/)
-    assert.match(output, /staff +not mirrored: it has rules/)
-    await teams.register('name servers', `${ownServers}example NS ${partnerServer}.\n`)
-    await visitor.requireServed({ page: 'the first version', note: 'first' })
+  test('each team adds the other, gets its recovery key, and keeps its visitors', async () => {
+    for (const team of bothTeams) {
+      const { invitation } = JSON.parse(await onServer(otherThan(team), 'partner invite --json'))
+      const output = await teams.on(
+        team,
+        `partner add ${invitation} --webhook http://${helperAddress}/alarm --yes`,
+      )
+      console.log(output)
+      assert.match(output, new RegExp(`Add the name server ${partnerServer(team)}`))
+      assert.match(output, /app +not mirrored: it has functions/)
+      assert.match(output, /staff +not mirrored/)
+      await teams.lab.namespace.file(`${team.data}.key`, /AGE-SECRET-KEY-\w+\n/.exec(output)![0])
+      assert.equal(seedIn(await onServer(team, `partner key ${otherThan(team).suffix}`)), seedIn(output))
+      await teams.register(team.domain, `${ownServers(team)}${team.domain}. NS ${partnerServer(team)}.\n`)
+    }
+    await visitor.requireServed(expected)
     await untilCurrent()
-    assert.deepEqual(
-      [await namedByHost(), await namedByHost('staff.example.com')],
-      [host.address, owner.address],
+    console.log(await onServer(north, 'partner list'))
+    assert.match(
+      await teams.on(north, `doctor --json --data ${north.data} || true`),
+      /has a backup that was made/,
     )
-    await onServer('edge backup ./old.tar.gz')
   })
 
-  test('a partner with an old version leaves the answers, and the publication does not notice', async () => {
-    await publish('shop', 'a large version', { 'large.txt': randomBytes(3_000_000).toString('hex') })
-    await visitor.requireServed({ page: 'a large version', note: 'first', only: owner.address })
-    assert.match(`${(await teams.partnerOf(owner)).problems}`, /site shop is not current/)
+  test('a version above the quota is reported, and visitors do not notice', async () => {
+    await onServer(south, `partner quota ${north.suffix} --disk 2MiB`)
+    await publish(north, 'shop', 'a large version', { 'large.txt': randomBytes(3_000_000).toString('hex') })
+    await untilProblem(north, /site shop is not current/)
+    await visitor.visit(north, expected.get(north)!)
+    await assert.rejects(onServer(north, `edge backup --partner ${south.suffix}`), /the quota has room for/)
+    await onServer(south, `partner quota ${north.suffix} --disk 5GiB`)
   })
 
-  test('a site leaves the partner before it gets functions', async () => {
-    await publish('shop', 'the second version')
-    await untilCurrent()
-    assert.doesNotMatch(await publish('shop', 'a dynamic version', functionFiles), /reached|not answer/)
-    assert.notEqual(await namedByHost(), host.address)
-    assert.doesNotMatch(await visitor.load(host.address, '/').catch(() => ''), /version/)
-  })
-
-  test('a new version and a new record arrive', async () => {
-    await publish('shop', 'the last version')
-    await asMember('domain dns set example.com note TXT last')
-    await visitor.requireServed({ page: 'the last version', note: 'last' })
-    assert.equal(await namedByHost(), host.address)
-  })
-
-  test('a partner with wrong pages leaves the answers, and returns', async () => {
-    const detour = `ip daddr ${host.address} ip saddr != ${helperAddress} tcp dport 443 dnat to ${helperAddress}`
+  test('a partner with wrong pages is reported', async () => {
+    const detour = `ip daddr ${south.address} ip saddr != ${helperAddress} tcp dport 443 dnat to ${helperAddress}`
     await teams.lab.type(
       `nft 'table ip detour { chain out { type nat hook output priority -100; ${detour}; }; }'`,
     )
     try {
-      await visitor.requireServed({ page: 'the last version', note: 'last', only: owner.address })
-      assert.match(
-        `${(await teams.partnerOf(owner)).problems}`,
-        /fails at the partner: it(s content| answers)/,
-      )
+      await publish(north, 'shop', 'the second version')
+      await untilProblem(north, /fails at the partner: it(s content| answers)/)
     } finally {
       await teams.lab.type('nft delete table ip detour')
     }
     await untilCurrent()
   })
 
-  test("neither the partner's disk nor the capture has a secret or a protected page", async () => {
+  test('a site leaves the partner before it gets functions', async () => {
+    assert.doesNotMatch(
+      await publish(north, 'shop', 'a dynamic version', functionFiles(north)),
+      /reached|not answer/,
+    )
+    assert.doesNotMatch(await visitor.load(south.address, '/', webHost).catch(() => ''), /version/)
+  })
+
+  test('age opens the stored backups, and a new version and record arrive after them', async () => {
+    console.log(await onServer(north, `edge backup --partner ${south.suffix}`))
+    const names = await teams.lab.type(`age -d -i north.key south/partner-backups/*/2-*.age | tar -tz`)
+    assert.match(names, /data\/identity.pem/)
+    assert.doesNotMatch(names, /partner-backups/)
+    await changeAfterBackup(north)
+  })
+
+  test("neither a partner's disk nor the capture has a secret or a protected page", async () => {
     await stopProcess(capture)
-    const files = await filesOfHost()
-    assert.notDeepEqual(pathsWith(files, 'the last version'), [], 'the search cannot see pages')
-    files.set('capture', await readFile(at('capture')))
-    assert.ok(files.get('capture')!.includes('\x04shop\x07example'), 'the capture is empty')
-    const pem = await readFile(at(owner.data, 'identity.pem'), 'utf8')
-    const table = await readFile(at(owner.data, 'statements', 'partners.json'), 'utf8')
-    const keys = [
-      Buffer.from(createPrivateKey(pem).export({ format: 'jwk' }).d!, 'base64url'),
-      Buffer.from(/"seed":"(\w{64})"/.exec(table)![1]!, 'hex'),
-    ].flatMap(key => [key, key.toString('hex'), key.toString('base64').slice(0, 40)])
-    for (const needle of [...Object.values(hidden), pem.split('\n')[1]!, ...keys])
-      assert.deepEqual(pathsWith(files, needle), [], `${needle}`)
-    assert.deepEqual(pathsWith(files, '"secrets":[{'), [], 'the sealed signing keys of the zone')
+    for (const team of bothTeams) {
+      const files = await filesOf(otherThan(team))
+      for (const needle of [expected.get(team)!.page, 'age-encryption.org/v1'])
+        assert.notDeepEqual(pathsWith(files, needle), [], `the search cannot see ${needle}`)
+      files.set('capture', await readFile(at('capture')))
+      assert.ok(files.get('capture')!.includes('\x04shop\x07example'), 'the capture is empty')
+      const pem = await readFile(at(team.data, 'identity.pem'), 'utf8')
+      const recoveryKey = (await readFile(at(`${team.data}.key`), 'utf8')).trim()
+      const keys = [
+        Buffer.from(createPrivateKey(pem).export({ format: 'jwk' }).d!, 'base64url'),
+        Buffer.from(seedIn(recoveryKey), 'hex'),
+      ].flatMap(key => [key, key.toString('hex'), key.toString('base64').slice(0, 40)])
+      for (const needle of [...Object.values(hiddenOf(team)), pem.split('\n')[1]!, recoveryKey, ...keys])
+        assert.deepEqual(pathsWith(files, needle), [], `${needle}`)
+      const withSigningKeys = pathsWith(files, '"secrets":[{')
+      assert.deepEqual(
+        pathsWith(files, team.domain).filter(path => withSigningKeys.includes(path)),
+        [],
+      )
+    }
   })
 
-  test('without the server, the partner answers alone, and both teams are told', async () => {
-    await teams.kill(owner)
-    await teams.lab.type(`rm -rf ${owner.data}`)
-    await visitor.requireServed({ page: 'the last version', note: 'last', only: host.address })
-    assert.equal((await teams.partnerOf(host)).state, 'owner-down')
-    const isTold = async () => /reaches none of its servers/.test(await teams.lab.namespace.logOf('helper'))
-    await until('the webhook has a message', 30_000, async () => (await isTold()) || undefined)
+  test('without the first server, its partner answers alone, and both teams are told', async () => {
+    await assert.rejects(
+      teams.on(north, `edge restore --partner ${south.suffix} --key north.key --data copy`),
+      /still runs at/,
+    )
+    await destroy(north)
+    await eventually(
+      'the webhook has a message',
+      async () => assert.match(await teams.lab.namespace.logOf('helper'), new RegExp(north.suffix)),
+      45_000,
+    )
   })
 
-  test('it still does after 13 days', async () => {
-    await teams.setClock(13 * dayMs)
-    await visitor.requireServed({ page: 'the last version', note: 'last', only: host.address })
-  })
-
-  test('it gets a new certificate by itself', async () => {
-    const serial = async () => /^Serial Number:.*/m.exec(await visitor.load(host.address, '/'))![0]
+  test('it still does after 13 days, with a certificate that it has ordered alone', async () => {
+    const serial = async () => /^Serial Number:.*/m.exec(await visitor.load(south.address, '/', webHost))![0]
     const first = await serial()
-    await teams.kill(host)
+    await teams.kill(south)
+    await teams.setClock(13 * dayMs)
     // Pebble's clock has not moved, so no certificate is due.
-    await teams.lab.type(`rm -rf ${host.data}/certificates`)
-    await teams.resume(host)
-    await visitor.requireServed({ page: 'the last version', note: 'last', only: host.address })
+    await teams.lab.type(`rm -rf ${south.data}/certificates`)
+    await teams.resume(south)
+    await visitor.requireServed(expected)
     assert.notEqual(await serial(), first)
   })
 
-  test('an older backup names what is newer at the partner, and takes it', async () => {
-    const addresses = `--address ${owner.address} --listen ${owner.address}`
-    assert.match(
-      await onServer(`edge restore ./old.tar.gz ${addresses} --original-is-gone`),
-      /inxt partner list/,
-    )
-    await teams.resume(owner)
-    await until('the newer copies are named', 60_000, async () => {
-      const newer = (await teams.partnerOf(owner)).copies.filter(({ state }) => state === 'newer')
-      assert.deepEqual(newer.map(({ name }) => name).sort(), ['example.com', 'shop'])
-      return true
-    })
-    const taken = await teams.on(owner, `partner take ${host.suffix} --yes --data ${owner.data} 2>&1`)
-    console.log(taken)
-    assert.match(taken, /is newer there\.\n.*note.*first[\s\S]*Rules that were added/)
-    await visitor.requireServed({ page: 'the last version', note: 'last' })
-    await untilCurrent()
-    assert.match(await visitor.load(owner.address, '/'), /the last version/)
-    assert.match(await visitor.load(owner.address, '/', 'staff.example.com'), /^HTTP\/\S+ 401/)
+  test('without the key, the host exports the zone and the public site', async () => {
+    const { id } = await teams.partnerOf(south, 'host')
+    await onServer(south, 'edge backup host.tar.gz')
+    console.log(await teams.on(south, 'edge contents host.tar.gz'))
+    await teams.on(south, `edge extract host.tar.gz site shop@${id} exported`)
+    assert.equal(await readFile(at('exported', 'index.html'), 'utf8'), 'the last of north')
+    await teams.on(south, 'edge extract host.tar.gz zone example.com exported.zone')
+    const zone = await readFile(at('exported.zone'), 'utf8')
+    console.log(zone)
+    assert.doesNotMatch(zone, /RRSIG|DNSKEY| NS |47\.1\.1\.1/)
+    await teams.lab.namespace.file('renamed.zone', zone.replaceAll('example.com', 'third.com'))
+    await teams.on(south, 'domain add third.com renamed.zone --yes')
+    const imported = await teams.on(south, 'domain dns export third.com')
+    for (const record of [/^note\s.*"last"/m, /MX\s10 mail/, /shop \d+ SITE shop/])
+      assert.match(imported, record)
+    await teams.on(south, 'domain release third.com --yes')
   })
 
-  test('removal deletes the copies, and names the change at the registrar', async () => {
+  test('a wrong key and a backup that the host has changed restore nothing', async () => {
+    await assert.rejects(restore(north, '--key south.key'), /no partnership with this recovery key/)
+    await assert.rejects(restore(north, '--key north.key --skip 2'), /has 2 of your backups/)
+    // The same archive, encrypted by somebody who knows only the public key.
+    const reencrypt = 'age -d -i north.key $f | age -r $(age-keygen -y north.key) >forged && mv forged $f'
+    await teams.lab.type(`f=$(ls south/partner-backups/*/1-*.age) && ${reencrypt}`)
+    await assert.rejects(restore(north, '--key north.key --skip 1'), /damaged or altered/)
+  })
+
+  test('the first team recovers at a new address', () => recover(north))
+
+  test('the second team loses its server, and the recovered one answers for it', async () => {
+    await changeAfterBackup(south)
+    await destroy(south)
+  })
+
+  test('the second team recovers at a new address', () => recover(south))
+
+  test('removal deletes the copies and the backups, and names the change at the registrar', async () => {
+    const { id } = await teams.partnerOf(north, 'owner')
     assert.match(
-      await onServer(`partner remove ${host.suffix} --yes`),
-      new RegExp(`registrar .*${partnerServer}`),
+      await onServer(north, `partner remove ${id} --yes`),
+      new RegExp(`registrar .*${partnerServer(north)}`),
     )
-    assert.match(await teams.lab.dig(host.address, 'example.com', 'MX'), /status: REFUSED/)
-    await visitor.requireServed({ page: 'the last version', note: 'last', only: owner.address })
-    await teams.register('name servers', ownServers)
-    const files = await filesOfHost()
-    for (const needle of ['the last version', 'mail.example.com'])
-      assert.deepEqual(pathsWith(files, needle), [])
+    assert.match(await teams.lab.dig(south.address, 'example.com', 'MX'), /status: REFUSED/)
+    await visitor.visit(north, expected.get(north)!)
+    await teams.register(north.domain, ownServers(north))
+    await eventually(
+      'the files are deleted',
+      async () => {
+        const files = await filesOf(south)
+        for (const needle of ['the last of north', 'mail.example.com', 'age-encryption.org/v1'])
+          assert.deepEqual(pathsWith(files, needle), [])
+      },
+      50_000,
+    )
   })
 
   test('a domain that was only claimed gets a partner too, and keeps its answers', async () => {
     const domain = 'claimed.com'
-    const claim = await onServer(`domain claim ${domain} shop --yes --json`)
+    const claim = await onServer(north, `domain claim ${domain} shop --yes --json`)
     const servers: NameServer[] = JSON.parse(claim).servers
     await teams.register(domain, servers.map(server => `${domain}. NS ${server.host}.\n`).join(''))
-    const answersOf = async ({ address }: { address: string }): Promise<string> => {
-      const names = [domain, `www.${domain}`]
-      return (await teams.lab.dig(address, '+short', ...names)).trim()
-    }
-    const untilNamed = (team: { address: string }) =>
-      until(`${team.address} names itself`, 120_000, async () => {
-        assert.equal(await answersOf(team), `${team.address}\n${team.address}`)
-        return true
-      })
-    await untilNamed(owner)
-    const { invitation } = JSON.parse(await teams.on(host, `partner invite --json --data ${host.data}`))
-    const output = await onServer(`partner add ${invitation} --yes`)
-    console.log(output)
-    assert.match(output, /zone +claimed.com +current/)
-    assert.equal(await answersOf(owner), `${owner.address}\n${owner.address}`)
-    await untilNamed(host)
+    const requireAnswers = async (team: Team): Promise<void> =>
+      assert.equal(await namedBy(team, domain, `www.${domain}`), `${north.address}\n${north.address}`)
+    await eventually('the owner answers', () => requireAnswers(north), 120_000)
+    const { invitation } = JSON.parse(await onServer(south, 'partner invite --json'))
+    assert.match(await onServer(north, `partner add ${invitation} --yes`), /zone +claimed.com +current/)
+    for (const team of bothTeams) await requireAnswers(team)
 
-    await onServer(`domain dns add ${domain} _acme-challenge.mail TXT token`)
-    await until('the partner has the challenge', 30_000, async () => {
-      assert.match(await teams.lab.dig(host.address, `_acme-challenge.mail.${domain}`, 'TXT'), /"token"/)
-      return true
-    })
-    const outputOf = (command: string) => teams.on(owner, `${command} --json --data ${owner.data} || true`)
-    assert.match(await outputOf('doctor'), /registrar of claimed.com lacks/)
-    assert.match(await outputOf(`domain check ${domain}`), new RegExp(`Add the name server ${partnerServer}`))
-    const ruleOutput = await teams.on(
-      owner,
-      `rule add shop password --yes --data ${owner.data} 2>&1`,
-      hidden.password,
+    await onServer(north, `domain dns add ${domain} _acme-challenge.mail TXT token`)
+    await eventually(
+      'the partner has the challenge',
+      async () => assert.equal(await namedBy(south, `_acme-challenge.mail.${domain}`, 'TXT'), '"token"'),
+      30_000,
     )
-    assert.match(ruleOutput, /no longer serves shop/)
+    const outputOf = (command: string) => teams.on(north, `${command} --json --data ${north.data} || true`)
+    assert.match(await outputOf('doctor'), /registrar of claimed.com lacks/)
+    assert.match(
+      await outputOf(`domain check ${domain}`),
+      new RegExp(`Add the name server ${partnerServer(north)}`),
+    )
+    const rule = `rule add shop password --yes --data ${north.data} 2>&1`
+    assert.match(await teams.on(north, rule, hiddenOf(north).password), /no longer serves shop/)
   })
 })

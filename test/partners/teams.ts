@@ -9,14 +9,39 @@ import { authorityAddress, authorityResolver, authorityUrl, startHttps } from '.
 import { type Launch, resumePrivateEdge, startPrivateEdge } from '../harness/launcher.ts'
 import { projectRoot, type Started, stopProcess } from '../harness/processes.ts'
 
-export const owner = { data: 'owner', suffix: 'owner-cdn.com', address: '46.1.1.1', adminPort: 9481 } as const
-export const host = { data: 'host', suffix: 'host-cdn.com', address: '47.1.1.1', adminPort: 9482 } as const
+export interface Team {
+  readonly data: string
+  readonly suffix: string
+  readonly domain: string
+  /** Changes to `spareAddress` with the restore. */
+  address: string
+  readonly spareAddress: string
+  readonly adminPort: number
+}
+
+export const north: Team = {
+  data: 'north',
+  suffix: 'north-cdn.com',
+  domain: 'example.com',
+  address: '46.1.1.1',
+  spareAddress: '46.2.2.2',
+  adminPort: 9481,
+}
+export const south: Team = {
+  data: 'south',
+  suffix: 'south-cdn.com',
+  domain: 'second.com',
+  address: '47.1.1.1',
+  spareAddress: '47.2.2.2',
+  adminPort: 9482,
+}
+export const bothTeams = [north, south]
+export const otherThan = (team: Team): Team => (team === north ? south : north)
 /** The webhook, and the server that alters pages, are here. */
 export const helperAddress = '50.1.1.3'
 
-type Team = typeof owner | typeof host
-
-const neighbours = [owner.address, host.address, helperAddress].map(address => `${address}/32`).join()
+const machines = [...bothTeams.flatMap(team => [team.address, team.spareAddress]), helperAddress]
+const neighbours = machines.map(address => `${address}/32`).join()
 const clockModule = join(projectRoot, 'test', 'bed', 'shift-clock.mjs')
 
 export class Teams {
@@ -24,7 +49,7 @@ export class Teams {
   readonly #stack: AsyncDisposableStack
   readonly #edges = new Map<Team, Started>()
   /** The records in `com`, by their subject. */
-  readonly #registered = new Map([['name servers', oldDelegation]])
+  readonly #registered = new Map([[north.domain, oldDelegation]])
   #resolvers: ChildProcess[] = []
 
   private constructor(lab: DomainLab, stack: AsyncDisposableStack) {
@@ -34,11 +59,11 @@ export class Teams {
 
   /** `records` are those of `example.com` at its old provider. */
   static async open(stack: AsyncDisposableStack, records: string): Promise<Teams> {
-    const addresses = [owner.address, host.address, helperAddress, authorityAddress, authorityResolver]
+    const addresses = [...machines, authorityAddress, authorityResolver]
     const teams = new Teams(await DomainLab.withoutEdges(stack, records, addresses), stack)
     await teams.setClock(0)
     await startHttps(teams.lab.namespace)
-    for (const team of [owner, host]) await teams.#create(team)
+    for (const team of bothTeams) await teams.#create(team)
     return teams
   }
 
@@ -49,9 +74,9 @@ export class Teams {
     return this.lab.type(`${clock}\n${trust}\nprintf '${input}' | inxt ${args}`, `${data}-home`)
   }
 
-  /** Returns the only partnership of a team. */
-  async partnerOf(team: Team): Promise<Partner> {
-    return JSON.parse(await this.on(team, `partner list --json --data ${team.data}`)).partners[0]
+  async partnerOf(team: Team, role: Partner['role']): Promise<Partner> {
+    const { partners } = JSON.parse(await this.on(team, `partner list --json --data ${team.data}`))
+    return partners.find((partner: Partner) => partner.role === role)
   }
 
   register(subject: string, records: string): Promise<void> {

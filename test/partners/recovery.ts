@@ -1,0 +1,69 @@
+// `npm run test:long -- recovery`: docs/operating/recovery.md with the installed package, whose edges run without root.
+
+import assert from 'node:assert/strict'
+import { openOutsideWorld } from '../bed/outside-world.ts'
+import { bootServer, installPackage, type Server } from '../bed/servers.ts'
+import { openTestbed } from '../bed/testbed.ts'
+import { temporaryFolder } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
+import { enterPrivateNetwork } from '../private-network.ts'
+
+enterPrivateNetwork()
+await using stack = new AsyncDisposableStack()
+const folder = await temporaryFolder('recovery', stack)
+const bed = await openTestbed([0, 1, 2, 3].map((i, _, all) => all.map(k => (i === k ? 0 : 2))))
+stack.defer(() => bed.close())
+const [prefix, world] = await Promise.all([installPackage(folder), openOutsideWorld(bed, 4, folder)])
+const boot = (machine: number) => bootServer(bed, machine, prefix, world.resolver)
+const [lost, host, empty] = await Promise.all([boot(1), boot(2), boot(3)])
+const partner = 'friend.example.org'
+const records = new Set<string>()
+
+/** The parent zone gets the records that a command asks for. */
+async function run(server: Server, line: string): Promise<string> {
+  const { code, stdout, stderr } = await server.run(line)
+  const text = stdout + stderr
+  console.log(`$ ${line}\n${text}`)
+  if (code !== 0) assert.fail((await server.run('tail /var/log/edge')).stdout)
+  const [added, removed] = text.split('Remove these records').map(part => part.match(/\S+ 86400 IN .*/g))
+  for (const record of added ?? []) records.add(record)
+  for (const record of removed ?? []) records.delete(record)
+  if (added) await world.setRecords(records)
+  return text
+}
+
+const prints = (server: Server, line: string, expected: RegExp) =>
+  until(line, 90_000, async () => {
+    assert.match((await server.run(line)).stdout, expected)
+    return true
+  })
+const publish = (page: string) =>
+  run(lost, `mkdir -p site && echo ${page} >site/index.html && inxt publish site shop --yes`)
+const page = ({ address }: Server): string => `curl -s -H 'Host: shop.example.org' http://${address}/`
+
+const networks = [lost, host, empty].map(({ address }) => `${address}/32`)
+const options = `--authority local --set domains.roots=${world.root} --set origin.privateNetworks=${networks}`
+await run(lost, `inxt network create --domain cdn.example.org ${options}`)
+await run(host, `inxt network create --domain ${partner} ${options}`)
+await publish('first')
+await run(lost, "echo 'note 300 TXT first' >zone && inxt domain add shop.example.org zone --unsigned --yes")
+await run(lost, 'inxt domain dns set shop.example.org @ SITE shop')
+const { invitation } = JSON.parse(await run(host, 'inxt partner invite --json'))
+await run(lost, `inxt partner add ${invitation} --yes`)
+const [key] = /AGE-SECRET-KEY-\w+/.exec(await run(lost, `inxt partner key ${partner}`))!
+await prints(lost, 'inxt partner list', /backup +made/)
+await prints(lost, 'inxt doctor', /has a backup that was made/)
+
+await publish('second')
+await run(lost, 'inxt domain dns set shop.example.org note TXT second')
+await prints(host, `dig +short @${host.address} note.shop.example.org TXT`, /second/)
+await prints(host, page(host), /second/)
+await run(lost, 'inxt partner list')
+await run(lost, 'kill -9 $(cat /run/edge.pid) && rm -rf /var/lib/inxt')
+
+await run(empty, `echo ${key} >recovery.key`)
+const restored = await run(empty, `inxt edge restore --partner ${partner} --key recovery.key`)
+assert.match(restored, /site shop: taken\n +zone shop.example.org: taken/)
+assert.ok(restored.includes(`IN A ${empty.address}`))
+await prints(empty, page(empty), /second/)
+await prints(empty, `inxt edge backup --partner ${partner} 2>&1`, /is stored at/)
