@@ -22,12 +22,12 @@ interface Recovery {
 /** Returns undefined after a warning, because the report of the restore must not be lost. */
 export async function finishRecovery(paths: ServicePaths, id: string): Promise<Recovery | undefined> {
   try {
-    const recovery = await retry({ withinMs: 30_000, pauseMs: 2000 }, () => takeNewer(paths, id), isFault)
+    const recovery = await retry({ withinMs: 120_000, pauseMs: 2000 }, () => takeNewer(paths, id), isFault)
     if (recovery.copies.some(({ error }) => error !== undefined)) process.exitCode = 1
     return recovery
   } catch (error) {
     if (!isFault(error)) throw error
-    printWarning(`newer zones and sites were not taken: ${error.message}. Repeat this command to try again.`)
+    printWarning(`newer zones and sites were not taken, so repeat this command: ${error.message}`)
     process.exitCode = 1
     return undefined
   }
