@@ -14,13 +14,17 @@ const contactMs = 2000
 const lookUpMs = 5000
 /** Cache time of the parent zone's answer. Failures are cached for a tenth of it. */
 const parentMs = 600_000
+/** Cache time for a restored edge, which waits until the parent zone names it. */
+const waitingMs = 10_000
 /** Limit for each of the two sources. */
 const addressesMax = 8
 
 export class PossibleEdges {
   readonly #context: EdgeContext
   readonly #overlay = Promise.withResolvers<Pick<Overlay, 'status'> | undefined>()
-  #parent: { readonly addresses: readonly string[]; readonly untilAt: number } | undefined
+  #parent:
+    | { readonly addresses: readonly string[]; readonly at: number; readonly validMs: number }
+    | undefined
 
   constructor(context: EdgeContext) {
     this.#context = context
@@ -53,15 +57,19 @@ export class PossibleEdges {
 
   /** Returns whether the parent zone names this edge, and no other. */
   async isOnlyNameServer(stopped: AbortSignal): Promise<boolean> {
-    const named = await this.#nameServers(stopped)
+    const named = await this.#nameServers(stopped, waitingMs)
     return named.length > 0 && named.every(address => address === this.#context.settings['edge.address'])
   }
 
-  async #nameServers(stopped: AbortSignal): Promise<readonly string[]> {
+  async #nameServers(stopped: AbortSignal, ageMsMax = parentMs): Promise<readonly string[]> {
     const { settings } = this.#context
     const suffix = settings['edge.suffix']
     if (!suffix.includes('.') || settings['dns.port'] !== 53) return []
-    if (this.#parent !== undefined && realClock.now() < this.#parent.untilAt) return this.#parent.addresses
+    if (
+      this.#parent !== undefined &&
+      realClock.now() < this.#parent.at + Math.min(this.#parent.validMs, ageMsMax)
+    )
+      return this.#parent.addresses
     const roots = settings['domains.roots'].split(',')
     const lookup = createDelegationLookup({ roots, timeoutMs: 2000, totalMs: lookUpMs })
     stopped.addEventListener('abort', lookup.close)
@@ -71,8 +79,8 @@ export class PossibleEdges {
     const addresses = (finding.kind === 'delegated' ? finding.hosts : [])
       .filter(({ name }) => nameText(name).toLowerCase().replace(/\.$/, '').endsWith(`.ns.${suffix}`))
       .flatMap(host => host.addresses.filter(address => !address.includes(':')))
-    const untilAt = realClock.now() + (finding.kind === 'unclear' ? parentMs / 10 : parentMs)
-    this.#parent = { addresses, untilAt }
+    const validMs = finding.kind === 'unclear' ? parentMs / 10 : parentMs
+    this.#parent = { addresses, at: realClock.now(), validMs }
     return addresses
   }
 }
