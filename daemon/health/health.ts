@@ -4,6 +4,7 @@
 // the edge's condition over HTTP. A healthy network therefore sends almost nothing. Records of the P-Grid were rejected
 // for this purpose, because an edge with a wrong clock cannot publish any.
 
+import { join } from 'node:path'
 import { type EdgeStatus, edgeApi, withdrawnMax } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -83,6 +84,8 @@ export class Health {
   #lacksZones = (): boolean => false
   #unpaidSites: readonly string[] = []
   #published: Withdrawal
+  /** `blocks` may be on another disk. Its failure must not stop the chain or the databases. */
+  #blocksFault: Fault | undefined
 
   private constructor({ folder, log, settings }: EdgeContext, parts: Parts) {
     this.problems = new Problems(log)
@@ -108,9 +111,20 @@ export class Health {
     context.stack.defer(startInterval(outdatedMs, () => health.#outdated.turn(), onError))
     context.stack.defer(startInterval(backupMs, () => health.#checkBackup(), onError))
     context.stack.defer(startInterval(turnMs, async () => health.#checkDisk(), onError))
-    const onWrite = (fault: Fault | undefined): void => void (health.problems.diskFault = fault)
-    context.stack.defer(watchDisk(() => tryWrite(context.folder), onWrite))
+    health.#watchDisks(context.stack)
     return health
+  }
+
+  #watchDisks(stack: EdgeContext['stack']): void {
+    const onWrite = (fault: Fault | undefined): void => void (this.problems.diskFault = fault)
+    const writeToBlocks = async (): Promise<Fault | undefined> => {
+      const fault = await tryWrite(join(this.#folder, 'blocks', 'half'))
+      // Both folders are usually on one disk, and the first report must not blame only the blocks.
+      if (fault !== undefined) onWrite(await tryWrite(this.#folder))
+      return fault
+    }
+    stack.defer(watchDisk(() => tryWrite(this.#folder), onWrite))
+    stack.defer(watchDisk(writeToBlocks, fault => void (this.#blocksFault = fault)))
   }
 
   routes(keys: KeyCheck): Routes {
@@ -211,11 +225,17 @@ export class Health {
   /** Awaits nothing, because writes that hang can occupy the whole thread pool. */
   #checkDisk(): void {
     const { problems } = this
-    const [fault, disk] = [problems.diskFault, `the disk of ${this.#folder}`]
+    const fault = problems.diskFault ?? this.#blocksFault
+    const disk = `the disk of ${fault === problems.diskFault ? this.#folder : join(this.#folder, 'blocks')}`
     const had = problems.has('disk')
     if (fault?.code === 'state/unwritten')
       problems.set('disk', `${disk} cannot be written (${fault.message})`, fault.hint)
-    else problems.set('disk', fault || isDiskFull(this.#folder, had) ? `${disk} is full` : undefined)
+    else
+      problems.set(
+        'disk',
+        fault || isDiskFull(this.#folder, had) ? `${disk} is full` : undefined,
+        fault?.hint,
+      )
     if (had !== problems.has('disk')) this.#publish()
   }
 

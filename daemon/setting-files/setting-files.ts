@@ -97,7 +97,7 @@ export class SettingFiles {
 
   reportSettings(fault: Fault | undefined): void {
     // A problem leaves the server, so it ends before the first quoted value, which may be a secret.
-    const what = fault?.message.split(/\n|(?:, not|:)? ["'[{]/)[0]
+    const what = fault?.message.split(/\n|(?<=not JSON):|(?:, not|:)? ["'[{]/)[0]
     const hint = 'Correct the settings, and restart the edge. Its log has the whole error.'
     this.#unapplied = fault
       ? [{ subject: 'settings', cause: `the settings are not applied (${what})`, hint }]

@@ -2,7 +2,7 @@
 // Redis, so released-stores.test.ts checks the key-value store and the function that reads it.
 
 import assert from 'node:assert/strict'
-import { readFile, rm, writeFile } from 'node:fs/promises'
+import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { after, before, describe, test } from 'node:test'
@@ -95,12 +95,22 @@ function testBadStarts(network: () => ReleasedNetwork): void {
       /chosen-addresses.json was damaged, so/.test(await problems()),
     )
     assert.match(await problems(), /^repaired: chain\/blocks/m)
-    assert.match(await problems(), /^file: the settings are not applied .*edge\.json: not JSON/m)
+    assert.match(await problems(), /^file: the settings are not applied .*edge\.json: not JSON\)/m)
     assert.doesNotMatch(await problems(), /s3cret|^damage/m)
     await assert.rejects(onServer('doctor'), /not JSON/)
     await writeFile(at('edge.json'), settings)
     edge.child.kill('SIGHUP')
     await eventually('the problem ends', async () => !/^file/m.test(await problems()))
+  })
+
+  test('a block store that cannot be written is a problem, and databases still accept writes', async () => {
+    await rename(at('blocks/half'), at('blocks/away'))
+    await eventually('the folder is named', async () =>
+      /^disk: .*blocks cannot be written/m.test(await problems()),
+    )
+    await run('db query "CREATE TABLE notes(text)" shop --database shop')
+    await rename(at('blocks/away'), at('blocks/half'))
+    await eventually('the problem ends', async () => !/^disk/m.test(await problems()))
   })
 
   test('lost blocks stop changes, never bring back an earlier state, and a repair keeps the databases', async () => {
