@@ -30,6 +30,12 @@ describe('a small disk', { skip: process.getuid?.() !== 0 && 'needs root' }, () 
     assert.equal(await readFile(path, 'utf8'), 'old')
   })
 
+  test('the advice covers a disk that has space but no inodes', async () => {
+    execFileSync('mount', ['-o', 'remount,nr_inodes=2', folder])
+    await writeWhole(join(folder, 'a'), 'a')
+    await assert.rejects(writeWhole(join(folder, 'b'), 'b'), { code: 'store/full', hint: /df -i/ })
+  })
+
   test('the oldest blocks are evicted, and a reserve stays free', async () => {
     const open = () => openDiskStore({ folder, bytesMax: 100 * 4096, meter: createMeter() })
     const store = await open()

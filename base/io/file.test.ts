@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type Fault, isFault } from '../fault.ts'
-import { readBytes, readJson, readTextFile, writeWhole } from './file.ts'
+import { readBytes, readJson, readTextFile, unreadable, writeWhole } from './file.ts'
 
 describe('atomic writes', () => {
   let home: string
@@ -121,4 +121,9 @@ describe('atomic writes', () => {
     }
     await assert.rejects(readTextFile(join(home, 'none')), error => isFault(error, 'config/unreadable'))
   })
+})
+
+test('a read that fails with an I/O error points to the disk', () => {
+  assert.match(unreadable('a', { code: 'EIO' }, 'Name another file.').hint, /dmesg/)
+  assert.equal(unreadable('a', { code: 'ENOENT' }, 'Name another file.').hint, 'Name another file.')
 })

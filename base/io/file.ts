@@ -136,18 +136,17 @@ export function isDiskFull(cause: unknown): boolean {
   return ['ENOSPC', 'EDQUOT'].includes((cause as NodeJS.ErrnoException).code ?? '')
 }
 
+const fullDiskHint = 'Free some space on the disk. If it has some, check its inodes (`df -i`) and quotas.'
+const brokenDiskHint =
+  'Read the kernel log (`dmesg`). Repair or replace a failing disk, and mount it for writing.'
+
 /** Returns the cause of a failed write, without a path, and the advice that fits it. */
 export function describeWriteError(cause: unknown): { code: FaultCode; reason: string; hint?: string } {
   if (isDiskFull(cause))
-    return { code: 'store/full', reason: 'the disk has no space left', hint: 'Free some space on the disk.' }
+    return { code: 'store/full', reason: 'the disk has no space left', hint: fullDiskHint }
   const { code = '', errno = 0, message } = cause as NodeJS.ErrnoException
   const reason = errno < 0 ? `${code}: ${getSystemErrorMessage(errno)}` : message
-  if (['EROFS', 'EIO'].includes(code))
-    return {
-      code: 'state/unwritten',
-      reason,
-      hint: 'Read the kernel log (`dmesg`). Repair or replace a failing disk, and mount it for writing.',
-    }
+  if (['EROFS', 'EIO'].includes(code)) return { code: 'state/unwritten', reason, hint: brokenDiskHint }
   const isDenied = ['EACCES', 'EPERM'].includes(code)
   const hint = 'Check the owner, the permissions and the attributes of the folder.'
   return { code: 'state/unwritten', reason, ...(isDenied && { hint }) }
@@ -174,7 +173,7 @@ export function unreadable(path: string, cause: unknown, hint?: string): Fault {
     code === 'EACCES' ? 'Check its permissions. On a server, run the command with sudo.' : undefined
   return new Fault('config/unreadable', `${path}: ${reasons[code] ?? message}`, {
     cause,
-    hint: hint ?? ifDenied,
+    hint: code === 'EIO' ? brokenDiskHint : (hint ?? ifDenied),
   })
 }
 

@@ -138,7 +138,9 @@ export async function readArchive(
     return await readEntries(await sniff(input, keys), into, isWanted)
   } catch (cause) {
     if (isFault(cause) && cause.code !== 'state/broken') throw cause
-    const why = printableText((cause as Error).message.slice(0, 300))
+    const { code, message } = cause as NodeJS.ErrnoException
+    const why =
+      code === 'STREAM_DESTROYED' ? 'it breaks off within a file' : printableText(message.slice(0, 300))
     throw new Fault('state/broken', `${file} is not a complete backup of an edge: ${why}`, {
       meaning: 'The file is damaged or truncated, or is another kind of file.',
       hint,

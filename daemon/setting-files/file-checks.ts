@@ -115,7 +115,7 @@ export const fileChecks: Readonly<Record<FileSetting, FileCheck>> = {
 async function requireAddresses(file: string): Promise<void> {
   if ((await readAddresses(file)) !== undefined) return
   throw new Fault('config/unreadable', `${file}: there is no such file`, {
-    hint: 'Specify the file that the deployment of the contracts wrote.',
+    hint: 'Specify the file that the deployment of the contracts wrote. If it is lost, run `sudo inxt edge repair`.',
   })
 }
 

@@ -51,6 +51,12 @@ describe('grant', () => {
     }
   })
 
+  test('a wrong clock gets advice about clocks, not about keys', () => {
+    const header = encodeGrant({ ...terms, signature })
+    for (const errorMs of [-86_400_000, 86_400_000])
+      assert.throws(() => decodeGrant(header, now + errorMs), { hint: /correct the clock/ })
+  })
+
   test('any header is accepted or causes a Fault', () => {
     const anyJson = fc
       .jsonValue()

@@ -115,10 +115,12 @@ export function encodeGrant(grant: Grant): string {
   return `INXT ${Buffer.from(JSON.stringify(grant)).toString('base64url')}`
 }
 
+const clockHint = 'Compare `date -u` on this machine and on the server, and correct the clock that is wrong.'
+
 /** Throws Fault access/denied for anything but a well-formed grant that is valid at `now`. */
 export function decodeGrant(header: string | undefined, now: number): Grant {
-  const refuse = (why: string): never => {
-    throw new Fault('access/denied', `the grant ${why}`)
+  const refuse = (why: string, hint?: string): never => {
+    throw new Fault('access/denied', `the grant ${why}`, { hint })
   }
   if (header === undefined) return refuse('is missing')
   const text = /^INXT ([A-Za-z0-9_-]+)$/.exec(header)?.[1]
@@ -148,9 +150,9 @@ export function decodeGrant(header: string | undefined, now: number): Grant {
   if (typeof signature !== 'string' || !signaturePattern.test(signature))
     return refuse('has no valid signature')
   if (!Number.isInteger(untilAt)) return refuse('has no expiry')
-  if (untilAt! <= now) return refuse('has expired: is one of the two clocks wrong?')
+  if (untilAt! <= now) return refuse('has expired: is one of the two clocks wrong?', clockHint)
   if (untilAt! > now + grantLifeMsMax * 2)
-    return refuse('expires too far in the future: is one of the two clocks wrong?')
+    return refuse('expires too far in the future: is one of the two clocks wrong?', clockHint)
   const terms = { name, root, untilAt: untilAt!, signature }
   // No earlier release made such grants, so none may be repeated by whoever sees it.
   const needsHolder = isForAll || [valuesRoot, signInTestRoot, liftBansRoot].includes(root)
