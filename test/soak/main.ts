@@ -1,5 +1,5 @@
 // `npm run test:long -- soak [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--sites N] [--names N]
-// [--application] [--partner] [--keep-going]`: a team uses a private network while faults strike it
+// [--each] [--application] [--partner] [--keep-going]`: a team uses a private network while faults strike it
 // (docs/internals/soak.md). The exit code is 1 after a violation.
 
 import { randomInt } from 'node:crypto'
@@ -17,6 +17,7 @@ const { values } = parseArgs({
     minutes: { type: 'string', default: '5' },
     seed: { type: 'string', default: `${randomInt(1_000_000)}` },
     only: { type: 'string', default: '' },
+    each: { type: 'boolean', default: false },
     'keep-going': { type: 'boolean', default: false },
     application: { type: 'boolean', default: false },
     partner: { type: 'boolean', default: false },
@@ -35,6 +36,7 @@ await exitAfter(() => {
     seed: wholeNumber('seed', values.seed),
     spanMs: 60_000 * wholeNumber('minutes', values.minutes),
     only: new RegExp(values.only),
+    triesEach: values.each,
     keepsGoing: values['keep-going'],
     writeLog: console.log,
     servers: wholeNumber('servers', values.servers),

@@ -32,6 +32,8 @@ import { zoneActions } from './zone-actions.ts'
 
 export interface SoakOptions extends RunOptions {
   readonly servers: number
+  /** Each fault strikes once, if it can, before faults are drawn. */
+  readonly triesEach?: boolean
   /** Before any fault, so many sites of one page are published, and as many changes of them. */
   readonly names?: number
   /** Number of further sites of one member, each with functions, a value and a database. */
@@ -145,7 +147,7 @@ async function live(
   soak: Soak,
   page: ProtectedPage,
   { targets, panel, partner }: OptionalParts,
-  { servers, spanMs, names = 0, sites = 0, hasRestores }: SoakOptions,
+  { servers, spanMs, names = 0, sites = 0, hasRestores, triesEach }: SoakOptions,
 ): Promise<void> {
   await found(soak)
   await soak.insist(() =>
@@ -180,16 +182,19 @@ async function live(
     await soak.check('some')
     soak.log(`${soak.team.sites.length} sites; at most ${useText(soak.resources.peak)}`)
   }
-  for (const endsAt = performance.now() + spanMs; performance.now() < endsAt; ) {
-    await soak.work()
-    await soak.strike()
-    await soak.check('some')
-    await requirePassing(soak)
-  }
+  for (const name of triesEach ? soak.faultNames : []) await round(soak, name)
+  for (const endsAt = performance.now() + spanMs; performance.now() < endsAt; ) await round(soak)
   await soak.check('all')
   await soak.act('look up an error page')
   await soak.act('count queries')
   await page.requireOpening()
+}
+
+async function round(soak: Soak, ...faultNames: string[]): Promise<void> {
+  await soak.work()
+  await soak.strike(...faultNames)
+  await soak.check('some')
+  await requirePassing(soak)
 }
 
 function summary({ counts, reader, endedKeys, team, resources }: Soak, page: ProtectedPage): string {

@@ -183,10 +183,14 @@ export class Soak {
     return this.#draw(this.#setup.actions, names)
   }
 
-  /** One of the faults happens and ends. */
-  async strike(): Promise<void> {
+  get faultNames(): string[] {
+    return Object.keys(this.#setup.faults)
+  }
+
+  /** One of the faults happens and ends, or the named one. */
+  async strike(...names: string[]): Promise<void> {
     this.#depth++
-    await this.#draw(this.#setup.faults, []).finally(() => this.#depth--)
+    await this.#draw(this.#setup.faults, names).finally(() => this.#depth--)
   }
 
   /** Whether nothing is wrong, and no fault strikes before the present action ends. */
