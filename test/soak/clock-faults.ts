@@ -62,6 +62,7 @@ export const clockFaults: Steps = {
     const daysWithRestart = soak.pick(jumpsInDays)
     for (const days of jumpsInDays) {
       const end = await jump(soak, days, days === daysWithRestart)
+      if (days === 365) await soak.messages.requireReported('jump', ...soak.network.edges)
       const { result, json } = await db<{ points: typeof before }>(soak, site, 'restore')
       if (result === 'confirmed') requireKept(json.points)
       await end()

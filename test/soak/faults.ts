@@ -62,6 +62,7 @@ export const faults: Steps = {
           if (soak.chance(0.6))
             await suffer(soak, `the edge of ${server} restarts on its full disk`, away(server), async () => {
               await server.stopEdge('SIGKILL')
+              if (soak.spared.length === 0) soak.messages.allowOneRepeatAboutDisk(server)
               await server.startEdge()
               return async () => {}
             })

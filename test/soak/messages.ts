@@ -33,6 +33,7 @@ export class Messages {
   /** A sender that gets no answer repeats its message with the same id. */
   readonly #ids = new Set<string>()
   readonly #open = new Set<string>()
+  readonly #forgotten = new Set<string>()
   #repeated: string | undefined
 
   private constructor(url: string) {
@@ -58,11 +59,19 @@ export class Messages {
     return messages
   }
 
-  async requireReported({ address }: Host, kind = 'edge'): Promise<void> {
-    const isReported = async () => this.#open.has(`${kind} ${address}`) || undefined
-    await until(`a message names ${address}`, messageMs, isReported).catch(({ message }: Error) =>
-      Promise.reject(new Violation(9, message)),
+  /** Waits for a message about any of the hosts. */
+  async requireReported(kind: string, ...hosts: readonly Host[]): Promise<void> {
+    const isReported = async () =>
+      hosts.some(({ address }) => this.#open.has(`${kind} ${address}`)) || undefined
+    await until(`a message reports "${kind}" for ${hosts.join(' or ')}`, messageMs, isReported).catch(
+      ({ message }: Error) => Promise.reject(new Violation(9, message)),
     )
+  }
+
+  /** Call it when an edge has stopped that could store its messages neither on its disk nor at another edge. */
+  allowOneRepeatAboutDisk({ address }: Host): void {
+    for (const key of [`disk ${address}`, `space ${address}`])
+      if (this.#open.has(key)) this.#forgotten.add(key)
   }
 
   requireNoneRepeated(): void {
@@ -76,8 +85,8 @@ export class Messages {
     for (const one of ended) this.onIncident?.('ended', one)
     // A fault of the whole network is sent again when it spreads.
     for (const key of began.filter(({ edge, target }) => (edge ?? target) !== undefined).map(keyOf)) {
-      // An edge that cannot write forgets in a restart what it has sent about its disk.
-      if (this.#open.has(key) && !/^(disk|space) /.test(key)) this.#repeated = key
+      const wasForgotten = this.#forgotten.delete(key)
+      if (this.#open.has(key) && !wasForgotten) this.#repeated = key
       this.#open.add(key)
     }
     // An incident that was over before its message is in both lists.

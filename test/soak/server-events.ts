@@ -41,7 +41,7 @@ export const serverEvents: Steps = {
     if (edges.length === 1) return impossible
     const server = soak.pick(edges)!
     const end = await loseServer(soak, server, 'loses power for long')
-    const reported = soak.messages.requireReported(server)
+    const reported = soak.messages.requireReported('edge', server)
     await Promise.all([reported, soak.work().then(() => requireTrueVerdict(soak))])
     await server.boot()
     return end()
