@@ -12,7 +12,7 @@ import { readFile } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
-import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
+import { ClocksDiffer, readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Imported } from '../publish/hash-folder.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
@@ -143,9 +143,12 @@ export async function becomesEncrypted(
   return !(await isEncrypted(parseCid(present), stored.get))
 }
 
-/** Returns undefined if the root block is missing. */
+/** Returns undefined if the root block is missing. Throws `ClocksDiffer`. */
 export async function isEncrypted(root: CID, get: GetBlock): Promise<boolean | undefined> {
-  const bytes = await get(root).catch(withoutFault)
+  const bytes = await get(root).catch(error => {
+    if (error instanceof ClocksDiffer) throw error
+    return withoutFault(error)
+  })
   if (bytes === undefined) return undefined
   try {
     const node = decodeNode(root, bytes)

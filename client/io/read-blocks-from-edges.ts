@@ -24,6 +24,15 @@ const connectionsMax = 8
 const recentBlocksMax = 16
 const totalMs = 20_000
 
+/** An edge has refused the date of the grant, which says nothing about the block or the caller's rights. */
+export class ClocksDiffer extends Fault {
+  constructor() {
+    super('access/denied', 'the clocks of this machine and of an edge differ', {
+      hint: 'Compare `date -u` on both, and correct the clock that is wrong.',
+    })
+  }
+}
+
 /** Without `chain`, a team sends only the blocks of public versions, zones and applications. */
 export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain): BlockReader {
   const client = createHttpClient({ connectionsMax })
@@ -54,11 +63,13 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
   const ask = async (
     edge: EdgeEndpoint,
     cid: CID,
-  ): Promise<Uint8Array | 'refused' | 'lacking' | undefined> => {
+  ): Promise<Uint8Array | 'refused' | 'clock' | 'lacking' | undefined> => {
     const answer = await send(edge, `/ipfs/${formatCid(cid)}?format=raw`).catch(() => undefined)
     if (answer === undefined) return undefined
     if (answer.status === 200 && answer.body !== undefined && verifies(cid, answer.body)) return answer.body
-    return answer.status === 403 ? 'refused' : 'lacking'
+    if (answer.status !== 403) return 'lacking'
+    // All refusals have the same code.
+    return answer.body?.includes('clocks wrong') ? 'clock' : 'refused'
   }
   return {
     get: rememberRecent(async cid => {
@@ -73,6 +84,7 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
         first = index
         return bytes
       }
+      if (failures.has('clock') && failures.size === 1) throw new ClocksDiffer()
       if (failures.has('refused') && !failures.has('lacking'))
         throw new Fault(
           'access/denied',
