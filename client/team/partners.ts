@@ -21,7 +21,7 @@ import type { Edit } from '../domains/remote-zone.ts'
 import { requireCurrentEdges } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { switchVersion } from '../publish/promote-or-rollback.ts'
-import { edgesInRegistry } from '../registry-from-edges.ts'
+import { edgesInRegistry, listClaims } from '../registry-from-edges.ts'
 import { signedGrant } from '../signed-grant.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -226,7 +226,7 @@ export function removePartner(request: PartnerRequest): Promise<PartnerState> {
  * as `invitePartner`.
  */
 export function takeFromPartner(request: TakeRequest): Promise<TakenCopy[]> {
-  return withEdges(request, false, async ask => {
+  return withEdges(request, false, async (ask, chain) => {
     const { partners } = await ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
     const found = partners.find(
       ({ id, name, role, state }) =>
@@ -259,15 +259,30 @@ export function takeFromPartner(request: TakeRequest): Promise<TakenCopy[]> {
     for (const { kind, name } of newer.toSorted((a, b) => a.kind.localeCompare(b.kind))) {
       const body = { partner: found.id, item: { kind, name } }
       try {
+        if (kind === 'zone' && !request.discard) await requireClaim(chain, name, found.id)
         const difference = request.discard ? [] : await takeCopy(request, ask, body)
         await ask((edge, signed) => callEdge(edge, partnerApi.settle, { ...signed, body }))
         taken.push({ kind, name, difference })
       } catch (error) {
         if (!isFault(error)) throw error
-        taken.push({ kind, name, difference: [], error: `${error.message} ${error.hint}` })
+        taken.push({
+          kind,
+          name,
+          difference: [],
+          error: `${error.message.replace(/\.$/, '')}. ${error.hint}`,
+        })
       }
     }
     return taken
+  })
+}
+
+async function requireClaim(chain: OpenChain, domain: string, partner: string): Promise<void> {
+  if ((await listClaims(chain, domain)).length > 0) return
+  throw new Fault('input/invalid', 'the backup lacks this domain and its DNSSEC keys', {
+    hint:
+      'If the registrar has a DS record, remove it and wait until its TTL has passed. ' +
+      `Then run: inxt domain add ${domain} && inxt partner take ${partner}`,
   })
 }
 

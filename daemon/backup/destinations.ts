@@ -31,12 +31,13 @@ export async function recordDestination(
   data: string,
   folder: string | undefined,
   isComplete: boolean,
+  offDiskAt = Date.now(),
 ): Promise<void> {
   const before = await readDestinations(data)
   const folders = before.folders.filter(([one]) => one !== folder).slice(1 - foldersMax)
   if (folder !== undefined) folders.push([folder, await mountPointOf(folder)])
   const hasLeft = isComplete && (folder === undefined || (await isOffDisk(folder, data)))
-  const text = JSON.stringify({ ...before, folders, ...(hasLeft && { offDiskAt: Date.now() }) })
+  const text = JSON.stringify({ ...before, folders, ...(hasLeft && { offDiskAt }) })
   await writeWhole(fileIn(data), text, { forOtherUser: true }).catch(withoutFault)
 }
 

@@ -20,11 +20,11 @@ const coveredMs = 14 * 86_400_000
 /** A copy that takes longer is a problem, even if the host names none. */
 const lagMs = 60_000
 
-export function describeFeed(feed: Feed, date: number): FeedState {
+export function describeFeed(feed: Feed, date: number, isReady: boolean): FeedState {
   const answering = feed.links.filter(isAnswering)
   const links = answering.length > 0 ? answering : feed.links
   const { quota, used } = links.find(({ holdings }) => holdings !== undefined)?.holdings ?? {}
-  const copies = copiesAt(feed, links, date).map(copy => {
+  const copies = copiesAt(feed, links, date, isReady).map(copy => {
     const isOffered = copy.kind === 'site' && (copy.state === 'current' || copy.state === 'behind')
     return isOffered && exceedsTraffic({ quota, used }) ? { ...copy, state: 'refused' as const } : copy
   })
@@ -73,7 +73,7 @@ function problemsOf(
   return problems
 }
 
-function copiesAt(feed: Feed, links: readonly Link[], date: number): PartnerCopy[] {
+function copiesAt(feed: Feed, links: readonly Link[], date: number, isReady: boolean): PartnerCopy[] {
   const { zones, sites, wildcards } = feed.plan()
   const newer = feed.sent.newer()
   const planned = [
@@ -85,9 +85,12 @@ function copiesAt(feed: Feed, links: readonly Link[], date: number): PartnerCopy
     ({ state, reason }) => state === 'behind' && !reason && links.every(isAnswering),
   )
   feed.lagging = new Map(unexplained.map(itemKey).map(key => [key, feed.lagging.get(key) ?? date]))
+  const reason = isReady
+    ? 'the partner has not confirmed the present version'
+    : 'your edge sends nothing while it is a test restore, lacks changes or has a wrong clock'
   const withLag = (copy: PartnerCopy): PartnerCopy => {
     const isLate = date - (feed.lagging.get(itemKey(copy)) ?? date) > lagMs
-    return isLate ? { ...copy, reason: 'the partner has not confirmed the present version' } : copy
+    return isLate ? { ...copy, reason } : copy
   }
   return [
     ...[...newer.values()].map(({ kind, name, version }) => ({

@@ -9,6 +9,7 @@ import {
   type PartnerItem,
   type PartnerWebhook,
   partnerApi,
+  partnerLimits,
   type Withdrawal,
 } from '../../base/api/partners.ts'
 import { within } from '../../base/concurrency/within.ts'
@@ -20,11 +21,13 @@ import { describeFeed } from './describe-feed.ts'
 import { Feed, type FeedOptions } from './feed.ts'
 import { NewerFetcher } from './fetch-newer.ts'
 import { findMovedHost } from './find-moved-host.ts'
+import { isAnswering, type Link } from './link.ts'
 import { Planner } from './mirror-plan.ts'
 import { isInvitation, PartnerKey } from './partner-key.ts'
 import { askAny, callPartner } from './partner-wire.ts'
 import type { Owned } from './partnerships.ts'
 import { nameServerOf, RegistrarAdvice } from './registrar-advice.ts'
+import { itemKey } from './sent-copies.ts'
 
 export interface OwnerSideOptions extends Omit<FeedOptions, 'planner'> {
   /** Whether this edge acts for its team. */
@@ -139,7 +142,7 @@ export class OwnerSide {
     const common = { id, name, role: 'owner', nameServer: nameServerOf(owned) } as const
     const feed = this.#feedOf(owned)
     if (feed !== undefined) {
-      const state = describeFeed(feed, this.#options.host.date())
+      const state = describeFeed(feed, this.#options.host.date(), this.#options.own.isReady())
       const registrar = this.#advice.additions(owned, this.#heldZones(owned))
       return { ...common, ...state, registrar, hasAllDomains: this.#hasAllDomains(owned) }
     }
@@ -159,13 +162,19 @@ export class OwnerSide {
    * knows the result.
    */
   async withdraw(label: string, root?: string): Promise<Withdrawal | undefined> {
-    const { planner, isInCharge } = this.#options
+    const { own, planner, isInCharge } = this.#options
     const concerned = this.#active().filter(owned => this.#mayHave(owned, label))
     if (concerned.length === 0 || (root !== undefined && (await planner.isStatic(root))))
       return { left: [], unreached: [] }
     // Every edge notes it, because any of them may be in charge a moment later.
     planner.withdraw(label)
-    return isInCharge() ? this.#syncWith(concerned) : undefined
+    // A test restore makes no offer, but it knows what a host has.
+    const lacksSite = (link: Link) =>
+      isAnswering(link) && !link.holdings?.sites.some(({ name }) => name === label)
+    const holders = concerned.filter(
+      ({ id }) => own.isReady() || !this.#feeds.get(id)?.links.every(lacksSite),
+    )
+    return isInCharge() ? this.#syncWith(holders) : undefined
   }
 
   async #syncWith(concerned: readonly Owned[]): Promise<Withdrawal> {
@@ -268,7 +277,17 @@ export class OwnerSide {
 
   /** Lets the next offer replace a newer copy. */
   async settle(partner: string, item: PartnerItem): Promise<void> {
-    await this.#findFeed(partner).sent.settle(item)
+    const { owned, sent } = this.#findFeed(partner)
+    // A domain that the partner got after the backup is not in the restored list, so the offer would delete it.
+    if (
+      item.kind === 'zone' &&
+      sent.newer().has(itemKey(item)) &&
+      this.#options.own.domains().includes(item.name)
+    ) {
+      const domains = [...new Set([...owned.domains, item.name])].slice(0, partnerLimits.domainsMax).sort()
+      await this.#put({ ...owned, domains }, this.#hasAllDomains(owned))
+    }
+    await sent.settle(item)
   }
 
   #active(): Owned[] {

@@ -586,6 +586,9 @@ describe('when the owner is gone', () => {
     owner.roots.clear()
     await world.pass(30)
     assert.deepEqual([host.addressesOf(domain), await textAt(host)], [host.address, 'first'])
+    await statesOf(owner)
+    await world.pass(70)
+    assert.match(`${(await owner.listed('owner'))!.problems}`, /sends nothing while it is a test restore/)
   })
 })
 
@@ -633,6 +636,38 @@ describe('after a restore from an older backup', () => {
       `zone ${domain} current`,
     ])
     assert.deepEqual([owner.problems, host.addressesOf(domain)], [[], owner.address])
+  })
+
+  for (const isAdded of [true, false])
+    test(`a domain from after the backup ${isAdded ? 'stays mirrored' : 'can be discarded'}`, async () => {
+      const { world, owner, host } = await partnered()
+      const partner = host.suffix
+      owner.otherZones.set('example.org', 'waiting')
+      await owner.call(partnerApi.add, { body: { partner, domains: ['example.org'] } })
+      await world.pass(15)
+      const restoreFiles = owner.network.snapshotOfFiles()
+      const { log } = owner
+      owner.log = await edited(log!, adding('new A 198.51.100.7'))
+      await owner.call(partnerApi.add, { body: { partner, domains: [domain] } })
+      await world.pass(15)
+      await owner.stop()
+      restoreFiles()
+      owner.log = isAdded ? log : undefined
+      await owner.start()
+      await world.pass(5)
+      await owner.call(partnerApi.settle, { body: { partner, item: zone } })
+      await world.pass(40)
+      assert.equal(host.addressesOf(domain), isAdded ? owner.address : refusal)
+      assert.equal(`${await statesOf(owner)}`.includes(domain), isAdded)
+    })
+
+  test('a test restore warns only of a public copy that the host still has', async () => {
+    const { world, owner, host } = await partnered()
+    const withdraw = async (label: string) => (await owner.partners.owning.withdraw(label))?.unreached
+    owner.isReady = false
+    await owner.publish('blog', page('public again'))
+    await world.pass(10)
+    assert.deepEqual([await withdraw('blog'), await withdraw('shop')], [[], [host.suffix]])
   })
 
   test('a discarded site is overwritten', async () => {

@@ -61,13 +61,16 @@ export async function downloadBackup(
 const exportHint = 'Its team can export your zones and public sites: see docs/operating/recovery.md.'
 
 async function edgesOf(partner: string): Promise<EdgeEndpoint[]> {
-  const { hostname = '', port = '' } = URL.parse(`http://${partner}`) ?? {}
-  const hosts = isIP(hostname) ? [hostname] : pairHosts(hostname)
+  const { hostname = '', port = '' } =
+    URL.parse(partner.includes('://') ? partner : `http://${partner}`) ?? {}
+  // The registrar shows the partner as its name server.
+  const hosts = isIP(hostname) ? [hostname] : pairHosts(hostname.replace(/^[ab]\.ns\./, ''))
   const found = await Promise.all(hosts.map(host => lookup(host, { all: true, family: 4 }).catch(() => [])))
   const addresses = [...new Set(found.flat().map(({ address }) => address))].slice(0, partnerLimits.edgesMax)
   if (addresses.length > 0) return addresses.map(address => ({ address, httpPort: Number(port || 80) }))
   throw new Fault('net/unreachable', `DNS has no address for ${hosts.join(' or ')}`, {
-    hint: "Use the suffix of the partner's network, or the IPv4 address of one of its servers.",
+    meaning: 'Nothing was restored.',
+    hint: "Use the suffix of the partner's network, its name server at your registrar, or its IPv4 address.",
   })
 }
 

@@ -28,6 +28,7 @@ import { withSettings } from '../../../config/edit-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { isStream, type Manifest, readArchive } from '../../../daemon/backup/archive.ts'
+import { recordDestination } from '../../../daemon/backup/destinations.ts'
 import { confirmationHint, readOriginal, writeRestoreMark } from '../../../daemon/backup/restore-mark.ts'
 import { refusedCopy } from '../../../daemon/backup/restored-copy.ts'
 import { readSchedule, resultOf, writeSchedule } from '../../../daemon/backup/schedule.ts'
@@ -140,6 +141,7 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
   const file = await downloadBackup({ partner, seed, skip }, scratch)
   const restored = await restoreBackup(file, { ...options, keys: [recoveryKeyOf(seed)] })
   await fs.rm(file)
+  await recordDestination(data, undefined, restored.without.length === 0, Date.parse(restored.createdAt))
   printWarning(
     'a site that got a password or was unpublished after the backup is public again, and members and tokens that ' +
       'were removed since are back. Repeat such changes first.',
@@ -191,7 +193,7 @@ async function startAndReport(
   for (const part of restored.without) line(`  The backup did not contain ${printableText(part)}.`)
   if (restored.missingEngine !== undefined)
     line('  Some key-value stores wait for their engine: see the warning above.')
-  for (const text of partnerNotes) line(`  ${printableText(text)}`)
+  for (const text of recovery ? [] : partnerNotes) line(`  ${printableText(text)}`)
   if (schedule !== undefined) line(`  The ${schedule.period} backups to ${schedule.folder} continue.`)
   if (command !== undefined)
     line(
