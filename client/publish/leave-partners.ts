@@ -51,7 +51,8 @@ export function withdrawalWarnings(site: string, { left, unreached, readers = []
   if (unreached.length > 0)
     warnings.push(
       `The partner ${listed(unreached)} could not be reached, and may go on serving the public copy of ${site} ` +
-        'until it hears of this change. To stop that now, run `inxt partner remove`, and change the registrar.',
+        'until it hears of this change. To stop that now, run `inxt partner remove`, and change the registrar. ' +
+        'That also deletes your backups there.',
     )
   return warnings
 }

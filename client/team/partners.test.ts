@@ -12,7 +12,13 @@ import type { Edit } from '../domains/remote-zone.ts'
 import { withdrawalWarnings } from '../publish/leave-partners.ts'
 import type { EdgeReport } from '../status.ts'
 import { partnerFindings } from './partner-notes.ts'
-import { newerCopyLines, partnerToRemove, quotaChangeLines } from './partner-terms.ts'
+import {
+  newerCopyLines,
+  partnerToRemove,
+  partnerTrust,
+  quotaChangeLines,
+  rulesNotice,
+} from './partner-terms.ts'
 import { beginLog } from './partner-zones.ts'
 import { type AddPartnerRequest, addPartner } from './partners.ts'
 
@@ -88,14 +94,14 @@ test('a site that leaves a partner causes a warning', () => {
 })
 
 test('only an invitation comes with the terms of trust', async () => {
-  const counts: number[] = []
+  const shown: unknown[] = []
   const ask: AddPartnerRequest['ask'] = async question => {
-    if (question.kind === 'consent') counts.push(question.details?.length ?? 0)
+    if (question.kind === 'consent') shown.push(question.details)
     return false
   }
   for (const partner of ['inxtpartner1_abc', 'cdn.example.net'])
     await assert.rejects(addPartner({ partner, ask } as AddPartnerRequest), { code: 'input/declined' })
-  assert.deepEqual(counts, [2, 0])
+  assert.deepEqual(shown, [partnerTrust, [rulesNotice]])
 })
 
 test('joining a network with the invitation of a partner names the right command', () => {

@@ -50,8 +50,8 @@ await run(lost, "echo 'note 300 TXT first' >zone && inxt domain add shop.example
 await run(lost, 'inxt domain dns set shop.example.org @ SITE shop')
 await run(lost, 'inxt publish site staff --yes && inxt domain dns set shop.example.org staff SITE staff')
 const { invitation } = JSON.parse(await run(host, 'inxt partner invite --json'))
-await run(lost, `inxt partner add ${invitation} --yes`)
-const [key] = /AGE-SECRET-KEY-\w+/.exec(await run(lost, `inxt partner key ${partner}`))!
+const added = await run(lost, `script -qec 'inxt partner add ${invitation} --yes' /dev/null`)
+const [key] = /AGE-SECRET-KEY-\w+/.exec(added)!
 await prints(lost, 'inxt partner list', /backup +made/)
 await prints(lost, 'inxt doctor', /has a backup that was made/)
 
