@@ -203,8 +203,10 @@ describe('two teams keep each other online', () => {
       assert.match(output, new RegExp(`Add the name server ${partnerServer(team)}`))
       assert.match(output, /app +not mirrored: it has functions/)
       assert.match(output, /staff +not mirrored/)
-      await teams.lab.namespace.file(`${team.data}.key`, /AGE-SECRET-KEY-\w+\n/.exec(output)![0])
-      assert.equal(seedIn(await onServer(team, `partner key ${otherThan(team).suffix}`)), seedIn(output))
+      assert.doesNotMatch(output, /AGE-SECRET-KEY/)
+      const shown = await teams.on(team, `partner key ${otherThan(team).suffix}`)
+      await teams.lab.namespace.file(`${team.data}.key`, /AGE-SECRET-KEY-\w+\n/.exec(shown)![0])
+      assert.equal(seedIn(await onServer(team, `partner key ${otherThan(team).suffix}`)), seedIn(shown))
       await teams.register(team.domain, `${ownServers(team)}${team.domain}. NS ${partnerServer(team)}.\n`)
     }
     await visitor.requireServed(expected)
@@ -339,6 +341,11 @@ describe('two teams keep each other online', () => {
   })
 
   test('the second team recovers at a new address', () => recover(south))
+
+  test('a removed administrator who has the recovery key is reported', async () => {
+    await onServer(south, 'network remove ada --yes')
+    await untilProblem(south, /ada got the recovery key/)
+  })
 
   test('removal deletes the copies and the backups, and names the change at the registrar', async () => {
     const { id } = await teams.partnerOf(north, 'owner')
