@@ -134,7 +134,7 @@ const mentions = tracked
 
 test('the program accepts every inxt command in the documentation', () => {
   const commands = mentions.flatMap(one => {
-    const words = /^(?:\$ )?(?:npx )?inxt ([a-z].*?)(?: \| [a-z]+)?$/.exec(one.text)?.[1]
+    const words = /^(?:\$ )?(?:npx )?inxt ([a-z].*?)(?: \| (?:jq .*|[a-z]+))?$/.exec(one.text)?.[1]
     return words === undefined || words.includes('${')
       ? []
       : [{ ...one, words: words.match(/"[^"]*"|'[^']*'|\S+/g)! }]

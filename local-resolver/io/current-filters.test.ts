@@ -249,8 +249,10 @@ describe('services', () => {
 
   test('the list is downloaded only when it is needed, and its absence is reported', async t => {
     const paths: string[] = []
-    const server = createServer((request, response) => {
+    const mayAnswer = Promise.withResolvers<void>()
+    const server = createServer(async (request, response) => {
       paths.push(request.url!)
+      await mayAnswer.promise
       response.end(request.url === '/broken' ? '{"services": []}' : serviceList)
     })
     await new Promise<void>(done => server.listen(0, '127.0.0.1', done))
@@ -260,6 +262,7 @@ describe('services', () => {
     const broken = await household(t, { serviceList: `${url}/broken`, blockServices: ['chat'] })
     const used = await household(t, { serviceList: `${url}/used`, blockServices: ['chat'] })
     assert.match(used.filters.status().serviceProblem!, /not blocked: "chat". .* not downloaded yet/)
+    mayAnswer.resolve()
     await eventually('it is blocked', async () => (await used.ask(parent, 'chat')) === blocked)
     await eventually('it is refused', () =>
       /not available.*blocked_services/.test(broken.policy.services.problem()!),

@@ -121,7 +121,8 @@ async function open(t: TestContext, text: string, pageAddress = 'off') {
   }
 }
 
-describe('the local resolver', { concurrency: true }, () => {
+// The resolvers share one thread. With all of them starting at once, a command could time out.
+describe('the local resolver', { concurrency: 6 }, () => {
   test('`inxt resolver status` shows the key of a forwarder only with --json', async t => {
     const { folder, lookUp, pagePort } = await open(t, 'forward: https://127.0.0.1:9/k3y\n', '127.0.0.1:0')
     await lookUp('www.example')

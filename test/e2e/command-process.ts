@@ -1,8 +1,8 @@
 // Runs many commands of `inxt` in one process of its own. A process for each would take 0.4 s of a core, most of it to
 // load the program.
 
-import { fork } from 'node:child_process'
-import { once } from 'node:events'
+import { type ChildProcess, fork } from 'node:child_process'
+import { on, once } from 'node:events'
 import { join } from 'node:path'
 import type { Ran } from '../harness/processes.ts'
 
@@ -15,6 +15,12 @@ export interface CommandProcess {
   /** Run one command at a time. */
   run(words: readonly string[], env?: NodeJS.ProcessEnv): Promise<Ran>
   stop(): void
+}
+
+/** Skips what `inxt edge` reports to its parent on the same channel. */
+async function nextResult(child: ChildProcess): Promise<Ran> {
+  for await (const [message] of on(child, 'message')) if ('stderr' in message) return message
+  throw new Error('the process for commands sent no result')
 }
 
 /** `inside` is a command prefix, such as that of a machine of a test bed. */
@@ -32,10 +38,9 @@ export function startCommandProcess(inside: readonly string[] = []): CommandProc
   ended.catch(() => {})
   return {
     async run(words, env) {
-      const answer = once(child, 'message')
+      const answer = nextResult(child)
       child.send({ words, env: { ...process.env, ...env } } satisfies CommandRequest)
-      const [ran] = await Promise.race([answer, ended])
-      return ran as Ran
+      return await Promise.race([answer, ended])
     },
     stop: () => void (child.connected && child.disconnect()),
   }
