@@ -169,7 +169,7 @@ export class Notifier {
   }
 
   #observe(reports: readonly Reporter[], passedMs: number): void {
-    const { notices, others, self, targets, now } = this.#options
+    const { notices, others, self, targets } = this.#options
     const warm = reports.filter(({ runningMs }) => runningMs >= warmMs).map(({ address }) => address)
     const unknown = [self, ...others()].map(({ address }) => address).filter(one => !warm.includes(one))
     const delivery = {

@@ -13,10 +13,10 @@ import { confirmationHint, readOriginal } from '../../../daemon/backup/restore-m
 import { lostHint } from '../../../daemon/backup/schedule.ts'
 import { openScratchFolder } from '../../../daemon/backup/scratch-folder.ts'
 import { type BackupSource, writeBackup } from '../../../daemon/backup/write-backup.ts'
-import { backupsFolder } from '../../../services/partners/io/stored-backups.ts'
-import { uploadBackup } from '../../../services/partners/io/upload-backup.ts'
 import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
 import { openWire } from '../../../services/partners/io/open-wire.ts'
+import { backupsFolder } from '../../../services/partners/io/stored-backups.ts'
+import { uploadBackup } from '../../../services/partners/io/upload-backup.ts'
 import { partnersWithKey } from './saved-partners.ts'
 
 const timeout = 12 * 3_600_000

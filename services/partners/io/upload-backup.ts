@@ -3,10 +3,10 @@
 import { stat } from 'node:fs/promises'
 import { type PartnerEdge, partnerApi, partnerLimits } from '../../../base/api/partners.ts'
 import { withoutFault } from '../../../base/fault.ts'
+import { genuineLabels, labelFor } from '../backups/backup-label.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
 import type { Owned } from '../partnerships.ts'
-import { genuineLabels, labelFor } from '../backups/backup-label.ts'
 import { partOf, sha256Of } from './stored-backups.ts'
 
 /** After the last part, the host flushes and hashes the whole file. */
