@@ -75,6 +75,7 @@ describe('the rights in a team', { skip: toolsMissing('dig') }, () => {
     callers = stack.use(new Callers(network))
     for (const folder of ['site', 'own', 'migrations']) await mkdir(join(network.folder, folder))
     for (const [file, text] of Object.entries(files)) await writeFile(join(network.folder, file), text)
+    outputOf(await ran('tar', ['-cf', join(network.folder, 'site.tar'), '-C', network.folder, 'site']))
     await callers.invite('founder', 'publisher')
     const [cid] = /baf\w{50,}/.exec((await callers.run('founder', 'publish site shop --json')).stdout)!
     for (const line of ['publish site spare', 'publish site blog']) await callers.json('founder', line)

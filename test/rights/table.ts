@@ -160,7 +160,7 @@ export const rights: readonly Right[] = [
       { line: 'app stop shop', ends: noApplication },
       { line: 'app start shop', ends: noApplication },
       { line: 'app volume export shop data volume.tar', ends: noApplication },
-      { line: 'app volume import shop data secrets.env --yes', ends: noApplication },
+      { line: 'app volume import shop data site.tar --yes', ends: noApplication },
     ],
   },
   {
