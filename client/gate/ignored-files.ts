@@ -24,7 +24,7 @@ export const publicFiles = new Set<string>([...ruleFiles, 'robots.txt', 'sitemap
 const companionEnding = /(?<=\.(m?js|css))\.(map|gz|br|LICENSE\.txt)$/
 /** Webpack's names for the parts of a bundle, which no file spells out. */
 const chunkName = /((^|\/)\d+(\.[\w-]+)*|\.chunk)\.(m?js|css)$/
-const isPage = (path: string): boolean => /\.html?$/i.test(path)
+export const isPage = (path: string): boolean => /\.html?$/i.test(path)
 /** A page may also name a private file, as in `action="config.php"`. */
 const isForBrowsers = (path: string): boolean => isAsset(path) || isPage(path)
 /** Number of an ignored folder's files that are looked up in the live version. */

@@ -99,6 +99,26 @@ test('a copied file of any type is found, unless the pages use it or the build w
   }
 })
 
+test('an ignored document is found by its text, whatever the address of its page', async t => {
+  const text = "---\ntitle: Pay\n---\n# Next year\nThe board's plan is to *raise* all\nsalaries in spring.\n"
+  const page = '<h1>Next year</h1><p>The board&rsquo;s plan is to <em>raise</em> all salaries in spring.</p>'
+  const rows: [ignored: string, files: Files, expected: string][] = [
+    ['a.md', { 'content/a.md': text, 'content/b.md': '# Next year' }, 'content/a.md'],
+    ['drafts', { 'drafts/2027/a.md': text.replaceAll('\n', '\r\n') }, 'drafts/'],
+    ['a.md', { 'a.md': '# Next year\n\nRemember to write about the new office.' }, ''],
+    ['a.md', { 'a.md': `${text}\nOld ending`, 'content/b.md': text }, ''],
+    ['a.md', { 'a.md': text, 'src/page.tsx': page }, ''],
+    ['a.md', { 'a.md': '', 'out/a.md': text }, ''],
+    ['node_modules', { 'node_modules/theme/a.md': text }, ''],
+  ]
+  for (const [ignored, files, expected] of rows) {
+    const site = { '.gitignore': `out\n${ignored}`, 'out/index.html': '', 'out/pay/index.html': page }
+    const output = join(folderWith(t, { ...site, ...files }, commit), 'out')
+    assert.equal(await flawsOf(output), expected, Object.keys(files).join())
+    assert.equal(await flawsOf(output, { buildStartedAt: Date.now() - 60_000 }), '')
+  }
+})
+
 test('what a submodule ignores is found', async t => {
   const wiki = folderWith(t, { '.gitignore': '*.sql', 'index.html': '' }, commit)
   const folder = folderWith(t, empty('index.html'), commit)

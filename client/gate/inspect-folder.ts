@@ -4,6 +4,7 @@ import type { FolderScan } from '../../content/io/scan-folder.ts'
 import type { Flaw } from './flaw.ts'
 import { type CopyOptions, findIgnoredCopies } from './ignored-copies.ts'
 import { findIgnoredFiles } from './ignored-files.ts'
+import { findIgnoredSources } from './ignored-sources.ts'
 import { findLeftovers } from './leftover-files.ts'
 import { findLfsPointers } from './lfs-pointers.ts'
 import { findProjectRoot } from './project-root.ts'
@@ -14,6 +15,7 @@ export async function inspectFolder(folder: string, scan: FolderScan, options: C
     findProjectRoot(scan),
     findIgnoredFiles(folder, scan, options),
     findIgnoredCopies(folder, scan, options),
+    findIgnoredSources(folder, scan, options),
     findLeftovers(folder, scan),
     findLfsPointers(scan),
   ])
