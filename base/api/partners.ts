@@ -16,6 +16,7 @@ export const partnerLimits = {
   zoneBytesMax: 16 * 1024 * 1024,
   /** Rules of all sites, as JSON. Every offer repeats them. */
   rulesBytesMax: 32 * 1024,
+  accessListBytesMax: 256 * 1024,
   backupsMax: 7,
   /** Size of the parts in which a backup is sent. */
   partBytes: 1024 * 1024,
@@ -37,6 +38,10 @@ const digest = v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/))
 const port = v.pipe(wholeNumber, v.maxValue(65_535))
 const date = v.pipe(wholeNumber, v.maxValue(8.64e15))
 const note = about(text(1024), 'Identifies the copy. Only its owner can read or write it.')
+const accessList = about(
+  v.optional(text(partnerLimits.accessListBytesMax)),
+  'The published sites and the ids of their access rules, encrypted for the owner.',
+)
 const reason = v.optional(text(500))
 
 export const partnerEdges = upTo(
@@ -81,6 +86,7 @@ const rules = v.pipe(
 export const offer = v.object({
   edges: about(partnerEdges, 'The edges of the owner.'),
   webhook: about(v.optional(partnerWebhook), 'Gets a message when all of them are down.'),
+  accessList,
   zones: upTo(
     v.object({
       name: domainName,
@@ -356,7 +362,8 @@ export const partnerApi = defineRoutes({
     method: 'GET',
     path: '/inxt/partner/backups',
     summary: 'Lists the backups of the owner at this edge.',
-    response: v.object({ backups: upTo(backupLabel, partnerLimits.backupsMax) }),
+    responseBytesMax: 2 * partnerLimits.accessListBytesMax,
+    response: v.object({ backups: upTo(backupLabel, partnerLimits.backupsMax), accessList }),
   },
   writeBackup: {
     method: 'POST',

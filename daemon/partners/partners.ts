@@ -90,6 +90,7 @@ function ownContent(
       !host.mayBeTestRestore(),
     domains: () => [...new Set(host.registry.claims().map(({ name }) => name))],
     zoneOf,
+    sites: () => [...host.registry.names()].filter(name => name.contenthash !== '0x').map(name => name.label),
     rootOf: host.sites.rootOf,
     obstacleOf(label) {
       const { denied } = content

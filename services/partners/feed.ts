@@ -5,6 +5,7 @@ import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { BaseHost } from '../host.ts'
+import { sealAccessList } from './backups/access-list.ts'
 import type { CopyStore } from './copy-store.ts'
 import { isAnswering, type Link, newLink } from './link.ts'
 import type { OwnContent, Plan, PlannedSite, PlannedZone, Planner } from './mirror-plan.ts'
@@ -145,6 +146,7 @@ export class Feed {
     return {
       edges: partnerEdgesOf(host.peers.registered()),
       webhook: this.owned.webhook,
+      accessList: sealAccessList(this.key, own),
       ...offeredCopies({ id: this.owned.id, link, plan, own, planner, sent: this.sent, digestOf }),
     }
   }

@@ -85,6 +85,10 @@ export class HostSide {
     this.#parts.traffic.add(MirrorTable.partnershipOf(label), bytes)
   }
 
+  accessListOf(id: string): string | undefined {
+    return this.#parts.mirrors.get(id)?.copies.offer?.accessList
+  }
+
   ownerEdges(): PartnerEdge[] {
     return this.#parts.mirrors.all().flatMap(({ copies }) => copies.offer?.edges ?? [])
   }

@@ -37,6 +37,8 @@ export interface OwnContent {
   domains(): string[]
   /** A zone is `waiting` while this edge cannot build it, and `generated` until a command starts its record log. */
   zoneOf(domain: string): OwnZone | 'waiting' | 'generated' | 'file' | 'released'
+  /** Returns all published sites. */
+  sites(): string[]
   rootOf(label: string): string | undefined
   /** Returns what keeps any version of a site from partners, such as the deny list. */
   obstacleOf(label: string): string | undefined

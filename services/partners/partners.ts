@@ -64,6 +64,7 @@ export class Partners {
         partnerships,
         isInCharge: () => isInCharge(host),
         isReady: options.own.isReady,
+        accessListOf: id => hosting.accessListOf(id),
         bytesOfCopies: hosted => hosting.describe(hosted).used?.diskBytes ?? 0,
       })
     partnerships.every(2000, 'reporting the problems of partners', async () => this.#report())

@@ -342,6 +342,7 @@ export class Team {
       zoneOf: name =>
         this.otherZones.get(name) ??
         (this.hasZone ? (name === domain && this.#zoneOf()) || 'released' : 'waiting'),
+      sites: () => [...this.roots.keys()],
       rootOf: label => this.roots.get(label),
       obstacleOf: label => (this.withRules.has(label) ? 'it has rules' : undefined),
       rulesOf: label => (label === 'shop' ? this.rules : []),

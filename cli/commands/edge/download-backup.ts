@@ -12,6 +12,7 @@ import { keyAt } from '../../../base/io/pinned/dial.ts'
 import { retry } from '../../../base/io/poll.ts'
 import { pairHosts } from '../../../base/name-server-pair.ts'
 import type { ScratchFolder } from '../../../daemon/backup/scratch-folder.ts'
+import { type AccessList, openAccessList } from '../../../services/partners/backups/access-list.ts'
 import { genuineLabels, newestFirst } from '../../../services/partners/backups/backup-label.ts'
 import { sha256Of } from '../../../services/partners/io/stored-backups.ts'
 import { PartnerKey } from '../../../services/partners/partner-key.ts'
@@ -25,11 +26,11 @@ interface Wanted {
   readonly skip: number
 }
 
-/** Returns the file. Faults: net/unreachable, access/denied, content/missing, content/mismatch, store/full. */
+/** Faults: net/unreachable, access/denied, content/missing, content/mismatch, store/full. */
 export async function downloadBackup(
   { partner, seed, skip }: Wanted,
   scratch: ScratchFolder,
-): Promise<string> {
+): Promise<{ file: string; accessLists: AccessList[] }> {
   const key = new PartnerKey(seed)
   const results = await Promise.allSettled((await edgesOf(partner)).map(edge => listAt(edge, key)))
   const lists = results.flatMap(result => (result.status === 'fulfilled' ? result.value : []))
@@ -55,7 +56,8 @@ export async function downloadBackup(
     })
   }
   const holders = lists.filter(({ backups }) => backups.some(({ mac }) => mac === label.mac))
-  return inTurn(holders, download, { isPassedOver: error => isFault(error), nobody })
+  await inTurn(holders, download, { isPassedOver: error => isFault(error), nobody })
+  return { file, accessLists: lists.flatMap(({ accessList }) => accessList ?? []) }
 }
 
 const exportHint = 'Its team can export your zones and public sites: see docs/operating/recovery.md.'
@@ -78,14 +80,15 @@ async function listAt(server: EdgeEndpoint, key: PartnerKey) {
   const peerKey = await keyAt(server)
   if (peerKey === undefined) throw new Fault('net/unreachable', `no edge answers at ${server.address}`)
   const edge = { ...server, peerKey, ownKey: key.privateKey }
-  const backups = await genuineLabels(key, callEdge(edge, partnerApi.backups)).catch(cause => {
+  const answer = callEdge(edge, partnerApi.backups)
+  const backups = await genuineLabels(key, answer).catch(cause => {
     if (!isFault(cause, 'access/denied')) throw cause
     throw new Fault(cause.code, `${server.address} has no partnership with this recovery key`, {
       meaning: 'Each partnership has its own key, and its end deletes the backups.',
       hint: `Check the name of the partner. ${exportHint}`,
     })
   })
-  return { edge, backups }
+  return { edge, backups, accessList: openAccessList(key, (await answer).accessList) }
 }
 
 async function* partsFrom(edge: EdgeEndpoint, label: BackupLabel): AsyncGenerator<Uint8Array> {

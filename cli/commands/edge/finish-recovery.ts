@@ -1,11 +1,10 @@
 // The end of `inxt edge restore --partner`: the running edge takes what is newer than its backup.
 
-import { Fault, isFault } from '../../../base/fault.ts'
+import { isFault } from '../../../base/fault.ts'
 import { retry } from '../../../base/io/poll.ts'
-import { listed } from '../../../base/text/counted.ts'
 import { withRegisteredEdges } from '../../../client/registry-from-edges.ts'
 import { edgeAccount } from '../../../client/server/edge-settings.ts'
-import { listPartners, type TakenCopy, takeFromPartner } from '../../../client/team/partners.ts'
+import { type TakenCopy, takeFromPartner } from '../../../client/team/partners.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, printWarning } from '../../terminal.ts'
@@ -17,8 +16,6 @@ import type { ServicePaths } from './systemd-service.ts'
 interface Recovery {
   readonly suffix: string
   readonly copies: readonly TakenCopy[]
-  /** Public sites of the backup that the partner does not have. */
-  readonly withdrawn: readonly string[]
   readonly records: RecordChanges
 }
 
@@ -39,23 +36,13 @@ export async function finishRecovery(paths: ServicePaths, id: string): Promise<R
 async function takeNewer({ data, config }: ServicePaths, partner: string): Promise<Recovery> {
   const { request, settings } = await administrator({ data, config, json: true })
   const network = await withRegisteredEdges(request.network)
-  const known = (await listPartners(request)).find(({ id }) => id === partner)
-  if (known?.state === 'unreachable') throw new Fault('net/unreachable', `${known.name} does not answer`)
-  const withdrawn = (known?.copies ?? [])
-    .filter(({ kind, state, copiedAt }) => kind === 'site' && state === 'behind' && copiedAt === undefined)
-    .map(({ name }) => name)
   const copies = await takeFromPartner({ ...request, network, partner, ask: async () => true })
   await using chain = await openChainFor(edgeAccount(data, settings!))
   const records = await findRecordChanges(chain, await edgesOn(chain.rpc, chain.addresses), settings!)
-  return { suffix: chain.addresses.suffix, copies, withdrawn, records }
+  return { suffix: chain.addresses.suffix, copies, records }
 }
 
-export function printRecovery({ suffix, copies, withdrawn, records }: Recovery): void {
+export function printRecovery({ suffix, copies, records }: Recovery): void {
   printTaken(copies, 'taken')
-  if (withdrawn.length > 0)
-    printWarning(
-      `the partner has no copy of ${listed(withdrawn)}, which this server shows to everybody. If you had added a ` +
-        'password or unpublished it, repeat that on this server before you change the registrar.',
-    )
   printRecordChanges(createTerminal(), suffix, records)
 }

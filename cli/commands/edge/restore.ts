@@ -38,11 +38,13 @@ import { pathSettings } from '../../../daemon/backup/write-backup.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { ownerFile, serviceFolder } from '../../../services/hosting/privileged/places.ts'
 import { requireVolumeTools } from '../../../services/hosting/privileged/volume-backup.ts'
+import type { AccessList } from '../../../services/partners/backups/access-list.ts'
 import { recoveryKeyOf, seedIn } from '../../../services/partners/backups/recovery-key.ts'
 import { labelOfTenure } from '../../../services/tenures.ts'
 import { promptSecret } from '../../passphrase-prompt.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { installBackupTimer, publicCommand, scheduleCommand } from './backup-timer.ts'
+import { type ClosedSite, closePrivateSites } from './close-private-sites.ts'
 import { deriveSettings, memberIn, type ServerState } from './derive-settings.ts'
 import { downloadBackup } from './download-backup.ts'
 import { requireOriginalGone } from './find-original.ts'
@@ -70,6 +72,7 @@ interface RestoreOptions {
   ipv6?: string
   originalIsGone?: boolean
   keys?: readonly string[] | undefined
+  accessLists?: readonly AccessList[]
 }
 
 interface CommandOptions extends RestoreOptions {
@@ -101,6 +104,7 @@ interface Restored {
   readonly scheduleCommand: string | undefined
   /** Names the stores that this machine cannot serve, and the package that they need. */
   readonly missingEngine: string | undefined
+  readonly closed?: readonly ClosedSite[] | undefined
 }
 
 export async function edgeRestore(file: string | undefined, options: CommandOptions): Promise<void> {
@@ -138,14 +142,21 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
   }
   await requireNoEdge(data, config)
   using scratch = await openScratchFolder()
-  const file = await downloadBackup({ partner, seed, skip }, scratch)
-  const restored = await restoreBackup(file, { ...options, keys: [recoveryKeyOf(seed)] })
+  const { file, accessLists } = await downloadBackup({ partner, seed, skip }, scratch)
+  const restored = await restoreBackup(file, { ...options, keys: [recoveryKeyOf(seed)], accessLists })
   await fs.rm(file)
   await recordDestination(data, undefined, restored.without.length === 0, Date.parse(restored.createdAt))
   printWarning(
-    'a site that got a password or was unpublished after the backup is public again, and members and tokens that ' +
-      'were removed since are back. Repeat such changes first.',
+    'members, tokens and passwords that were removed after the backup are back. Remove them again.',
   )
+  for (const { site, reason, rule, dropped } of restored.closed ?? []) {
+    printWarning(
+      `${site} is blocked, because ${reason}. Add its missing rules or unpublish it, and then run: ` +
+        `sudo inxt rule remove ${site} ${rule}`,
+    )
+    for (const summary of dropped)
+      printWarning(`this rule of ${site} was not restored: ${printableText(summary)}`)
+  }
   // Whoever asks for an older backup may not want the newer copies.
   await startAndReport(restored, options, skip === 0 ? await findId() : undefined)
 }
@@ -316,7 +327,7 @@ async function unpack(
   stage: string,
   options: RestoreOptions & { config: string },
 ): Promise<Restored> {
-  const { data, config } = options
+  const { data, config, accessLists } = options
   const manifest = await readArchive({ path: file, keys: options.keys }, stage)
   await identityIn(join(stage, 'data'))
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
@@ -339,6 +350,7 @@ async function unpack(
   const text = server?.derived.text ?? withSettings(placed, addresses)
   await fs.rm(join(stage, 'data', 'edge.json'), { force: true })
   await writeRestoreMark(join(stage, 'data'), options.originalIsGone ? undefined : original)
+  const closed = accessLists && (await closePrivateSites(join(stage, 'data'), accessLists))
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
   const scheduleCommand = await suspendSchedule(join(stage, 'data'), { data, config })
   await flushTree(stage)
@@ -364,6 +376,7 @@ async function unpack(
     dropIns,
     scheduleCommand,
     missingEngine,
+    closed,
   }
 }
 

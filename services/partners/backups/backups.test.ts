@@ -11,6 +11,7 @@ import { uploadBackup } from '../io/upload-backup.ts'
 import { PartnerKey, parseInvitation } from '../partner-key.ts'
 import { callPartner } from '../partner-wire.ts'
 import { World } from '../testing-teams.ts'
+import { openAccessList } from './access-list.ts'
 import { labelFor } from './backup-label.ts'
 import { recoveryKeyOf, seedIn } from './recovery-key.ts'
 
@@ -93,6 +94,31 @@ test('backups begin when the key was shown, and the last seven days are kept', a
   assert.deepEqual([made.count, (await fs.readdir(stored)).length], [9, 7])
   assert.equal((await host.listed('host'))!.backup!.bytes, 7000)
   assert.ok(!host.received.join().includes(seed))
+})
+
+test('the host keeps a current list of all sites and their access rules, which it cannot read', async t => {
+  const { world, owner, host, edge, showKey } = await partners(t)
+  const key = new PartnerKey(await showKey())
+  const sealed = async () => (await callPartner(owner.wire, edge, partnerApi.backups, { key })).accessList
+  for (const site of ['shop', 'next-prices']) await owner.publish(site, { 'index.html': 'a page' })
+  await world.pass(2)
+  assert.deepEqual([...openAccessList(key, await sealed())!.keys()], ['shop', 'next-prices'])
+  owner.roots.delete('next-prices')
+  owner.rules.push(
+    { id: 'password', rule: { action: 'password', secret: 'PASSWORD' } },
+    { id: 'office', rule: { action: 'block', unless: { addresses: ['192.0.2.0/24'] } } },
+    { id: 'ban', rule: { action: 'block', when: { addresses: ['192.0.2.7'] } } },
+    { id: 'limit', rule: { action: 'limit', count: 10, periodS: 1 } },
+    { id: 'health', rule: { action: 'allow', when: { paths: ['/health'] } } },
+  )
+  await world.pass(2)
+  await owner.stop()
+  await host.stop()
+  await host.start()
+  const shop = { closing: ['password', 'office'], allowing: ['health'] }
+  assert.deepEqual(openAccessList(key, await sealed()), new Map([['shop', shop]]))
+  assert.equal(openAccessList(key, `AAAA${await sealed()}`), undefined)
+  assert.doesNotMatch(host.received.join(), /next-prices/)
 })
 
 test('repeated backups of one day displace no earlier day', async t => {

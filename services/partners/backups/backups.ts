@@ -23,6 +23,7 @@ interface BackupsOptions extends BackupParts, ScheduleOptions {
   readonly isInCharge: () => boolean
   /** Returns the size of the zones and sites of an owner. */
   readonly bytesOfCopies: (hosted: Hosted) => number
+  readonly accessListOf: (id: string) => string | undefined
 }
 
 export class Backups {
@@ -75,7 +76,7 @@ export class Backups {
   }
 
   routes(administrators: CallerCheck<'member', string>): Routes {
-    const { partnerships, storedFor, bytesOfCopies } = this.#options
+    const { partnerships, storedFor, bytesOfCopies, accessListOf } = this.#options
     const owners = callersBy(partnerships, 'ownerKey')
     const inTurn = <T>({ id }: Hosted, use: (stored: StoredBackups) => Promise<T>): Promise<T> =>
       this.#inTurn(id, async () => {
@@ -97,6 +98,7 @@ export class Backups {
       }),
       ...serve(partnerApi.backups, owners, async ({ caller }) => ({
         backups: await inTurn(caller, stored => stored.list()),
+        accessList: accessListOf(caller.id),
       })),
       ...serve(partnerApi.readBackup, owners, async ({ caller, body: { label, offset } }) => ({
         part: await inTurn(caller, stored => stored.read(label, offset)),

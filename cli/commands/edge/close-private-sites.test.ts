@@ -1,0 +1,24 @@
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { reasonToClose } from './close-private-sites.ts'
+
+const signed = { at: 1, summary: '', by: '', signature: '', owner: '' }
+const saved = [
+  { ...signed, id: 'password', rule: { action: 'password' } },
+  { ...signed, id: 'office', rule: { action: 'allow' } },
+  { ...signed, id: 'expired', rule: { action: 'allow', expiresAt: 2 } },
+]
+const listWith = (closing: string[], allowing: string[]) => new Map([['shop', { closing, allowing }]])
+const unchanged = listWith(['password'], ['office'])
+
+test('a site stays open if its rules are unchanged, or have become weaker', () => {
+  for (const list of [unchanged, listWith([], []), listWith(['password'], ['office', 'home'])])
+    assert.equal(reasonToClose('shop', saved, [list]), undefined)
+})
+
+test('a site is closed if any edge of the partner knows it as more private, or none knows', () => {
+  assert.match(reasonToClose('shop', saved, [unchanged, new Map()])!, /unpublished/)
+  assert.match(reasonToClose('shop', saved, [listWith(['password', 'admin'], ['office'])])!, /access rule/)
+  assert.match(reasonToClose('shop', saved, [listWith(['password'], [])])!, /lost an allow rule/)
+  assert.match(reasonToClose('shop', saved, [])!, /cannot tell/)
+})

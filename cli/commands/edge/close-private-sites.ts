@@ -1,0 +1,93 @@
+// Adds a `block` rule to each site of an unpacked backup that has become private since (docs/decisions/0117).
+
+import { randomBytes } from 'node:crypto'
+import { join } from 'node:path'
+import * as v from 'valibot'
+import { isInForce } from '../../../base/api/rules.ts'
+import { toHex } from '../../../base/bytes.ts'
+import { withChecksum } from '../../../base/checksummed-json.ts'
+import { isFault } from '../../../base/fault.ts'
+import { writeWhole } from '../../../base/io/file.ts'
+import { keyAt } from '../../../base/io/pinned/dial.ts'
+import { checkState } from '../../../base/io/state-file.ts'
+import { readNetwork } from '../../../client/network-profile.ts'
+import { ruleSummary } from '../../../client/rules/describe-rule.ts'
+import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
+import { type Addresses, networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { privateKeySigner } from '../../../registry-contract/io/wallet/key-signer.ts'
+import { privateKeyOf } from '../../../registry-contract/io/wallet/private-key.ts'
+import { readWalletKey } from '../../../registry-contract/io/wallet/wallet-file.ts'
+import { ruleChangeText } from '../../../registry-contract/signed/rule-change.ts'
+import type { AccessList } from '../../../services/partners/backups/access-list.ts'
+import { type StoredChange, storedChange } from '../../../services/rules/later-rules.ts'
+import { readSavedNames } from '../../backups/saved-names.ts'
+import { readPassphrase } from '../../passphrase-prompt.ts'
+import { keyFileIn } from './server-files.ts'
+
+export interface ClosedSite {
+  readonly site: string
+  readonly reason: string
+  /** Id of the `block` rule. */
+  readonly rule: string
+  /** Summaries of the `allow` rules that were left out, because visitors would pass the block with them. */
+  readonly dropped: readonly string[]
+}
+
+const tableFile = v.object({ statements: v.array(v.tuple([v.string(), storedChange])) })
+const isAllowing = (change: StoredChange): boolean =>
+  change.rule?.action === 'allow' && isInForce(change, Date.now())
+
+/** `lists` has one list for each edge of the partner. */
+export async function closePrivateSites(data: string, lists: readonly AccessList[]): Promise<ClosedSite[]> {
+  // A surviving edge has the later changes, and a block would spread to it.
+  const { peers } = await readRole(join(data, 'chain', 'role.json'))
+  if ((await Promise.all(peers.map(async peer => (await keyAt(peer)) === peer.peerKey))).includes(true))
+    return []
+  const file = join(data, 'statements', 'rules.json')
+  const table = await checkState(file, json => (v.is(tableFile, json) ? json.statements : undefined))
+  if (isFault(table)) throw table
+  let statements = table?.state ?? []
+  const addresses = (await readNetwork(data)).addresses!
+  const closed: ClosedSite[] = []
+  for (const { label: site, contenthash } of (await readSavedNames(data, addresses)).registry.names()) {
+    const saved = statements.filter(([label]) => label === site).map(([, change]) => change)
+    const reason = reasonToClose(site, saved, lists)
+    if (contenthash === '0x' || reason === undefined) continue
+    const block = await signBlock(data, addresses, site, reason)
+    const dropped = saved.filter(isAllowing)
+    statements = [...statements.filter(([, change]) => !dropped.includes(change)), [site, block]]
+    closed.push({ site, reason, rule: block.id, dropped: dropped.map(({ summary }) => summary) })
+  }
+  await writeWhole(file, withChecksum(JSON.stringify({ version: 1, statements })), { file: 0o600 })
+  return closed
+}
+
+export function reasonToClose(
+  site: string,
+  saved: readonly StoredChange[],
+  lists: readonly AccessList[],
+): string | undefined {
+  for (const last of lists.map(list => list.get(site))) {
+    if (last === undefined) return 'it was unpublished after the backup'
+    if (last.closing.some(id => !saved.some(change => change.id === id)))
+      return 'it got a password or an access rule after the backup'
+    if (last.closing.length > 0 && saved.some(one => isAllowing(one) && !last.allowing.includes(one.id)))
+      return 'it lost an allow rule after the backup'
+  }
+  return lists.length === 0 ? 'the partner cannot tell whether it has stayed public' : undefined
+}
+
+async function signBlock(
+  data: string,
+  addresses: Addresses,
+  site: string,
+  reason: string,
+): Promise<StoredChange> {
+  const file = keyFileIn(data)
+  const key = await readWalletKey(file, { ...addresses, passphrase: () => readPassphrase({}, file) })
+  const signer = privateKeySigner(`0x${toHex(await privateKeyOf(key))}`)
+  const rule = { action: 'block', note: `added by a restore: ${reason}` } as const
+  const terms = { id: toHex(randomBytes(4)), at: Date.now(), summary: ruleSummary(rule), rule }
+  const signature = await signer.signMessage(ruleChangeText(networkIdOf(addresses), site, terms))
+  return { ...terms, by: signer.address.toLowerCase(), signature, owner: '' }
+}
