@@ -121,11 +121,14 @@ export function addHosting(program: Command): void {
     .action(async (name, one, file, options) => (await loadVolume()).volumeExport(name, one, file, options))
 
   example(granting(volume.command('import')), 'inxt app volume import myapp data data.tar --yes')
-    .description('replace a volume with a tar archive, and restart the application')
+    .description(
+      'back up a volume to this machine, replace it with a tar archive, and restart the application',
+    )
     .argument(...nameArg)
     .argument('<volume>', 'name of the volume')
     .argument('<file>', 'tar archive without compression')
     .option('--yes', 'confirm that the current data is replaced', false)
+    .option('--skip-backup', 'do not export the current data first', false)
     .action(async (name, one, file, options) => (await loadVolume()).volumeImport(name, one, file, options))
 
   example(changing(app.command('scale')), 'inxt app scale myapp 3')

@@ -6,6 +6,7 @@ import { hostingApi, type SessionRequest } from '../../base/api/hosting.ts'
 import { targetOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, isEarlierEdge, upgradeAt } from '../../base/io/edge-client.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { commandRoot, encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
 import { write } from '../../services/hosting/io/write-stream.ts'
 import { encodeFrame, kinds, readFrames, sessionService } from '../../services/hosting/session-frames.ts'
@@ -23,6 +24,7 @@ export interface MachineRequest extends SiteRequest {
 
 export interface MachineAccess {
   readonly name: string
+  readonly networkId: string
   readonly edge: EdgeEndpoint
   /** Returns the body of a request for this machine, and the grant for it. */
   sign<Fields extends object>(
@@ -49,11 +51,11 @@ export async function withMachine<T>(
   const name = await labelOf(request.site)
   await refuseEarly(request, 'command', name)
   const { machines } = await readApplication(network, name)
-  const machine = machines.find(
-    ({ edge, state, services }) =>
-      (services !== undefined || ['running', 'failing'].includes(state)) &&
-      (request.machine ?? edge) === edge,
-  )
+  const wanted = machines.filter(({ edge }) => (request.machine ?? edge) === edge)
+  const machine =
+    wanted.find(({ state, services }) => services !== undefined || ['running', 'failing'].includes(state)) ??
+    // A cluster lists no services, and stays in this state if the data of a volume keeps one from starting.
+    wanted.find(({ state, engine }) => engine === 'kubernetes' && state === 'starting')
   const found = network.edges.find(({ address }) => address === machine?.edge)
   if (machine === undefined || found === undefined)
     throw new Fault('app/failed', `${request.machine ?? 'no machine'} runs ${name} at the moment`, {
@@ -98,5 +100,5 @@ export async function withMachine<T>(
       cause,
     })
   }
-  return await use({ name, edge, sign, runSession })
+  return await use({ name, networkId: networkIdOf(chain.addresses), edge, sign, runSession })
 }

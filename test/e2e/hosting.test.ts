@@ -3,8 +3,8 @@
 
 import assert from 'node:assert/strict'
 import { existsSync } from 'node:fs'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
-import { join } from 'node:path'
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises'
+import { dirname, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { type ApplicationResponse, hostingApi } from '../../base/api/hosting.ts'
 import { delay } from '../../base/io/clock.ts'
@@ -269,7 +269,18 @@ describe('applications', { skip, concurrency: true }, () => {
       const seed = ['/bin/sh', '-c', 'cat /data/seed; exit 3']
       const { code, stdout } = await library.runInApplication({ ...request, service: 'db', command: seed })
       assert.deepEqual([code, stdout], [3, 'from the image\n'])
-      assert.equal((await volume('import', archive, '--yes')).stderr, '')
+      assert.equal((await volume('import', archive, '--yes', '--skip-backup')).stderr, '')
+    })
+    await keepsWrites(edges[0]!, async () => {
+      const { backup } = JSON.parse((await volume('import', archive, '--yes', '--json')).stdout)
+      assert.equal((await stat(backup)).mode & 0o777, 0o600)
+      assert.match((await volume('import', backup, '--yes')).stdout, /import this file:.*runs again/s)
+      const backups = dirname(backup)
+      assert.equal((await readdir(backups)).length, 2)
+      await rm(backups, { recursive: true })
+      await writeFile(backups, 'not a folder')
+      assert.match((await volume('import', archive, '--yes')).stderr, /so nothing was imported/)
+      await rm(backups)
     })
     const host = edges.find(({ address }) => address === running[0])!
     const left = edges.filter(edge => edge !== host)

@@ -318,6 +318,22 @@ test('a volume leaves the cluster and returns only by export and import', async 
     })
 })
 
+test('the backup of an import repairs an application that no longer starts', async () => {
+  const broken = join(place.folder, 'broken.tar')
+  // Redis needs a folder with this name.
+  await writeFile(join(place.folder, 'appendonlydir'), '')
+  await output(ran('tar', ['-C', place.folder, '-cf', broken, 'appendonlydir']))
+  await keepsWrites(async () => {
+    const { stdout, stderr } = await app('volume import', 'shop', 'data', broken, '--yes')
+    assert.match(stderr, /did not start again/)
+    const [backup] = /\S+replaced-volumes\S+/.exec(stdout + stderr)!
+    // The edge refuses sessions while it replaces the failed instance.
+    await until('the backup is imported', deadlineMs, () =>
+      output(app('volume import', 'shop', 'data', backup, '--yes')),
+    )
+  })
+})
+
 test('a claim that has vanished is not replaced by an empty one', async () => {
   const [namespace] = await namespacesOf('shop')
   await stopEdge('SIGTERM')

@@ -4,7 +4,7 @@ import { Fault } from '../../../base/fault.ts'
 import { exportVolume, importVolume } from '../../../client/applications/volume-archives.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { requestFor } from '../../request-for.ts'
-import { createTerminal, printJson } from '../../terminal.ts'
+import { createTerminal, noticeTerminal, printJson } from '../../terminal.ts'
 
 interface VolumeOptions extends AccountOptions {
   readonly json: boolean
@@ -27,16 +27,21 @@ export async function volumeImport(
   name: string,
   volume: string,
   file: string,
-  options: VolumeOptions & { readonly yes: boolean },
+  options: VolumeOptions & { readonly yes: boolean; readonly skipBackup: boolean },
 ): Promise<void> {
   const ask = async (): Promise<boolean> => {
     if (options.yes) return true
     throw new Fault('input/invalid', `this replaces all data in the volume ${volume}, and restarts ${name}`, {
-      hint: `Add --yes. To keep the current data first: inxt app volume export ${name} ${volume} FILE`,
+      hint: 'Add --yes.',
     })
   }
   const request = { ...(await requestFor(options)), site: name, machine: options.machine }
-  await importVolume({ ...request, volume, file, ask })
-  if (options.json) printJson({ name, volume, file })
+  let backup: string | undefined
+  const onBackup = (saved: string): void => {
+    backup = saved
+    noticeTerminal(options).line(`Saved the current data. To bring it back, import this file:\n  ${saved}`)
+  }
+  await importVolume({ ...request, volume, file, ask, skipBackup: options.skipBackup, onBackup })
+  if (options.json) printJson({ name, volume, file, backup })
   else createTerminal().line(`${name} runs again, with ${file} in its volume ${volume}.`)
 }

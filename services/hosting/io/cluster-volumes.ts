@@ -97,14 +97,16 @@ export class ClusterVolumes {
   async export(running: Running, volume: string, send: (archive: Readable) => Promise<void>): Promise<void> {
     await using draft = this.#draft()
     const instance = this.#instanceOf(running)
+    const wasRunning = instance.state() === 'running'
     try {
       await instance.withVolume(volume, place =>
         this.#run(place, exportScript, { read: (_, archive) => this.#receive(archive, draft.file) }),
       )
       await send(createReadStream(draft.file))
     } finally {
-      // The owner has the archive, whether or not the application starts again.
-      await instance.untilRunning().catch(() => {})
+      // The owner has the archive, whether or not the application starts again. Waiting for a broken application
+      // would end its instance, and with it the import that follows to repair it.
+      if (wasRunning) await instance.untilRunning().catch(() => {})
     }
   }
 
