@@ -56,6 +56,8 @@ function onlySelects(input: Buffer): boolean {
   }
 }
 
+const diskError = /: SQLITE_(IOERR|CANTOPEN|READONLY|CORRUPT|NOTADB)$/
+
 /** Faults: those of `access`, and input/invalid for errors of SQL. */
 export async function runOperation<Action extends keyof Operations>(
   access: Pick<DatabaseAccess, 'run'>,
@@ -68,7 +70,9 @@ export async function runOperation<Action extends keyof Operations>(
   if (answer === undefined)
     throw new Fault('input/invalid', `${database}: ${error}`, {
       meaning: 'The database is unchanged.',
-      hint: 'Correct the SQL, or compare it with the limits in docs/reference/stores.md.',
+      hint: diskError.test(`${error}`)
+        ? 'An edge cannot use its copy of the database. Check the disks of the servers with `inxt doctor`.'
+        : 'Correct the SQL, or compare it with the limits in docs/reference/stores.md.',
     })
   return JSON.parse(Buffer.from(answer.buffer, answer.byteOffset, answer.length).toString())
 }

@@ -17,6 +17,7 @@ const codes: Readonly<Record<number, string>> = {
   10: 'IOERR',
   11: 'CORRUPT',
   13: 'FULL',
+  14: 'CANTOPEN',
   18: 'TOOBIG',
   19: 'CONSTRAINT',
   20: 'MISMATCH',
