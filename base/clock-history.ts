@@ -15,6 +15,8 @@ const jump = v.object({
   isDowntime: v.boolean(),
   /** The part of `byMs` that no jump in the other direction has cancelled. */
   openMs: v.number(),
+  /** The date after a large jump ahead, until another machine confirms it. */
+  skippedTo: v.optional(v.number()),
 })
 
 export const savedClockHistory = v.object({
@@ -31,6 +33,16 @@ export type SavedClockHistory = Infer<typeof savedClockHistory>
 export interface DateRange {
   readonly earliest: number
   readonly latest: number
+}
+
+export interface SkippedDates {
+  readonly from: number
+  readonly to: number
+}
+
+/** Moves an expiry that the clock has jumped over, so that the same time is left as before the jump. */
+export function postponed(expiresAt: number, skipped: readonly SkippedDates[]): number {
+  return skipped.reduce((at, { from, to }) => (at > from && at <= to ? at + to - from : at), expiresAt)
 }
 
 const hourMs = 3_600_000
@@ -110,6 +122,19 @@ export class ClockHistory {
     return this.dates(dayMs).earliest
   }
 
+  /** Returns the dates that doubtful jumps of the last day have skipped, oldest first. */
+  skipped(): SkippedDates[] {
+    return this.#within(dayMs).flatMap(({ skippedTo: to, byMs, openMs }) =>
+      to !== undefined && to <= this.#date + jumpMsMin && openMs === byMs ? { from: to - byMs, to } : [],
+    )
+  }
+
+  /** Call it when a clock that has skipped nothing shows the same date: the skipped time has really passed. */
+  confirm(): void {
+    this.#read()
+    this.#jumps = this.#jumps.map(({ skippedTo: _, ...rest }) => rest)
+  }
+
   /**
    * Returns the dates at which a new signature must be valid. A corrected error no longer counts. A signature can be
    * replayed until its end, so one that `isRenewable` at any time covers an implausible jump only after an hour.
@@ -148,9 +173,9 @@ export class ClockHistory {
       one => one.at > at - signingDoubtMs && Math.abs(one.openMs + byMs) < correctionSlack * Math.abs(byMs),
     )
     const earlier = this.#jumps.map(one => (one === corrected ? { ...one, openMs: 0 } : one))
-    this.#jumps = [...earlier, { at, byMs, isDowntime, openMs: byMs + (corrected?.openMs ?? 0) }].slice(
-      -jumpsMax,
-    )
+    const openMs = byMs + (corrected?.openMs ?? 0)
+    const skip = !isDowntime && byMs >= largeMsMin && { skippedTo: this.#date }
+    this.#jumps = [...earlier, { at, byMs, isDowntime, openMs, ...skip }].slice(-jumpsMax)
     this.#count++
   }
 }

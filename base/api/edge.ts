@@ -379,6 +379,10 @@ export const edgeApi = defineRoutes({
     response: v.object({
       peer: v.string(),
       now: about(nonNegative, 'The system time in ms since the epoch.'),
+      hasSkippedTime: about(
+        v.optional(v.boolean()),
+        'Whether its clock has jumped ahead in the last day, and no steady clock has confirmed that.',
+      ),
       withdrawal: v.object({
         hasWrongClock: v.boolean(),
         hasOldChain: v.optional(v.boolean()),

@@ -3,6 +3,7 @@
 import { edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { sample } from '../../base/random.ts'
 import { clockErrorMs, clockToleranceMs, type TieEvidence } from '../../overlay/health/clock-vote.ts'
@@ -11,6 +12,13 @@ import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 
 const votersMax = 6
 const timeoutMs = 1500
+
+/** Returns by how much this clock is ahead of another edge's. Agreement with a steady clock confirms our jumps. */
+export function noteClock(other: { now: number; hasSkippedTime?: boolean | undefined }): number {
+  const offsetMs = Date.now() - other.now
+  if (Math.abs(offsetMs) <= clockToleranceMs && !other.hasSkippedTime) realClockHistory.confirm()
+  return offsetMs
+}
 
 /**
  * Returns by how much this clock is ahead (negative if behind), or 0 if it is right. Returns undefined if no edge
@@ -25,7 +33,7 @@ export async function compareClocks(
   const offsetTo = async (edge: EdgeEndpoint): Promise<number[]> => {
     const answer = await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault)
     if (answer === undefined) return []
-    const offsetMs = Date.now() - answer.now
+    const offsetMs = noteClock(answer)
     if (Math.abs(offsetMs) > clockToleranceMs && !answer.withdrawal.hasWrongClock) areOthersWrong = false
     return [offsetMs]
   }

@@ -28,7 +28,7 @@ import type { Network } from '../live-network.ts'
 import { endpointProblem, leavesDns, stalledProblem } from '../names/standing-text.ts'
 import type { View } from '../privacy/caller-view.ts'
 import type { KeyCheck } from '../privacy/key-check.ts'
-import { compareClocks } from './compare-clocks.ts'
+import { compareClocks, noteClock } from './compare-clocks.ts'
 import { Ipv6Presence } from './ipv6-presence.ts'
 import { OutdatedSites } from './outdated-sites.ts'
 import { Problems } from './problems.ts'
@@ -135,6 +135,7 @@ export class Health {
         ? { ...this.#published, ...noSites }
         : withdrawalInView(this.#published, await keys.viewOf(request)),
       now: Date.now(),
+      hasSkippedTime: realClockHistory.skipped().length > 0,
     }))
   }
 
@@ -307,7 +308,7 @@ export class Health {
       const answer = edge && (await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault))
       if (answer?.peer !== id) return
       this.#schedule.succeeded(id, incarnation)
-      if (Math.abs(Date.now() - answer.now) > clockToleranceMs) this.#isClockInDoubt = true
+      if (Math.abs(noteClock(answer)) > clockToleranceMs) this.#isClockInDoubt = true
       if (network.withdrawals.set(id, answer.withdrawal)) network.changed()
     }
     await Promise.all(due.map(read))

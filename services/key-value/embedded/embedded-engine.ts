@@ -1,7 +1,8 @@
 // The engine of a store whose edges have no Valkey or Redis: its values are in the memory of the leader's process.
 
 import type { Duplex } from 'node:stream'
-import type { ClockHistory } from '../../../base/clock-history.ts'
+import { type ClockHistory, postponed } from '../../../base/clock-history.ts'
+import { clockToleranceMs } from '../../../overlay/health/clock-vote.ts'
 import { onlyInternal } from '../internal-stores.ts'
 import { readLimitOf, sizeOnly } from '../large-values.ts'
 import type { Engine } from '../leader/engine.ts'
@@ -122,9 +123,14 @@ export class EmbeddedEngine implements Engine {
   }
 
   async change(_site: string, key: string, next: Change): Promise<void> {
-    const wanted = next(this.#find(key))
+    const current = this.#find(key)
+    // A hidden value must not return after a DEL.
+    if (current === undefined) this.#set(key, undefined)
+    const wanted = next(current)
     if (wanted === undefined) return
-    const { value, metadata, expiresAt } = wanted
+    const { value, metadata } = wanted
+    // A command that keeps the expiry must not store the postponed one.
+    const expiresAt = (wanted.expiresAt === current?.expiresAt ? this.#values.get(key) : wanted)?.expiresAt
     const stored = value && { value, metadata, expiresAt }
     const { account } = this.#options
     const growth = (): number => bytesOf(key, stored) - bytesOf(key, this.#values.get(key))
@@ -175,13 +181,19 @@ export class EmbeddedEngine implements Engine {
     return result
   }
 
-  /** An expiry is logged as a deletion, so that a leader with a slower clock does not bring the key back. */
+  /**
+   * An expiry is logged as a deletion, so that a leader with a slightly slower clock does not bring the key back. What
+   * expired during downtime is only hidden at first, because the machine may have started with a wrong date.
+   */
   #find(key: string): StoredValue | undefined {
     const found = this.#values.get(key)
-    if (found === undefined) return undefined
-    if (found.expiresAt === undefined || found.expiresAt > this.#options.now())
-      return { ...found, version: 0 }
-    this.#set(key, undefined)
+    if (found?.expiresAt === undefined) return found && { ...found, version: 0 }
+    const { clockHistory } = this.#options
+    const now = this.#options.now()
+    const expiresAt = postponed(found.expiresAt, clockHistory?.skipped() ?? [])
+    if (expiresAt > now) return { ...found, expiresAt, version: 0 }
+    if (expiresAt > now - 2 * clockToleranceMs || expiresAt <= (clockHistory?.sweepDate() ?? now))
+      this.#set(key, undefined)
     return undefined
   }
 
@@ -199,7 +211,9 @@ export class EmbeddedEngine implements Engine {
   #sweep(date = this.#options.now()): void {
     if (Math.abs(date - this.#sweptAt) < sweepMs) return
     this.#sweptAt = date
-    for (const [key, { expiresAt = Infinity }] of this.#values) if (expiresAt <= date) this.#find(key)
+    const skipped = this.#options.clockHistory?.skipped() ?? []
+    for (const [key, { expiresAt = Infinity }] of this.#values)
+      if (postponed(expiresAt, skipped) <= date) this.#set(key, undefined)
   }
 
   #takeChanges(): Uint8Array {

@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import * as v from 'valibot'
 import { utf8 } from '../../../base/bytes.ts'
-import { ClockHistory } from '../../../base/clock-history.ts'
+import { ClockHistory, savedClockHistory } from '../../../base/clock-history.ts'
 import { FairShare } from '../../../base/limits/fair-share.ts'
 import { EmbeddedEngine } from '../embedded/embedded-engine.ts'
 import { fixedAccount } from '../store-accounts.ts'
@@ -38,18 +39,48 @@ test('values.sqlite hides what seems expired, and sweeps it only after a day', a
   assert.deepEqual([await countAfterJump(100_000), await countAfterJump(dayMs)], [2, 0])
 })
 
-test('a snapshot during a jump keeps the values, and expired ones make room afterwards', async () => {
+async function openEngine() {
   const { time, ...clock } = createClock()
   const rest = { memory: new FairShare(1e6), random: Math.random, onBug: assert.ifError, space: 'site' }
   const engine = await EmbeddedEngine.open({ ...clock, ...rest, account: fixedAccount(1000) }, [])
   await engine.run({ kind: 'put', key: 'first', ...expiring })
+  return { time, engine, history: clock.clockHistory }
+}
+
+test('a snapshot and a full store keep the values during a jump, and expired ones make room afterwards', async () => {
+  const { time, engine } = await openEngine()
   time.errorMs = 365 * dayMs
   await engine.snapshot()
+  await assert.rejects(engine.run({ kind: 'put', key: 'second', ...expiring }), { code: 'store/full' })
   time.errorMs = 0
   assert.ok(await engine.get('site', 'first'))
-
-  time.errorMs = 365 * dayMs
-  await engine.run({ kind: 'put', key: 'second', ...expiring })
-  Object.assign(time, { errorMs: 0, steady: 8 * dayMs })
+  time.steady = 8 * dayMs
   await assert.doesNotReject(engine.run({ kind: 'put', key: 'third', ...expiring }))
+})
+
+test('a jump outlasts a restart, and counts after a day or when another clock confirms it', async () => {
+  for (const isConfirmed of [true, false]) {
+    const { time, engine, history } = await openEngine()
+    time.errorMs = 365 * dayMs
+    const saved = v.parse(savedClockHistory, history.saved())
+    time.steady += 100_000
+    history.restore(saved)
+    assert.ok(await engine.get('site', 'first'))
+    if (isConfirmed) history.confirm()
+    else time.steady += dayMs
+    assert.equal(await engine.get('site', 'first'), undefined)
+  }
+})
+
+test('a start with a wrong date hides values, which return unless they were deleted', async () => {
+  for (const isDeleted of [true, false]) {
+    const { time, engine, history } = await openEngine()
+    const saved = history.saved()
+    time.errorMs = 365 * dayMs
+    history.restore(saved)
+    assert.equal(await engine.get('site', 'first'), undefined)
+    if (isDeleted) await engine.change('site', 'first', () => undefined)
+    time.errorMs = 0
+    assert.equal((await engine.get('site', 'first')) === undefined, isDeleted)
+  }
 })

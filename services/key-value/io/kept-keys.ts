@@ -6,6 +6,7 @@
 
 import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
 import type { EngineClient } from './engine-keys.ts'
+import { originalsKey } from './postponed-expiry.ts'
 
 const listKey = 'inxt:kept'
 /** Scores of the member "", by the values that the list covers. Both are later than any expiry. */
@@ -38,6 +39,7 @@ for _, key in ipairs(redis.call('ZRANDMEMBER', '${listKey}', 100)) do
   redis.call('SELECT', ${metadataDatabase})
   if isGone then redis.call('ZREM', '${listKey}', key) end
 end
+if redis.call('EXISTS', '${originalsKey}') == 1 then return 0 end
 return redis.call('ZREMRANGEBYSCORE', '${listKey}', 0, redis.call('TIME')[1] .. '000')`
 
 /**

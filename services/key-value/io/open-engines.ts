@@ -61,7 +61,7 @@ export function openEngines(
       release()
       options.onEnd(why)
     }
-    return startRedis(settings, program, account, { ...options, onEnd })
+    return startRedis(settings, program, account, { ...options, onEnd }, clockHistory)
   }
   return {
     format: async () => (await installed())?.format ?? embeddedFormat,
@@ -89,11 +89,12 @@ async function startRedis(
   program: EngineProgram,
   account: StoreAccount,
   { space, ...options }: EngineOptions,
+  clockHistory?: Host['clockHistory'],
 ) {
   // Only an edge with an engine needs the client library.
   const { RedisEngine } = await import('./redis-engine.ts')
   const own = { label: labelOfSpace(space), account, evictionPolicy: settings['redis.evictionPolicy'] }
-  return RedisEngine.open(program, own, options)
+  return RedisEngine.open(program, { ...own, clockHistory }, options)
 }
 
 /** Repeats a failed self-test in the background, so that an engine that hangs delays only the first callers. */

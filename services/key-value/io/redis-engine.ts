@@ -3,6 +3,7 @@
 import { lstat, readdir, rename, rm } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
+import type { ClockHistory } from '../../../base/clock-history.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { makeProcessFolder } from '../../io/process-folder.ts'
@@ -13,12 +14,14 @@ import { connectEngine, type EngineClient } from './engine-keys.ts'
 import { EngineLimit } from './engine-limit.ts'
 import { EngineOffsets } from './engine-offsets.ts'
 import { type EngineProcess, type EngineProgram, startEngine } from './engine-process.ts'
+import { withPostponedExpiry } from './postponed-expiry.ts'
 import { ReplicationStream } from './replication-stream.ts'
 
 export interface RedisSettings {
   readonly label: string
   readonly account: StoreAccount
   readonly evictionPolicy: string
+  readonly clockHistory: ClockHistory | undefined
 }
 
 interface Parts {
@@ -33,28 +36,39 @@ interface Parts {
 
 const startMsMax = 120_000
 const pollMs = 10
+const clockCheckMs = 250
+const clockChanged = 'the clock has jumped, so the values are loaded again'
 const readBuffer = Buffer.allocUnsafe(64 * 1024)
 
 export class RedisEngine implements Engine {
   readonly #parts: Parts
   readonly #limit: EngineLimit
+  readonly #hasClockChanged: () => boolean
 
-  private constructor(parts: Parts, limit: EngineLimit) {
+  private constructor(parts: Parts, limit: EngineLimit, hasClockChanged: () => boolean) {
     this.#parts = parts
     this.#limit = limit
+    this.#hasClockChanged = hasClockChanged
   }
 
   /** `onEnd` is called in any case, when the process and its folder are gone. Fault net/unreachable. */
   static async open(
     program: EngineProgram,
-    { label, account, evictionPolicy }: RedisSettings,
+    { label, account, evictionPolicy, clockHistory }: RedisSettings,
     { content, onChange, onEnd }: Omit<EngineOptions, 'space'>,
   ): Promise<RedisEngine> {
+    const jumpCount = clockHistory?.jumpCount()
+    const skipped = clockHistory?.skipped() ?? []
+    const hasClockChanged = (): boolean =>
+      clockHistory !== undefined &&
+      (clockHistory.jumpCount() !== jumpCount || clockHistory.skipped().length !== skipped.length)
+    const watch = setInterval(() => hasClockChanged() && process?.kill(), clockCheckMs).unref()
     let folder: string | undefined
     let process: EngineProcess | undefined
     const end = async (why: string): Promise<void> => {
+      clearInterval(watch)
       if (folder !== undefined) await rm(folder, { recursive: true, force: true }).catch(() => {})
-      onEnd(why)
+      onEnd(hasClockChanged() ? clockChanged : why)
     }
     try {
       // The path of a socket has at most 107 bytes, which the data folder may exceed.
@@ -63,14 +77,14 @@ export class RedisEngine implements Engine {
         program,
         { label, bytesMax: account.bytesMax },
         join(folder, 'data'),
-        content,
+        withPostponedExpiry(content, skipped),
       )
       void process.ended.then(end)
       const timer = setTimeout(process.kill, startMsMax)
       const parts = await takeOver(process, folder, onChange).finally(() => clearTimeout(timer))
       const limit = new EngineLimit(parts.control, account, evictionPolicy)
       await limit.start()
-      return new RedisEngine(parts, limit)
+      return new RedisEngine(parts, limit, hasClockChanged)
     } catch (cause) {
       process?.kill()
       const why = `${(cause as Error).message} (${await (process?.ended ?? end('').then(() => 'no process'))})`
@@ -99,22 +113,29 @@ export class RedisEngine implements Engine {
 
   /** A script that runs for five seconds makes this fail, which ends the engine with all that is not committed. */
   async changes(): Promise<Uint8Array> {
-    const changes = await this.#parts.stream.upTo(await this.#parts.offsets.next())
+    const changes = await this.#changesUpTo(await this.#parts.offsets.next())
     await this.#limit.afterChanges(changes.length)
     return changes
   }
 
   async snapshot(): ReturnType<Engine['snapshot']> {
-    const { socket, process, stream } = this.#parts
+    const { socket, process } = this.#parts
     const copy = new ReplicationStream(socket, process.password)
     const parts = copy.snapshot.finally(() => copy.close())
     parts.catch(() => {})
-    return { changes: await stream.upTo(await copy.offset), parts }
+    return { changes: await this.#changesUpTo(await copy.offset), parts }
   }
 
   /** The connections end with the process. */
   close(): void {
     this.#parts.process.kill()
+  }
+
+  /** The engine deletes keys as soon as the clock jumps. These deletions must not reach the log. */
+  async #changesUpTo(offset: number): Promise<Uint8Array> {
+    const changes = await this.#parts.stream.upTo(offset)
+    if (this.#hasClockChanged()) throw new Fault('net/unreachable', clockChanged)
+    return changes
   }
 }
 

@@ -1,0 +1,147 @@
+// A clock that jumps ahead and returns deletes no value, in the embedded store and on a real Redis.
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { ClockHistory } from '../../base/clock-history.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { eventually } from '../../base/io/eventually.ts'
+import { findEngine } from '../../services/key-value/io/engine-process.ts'
+import { RedisEngine } from '../../services/key-value/io/redis-engine.ts'
+import { openTestStores } from '../../services/key-value/io/testing-stores.ts'
+import type { Engine } from '../../services/key-value/leader/engine.ts'
+import { bytesOf } from '../../services/key-value/redis-protocol.ts'
+import { fixedAccount } from '../../services/key-value/store-accounts.ts'
+import { toolsMissing } from '../tools.ts'
+
+const redis = process.env['INXT_TEST_ENGINE'] ?? 'auto'
+const noRedis = toolsMissing('redis-check-rdb', 'bwrap')
+const hourMs = 3_600_000
+const dayMs = 24 * hourMs
+const value = Buffer.from('1')
+const everything = { prefix: '', after: '', countMax: 9 }
+
+/** Adds the seconds in /shift to the date. It allocates nothing, because Redis's allocator reads the clock too. */
+const shiftingLibrary = `#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/time.h>
+#include <time.h>
+#include <unistd.h>
+int gettimeofday(struct timeval *date, void *zone) {
+  char text[16] = {0};
+  int file = open("/shift", O_RDONLY);
+  read(file, text, 15);
+  close(file);
+  struct timespec now;
+  clock_gettime(CLOCK_REALTIME, &now);
+  *date = (struct timeval){now.tv_sec + atol(text), now.tv_nsec / 1000};
+  return 0;
+}`
+
+function createClock() {
+  const error = { ms: 0, isNoticed: false }
+  const date = (): number => Date.now() + error.ms
+  return {
+    error,
+    date,
+    clockHistory: new ClockHistory(realClock.now, date),
+    isClockRight: () => !error.isNoticed,
+  }
+}
+
+/** Returns an engine whose clock the test sets. */
+async function shiftableEngine(folder: string) {
+  const { error, date, clockHistory } = createClock()
+  execFileSync('g++', ['-w', '-shared', '-fPIC', '-xc', '-o', join(folder, 'shift.so'), '-'], {
+    input: shiftingLibrary,
+  })
+  writeFileSync(join(folder, 'ld.so.preload'), '/shift.so')
+  writeFileSync(join(folder, 'shift'), '0')
+  const { path, libraries } = (await findEngine(redis))!
+  const mounts = ['/shift.so', '/shift', '/etc/ld.so.preload'].map(
+    to => ({ access: 'read', from: join(folder, to.replace('/etc', '')), to }) as const,
+  )
+  const program = { path, libraries: [...libraries, ...mounts] }
+  const settings = { label: 'shop', account: fixedAccount(1e7), evictionPolicy: 'volatile-lru', clockHistory }
+  return {
+    date,
+    open: (content: Uint8Array[]) =>
+      RedisEngine.open(program, settings, { content, onChange() {}, onEnd() {} }),
+    shift(ms: number): void {
+      error.ms = ms
+      writeFileSync(join(folder, 'shift'), `${ms / 1000}`.padEnd(15), { flag: 'r+' })
+    },
+  }
+}
+
+function send(engine: Engine, ...args: string[]): Promise<string> {
+  const socket = engine.connect().on('error', () => {})
+  socket.write(bytesOf(args))
+  return new Promise(resolve => socket.once('data', reply => resolve(`${reply}`.trim())))
+}
+
+for (const days of [1, 365])
+  test(`Redis keeps its keys while its clock is ${days} days ahead`, {
+    skip: noRedis || toolsMissing('g++'),
+  }, async t => {
+    using folder = mkdtempDisposableSync(join(tmpdir(), 'inxt-clock-'))
+    const { date, open, shift } = await shiftableEngine(folder.path)
+    let engine = await open([])
+    t.after(() => engine.close())
+    const reload = async (content: Uint8Array[]): Promise<void> => {
+      engine.close()
+      engine = await open(content)
+    }
+    const expiresAt = date() + hourMs
+    for (const key of ['counter', 'ended']) await send(engine, 'SET', key, '1', 'PXAT', `${expiresAt}`)
+    await engine.run({ kind: 'put', key: 'session', value, metadata: '"kept"', expiresAt })
+    await send(engine, 'SET', 'old lock', '1', 'PX', '1000')
+    const log = [await engine.changes()]
+
+    shift(days * dayMs)
+    await assert.rejects(engine.changes(), { code: 'net/unreachable' })
+    await reload(log)
+    assert.match(await send(engine, 'TTL', 'counter'), /^:3[56]\d\d$/)
+    assert.equal(await send(engine, 'INCR', 'counter'), ':2')
+    assert.equal(await send(engine, 'DEL', 'ended'), ':1')
+    await send(engine, 'SET', 'new lock', '1', 'PX', '100')
+    await eventually(
+      'the locks expire',
+      async () => (await send(engine, 'EXISTS', 'old lock', 'new lock')) === ':0',
+    )
+    const { changes, parts } = await engine.snapshot()
+    const snapshot = await Array.fromAsync(await parts)
+    await reload(snapshot)
+    assert.match(await send(engine, 'TTL', 'counter'), /^:3[56]\d\d$/)
+
+    shift(0)
+    for (const content of [[...log, changes], snapshot]) {
+      await reload(content)
+      assert.deepEqual((await engine.run({ kind: 'list', ...everything })).keys, [
+        { key: 'counter', metadata: undefined, expiresAt },
+        { key: 'session', metadata: '"kept"', expiresAt },
+      ])
+      assert.equal(await send(engine, 'INCR', 'counter'), ':3')
+    }
+  })
+
+for (const engine of ['off', redis])
+  test(`a leader with a wrong clock passes the true expiry on (${engine})`, {
+    skip: engine !== 'off' && noRedis,
+  }, async () => {
+    await using stack = new AsyncDisposableStack()
+    const clocks = [1, 2, 3].map(createClock)
+    const edges = await openTestStores(stack, { edges: 3, clocks, settings: { 'redis.engine': engine } })
+    const expiresAt = Date.now() + hourMs
+    await edges[0]!.keysOf('shop').put('session', value, { metadata: undefined, expiresAt })
+    const leader = edges.findIndex(edge => edge.leads('shop'))
+    const keys = edges[(leader + 1) % 3]!.keysOf('shop')
+    const expiry = async () => (await keys.list(everything).catch(() => undefined))?.keys[0]?.expiresAt ?? 0
+    clocks[leader]!.error.ms = 365 * dayMs
+    await eventually('the leader postpones the expiry', async () => (await expiry()) > expiresAt + dayMs)
+    clocks[leader]!.error.isNoticed = true
+    await eventually('another edge leads', async () => (await expiry()) === expiresAt)
+  })
