@@ -113,6 +113,7 @@ export type {
   PartnerRequest,
   PartnerState,
   RecoveryKey,
+  RecoveryKeyRequest,
   TakenCopy,
   TakeRequest,
 } from './team/partners.ts'

@@ -18,6 +18,7 @@ export const partnerLimits = {
   rulesBytesMax: 32 * 1024,
   accessListBytesMax: 256 * 1024,
   backupsMax: 7,
+  replacedKeysMax: 100,
   /** Size of the parts in which a backup is sent. */
   partBytes: 1024 * 1024,
 } as const
@@ -278,7 +279,7 @@ export const partnerApi = defineRoutes({
     path: '/inxt/partners/key',
     summary: 'Returns the recovery key, and begins the daily backups. Only administrators may call it.',
     bytesMax: 1024,
-    body: v.object({ partner: partnerName }),
+    body: v.object({ partner: partnerName, replace: about(v.optional(v.boolean()), 'Makes a new key.') }),
     response: v.object({ partner: v.string(), recoveryKey: v.string() }),
   },
   prepare: {
@@ -308,6 +309,15 @@ export const partnerApi = defineRoutes({
       key: about(text(64), 'The new key, as a peer id.'),
       edges: about(v.optional(partnerEdges), 'The edges of the owner. The host must be able to contact one.'),
     }),
+    response: v.object({}),
+  },
+  setKey: {
+    ...forPartners,
+    method: 'POST',
+    path: '/inxt/partner/key',
+    summary: 'Gives the owner a new key. Its earlier keys stay valid until it revokes them.',
+    bytesMax: 1024,
+    body: v.object({ key: about(text(64), 'The new key, as a peer id.'), revokesOthers: v.boolean() }),
     response: v.object({}),
   },
   sync: {

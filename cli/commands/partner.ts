@@ -91,9 +91,17 @@ export async function partnerAdd(
   else line('')
 }
 
-export async function partnerKey(partner: string, options: Options): Promise<void> {
-  const key = await readRecoveryKey({ ...(await requestOf(options)), partner })
-  return options.json ? printJson(key) : printKey(key)
+export async function partnerKey(
+  partner: string,
+  options: Options & { readonly replace?: boolean },
+): Promise<void> {
+  const key = await readRecoveryKey({ ...(await requestOf(options)), partner, replace: options.replace })
+  if (options.json) return printJson(key)
+  printKey(key)
+  if (options.replace)
+    createTerminal().line(
+      '  Keep the old key for older archives. The partner revokes it after the next backup.\n',
+    )
 }
 
 function printKey({ partner, recoveryKey }: RecoveryKey): void {

@@ -82,6 +82,11 @@ export interface AddPartnerRequest extends SignedRequest {
   readonly webhook?: string | undefined
 }
 
+export interface RecoveryKeyRequest extends PartnerRequest {
+  /** Makes a new key. The partner revokes the old one when it has a backup for the new one. */
+  readonly replace?: boolean | undefined
+}
+
 export interface RecoveryKey {
   readonly partner: string
   /** An identity of age. Whoever has it can fetch and read the backups, and act as the owner at the partner. */
@@ -186,8 +191,8 @@ export async function listPartners(request: SignedRequest): Promise<readonly Par
 }
 
 /** Returns the key of the backups at a partner. The first call begins the daily backups. Faults as `invitePartner`. */
-export function readRecoveryKey(request: PartnerRequest): Promise<RecoveryKey> {
-  const body = { partner: request.partner }
+export function readRecoveryKey(request: RecoveryKeyRequest): Promise<RecoveryKey> {
+  const body = { partner: request.partner, replace: request.replace }
   return withEdges(request, false, ask =>
     ask((edge, signed) => callEdge(edge, partnerApi.recoveryKey, { ...signed, body })),
   )

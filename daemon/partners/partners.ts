@@ -1,5 +1,6 @@
 // Connects the partners of a private network (services/partners/) to the edge's domains, rules, store and webhooks.
 
+import { randomBytes } from 'node:crypto'
 import { withoutFault } from '../../base/fault.ts'
 import { createHostResolver } from '../../base/io/host-addresses.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
@@ -47,7 +48,11 @@ export async function openPartners(host: BaseHost, parts: Parts): Promise<Partne
     store: storeForCopies(network, content),
     wire: openWire(host),
     tell: tellOwner(host),
-    backups: backUp && { backUp, storedFor: id => new StoredBackups(host.folder, id) },
+    backups: backUp && {
+      backUp,
+      storedFor: id => new StoredBackups(host.folder, id),
+      newSeed: () => randomBytes(32).toString('hex'),
+    },
   })
   const { table } = partners.hosting
   network.addReferences(() => table.roots)

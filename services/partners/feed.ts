@@ -39,13 +39,16 @@ export class Feed {
   owned: Owned
   links: readonly Link[] = []
   readonly #options: FeedOptions
+  /** Seals what a restore must read before it has a backup. */
+  readonly #recoveryKey: PartnerKey
   readonly #mutex = createKeyedMutex()
   #newEdgesAt = Number.NEGATIVE_INFINITY
 
   constructor(options: FeedOptions, owned: Owned) {
     this.#options = options
     this.owned = owned
-    this.key = new PartnerKey(owned.seed)
+    this.key = options.partnerships.keyOf(owned)
+    this.#recoveryKey = new PartnerKey(owned.seed)
     this.sent = new SentCopies({ ...options, id: owned.id, key: this.key, links: () => this.links })
     this.zones = new ZoneSender({
       ...options,
@@ -146,7 +149,7 @@ export class Feed {
     return {
       edges: partnerEdgesOf(host.peers.registered()),
       webhook: this.owned.webhook,
-      accessList: sealAccessList(this.key, own),
+      accessList: sealAccessList(this.#recoveryKey, own),
       ...offeredCopies({ id: this.owned.id, link, plan, own, planner, sent: this.sent, digestOf }),
     }
   }

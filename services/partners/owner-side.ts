@@ -234,9 +234,10 @@ export class OwnerSide {
   /** Only a host that was offered this version has its note. Fault content/missing. */
   async offeredBlock(site: string, cid: CID, note: string): Promise<Uint8Array> {
     const { partnerships, planner, store } = this.#options
-    for (const { id, seed } of this.#active()) {
+    for (const owned of this.#active()) {
+      const { id } = owned
       const opened =
-        partnerships.sent(id, `site ${site}`) && new PartnerKey(seed).open(`note site ${site}`, note)
+        partnerships.sent(id, `site ${site}`) && partnerships.keyOf(owned).open(`note site ${site}`, note)
       const root = opened && planner.siteOf(id, site).root
       if (!root || JSON.parse(opened).content !== root) continue
       if ((await store.sizeIn(cid, [root])) !== undefined) return store.blocksOf(cid)(cid)
@@ -307,7 +308,8 @@ export class OwnerSide {
   #feedOf(given: Owned): Feed | undefined {
     const owned = this.#present(given)
     if (owned.endedBy !== undefined) return undefined
-    const feed = this.#feeds.get(owned.id) ?? new Feed(this.#options, owned)
+    const known = this.#feeds.get(owned.id)
+    const feed = known?.owned.seed === owned.seed ? known : new Feed(this.#options, owned)
     this.#feeds.set(owned.id, feed)
     if (feed.owned !== owned) feed.update(owned)
     return feed

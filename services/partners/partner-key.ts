@@ -39,8 +39,9 @@ export class PartnerKey {
   readonly peer: string
   readonly #seed: string
 
-  constructor(seed: string) {
-    this.#seed = seed
+  /** The notes at a host outlast a replaced key, so they stay sealed with the first seed. */
+  constructor(seed: string, sealingSeed = seed) {
+    this.#seed = sealingSeed
     this.privateKey = createPrivateKey({
       key: Buffer.from(pkcs8Prefix + seed, 'hex'),
       format: 'der',

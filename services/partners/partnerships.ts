@@ -9,7 +9,7 @@ import { Fault } from '../../base/fault.ts'
 import { type Infer, wholeNumber } from '../../base/schema.ts'
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
-import { seedText } from './partner-key.ts'
+import { PartnerKey, seedText } from './partner-key.ts'
 
 export const invitationMs = 7 * 86_400_000
 
@@ -29,6 +29,7 @@ export const partnerStatement = v.variant('type', [
     quota: amounts,
     invitationKey: v.string(),
     expiresAt: wholeNumber,
+    replacedKeys: v.optional(v.array(v.object({ key: v.string(), isRevoked: v.boolean() }))),
     ownerKey: v.optional(v.string()),
   }),
   v.object({
@@ -68,7 +69,10 @@ type ListName =
   | 'held zones'
   | 'host features'
   | 'all domains'
-  | 'recovery key'
+  | `holders ${string}`
+  | 'former holders'
+  | 'first seed'
+  | 'new key'
   | 'last backup'
   | `rules ${string}`
 
@@ -154,6 +158,10 @@ export class Partnerships {
         : `${typed} has several partnerships: ${ids.join(', ')}`,
       { hint: 'Use a name or an id from `inxt partner list`.' },
     )
+  }
+
+  keyOf({ id, seed }: Owned): PartnerKey {
+    return new PartnerKey(seed, this.sent(id, 'first seed')?.content)
   }
 
   isIntact(): boolean {

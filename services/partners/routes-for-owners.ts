@@ -1,6 +1,6 @@
 // The routes at which the edges of an owner reach an edge of its host.
 
-import { type PartnerEdge, partnerApi } from '../../base/api/partners.ts'
+import { type PartnerEdge, partnerApi, partnerLimits } from '../../base/api/partners.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -36,6 +36,20 @@ export function routesForOwners(sources: Sources): Routes {
         throw new Fault('access/denied', 'the invitation was used or revoked', { hint: 'Ask for a new one.' })
       if (edges !== undefined) requirePermitted(wire, edges)
       if (hosted.ownerKey === undefined) await partnerships.put({ ...hosted, name, ownerKey: key })
+      return {}
+    }),
+    ...serve(partnerApi.setKey, owners, async ({ caller, peer, body: { key, revokesOthers } }) => {
+      const hosted = present(caller)
+      if (hosted.endedBy !== undefined || !isOwner(hosted, peer))
+        throw new Fault('access/denied', 'the partnership or its key has ended')
+      if (partnerships.hosted().some(other => other.id !== hosted.id && isOwner(other, key)))
+        throw new Fault('input/invalid', 'another partnership has this key')
+      const replacedKeys = [...(hosted.replacedKeys ?? []), { key: hosted.ownerKey!, isRevoked: false }]
+        .filter(one => one.key !== key)
+        .map(one => ({ ...one, isRevoked: one.isRevoked || revokesOthers }))
+      if (replacedKeys.length > partnerLimits.replacedKeysMax)
+        throw new Fault('input/invalid', 'the key was replaced too often, so a new partnership is needed')
+      await partnerships.put({ ...hosted, replacedKeys, ownerKey: key })
       return {}
     }),
     ...serve(partnerApi.sync, owners, async ({ caller, body: { offer, ends } }) => {
@@ -80,6 +94,11 @@ function requirePermitted(wire: PartnerWire, edges: readonly PartnerEdge[]): voi
   })
 }
 
+function isOwner({ ownerKey, replacedKeys = [] }: Hosted, peer: string | undefined): boolean {
+  if (peer === undefined) return false
+  return ownerKey === peer || replacedKeys.some(({ key, isRevoked }) => key === peer && !isRevoked)
+}
+
 export function callersBy(
   partnerships: Partnerships,
   key: 'ownerKey' | 'invitationKey',
@@ -87,9 +106,14 @@ export function callersBy(
   return {
     caller: 'partner',
     check({ peer }) {
-      const found = partnerships.hosted().find(one => peer !== undefined && one[key] === peer)
+      const all = partnerships.hosted()
+      const found = all.find(one => (key === 'ownerKey' ? isOwner(one, peer) : one[key] === peer))
       if (found !== undefined) return found
       // An owner takes a denial as proof that the host keeps no copies.
+      if (all.some(one => !one.endedBy && one.replacedKeys?.some(replaced => replaced.key === peer)))
+        throw new Fault('input/invalid', 'this recovery key was replaced', {
+          hint: 'Restore with the newest key, or ask the partner to remove the partnership and invite you again.',
+        })
       if (!partnerships.isIntact()) throw new Fault('net/unreachable', 'the list of partners is damaged here')
       throw new Fault('access/denied', 'this network knows no such partner or invitation', {
         hint: 'An invitation is valid for seven days. Ask for a new one.',
@@ -104,7 +128,7 @@ function paced({ host, mirrors, partnerships }: Sources, routes: Routes): Routes
   const pace = ({ definition, answer }: Route): Route => ({
     definition,
     answer(request) {
-      const id = partnerships.hosted().find(({ ownerKey }) => ownerKey && ownerKey === request.peer)?.id
+      const id = partnerships.hosted().find(one => isOwner(one, request.peer))?.id
       if (id === undefined) return answer(request)
       let receivedBytes = 0
       async function* counted(): AsyncGenerator<Uint8Array> {

@@ -54,9 +54,29 @@ for (const site of ['blog', 'draft', 'wiki']) await run(lost, `inxt publish site
 await run(lost, "inxt rule add draft allow --path '/*' --yes")
 const { invitation } = JSON.parse(await run(host, 'inxt partner invite --json'))
 const added = await run(lost, `script -qec 'inxt partner add ${invitation} --yes' /dev/null`)
-const [key] = /AGE-SECRET-KEY-\w+/.exec(added)!
+const [oldKey] = /AGE-SECRET-KEY-\w+/.exec(added)!
 await prints(lost, 'inxt partner list', /backup +made/)
 await prints(lost, 'inxt doctor', /has a backup that was made/)
+
+const asAda = (words: string) => run(empty, `mkdir -p ada && HOME=$PWD/ada inxt ${words}`)
+const invited = JSON.parse(await run(lost, 'inxt network invite administrator --json'))
+await asAda(`network join ${invited.invitation} --as ada`)
+await asAda(`partner key ${partner} >old.key`)
+await run(lost, 'inxt network remove ada --yes')
+await prints(lost, 'inxt partner list', /ada got the recovery key/)
+for (const words of ['early.age --encrypt', `--partner ${partner}`])
+  await prints(
+    lost,
+    `rm -f early.age; inxt edge backup ${words} 2>&1`,
+    /former administrator has the recovery key/,
+  )
+const [replace] = /inxt partner key \w+ --replace/.exec(await run(lost, 'inxt partner list'))!
+const [key] = /AGE-SECRET-KEY-\w+/.exec(await run(lost, replace))!
+await prints(lost, 'inxt partner list --json', /"problems": ?\[\]/)
+assert.match(await run(empty, `! inxt edge restore --partner ${partner} --key old.key`), /key was replaced/)
+const decrypt = (identity: string) => `echo ${identity} | age -d -i - /var/lib/inxt/partner-backups/*/2-*.age`
+assert.match(await run(host, `! ${decrypt(oldKey)}`), /no identity matched/)
+await run(host, `${decrypt(key)} >/dev/null`)
 
 await run(lost, 'echo a-long-password | inxt rule add staff password')
 await run(lost, 'inxt unpublish draft --yes')

@@ -39,7 +39,7 @@ export const otherPaths = {
     /inxt/blocks /inxt/values /inxt/certificates/<host> /inxt/apps/<name>/connection /inxt/chain/take-over
     /inxt/chain/repair`),
   'only for partners': paths(`
-    /inxt/partner/accept /inxt/partner/sync /inxt/partner/zones /inxt/partner/zones/<domain>
+    /inxt/partner/accept /inxt/partner/key /inxt/partner/sync /inxt/partner/zones /inxt/partner/zones/<domain>
     /inxt/partner/blocks/<cid> /inxt/partner/backups /inxt/partner/backups/write /inxt/partner/backups/read`),
   'the request has a signature or a secret': paths(`
     /nic/update /inxt/following/<name>/note /inxt/handover/<name> /v1/apps/<name>/orders

@@ -37,6 +37,16 @@ export class PartnerTeam {
         return this.#checkBackup(soak)
       },
     },
+    'replace the recovery key': {
+      weight: 1,
+      run: async soak => {
+        if (!this.#isUsable(soak)) return impossible
+        const old = this.#recoveryKey
+        this.#recoveryKey = await this.#readKey(soak, ' --replace')
+        if (this.#recoveryKey === old) throw new Violation(34, 'the recovery key was not replaced')
+        return this.#checkBackup(soak)
+      },
+    },
     'give the partner all domains': {
       weight: 2,
       run: async soak => {
@@ -143,9 +153,9 @@ export class PartnerTeam {
     this.#backupAt = 0
   }
 
-  async #readKey(soak: Soak): Promise<string> {
+  async #readKey(soak: Soak, options = ''): Promise<string> {
     const read = () =>
-      soak.on<{ recoveryKey: string }>(soak.network.sequencer, `partner key ${partnerSuffix}`)
+      soak.on<{ recoveryKey: string }>(soak.network.sequencer, `partner key ${partnerSuffix}${options}`)
     return (await soak.insist(read)).recoveryKey
   }
 

@@ -42,6 +42,9 @@ export async function backUpAtPartner(typed: string, source: BackupSource): Prom
       meaning: 'It was not sent, so that it cannot replace a complete backup.',
       hint: lostHint,
     })
+  // An administrator may have left while the archive was written.
+  if ((await partnersWithKey(data, owned.id))[0]!.seed !== owned.seed)
+    throw new Fault('input/invalid', 'the recovery key was replaced during the backup, so repeat it')
   await uploadBackup(openWire({ settings, stack }), owned, file, createdAt)
   await recordDestination(data, undefined, backup.without.length === 0)
   return { ...backup, file: owned.name, deleted: [] }

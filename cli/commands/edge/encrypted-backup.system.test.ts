@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { writeWhole } from '../../../base/io/file.ts'
 import { readArchive, writeArchive } from '../../../daemon/backup/archive.ts'
-import { keyShownItem, recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
+import { holdersItem, recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
 import { backUp, backUpIntoCommand } from './backup.ts'
 import { scheduleCommand } from './backup-timer.ts'
 import { restoreBackup } from './restore.ts'
@@ -46,7 +46,10 @@ describe('an encrypted backup', () => {
       await fs.writeFile(at(id), `${recoveryKeyOf(seed)}\n`)
       statements.push(['*', { type: 'owner', id, version: 1, name: id, seed, edges: [], domains: [] }])
       if (id !== 'unseen')
-        statements.push([`*sent ${id}`, { type: 'sent', id, version: 1, item: keyShownItem, content: '' }])
+        statements.push([
+          `*sent ${id}`,
+          { type: 'sent', id, version: 1, item: holdersItem(seed), content: '' },
+        ])
     }
     await writeWhole(at('old/statements/partners.json'), JSON.stringify({ version: 1, statements }))
     await backUp(at('backup'), options())

@@ -5,7 +5,7 @@ import * as v from 'valibot'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { checkState } from '../../../base/io/state-file.ts'
 import { lastBackupItem } from '../../../services/partners/backups/backup-label.ts'
-import { keyShownItem } from '../../../services/partners/backups/recovery-key.ts'
+import { formerHoldersItem, holdersItem } from '../../../services/partners/backups/recovery-key.ts'
 import { partnerStatement } from '../../../services/partners/partnerships.ts'
 
 const tableFile = v.object({ statements: v.array(v.tuple([v.string(), partnerStatement])) })
@@ -27,8 +27,13 @@ export async function partnersWithKey(data: string, typed?: string) {
   const rowOf = (id: string, item: string) => sent.find(one => one.id === id && one.item === item)
   const found = active
     .filter(({ id, name }) => typed === undefined || typed === id || typed === name)
-    .filter(({ id }) => rowOf(id, keyShownItem))
+    .filter(({ id, seed }) => rowOf(id, holdersItem(seed)))
     .map(owned => ({ ...owned, lastNumber: Number(rowOf(owned.id, lastBackupItem)?.content ?? 0) }))
+  const exposed = found.find(({ id }) => rowOf(id, formerHoldersItem)?.content)
+  if (exposed !== undefined)
+    throw new Fault('input/invalid', `a former administrator has the recovery key for ${exposed.name}`, {
+      hint: `Run \`inxt partner key ${exposed.id} --replace\`, and store the new key.`,
+    })
   if (found.length > 0) return found
   throw new Fault('input/invalid', `this network has no recovery key${typed ? ` for ${typed}` : ''}`, {
     hint: 'Run `inxt partner key PARTNER` for a partner from `inxt partner list`, and store the key.',

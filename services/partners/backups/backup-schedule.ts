@@ -8,7 +8,7 @@ import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
 import type { Owned, Partnerships } from '../partnerships.ts'
 import { genuineLabels, lastBackupItem, newestFirst } from './backup-label.ts'
-import { keyShownItem } from './recovery-key.ts'
+import { formerHoldersItem, holdersItem } from './recovery-key.ts'
 
 /** Makes a backup, and stores it at the host of a partnership. Returns why that has failed. */
 export type BackUp = (id: string, signal: AbortSignal) => Promise<string | undefined>
@@ -71,9 +71,10 @@ export class BackupSchedule {
   async round(owned: Owned): Promise<void> {
     const { host, partnerships, backUp, isReady } = this.#options
     if (this.#askAt <= host.clock.now()) await this.refresh(owned)
-    if (!isReady() || !partnerships.sent(owned.id, keyShownItem) || this.#isBehindHost(owned)) return
-    const number = Math.max(this.#lastNumber(owned), this.#labels()?.[0]?.number ?? 0)
-    await partnerships.setList(owned.id, lastBackupItem, [`${number}`]).catch(withoutFault)
+    if (!isReady() || !partnerships.sent(owned.id, holdersItem(owned.seed)) || this.#isBehindHost(owned))
+      return
+    await this.storeNumber(owned).catch(withoutFault)
+    if (partnerships.list(owned.id, formerHoldersItem).length > 0) return
     if (!this.#isOlderThan(periodMs) || this.#retryAt > host.clock.now()) return
     this.#isRunning = true
     const failure = await backUp(owned.id, this.#stopped.signal)
@@ -82,6 +83,11 @@ export class BackupSchedule {
     await this.refresh(owned)
     this.#failure = this.#isOlderThan(periodMs) ? (failure ?? 'the partner has not kept it') : undefined
     this.#isRunning = false
+  }
+
+  storeNumber(owned: Owned): Promise<void> {
+    const number = Math.max(this.#lastNumber(owned), this.#labels()?.[0]?.number ?? 0)
+    return this.#options.partnerships.setList(owned.id, lastBackupItem, [`${number}`])
   }
 
   /** Returns undefined if the host does not answer, which is a problem of its own. */
@@ -114,7 +120,7 @@ export class BackupSchedule {
     const { id, name } = owned
     if (this.#refusal !== undefined)
       return `${name} lists no backups: ${printableText(this.#refusal.message)}`
-    if (!this.#options.partnerships.sent(id, keyShownItem))
+    if (!this.#options.partnerships.sent(id, holdersItem(owned.seed)))
       return `${name} gets no daily backup until you have the recovery key: run \`inxt partner key ${name}\``
     if (this.#isBehindHost(owned) && this.#isOlderThan(periodMs))
       return (

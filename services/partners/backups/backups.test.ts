@@ -12,10 +12,11 @@ import { PartnerKey, parseInvitation } from '../partner-key.ts'
 import { callPartner } from '../partner-wire.ts'
 import { World } from '../testing-teams.ts'
 import { openAccessList } from './access-list.ts'
-import { labelFor } from './backup-label.ts'
+import { genuineLabels, labelFor } from './backup-label.ts'
 import { recoveryKeyOf, seedIn } from './recovery-key.ts'
 
 const dayMs = 86_400_000
+const newSeed = () => randomBytes(32).toString('hex')
 
 async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 } = {}) {
   const folder = await fs.mkdtemp(join(tmpdir(), 'inxt-partner-backups-'))
@@ -24,8 +25,10 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
   const [owner, host] = [await world.add(), await world.add()]
   const second = hostEdges > 1 ? await world.add(host) : undefined
   const made = { count: 0, bytes: 1000, restores: [] as (() => void)[] }
-  const showKey = async () =>
-    seedIn((await owner.call(partnerApi.recoveryKey, { body: { partner: host.suffix } })).recoveryKey)
+  const showKey = async (replace = false) =>
+    seedIn(
+      (await owner.call(partnerApi.recoveryKey, { body: { partner: host.suffix, replace } })).recoveryKey,
+    )
   const upload = async (lastNumber = 0): Promise<void> => {
     await fs.writeFile(join(folder, 'archive'), randomBytes(made.bytes))
     await uploadBackup(
@@ -45,7 +48,7 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
     ))
   }
   for (const team of world.teams) {
-    team.backups = { storedFor: id => new StoredBackups(join(folder, team.address), id), backUp }
+    team.backups = { storedFor: id => new StoredBackups(join(folder, team.address), id), backUp, newSeed }
     await team.stop()
     await team.start()
   }
@@ -65,7 +68,11 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
     return (await owner.listed('owner'))!.backup!
   }
   const stored = join(folder, host.address, backupsFolder, id)
-  return { world, owner, host, second, edge: edges[0]!, id, made, stored, showKey, upload, pass }
+  const listWith = (seed: string) => {
+    const key = new PartnerKey(seed)
+    return genuineLabels(key, callPartner(owner.wire, edges[0]!, partnerApi.backups, { key }))
+  }
+  return { listWith, world, owner, host, second, edge: edges[0]!, id, made, stored, showKey, upload, pass }
 }
 
 test('a recovery key is found in any text, and a typing error is not quoted', () => {
@@ -269,8 +276,8 @@ test('an edge of the host that has no backups gets a number above those of its s
   assert.match(`${await fs.readdir(stored)}`, /^51-/)
 })
 
-test('an administrator who got the key is a problem after a removal or a lower role, and nobody else is', async t => {
-  const { world, owner, id, showKey, pass } = await partners(t)
+test('backups pause only when a person who got the key is removed or gets a lower role', async t => {
+  const { world, owner, made, showKey, pass } = await partners(t)
   const setRole = (account: string, role: 'administrator' | 'viewer') =>
     owner.members.apply({
       kind: 'changed',
@@ -293,7 +300,71 @@ test('an administrator who got the key is a problem after a removal or a lower r
   await pass(50)
   for (const problems of [owner.problems, (await owner.listed('owner'))!.problems])
     assert.match(`${problems}`, /ada(,| and) bob got the recovery key/)
-  await owner.call(partnerApi.remove, { body: { partner: id } })
-  await world.pass(5)
+  world.skip(dayMs)
+  assert.deepEqual([(await pass(70)).count, made.count], [1, 1])
+  owner.administrator = 'server'
+  await showKey(true)
+  assert.deepEqual([(await pass(10)).count, made.count], [1, 2])
   assert.doesNotMatch(`${owner.problems}`, /recovery key/)
+})
+
+test('a replaced key is valid until the new one has a backup', async t => {
+  const { owner, edge, made, stored, listWith, showKey, pass } = await partners(t, { diskBytes: 100_000 })
+  made.bytes = 60_000
+  const first = await showKey()
+  await pass(10)
+  made.bytes = 200_000
+  const second = await showKey(true)
+  await pass(10)
+  const third = await showKey(true)
+  await pass(10)
+  assert.equal((await listWith(first)).length, 1)
+  assert.match(`${(await owner.listed('owner'))!.problems}`, /accepts the old recovery key/)
+  made.bytes = 60_000
+  await owner.stop()
+  await owner.start()
+  await pass(15)
+  assert.deepEqual([await showKey(), (await listWith(third)).length], [third, 1])
+  assert.equal((await fs.readdir(stored)).length, 1)
+  for (const seed of [first, second]) {
+    const key = new PartnerKey(seed)
+    const body = { key: key.peer, revokesOthers: true }
+    await assert.rejects(listWith(seed), /was replaced/)
+    await assert.rejects(callPartner(owner.wire, edge, partnerApi.setKey, { key, body }), /was replaced/)
+    await assert.rejects(callPartner(owner.wire, edge, partnerApi.sync, { key, body: {} }), /was replaced/)
+  }
+  const { state, problems } = (await owner.listed('owner'))!
+  assert.deepEqual([state, problems], ['current', []])
+})
+
+test('a test restore and a lost answer of the host leave the key as it is', async t => {
+  const { owner, listWith, showKey, pass } = await partners(t)
+  const seed = await showKey()
+  await pass(10)
+  owner.isReady = false
+  await assert.rejects(showKey(true), /test restore/)
+  owner.isReady = true
+  const { request } = owner.wire
+  owner.wire.request = (edge, sent) =>
+    request(edge, sent).then(() => ({ status: 502, body: new Uint8Array() }))
+  await assert.rejects(showKey(true), /has not accepted a new key/)
+  owner.wire.request = request
+  await pass(10)
+  assert.deepEqual([await showKey(), (await listWith(seed)).length], [seed, 1])
+})
+
+test('a restore with the old key finds the copies that were sent with the new one', async t => {
+  const { owner, made, showKey, pass } = await partners(t, { diskBytes: 100_000 })
+  await showKey()
+  await pass(10)
+  made.bytes = 200_000
+  await showKey(true)
+  await owner.publish('shop', { 'index.html': 'second' })
+  await pass(20)
+  await owner.stop()
+  made.restores[0]!()
+  await owner.publish('shop', { 'index.html': 'first' })
+  await owner.start()
+  await pass(10)
+  assert.equal((await owner.listed('owner'))!.copies.find(({ name }) => name === 'shop')!.state, 'newer')
 })

@@ -3,20 +3,21 @@
 import { type Partner, partnerApi } from '../../../base/api/partners.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
-import { Fault } from '../../../base/fault.ts'
-import { listed } from '../../../base/text/counted.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { type CallerCheck, serve } from '../../../edge/serve-route.ts'
-import { nameOf } from '../../../registry-contract/names/rights.ts'
 import type { StoredBackups } from '../io/stored-backups.ts'
 import type { Hosted, Owned } from '../partnerships.ts'
 import { callersBy } from '../routes-for-owners.ts'
 import { type BackUp, BackupSchedule, type ScheduleOptions, summaryOf } from './backup-schedule.ts'
-import { keyShownItem, recoveryKeyOf } from './recovery-key.ts'
+import { KeyReplacement } from './key-replacement.ts'
+import { formerHoldersItem, holdersItem, recoveryKeyOf } from './recovery-key.ts'
 
 export interface BackupParts {
   readonly storedFor: (id: string) => StoredBackups
   readonly backUp: BackUp
+  /** Must not derive it from a secret of the network, because older backups contain those. */
+  readonly newSeed: () => string
 }
 
 interface BackupsOptions extends BackupParts, ScheduleOptions {
@@ -29,6 +30,7 @@ interface BackupsOptions extends BackupParts, ScheduleOptions {
 export class Backups {
   readonly #options: BackupsOptions
   readonly #schedules = new Map<string, BackupSchedule>()
+  readonly #replacement: KeyReplacement
   readonly #rounds = createSingleFlight<void>()
   readonly #inTurn = createKeyedMutex()
   /** Ended partnerships whose backups are deleted. */
@@ -36,8 +38,12 @@ export class Backups {
 
   constructor(options: BackupsOptions) {
     this.#options = options
+    this.#replacement = new KeyReplacement(options)
     options.partnerships.every(2000, 'keeping the backups of partners', async () => {
-      if (options.isInCharge()) for (const owned of this.#active()) this.#startRound(owned)
+      for (const owned of options.isInCharge() ? this.#active() : []) {
+        void this.#storeFormerHolders(owned).catch(withoutFault)
+        this.#startRound(owned)
+      }
       await this.#removeEnded()
     })
   }
@@ -45,27 +51,16 @@ export class Backups {
   /** Returns what a host last said of this team's backups. */
   stateAt({ id, role }: Partner): Partner['backup'] {
     const owned = this.#active().find(one => role === 'owner' && one.id === id)
-    return owned && this.#scheduleOf(id).describe(owned)
+    return owned && this.#scheduleOf(owned).describe(owned)
   }
 
-  /** Names those who have the key without a right to it. The removal of an edge has its own warning. */
-  exposureOf({ id, name, role, state }: Partner): string[] {
-    const { host, partnerships } = this.#options
-    const { people } = host.team()
-    const former = partnerships.list(id, keyShownItem).filter(account => {
-      const member = people.member(account)
-      return member?.isEdge === false && (member.isRemoved || member.role !== 'administrator')
-    })
-    if (role === 'host' || state === 'ended' || former.length === 0) return []
-    const names = listed(former.map(account => nameOf(people, account)))
-    return [
-      `${names} got the recovery key with a role or device that has ended, and can still read the backups ` +
-        `at ${name}: run \`inxt partner remove ${id}\`, and ask for a new invitation`,
-    ]
+  exposureOf({ id, role }: Partner): string[] {
+    const owned = this.#active().find(one => role === 'owner' && one.id === id)
+    return owned ? this.#replacement.problems(owned) : []
   }
 
   async refresh(): Promise<void> {
-    await Promise.all(this.#active().map(owned => this.#scheduleOf(owned.id).refresh(owned)))
+    await Promise.all(this.#active().map(owned => this.#scheduleOf(owned).refresh(owned)))
   }
 
   async withBackup(partner: Partner): Promise<Partner> {
@@ -86,12 +81,14 @@ export class Backups {
       })
     return {
       ...serve(partnerApi.recoveryKey, administrators, async ({ caller, body }) => {
-        const owned = partnerships.find(body.partner, partnerships.owned())
+        const find = () => partnerships.find(body.partner, partnerships.owned())
+        if (body.replace) await this.#replaceKey(find())
+        const owned = find()
         const { id, name, seed } = owned
         if (owned.endedBy === undefined) {
-          await partnerships.setList(id, keyShownItem, [
-            ...new Set(partnerships.list(id, keyShownItem)).add(caller),
-          ])
+          const item = holdersItem(seed)
+          await partnerships.setList(id, item, [...new Set(partnerships.list(id, item)).add(caller)])
+          await this.#storeFormerHolders(owned)
           this.#startRound(owned)
         }
         return { partner: name, recoveryKey: recoveryKeyOf(seed) }
@@ -111,10 +108,31 @@ export class Backups {
     }
   }
 
+  async #replaceKey(owned: Owned): Promise<void> {
+    // The host keeps the highest numbers, and only the old key verifies the present ones.
+    await this.#scheduleOf(owned).refresh(owned)
+    await this.#replacement.begin(owned.id, this.#options.newSeed())
+    await this.#scheduleOf(owned).storeNumber(owned)
+  }
+
+  #storeFormerHolders(owned: Owned): Promise<void> {
+    return this.#options.partnerships.setList(
+      owned.id,
+      formerHoldersItem,
+      this.#replacement.formerHolders(owned),
+    )
+  }
+
   #startRound(owned: Owned): void {
     const { host } = this.#options
     const onError = (err: unknown) => host.log.error({ err }, 'a backup at a partner failed because of a bug')
-    void this.#rounds.join(owned.id, () => this.#scheduleOf(owned.id).round(owned).catch(onError))
+    void this.#rounds.join(owned.id, () => this.#round(owned).catch(onError))
+  }
+
+  async #round(owned: Owned): Promise<void> {
+    const schedule = this.#scheduleOf(owned)
+    await schedule.round(owned)
+    if (schedule.describe(owned)?.count) await this.#replacement.finish(owned).catch(withoutFault)
   }
 
   async #removeEnded(): Promise<void> {
@@ -130,8 +148,9 @@ export class Backups {
     return this.#options.partnerships.owned().filter(({ endedBy }) => endedBy === undefined)
   }
 
-  #scheduleOf(id: string): BackupSchedule {
-    if (!this.#schedules.has(id)) this.#schedules.set(id, new BackupSchedule(this.#options))
-    return this.#schedules.get(id)!
+  /** The backups of a replaced key do not count for the new one. */
+  #scheduleOf({ seed }: Owned): BackupSchedule {
+    if (!this.#schedules.has(seed)) this.#schedules.set(seed, new BackupSchedule(this.#options))
+    return this.#schedules.get(seed)!
   }
 }

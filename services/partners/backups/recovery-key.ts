@@ -1,11 +1,14 @@
 // The recovery key is the seed of a partnership, written as an identity of age (https://c2sp.org/age). It thus decrypts
 // the backups, proves the owner to the host, and verifies what the host returns (docs/decisions/0117).
 
+import { hash } from 'node:crypto'
 import { bech32 } from '@scure/base'
 import { Fault } from '../../../base/fault.ts'
 
-/** Lists the accounts that have asked for the key of a partnership. */
-export const keyShownItem = 'recovery key'
+/** Lists the accounts that have asked for a key. */
+export const holdersItem = (seed: string) => `holders ${hash('sha256', seed).slice(0, 16)}` as const
+/** Lists the holders who are no longer administrators, for commands that read only the data folder. */
+export const formerHoldersItem = 'former holders'
 
 const prefix = 'age-secret-key-'
 
