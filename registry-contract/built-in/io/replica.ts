@@ -297,7 +297,10 @@ export class Replica {
     if (doubt !== undefined) return doubt
     if (witnesses.length === 0 || witnesses.some(({ peerKey }) => exchange.isInContact(peerKey)))
       return undefined
-    const reported = witnesses.map(({ peerKey }) => exchange.obstacleAt(peerKey)).find(Boolean)
+    const reported = witnesses
+      .filter(({ peerKey }) => !exchange.isSilent(peerKey))
+      .map(({ peerKey }) => exchange.obstacleAt(peerKey))
+      .find(Boolean)
     if (exchange.splits().length > 0) return this.split()
     const [first, second] = witnesses.filter(({ peerKey }) => exchange.isReached(peerKey))
     // A witness that misses another one cannot know that the sequencer reaches both.

@@ -137,7 +137,7 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
   })
 
   test('changes continue while one witness is down, and its removal ends the wait of the other', async () => {
-    await b.stop()
+    await b.stopDuringRequestTo(a)
     await change(a)
     await c.stop()
     await c.start()
@@ -145,6 +145,17 @@ describe('the built-in chain after the disk of one edge was rolled back', () => 
     const wallet = await a.wallet()
     await network.members(wallet).remove(wallet, (await a.wallet(b.privateKey)).address)
     await change(c)
+  })
+
+  test('the last report of a stopped witness does not advise removing the one that runs', async () => {
+    await c.stopDuringRequestTo(a)
+    await b.stop()
+    await b.start()
+    await waits(a, /network remove 192.0.2.3/)
+    assert.ok(await a.replica.isRunning(b))
+    await b.stop()
+    await c.start()
+    await waits(a, /192.0.2.3 has restarted.*network remove 192.0.2.2/)
   })
 
   test('a witness with a full disk reports it, refuses clients, and recovers by itself', async t => {

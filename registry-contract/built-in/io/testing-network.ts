@@ -74,6 +74,7 @@ export class TestEdge implements ChainPeer {
   readonly folder: string
   readonly #network: TestNetwork
   #stopped = new AbortController()
+  #onRequest: ((to: ServerAddress) => void) | undefined
   address: string
   isRunning = false
   /** Whether the edge has heard enough others since its start to confirm blocks. */
@@ -158,6 +159,17 @@ export class TestEdge implements ChainPeer {
     await this.ledger.close()
   }
 
+  /** Breaks off a request. A sequencer notices a stop between two requests only after `holdMs` and `answerMs`. */
+  stopDuringRequestTo(other: TestEdge): Promise<void> {
+    return new Promise(resolve => {
+      this.#onRequest = ({ address }) => {
+        if (address !== other.address) return
+        this.#onRequest = undefined
+        resolve(this.stop())
+      }
+    })
+  }
+
   /** Copies the disk. The returned function stops the edge and puts that copy in place. */
   async snapshot(): Promise<() => Promise<void>> {
     const saved = await mkdtemp(`${this.folder}-`)
@@ -188,6 +200,7 @@ export class TestEdge implements ChainPeer {
     }
     return {
       sync: async (to, request, { signal }) => {
+        this.#onRequest?.(to)
         this.hasCaughtUp ||= openEnvelope(request, 'sync-request', confirmation).hash !== noHash
         const response = await reach(to)
           .replica.answerSync(request, signal, read => read())
