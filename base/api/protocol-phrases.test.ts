@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { protocolPhrases } from './protocol-phrases.ts'
 
-test('the phrases are those of release 0.5.0', () => {
+test('the phrases are those of release 0.6.0', () => {
   assert.deepEqual(Object.values(protocolPhrases), [
     'this edge has no service',
     'confirms no change until it has heard from',
@@ -14,5 +14,6 @@ test('the phrases are those of release 0.5.0', () => {
     'it has no public address, or that of an edge',
     'its port is not allowed',
     'on this server',
+    'clocks wrong',
   ])
 })

@@ -4,6 +4,7 @@ import { setMaxListeners } from 'node:events'
 import { buffer } from 'node:stream/consumers'
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { Fault } from '../../base/fault.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpResponse } from '../../base/io/http-client.ts'
@@ -69,7 +70,7 @@ export function readBlocksFrom(edges: readonly EdgeEndpoint[], chain?: OpenChain
     if (answer.status === 200 && answer.body !== undefined && verifies(cid, answer.body)) return answer.body
     if (answer.status !== 403) return 'lacking'
     // All refusals have the same code.
-    return answer.body?.includes('clocks wrong') ? 'clock' : 'refused'
+    return answer.body?.includes(protocolPhrases.wrongClock) ? 'clock' : 'refused'
   }
   return {
     get: rememberRecent(async cid => {
