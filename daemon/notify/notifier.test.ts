@@ -63,6 +63,22 @@ test('a failed disk is reported within two rounds', async () => {
   assert.deepEqual(world.taken, ['+disk 192.0.2.1'])
 })
 
+test('a sole edge that cannot record a message says so, and does not reuse its id after a restart', async () => {
+  const world = await World.of(1)
+  const loseWrites = world.snapshotOfFiles()
+  world.setAll(problem('disk'))
+  world.answer = () => (world.attempts.length === 0 ? away : undefined)
+  await world.pass(2)
+  await world.stop(1)
+  loseWrites()
+  await world.start(1)
+  await world.pass(2)
+  const [failed, repeated, next] = world.attempts.map(({ message }) => message)
+  assert.equal(repeated!.id, failed!.id)
+  assert.notEqual(next!.id, repeated!.id)
+  assert.match(repeated!.began[0]!.hint, /no all-clear/)
+})
+
 test('an edge that joins later takes over, and the problem of a dead edge ends only with its removal', async () => {
   const world = await World.of(1)
   world.problems.set(1, [problem('disk')])

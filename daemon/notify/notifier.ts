@@ -3,7 +3,7 @@
 // In each round, an edge asks the others for their reports. No election is needed: all sort the same reports in the
 // same way. The chain is not used, so this works while the sequencer is dead. See docs/decisions/0057.
 
-import { hash } from 'node:crypto'
+import { hash, randomUUID } from 'node:crypto'
 import * as v from 'valibot'
 import { type EdgeProblem, edgeProblem } from '../../base/api/edge.ts'
 import type { TargetHealth } from '../../base/api/health.ts'
@@ -68,11 +68,14 @@ const warmMs = 60_000
 const settledMs = 600_000
 const retryMs = { min: 30_000, max: 600_000 }
 
+const noAllClear = 'If the edge restarts before its disk works again, no all-clear follows.'
+
 type Reporter = Edge & Report
 
 export class Notifier {
   readonly #options: NotifierOptions
   readonly #startedAt: number
+  readonly #runId = randomUUID()
   #problems = new Incidents(problemPace)
   #targets = new Incidents(targetPace)
   /** Webhook version that the incidents and the failures belong to. */
@@ -200,13 +203,18 @@ export class Notifier {
     news: readonly News[],
     reports: readonly Report[],
   ): Promise<void> {
-    const { notices, send, onWaiting, now } = this.#options
-    const began = news.flatMap(one => one.began)
+    const { notices, send, onWaiting, now, others } = this.#options
+    // No disk stores this message, so a restart takes the knowledge back to its present value.
+    const isUnrecorded = others().length === 0 && reports[0]!.problems.some(({ kind }) => kind === 'disk')
+    const began = news
+      .flatMap(one => one.began)
+      .map(fact => (isUnrecorded ? { ...fact, hint: `${fact.hint} ${noAllClear}` } : fact))
     const ended = news.flatMap(one => one.ended)
     const told = news.flatMap(one => one.told)
     const knowledge = notices.knowledge + (told.some(({ target }) => target) ? notices.targetKnowledge : 0)
     // Each attempt has the same id, also on another edge.
-    const id = hash('sha256', `${knowledge} ${told.map(one => keyOf(one) + one.isOpen)}`).slice(0, 16)
+    const content = `${knowledge} ${told.map(one => keyOf(one) + one.isOpen)}`
+    const id = hash('sha256', isUnrecorded ? content + this.#runId : content).slice(0, 16)
     const failure = await send(webhook, { id, began, ended })
     if (failure === undefined) {
       this.#endFailures()

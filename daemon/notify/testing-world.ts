@@ -89,6 +89,10 @@ export class World {
     await this.#network.stop(edge)
   }
 
+  snapshotOfFiles(): () => void {
+    return this.#network.snapshotOfFiles()
+  }
+
   pass(minutes: number): Promise<void> {
     return this.#network.pass(minutes * 60_000, roundMs)
   }
