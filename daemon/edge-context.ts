@@ -22,6 +22,10 @@ export interface EdgeContext {
   readonly meter: Meter
   /** Unwound in reverse order when the edge stops, or when a later part fails to open. */
   readonly stack: AsyncDisposableStack
+  /** Whether the settings have worked before. A part then starts without a file that has become unusable since. */
+  readonly isProven?: boolean
+  /** Names the deny lists whose copies apply, in the problem `file`. */
+  readonly reportDenyCopies?: (lists: readonly string[]) => void
 }
 
 /** Context of the parts whose damaged files the edge reports. */

@@ -54,7 +54,7 @@ export interface Edge {
   reportSettings(fault: Fault | undefined): void
 }
 
-export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log'> {
+export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'isProven'> {
   /** Handles the requests for which the admin interface has no route. */
   readonly dashboard?: Dashboard
   readonly checkSuffix?: CheckSuffix
@@ -68,13 +68,13 @@ export const handoverMsMax = 60_000
 /** Throws the Faults of every part; nothing is left open then. */
 export async function startEdge({ dashboard, checkSuffix, test, ...given }: StartOptions): Promise<Edge> {
   ignoreProxy()
-  const { log } = given
+  const { log, isProven = false } = given
   const folder = resolve(given.folder)
   const settings = { ...given.settings }
   const stack = new AsyncDisposableStack()
   const closeUnusedSockets = receiveSockets(settings)
   try {
-    const { context, control } = await openContext({ settings, folder, log, stack })
+    const { context, control } = await openContext({ settings, folder, log, stack, isProven })
     const lifecycle: Lifecycle = {
       phase: 'starting',
       status: undefined,

@@ -1,6 +1,6 @@
 // Errors in a file that a setting names. Each has the form `SETTING: FILE:LINE: cause`, and quotes no secret.
 
-import { Fault, isFault } from '../fault.ts'
+import { Fault, isFault, withoutFault } from '../fault.ts'
 
 /** An error that names its setting already. */
 export class SettingFault extends Fault {}
@@ -14,4 +14,9 @@ export async function readForSetting<T>(setting: string, read: () => Promise<T>)
     const { code, message, meaning, hint, cause } = error
     throw new SettingFault(code, `${setting}: ${message}`, { meaning, hint, cause })
   }
+}
+
+/** Returns undefined for an unusable file of settings that have worked before (docs/decisions/0113). */
+export function readAtStart<T>(reading: Promise<T>, isProven = false): Promise<T | undefined> {
+  return isProven ? reading.catch(withoutFault) : reading
 }

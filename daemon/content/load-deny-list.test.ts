@@ -21,13 +21,14 @@ async function folderWithRule(t: TestContext): Promise<string> {
   return folder
 }
 
-async function start(folder: string) {
+async function start(folder: string, lists = '') {
   const stack = new AsyncDisposableStack()
   const events = new EventEmitter()
   const markDeleted = await noticeDeletions({ folder, damage: await openDamagedFiles({ folder, log }) })
   await markDeleted()
   const edge = {
     rules: 0,
+    unusable: [] as readonly string[],
     reload: () => events.emit('reload'),
     async nextList(): Promise<number> {
       // The timers of the watcher do not keep a process alive.
@@ -38,9 +39,14 @@ async function start(folder: string) {
     [Symbol.asyncDispose]: () => stack.disposeAsync(),
   }
   const onReload = (reload: () => void): void => void events.on('reload', reload)
-  await loadDenyList({ settings: settingsFrom([]), folder, log, stack, onReload }, async list => {
+  const settings = { ...settingsFrom([]), 'content.denyLists': lists }
+  const reportDenyCopies = (names: readonly string[]): void => void (edge.unusable = names)
+  await loadDenyList({ settings, folder, log, stack, onReload, reportDenyCopies }, async list => {
     edge.rules = list.size
     events.emit('list')
+  }).catch(async error => {
+    await stack.disposeAsync()
+    throw error
   })
   return edge
 }
@@ -59,4 +65,23 @@ test('the rules of a deleted own.deny apply until its loss is accepted', async t
   const next = restarted.nextList()
   await acceptLoss(folder, await findDamage(folder))
   assert.equal(await next, 0)
+})
+
+test('a start applies the copy of an unusable list and names it, and fails without a copy', async t => {
+  const folder = await folderWithRule(t)
+  const [file, own] = [join(folder, 'company.deny'), join(folder, ownDenyFile)]
+  const restart = async (lists = file) => {
+    await using edge = await start(folder, lists)
+    return [edge.rules, edge.unusable]
+  }
+  await assert.rejects(restart(), /company.deny: there is no such file/)
+  await writeFile(file, 'one\ntwo\n')
+  assert.deepEqual(await restart(), [3, []])
+  await rm(file)
+  await writeFile(own, 'badsite\nanother\n')
+  assert.deepEqual(await restart(), [4, [file]])
+  for (const one of [file, own]) await writeFile(one, '<html>\n')
+  assert.deepEqual(await restart(), [4, [file, own]])
+  assert.deepEqual(await restart(''), [2, [own]])
+  await assert.rejects(restart(), /company.deny has no valid rule/)
 })

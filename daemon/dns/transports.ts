@@ -5,6 +5,8 @@
 
 import { Fault } from '../../base/fault.ts'
 import type { Listener } from '../../base/io/listen.ts'
+import { readAtStart } from '../../base/io/setting-file.ts'
+import { type Certificate, requireUsable } from '../../base/io/tls-parameters.ts'
 import { listenOnAll } from '../../base/io/wildcard-listeners.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { listenAddresses } from '../../config/listen-addresses.ts'
@@ -19,7 +21,10 @@ import {
 import type { EdgeContext } from '../edge-context.ts'
 import { workersFrom } from './responder-options.ts'
 
-type TransportContext = Pick<EdgeContext, 'settings' | 'meter' | 'log' | 'stack' | 'onReload'>
+type TransportContext = Pick<EdgeContext, 'settings' | 'meter' | 'log' | 'stack' | 'onReload' | 'isProven'>
+
+/** Every handshake fails until the files are corrected. */
+const noCertificate: Certificate = { chain: '', key: '' }
 
 /** Throws Fault `net/port-taken`; `config/invalid` or `config/unreadable` for the certificate. */
 export async function openTransports(
@@ -27,7 +32,7 @@ export async function openTransports(
   { respond, transfer }: Pick<ServeTcpOptions, 'respond' | 'transfer'>,
   onHandshake?: ServeTlsOptions['onHandshake'],
 ): Promise<void> {
-  const { settings, meter, log, stack, onReload } = context
+  const { settings, meter, log, stack, onReload, isProven } = context
   const limits = {
     workers: workersFrom(settings),
     connectionsMax: settings['dns.tcpConnectionsMax'],
@@ -46,7 +51,7 @@ export async function openTransports(
     try {
       const { port } = listeners.adopt(await serveUdp({ ...options, port: settings['dns.port'] }), closing)
       listeners.adopt(await serveTcp({ ...options, ...(transfer && { transfer }), port }), closing)
-      const certificate = files && (await readCertificate(files))
+      const certificate = files && ((await readAtStart(readUsable(files), isProven)) ?? noCertificate)
       for (const { port, serve } of certificate ? encrypted : []) {
         const listener = listeners.adopt(
           await serve({ ...options, port, certificate: certificate! }),
@@ -65,6 +70,12 @@ export async function openTransports(
   if (files === undefined) return
   const followed = stack.use(await followCertificate(() => pathsOf(settings), withCertificate, log))
   onReload(() => followed.renew())
+}
+
+async function readUsable(files: CertificateFiles): Promise<Certificate> {
+  const certificate = await readCertificate(files)
+  requireUsable(certificate)
+  return certificate
 }
 
 /** Few edges need an HTTP server in their DNS thread. */

@@ -7,6 +7,7 @@ import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { unreadable } from '../../base/io/file.ts'
 import { watchFiles } from '../../base/io/file-watcher.ts'
+import { readAtStart } from '../../base/io/setting-file.ts'
 import { type MappedEdge, parseClientMap } from '../../resolver/selection/client-map.ts'
 import { PrefixMap } from '../../resolver/selection/prefix-map.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -25,11 +26,12 @@ export async function openClientMap({
   log,
   stack,
   onReload,
-}: Pick<EdgeContext, 'settings' | 'log' | 'stack' | 'onReload'>): Promise<() => ClientMap> {
+  isProven,
+}: Pick<EdgeContext, 'settings' | 'log' | 'stack' | 'onReload' | 'isProven'>): Promise<() => ClientMap> {
   const read = async (file: string): Promise<ClientMap> =>
     file === '' ? new PrefixMap() : readClientMap(file)
   let used = settings['clients.map']
-  let map = await read(used)
+  let map: ClientMap = (await readAtStart(read(used), isProven)) ?? new PrefixMap()
   const reload = async (): Promise<void> => {
     const file = settings['clients.map']
     try {

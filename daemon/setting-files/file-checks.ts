@@ -29,7 +29,7 @@ export interface FileCheck {
   readonly check: (file: string, settings: Settings) => Promise<readonly string[] | undefined>
   /** Whether an unusable file prevents the start. Otherwise it is reported, because it may appear later. */
   readonly isRequired?: (settings: Settings) => boolean
-  /** Whether the edge reads the file again as soon as it changes. */
+  /** Whether the edge reads the file again as soon as it changes. Proven settings start without such a file. */
   readonly isFollowed?: true
   /** Returns the files in the value; by default, the value is one path. */
   readonly filesIn?: (value: string) => readonly string[]

@@ -14,7 +14,7 @@ import type { Settings } from '../../config/all-settings.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Problems } from '../health/problems.ts'
 import type { Finding } from '../health/warnings.ts'
-import { type FileSetting, fileChecks } from './file-checks.ts'
+import { type FileCheck, type FileSetting, fileChecks } from './file-checks.ts'
 
 const fileSettings = Object.keys(fileChecks) as FileSetting[]
 const followedSettings = fileSettings.filter(setting => fileChecks[setting].isFollowed)
@@ -39,7 +39,7 @@ export async function checkFilesOf(setting: FileSetting, settings: Settings): Pr
   return errors
 }
 
-/** Returns the first error of each setting, and whether it prevents the start. */
+/** Returns the first error of each setting, and whether it prevents a first start. */
 export async function findFaultyFiles(
   settings: Settings,
 ): Promise<{ what: string; preventsStart: boolean }[]> {
@@ -55,7 +55,7 @@ export async function findFaultyFiles(
   return found
 }
 
-type Context = Pick<EdgeContext, 'settings' | 'log' | 'stack'>
+type Context = Pick<EdgeContext, 'settings' | 'log' | 'stack' | 'isProven'>
 
 export class SettingFiles {
   readonly #log: Context['log']
@@ -65,13 +65,16 @@ export class SettingFiles {
   #settings: Settings
   #problems: Problems | undefined
   #unapplied: readonly Finding[] = []
+  #denyCopies: readonly Finding[] = []
 
   /** Throws a Fault that lists the files without which the edge cannot start. */
-  static async open({ settings, log, stack }: Context): Promise<SettingFiles> {
+  static async open({ settings, log, stack, isProven }: Context): Promise<SettingFiles> {
     const files = new SettingFiles(settings, log)
     const faults: Fault[] = []
+    const preventsStart = ({ isRequired, isFollowed }: FileCheck): boolean =>
+      isRequired?.(settings) === true && !(isProven && isFollowed)
     for (const setting of fileSettings)
-      await files.#check(setting, fileChecks[setting].isRequired?.(settings) ?? false).catch(error => {
+      await files.#check(setting, preventsStart(fileChecks[setting])).catch(error => {
         if (!isFault(error)) throw error
         faults.push(error)
       })
@@ -102,6 +105,14 @@ export class SettingFiles {
     this.#unapplied = fault
       ? [{ subject: 'settings', cause: `the settings are not applied (${what})`, hint }]
       : []
+    this.#report()
+  }
+
+  reportDenyCopies(lists: readonly string[]): void {
+    this.#denyCopies = lists.map(list => ({
+      subject: 'deny lists',
+      cause: `${list} is unusable, so its last good rules apply`,
+    }))
     this.#report()
   }
 
@@ -147,6 +158,6 @@ export class SettingFiles {
       subject: setting,
       cause: first!.split('\n')[0] + (more.length === 0 ? '' : ` (and ${more.length} more in the log)`),
     }))
-    this.#problems?.setAll('file', [...this.#unapplied, ...findings])
+    this.#problems?.setAll('file', [...this.#unapplied, ...findings, ...this.#denyCopies])
   }
 }

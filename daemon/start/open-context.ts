@@ -32,7 +32,7 @@ export interface ContextControl {
 }
 
 export async function openContext(
-  given: Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'stack'>,
+  given: Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'stack' | 'isProven'>,
 ): Promise<{ readonly context: ServiceContext; readonly control: ContextControl }> {
   const { settings, folder, log, stack } = given
   await makeFolder(folder)
@@ -44,7 +44,7 @@ export async function openContext(
   let boundChain: ChainPart | undefined
   const hasPeers = (): boolean => boundChain !== undefined && boundChain.follower.registry.edges().length > 1
   const damage = await openDamagedFiles(given, hasPeers)
-  const settingFiles = await SettingFiles.open({ settings, log, stack })
+  const settingFiles = await SettingFiles.open(given)
   const usage = await openUsageStore({ folder, log, meter, damage })
   stack.defer(() => usage.close())
   const trafficDetails = await openUsageStore({ folder, log, ...trafficDetailsFile, meter, damage })
@@ -66,6 +66,7 @@ export async function openContext(
     queries,
     threadMeters,
     addThreadMeters: meters => void threadMeters.push(meters),
+    reportDenyCopies: lists => settingFiles.reportDenyCopies(lists),
     onReload: apply => void reloadActions.push(apply),
     beforeLeaving: action => void handovers.push(action),
   }

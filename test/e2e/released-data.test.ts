@@ -2,15 +2,20 @@
 // Redis, so released-stores.test.ts checks the key-value store and the function that reads it.
 
 import assert from 'node:assert/strict'
-import { readFile, rename, rm, writeFile } from 'node:fs/promises'
+import { execFileSync } from 'node:child_process'
+import { once } from 'node:events'
+import { readFile, rename, rm, symlink, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { after, before, describe, test } from 'node:test'
+import { connect } from 'node:tls'
 import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { damageFile } from '../../base/io/testing-damage.ts'
 import { offerEdgeSecretAt } from '../../client/server/offer-edge-secret.ts'
+import { withSettings } from '../../config/edit-settings.ts'
+import { installedCountryFile } from '../../daemon/usage/io/country-database.ts'
 import { earlierVersionsIn } from '../../services/io/earlier-releases/folder-note.ts'
 import { lostIn } from '../releases/compare-json.ts'
 import { releasesWith } from '../releases/recordings.ts'
@@ -101,6 +106,54 @@ function testBadStarts(network: () => ReleasedNetwork): void {
     await writeFile(at('edge.json'), settings)
     edge.child.kill('SIGHUP')
     await eventually('the problem ends', async () => !/^file/m.test(await problems()))
+  })
+
+  test('the edge starts without the files of settings that have worked, names them, and takes them back', async () => {
+    const [deny, map, countries, chain, key] = [
+      at('../deny'),
+      at('../map'),
+      at('../countries'),
+      at('../chain'),
+      at('../key'),
+    ]
+    const files = {
+      'content.denyLists': deny,
+      'clients.map': map,
+      'clients.countries': countries,
+      'dns.certificateFile': chain,
+      'dns.keyFile': key,
+    }
+    const writeFiles = async (): Promise<void> => {
+      await writeFile(deny, '/ipns/shop/refused\n')
+      await writeFile(map, `192.0.2.0/24 = ${sample.edge.address}\n`)
+      await symlink(installedCountryFile()!, countries)
+      const words = 'req -x509 -newkey ed25519 -nodes -subj /CN=dns'.split(' ')
+      execFileSync('openssl', [...words, '-keyout', key, '-out', chain], { stdio: 'ignore' })
+    }
+    const settings = await readFile(at('edge.json'), 'utf8')
+    await writeFiles()
+    await network().edge.stop()
+    await writeFile(at('edge.json'), withSettings(settings, { ...files, 'dns.tlsPort': 8853 }))
+    await (await network().resume()).stop()
+    for (const file of [deny, countries, key]) await rm(file)
+    for (const file of [map, chain]) await writeFile(file, 'damaged\n')
+    const edge = await network().resume()
+    const status = await callEdge(sample.edge, edgeApi.status)
+    const named = status.problems?.find(({ kind }) => kind === 'file')?.subjects
+    assert.deepEqual(new Set(named), new Set([...Object.keys(files), 'deny lists']))
+    assert.match(edge.output(), /"rules":1\b.*the deny list is in effect/)
+    await writeFiles()
+    await eventually('the problem ends', async () => !/^file/m.test(await problems()))
+    await eventually('DNS over TLS has its certificate', () => {
+      const socket = connect({ host: sample.edge.address, port: 8853, rejectUnauthorized: false })
+      return once(socket, 'secureConnect')
+        .then(
+          () => true,
+          () => false,
+        )
+        .finally(() => socket.destroy())
+    })
+    await writeFile(at('edge.json'), settings)
   })
 
   test('a block store that cannot be written is a problem, and databases still accept writes', async () => {

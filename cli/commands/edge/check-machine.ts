@@ -290,10 +290,9 @@ export function checkStake({ stake, withdrawableAt }: EdgeState): CheckResult {
 
 /** A running edge reports its faulty files itself. */
 async function checkFiles(settings: Settings): Promise<CheckResult[]> {
+  const hint = 'Correct the file. The edge may not start without it.'
   return (await findFaultyFiles(settings)).map(({ what, preventsStart }) =>
-    preventsStart
-      ? failed('file', printableText(what), 'The edge does not start until the file is corrected.')
-      : warning('file', printableText(what), 'Correct the file. The edge may not start without it.'),
+    (preventsStart ? failed : warning)('file', printableText(what), hint),
   )
 }
 

@@ -3,10 +3,10 @@
 import { flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
-import { type Fault, isFault } from '../../../base/fault.ts'
+import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
-import { LastSettings } from '../../../base/io/last-settings.ts'
+import { LastSettings, type StartAttempt } from '../../../base/io/last-settings.ts'
 import { openLog } from '../../../base/io/log.ts'
 import { fixOwnEdge } from '../../../base/io/own-edge.ts'
 import { type EdgeOptions, edgeSettings } from '../../../client/server/edge-settings.ts'
@@ -47,7 +47,7 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
   onReloadSignal(onReload)
   try {
     running = await (last?.start(
-      ({ source, fault }) => start({ ...options, config: source }, setup, fault),
+      attempt => start({ ...options, config: attempt.source }, setup, attempt),
       ({ code }) => code.startsWith('config/'),
     ) ?? start(options, setup))
     fixOwnEdge()
@@ -86,8 +86,8 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
 
 type Running = Awaited<ReturnType<typeof start>>
 
-/** `fault` is the error of the settings file, if the options name its copy. */
-async function start(options: EdgeOptions, setup: AfterSetup | undefined, fault?: Fault) {
+async function start(options: EdgeOptions, setup: AfterSetup | undefined, attempt?: StartAttempt) {
+  const { fault, isProven = false } = attempt ?? {}
   const { data, settings, renamed } = await edgeSettings(options)
   await checkFilesOf('log.file', settings)
   const { log, reopen } = openLog({
@@ -105,6 +105,7 @@ async function start(options: EdgeOptions, setup: AfterSetup | undefined, fault?
     settings,
     folder: data,
     log,
+    isProven,
     checkSuffix,
     backUpAtPartner: async (id, signal) =>
       (await import('./backup-at-partner.ts')).runBackupProcess({ ...options, data }, id, signal),

@@ -39,7 +39,10 @@ link.handle(toThread.listen, async sockets => {
     const guarded = withAccessLists(own.respond, () => replica.snapshot.services.closed)
     const respond = withQueryLog(guarded, () => settings['dns.logPer1000'], log)
     const handlers = withMainThread(link, { respond, catchUp: () => replica.catchUp(), meter })
-    await openTransports(context, handlers, (address, rttMs) => link.send(toMain.handshake, [address, rttMs]))
+    // The main thread has already ended a start that must fail for its certificate.
+    await openTransports({ ...context, isProven: true }, handlers, (address, rttMs) =>
+      link.send(toMain.handshake, [address, rttMs]),
+    )
   } finally {
     closeInheritedSockets()
   }

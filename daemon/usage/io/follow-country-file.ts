@@ -8,6 +8,7 @@ import { isFault } from '../../../base/fault.ts'
 import { isUrl, type ListDownloads, openListDownloads } from '../../../base/io/download-lists.ts'
 import { watchFiles } from '../../../base/io/file-watcher.ts'
 import type { Log } from '../../../base/io/log.ts'
+import { readAtStart } from '../../../base/io/setting-file.ts'
 import { type CountryFile, objectionToUpdate, readCountryFile, unpackedBytesMax } from './country-file.ts'
 
 export interface CountryContext {
@@ -15,6 +16,7 @@ export interface CountryContext {
   readonly log: Log
   readonly stack: AsyncDisposableStack
   readonly onReload?: (apply: () => void) => void
+  readonly isProven?: boolean
 }
 
 /** DB-IP publishes once a month, and others every week. */
@@ -25,7 +27,7 @@ const renewMs = 7 * 86_400_000
  * last until the process ends. Returns why the last download failed. Faults: config/unreadable, config/invalid.
  */
 export async function followCountryFile(
-  { settings, log, stack, onReload }: CountryContext,
+  { settings, log, stack, onReload, isProven }: CountryContext,
   dataFolder: string | undefined,
   use: (file: CountryFile | undefined) => Promise<void>,
 ): Promise<() => string | undefined> {
@@ -76,7 +78,7 @@ export async function followCountryFile(
       following.use(await watchFiles([downloads?.fileOf(source) ?? source], () => later(load), log))
     await load()
   }
-  await follow()
+  await readAtStart(follow(), isProven)
   onReload?.(() => later(async () => (source === settings['clients.countries'] ? undefined : follow())))
   // The rest of the URL may contain a key.
   return () => downloads?.problemOf(source)?.replaceAll(source, URL.parse(source)?.host ?? 'the URL')
