@@ -6,6 +6,7 @@
 //   //# sourceLines=NAMES RECORDS NAMES_LENGTH RECORD_COUNT     without spaces; the numbers are in base 36
 //   a record: line and column in the bundle, position in NAMES, line in that file
 
+import { firstIndex } from '../base/binary-search.ts'
 import { concatBytes, fromUtf8, utf8 } from '../base/bytes.ts'
 
 export interface SourceMap {
@@ -105,14 +106,9 @@ function lookupIn(module: Uint8Array): Lookup | undefined {
   const names = text(first - namesLength, namesLength).split(',')
   return (line, column) => {
     const wanted = field(line) + field(column)
-    let [low, high] = [0, count]
-    while (low < high) {
-      const middle = (low + high) >>> 1
-      if (text(first + middle * recordWidth, 2 * width) <= wanted) low = middle + 1
-      else high = middle
-    }
-    const record = first + (low - 1) * recordWidth
-    const name = low === 0 ? undefined : names[number(record + 2 * width)]
+    const after = firstIndex(count, i => text(first + i * recordWidth, 2 * width) > wanted)
+    const record = first + (after - 1) * recordWidth
+    const name = after === 0 ? undefined : names[number(record + 2 * width)]
     if (name === undefined) return undefined
     const sourceLine = number(record + 3 * width)
     return unescaped(name.slice(0, 300)) + (sourceLine > 0 ? `:${sourceLine}` : '')

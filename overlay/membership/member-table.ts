@@ -4,6 +4,7 @@
 // they are the only known addresses of the other side. The table is bounded. When it is full, the member that
 // has been dead longest is removed; if no member is dead, new members are rejected.
 
+import { firstIndex } from '../../base/binary-search.ts'
 import { type Address, sameAddress } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
 import type { Verify } from '../signature.ts'
@@ -105,7 +106,8 @@ export class MemberTable {
   /** Returns the members after `after` in the order of ids, and whether more follow. */
   slice(after: PeerId | '', countMax: number): { members: Member[]; more: boolean } {
     this.#sorted ??= [...this.#members.keys()].sort()
-    const start = firstAfter(this.#sorted, after)
+    const sorted = this.#sorted
+    const start = firstIndex(sorted.length, i => sorted[i]! > after)
     const ids = this.#sorted.slice(start, start + countMax)
     const members = ids.map(id => this.#members.get(id)!)
     return { members, more: start + countMax < this.#sorted.length }
@@ -172,18 +174,6 @@ export class MemberTable {
 
 function addressKey({ host, port }: Address): string {
   return `${host}:${port}`
-}
-
-/** Binary search for the index of the first id greater than `after`. */
-function firstAfter(sorted: readonly PeerId[], after: string): number {
-  let low = 0
-  let high = sorted.length
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (sorted[middle]! <= after) low = middle + 1
-    else high = middle
-  }
-  return low
 }
 
 /** Drops fields that belong to the update only, such as its accusers. */

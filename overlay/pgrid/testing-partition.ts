@@ -1,5 +1,6 @@
 // A partition store without limits, validation or disk for tests and simulations of the trie: a sorted list.
 
+import { firstIndex } from '../../base/binary-search.ts'
 import type { SignedRecord } from '../records/record.ts'
 import { gridKeyOf } from './key.ts'
 import type { GridKey, Path } from './path.ts'
@@ -63,13 +64,7 @@ export class MemoryPartition implements Partition {
 
   /** Returns the index of the first record at or after `bits`. */
   #first(bits: GridKey): number {
-    let [low, high] = [0, this.#items.length]
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (this.#items[middle]!.bits < bits) low = middle + 1
-      else high = middle
-    }
-    return low
+    return firstIndex(this.#items.length, i => this.#items[i]!.bits >= bits)
   }
 
   /** '~' sorts after '0' and '1'. */

@@ -4,6 +4,7 @@
 // A peer that is down is silent. Other peers learn of it after `noticeMs`, or earlier from their own requests.
 
 import { createHash } from 'node:crypto'
+import { firstIndex } from '../../base/binary-search.ts'
 import { type Random, sample, seededRandom, shuffle } from '../../base/random.ts'
 import type { PeerId } from '../peer-id.ts'
 import { peerIdOf } from '../peer-id.ts'
@@ -75,14 +76,8 @@ export class Trie {
   }
 
   at(time: number, action: () => void): void {
-    let low = 0
-    let high = this.#events.length
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (this.#events[middle]!.at > time) low = middle + 1
-      else high = middle
-    }
-    this.#events.splice(low, 0, { at: time, action })
+    const index = firstIndex(this.#events.length, i => this.#events[i]!.at <= time)
+    this.#events.splice(index, 0, { at: time, action })
   }
 
   run(durationMs: number): void {

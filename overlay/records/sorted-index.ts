@@ -5,6 +5,7 @@
 // moves half of it: 50 µs at 100,000 entries. Rejected: a skip list or a B-tree, which have more levels than
 // needed here.
 
+import { firstIndex } from '../../base/binary-search.ts'
 import { boundAfter, type GridKey, keyBitsMax, type Path } from '../pgrid/path.ts'
 
 /** The fields that determine the order; entries with the same position are ordered by key and publisher. */
@@ -108,11 +109,11 @@ export class SortedIndex<Entry extends IndexKey> {
     const last = this.#chunks.length - 1
     const chunk = Math.min(
       last,
-      firstOf(this.#chunks.length, i => compare(this.#chunks[i]!.at(-1)!, wanted) >= 0),
+      firstIndex(this.#chunks.length, i => compare(this.#chunks[i]!.at(-1)!, wanted) >= 0),
     )
     const entries = this.#chunks[chunk]
     if (entries === undefined) return { chunk: 0, at: 0 }
-    return { chunk, at: firstOf(entries.length, i => compare(entries[i]!, wanted) >= 0) }
+    return { chunk, at: firstIndex(entries.length, i => compare(entries[i]!, wanted) >= 0) }
   }
 
   #cut(sorted: readonly Entry[]): void {
@@ -121,21 +122,6 @@ export class SortedIndex<Entry extends IndexKey> {
       this.#chunks.push(sorted.slice(at, at + chunkMax / 2))
     this.#size = sorted.length
   }
-}
-
-/**
- * The first index from 0 to `count` - 1 for which `isThere` holds, if it holds for all later ones too;
- * otherwise `count`.
- */
-function firstOf(count: number, isThere: (i: number) => boolean): number {
-  let low = 0
-  let high = count
-  while (low < high) {
-    const middle = (low + high) >>> 1
-    if (isThere(middle)) high = middle
-    else low = middle + 1
-  }
-  return low
 }
 
 /** A position before every entry with this grid key. */

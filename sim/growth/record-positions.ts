@@ -3,6 +3,7 @@
 // Every peer has all records under its path at once, as if copies and handoffs took no time. A store for each
 // peer would hold every record ten times or more.
 
+import { firstIndex } from '../../base/binary-search.ts'
 import { gridKeyOf } from '../../overlay/pgrid/key.ts'
 import { covers, type GridKey, type Path } from '../../overlay/pgrid/path.ts'
 import type { Partition } from '../../overlay/pgrid/view.ts'
@@ -57,13 +58,7 @@ export class RecordPositions {
   }
 
   #before(position: number): number {
-    let [low, high] = [0, this.#positions.length]
-    while (low < high) {
-      const middle = (low + high) >> 1
-      if (this.#positions[middle]! < position) low = middle + 1
-      else high = middle
-    }
-    return low
+    return firstIndex(this.#positions.length, i => this.#positions[i]! >= position)
   }
 }
 

@@ -5,6 +5,7 @@
 // with "#" or "%" are comments. Ids are any text; the weight is 1 if absent, and further columns are ignored. A
 // negative weight is a bad experience.
 
+import { firstIndex } from '../../base/binary-search.ts'
 import { Fault } from '../../base/fault.ts'
 import { integerBelow, type Random, seededRandom } from '../../base/random.ts'
 
@@ -124,11 +125,5 @@ export function cumulative(weights: readonly number[]): Float64Array {
 /** An index with a probability in proportion to its weight. */
 export function pick(sums: Float64Array, random: Random): number {
   const wanted = random.next() * sums.at(-1)!
-  let [low, high] = [0, sums.length - 1]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (sums[middle]! > wanted) high = middle
-    else low = middle + 1
-  }
-  return low
+  return firstIndex(sums.length - 1, i => sums[i]! > wanted)
 }
