@@ -7,7 +7,7 @@
 import { link, readFile, rm, stat, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../fault.ts'
-import { isDiskFull, makeFolder, unreadable, unwritten } from './file.ts'
+import { isAlive, isDiskFull, makeFolder, unreadable, unwritten } from './file.ts'
 import { startInterval } from './interval.ts'
 import { poll } from './poll.ts'
 
@@ -82,7 +82,7 @@ function readLock(file: string): Promise<string | undefined> {
 
 async function liveOwner(lock: string, inode: string): Promise<number | undefined> {
   const [pid = '', start = '', lockedInode = inode] = lock.trim().split(' ')
-  return lockedInode === inode && (await isAlive(Number(pid), start)) ? Number(pid) : undefined
+  return lockedInode === inode && (await isSameProcess(Number(pid), start)) ? Number(pid) : undefined
 }
 
 /** Writes a draft and links it into place, so that other processes never see a partial file. */
@@ -100,14 +100,9 @@ async function createLock(file: string, text: string): Promise<boolean> {
   }
 }
 
-async function isAlive(pid: number, start: string): Promise<boolean> {
+async function isSameProcess(pid: number, start: string): Promise<boolean> {
   if (!Number.isInteger(pid) || pid <= 0) return false
-  try {
-    process.kill(pid, 0)
-  } catch (error) {
-    if ((error as NodeJS.ErrnoException).code === 'ESRCH') return false
-  }
-  return (await startOf(pid)) === start
+  return isAlive(pid) && (await startOf(pid)) === start
 }
 
 /** Returns field 22 of /proc/<pid>/stat, in clock ticks since boot; '-' without /proc, and 'ended' for a zombie. */

@@ -2,6 +2,7 @@
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { sizeText } from '../../base/bytes.ts'
+import { isAlive } from '../../base/io/file.ts'
 import { counted } from '../../base/text/counted.ts'
 import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import { expiryWarning } from '../../base/text/name-expiry.ts'
@@ -113,7 +114,7 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
       if (status === undefined)
         return [
           ...id,
-          terminal.paint('red', edge.pid === 0 || isRunning(edge.pid) ? 'does not answer' : 'ended'),
+          terminal.paint('red', edge.pid === 0 || isAlive(edge.pid) ? 'does not answer' : 'ended'),
         ]
       const { chain, content, grid, frames } = status
       return [
@@ -149,14 +150,6 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
     const edges = `${alike.length === 1 ? 'edge' : 'edges'} ${alike.map(({ number }) => number).join(', ')}:`
     terminal.line(`  ${terminal.paint('yellow', edges)} ${printableText(what)}`)
     terminal.line(`    ${terminal.paint('dim', printableText(hint))}`)
-  }
-}
-
-function isRunning(pid: number): boolean {
-  try {
-    return process.kill(pid, 0)
-  } catch (error) {
-    return (error as NodeJS.ErrnoException).code === 'EPERM'
   }
 }
 

@@ -4,7 +4,7 @@ import { mkdir, mkdtempDisposable, open, readdir, readFile, rm } from 'node:fs/p
 import { dirname, join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { cacheFolder } from '../../../base/io/environment-variables.ts'
-import { fileLimits, readTextFile, unreadable } from '../../../base/io/file.ts'
+import { fileLimits, isAlive, readTextFile, unreadable } from '../../../base/io/file.ts'
 import type { ScannedFile } from '../../../content/io/scan-folder.ts'
 import { noRules } from '../../../edge/sites/rule-files.ts'
 import { inspectFolder } from '../../gate/inspect-folder.ts'
@@ -54,12 +54,7 @@ export async function withEncryptedFolder<Request extends FolderRequest, Result>
 /** Removes the folders of processes that were killed. */
 async function removeAbandoned(top: string): Promise<void> {
   for (const name of await readdir(top)) {
-    try {
-      process.kill(Number.parseInt(name, 10), 0)
-    } catch (error) {
-      if ((error as NodeJS.ErrnoException).code === 'ESRCH')
-        await rm(join(top, name), { recursive: true, force: true })
-    }
+    if (!isAlive(Number.parseInt(name, 10))) await rm(join(top, name), { recursive: true, force: true })
   }
 }
 
