@@ -3,8 +3,9 @@
 // The simulator passes cheap replacements. Creating a key object takes about a tenth of the time of a
 // verification, so a bounded number of key objects is cached, least recently used out first.
 
-import { createPublicKey, type KeyObject, verify } from 'node:crypto'
+import { type KeyObject, verify } from 'node:crypto'
 import { toHex } from '../base/bytes.ts'
+import { publicKeyFrom } from '../base/ed25519.ts'
 
 export const signatureBytes = 64
 
@@ -18,8 +19,7 @@ export function createVerify(keysMax = 1024): Verify {
     const name = toHex(raw)
     const kept = keys.get(name)
     if (kept) keys.delete(name)
-    const x = Buffer.from(raw).toString('base64url')
-    const key = kept ?? createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
+    const key = kept ?? publicKeyFrom(raw)
     keys.set(name, key)
     if (keys.size > keysMax) keys.delete(keys.keys().next().value!)
     return key

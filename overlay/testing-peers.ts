@@ -1,6 +1,7 @@
 // Test helpers of this folder: reproducible keys, a clock that the test advances, and signed members.
 
-import { createHash, createPrivateKey, type KeyObject, sign } from 'node:crypto'
+import { createHash, type KeyObject, sign } from 'node:crypto'
+import { privateKeyFrom, publicBytesOf } from '../base/ed25519.ts'
 import type { Clock } from '../base/io/clock.ts'
 import { type Member, type MemberStatus, signMember } from './membership/member.ts'
 import { type PeerId, peerIdOf } from './peer-id.ts'
@@ -8,15 +9,11 @@ import type { Sign } from './signature.ts'
 
 export type TestKey = { id: PeerId; key: KeyObject; publicKey: Uint8Array; sign: Sign }
 
-/** RFC 8410: the DER around a 32-byte Ed25519 seed. */
-const seedHead = '302e020100300506032b657004220420'
-
 /** Returns the same key for the same number. */
 export function testKey(number: number): TestKey {
   const seed = createHash('sha256').update(`key ${number}`).digest()
-  const der = Buffer.concat([Buffer.from(seedHead, 'hex'), seed])
-  const key = createPrivateKey({ key: der, format: 'der', type: 'pkcs8' })
-  const publicKey = Uint8Array.from(Buffer.from(key.export({ format: 'jwk' }).x!, 'base64url'))
+  const key = privateKeyFrom(seed)
+  const publicKey = publicBytesOf(key)
   return { id: peerIdOf(publicKey), key, publicKey, sign: bytes => Uint8Array.from(sign(null, bytes, key)) }
 }
 

@@ -1,11 +1,12 @@
 // Receipts of edges (base/publication-receipt.ts): requested at the end of a publication, and checked against the chain
 // later.
 
-import { createPublicKey, verify } from 'node:crypto'
+import { verify } from 'node:crypto'
 import * as v from 'valibot'
 import type { Receipt } from '../../base/api/edge.ts'
 import { edgeApi } from '../../base/api/edge.ts'
 import { fromHex, utf8 } from '../../base/bytes.ts'
+import { publicKeyFrom } from '../../base/ed25519.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { readJson } from '../../base/io/file.ts'
@@ -62,8 +63,7 @@ export async function collectReceipts(
 /** Whether the signature is by the key that the receipt names. Never throws. */
 export function isSigned(receipt: Receipt): boolean {
   try {
-    const x = Buffer.from(fromHex(receipt.peerKey)!).toString('base64url')
-    const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
+    const key = publicKeyFrom(fromHex(receipt.peerKey)!)
     return verify(null, utf8(receiptText(receipt)), key, fromHex(receipt.signature)!)
   } catch {
     return false

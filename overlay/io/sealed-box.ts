@@ -20,6 +20,7 @@ import {
 } from 'node:crypto'
 import { ed25519 } from '@noble/curves/ed25519.js'
 import { concatBytes } from '../../base/bytes.ts'
+import { publicBytesOf } from '../../base/ed25519.ts'
 import { Fault } from '../../base/fault.ts'
 
 const keyBytes = 32
@@ -29,7 +30,7 @@ const nonce = new Uint8Array(12)
 /** `purpose` must be the same when the box is opened. `to` is a raw Ed25519 public key. */
 export function sealBox(plaintext: Uint8Array, to: Uint8Array, purpose: string): Uint8Array {
   const ephemeralKey = generateKeyPairSync('x25519')
-  const ephemeral = rawPublic(ephemeralKey.publicKey)
+  const ephemeral = publicBytesOf(ephemeralKey.publicKey)
   const theirs = publicX25519(to)
   const key = cipherKey(ephemeralKey.privateKey, theirs, concatBytes([ephemeral, theirs]), purpose)
   const cipher = createCipheriv('aes-256-gcm', key, nonce)
@@ -41,7 +42,7 @@ export function openSealedBox(box: Uint8Array, identity: KeyObject, purpose: str
   if (box.length < keyBytes + tagBytes) throw unreadable()
   const ephemeral = box.subarray(0, keyBytes)
   const own = privateX25519(identity)
-  const ownPublic = rawPublic(createPublicKey(own))
+  const ownPublic = publicBytesOf(createPublicKey(own))
   try {
     const key = cipherKey(own, ephemeral, concatBytes([ephemeral, ownPublic]), purpose)
     const decipher = createDecipheriv('aes-256-gcm', key, nonce)
@@ -73,10 +74,6 @@ function privateX25519(identity: KeyObject): KeyObject {
   // PKCS #8 of an X25519 key (RFC 8410 §7). Node derives the public half.
   const head = Buffer.from('302e020100300506032b656e04220420', 'hex')
   return createPrivateKey({ key: Buffer.concat([head, scalar]), format: 'der', type: 'pkcs8' })
-}
-
-function rawPublic(key: KeyObject): Uint8Array {
-  return Uint8Array.from(Buffer.from(key.export({ format: 'jwk' }).x!, 'base64url'))
 }
 
 function unreadable(cause?: unknown): Fault {

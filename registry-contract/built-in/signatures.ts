@@ -1,8 +1,9 @@
 // Signatures of edges on the built-in chain. Messages have their own, because release 0.4.0 sends them over plain HTTP.
 
-import { createPublicKey, type KeyObject, sign } from 'node:crypto'
+import { type KeyObject, sign } from 'node:crypto'
 import type { Envelope } from '../../base/api/chain.ts'
 import { toHex, utf8 } from '../../base/bytes.ts'
+import { publicBytesOf } from '../../base/ed25519.ts'
 import { Fault } from '../../base/fault.ts'
 import { type Infer, parseJson, type Schema } from '../../base/schema.ts'
 import type { RpcAnswer } from '../io/rpc-endpoint.ts'
@@ -14,7 +15,7 @@ type Purpose = 'block' | 'repair' | 'rpc' | 'sync-request' | 'sync-response' | '
 const bytesOf = (purpose: Purpose, text: string): Uint8Array => utf8(`inxt/chain-${purpose}/1\0${text}`)
 
 export function peerKeyOf(key: KeyObject): string {
-  return `0x${toHex(Buffer.from(createPublicKey(key).export({ format: 'jwk' }).x!, 'base64url'))}`
+  return `0x${toHex(publicBytesOf(key))}`
 }
 
 export function signText(key: KeyObject, purpose: Purpose, text: string): string {

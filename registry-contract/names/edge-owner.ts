@@ -5,8 +5,9 @@
 // the event can check it. If there are several owners, the newest signature counts, so an edge can change its owner
 // without the consent of the old one.
 
-import { createPublicKey, verify } from 'node:crypto'
+import { verify } from 'node:crypto'
 import { concatBytes, fromHex, utf8 } from '../../base/bytes.ts'
+import { publicKeyFrom } from '../../base/ed25519.ts'
 
 export interface OwnerClaim {
   readonly chainId: number
@@ -32,8 +33,5 @@ export function isOwnerSigned(peerKey: string, claim: OwnerClaim, signature: str
 }
 
 export function isSignedByEdge(peerKey: string, bytes: Uint8Array, signature: string): boolean {
-  // OpenSSL is slow to decode a key in DER.
-  const x = Buffer.from(fromHex(peerKey)!).toString('base64url')
-  const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
-  return verify(null, bytes, key, fromHex(signature)!)
+  return verify(null, bytes, publicKeyFrom(fromHex(peerKey)!), fromHex(signature)!)
 }

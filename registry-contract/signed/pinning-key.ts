@@ -6,10 +6,11 @@
 //
 // With the token of a team's key, the edge signs the note itself with that key, for the source that the site follows.
 
-import { createPrivateKey, createPublicKey, type KeyObject, sign, verify } from 'node:crypto'
+import { type KeyObject, sign, verify } from 'node:crypto'
 import { base32 } from 'multiformats/bases/base32'
 import type { Pin, PinNote } from '../../base/api/following.ts'
 import { utf8 } from '../../base/bytes.ts'
+import { privateKeyFrom, publicBytesOf, publicKeyFrom } from '../../base/ed25519.ts'
 import { textToSign } from '../../base/signed-texts.ts'
 import { signerOfText } from './signed-text.ts'
 
@@ -20,8 +21,6 @@ export interface PinnedSite {
 
 /** No DNS server answers for `.invalid` (RFC 6761), so nobody else can publish under such a name. */
 const pinsDomain = '.pins.invalid'
-/** PKCS #8 prefix for the seed of an Ed25519 key (RFC 8410). */
-const seedPrefix = Buffer.from('302e020100300506032b657004220420', 'hex')
 
 export const pinSource = (key: string): string => key + pinsDomain
 export const isPinSource = (source: string): boolean => source.endsWith(pinsDomain)
@@ -46,12 +45,8 @@ export class PinningKey {
   /** `seed` has 32 random bytes. */
   constructor(seed: Uint8Array) {
     this.#seed = Buffer.from(seed)
-    this.#privateKey = createPrivateKey({
-      key: Buffer.concat([seedPrefix, seed]),
-      format: 'der',
-      type: 'pkcs8',
-    })
-    this.key = base32.baseEncode(Buffer.from(this.#privateKey.export({ format: 'jwk' }).x!, 'base64url'))
+    this.#privateKey = privateKeyFrom(seed)
+    this.key = base32.baseEncode(publicBytesOf(this.#privateKey))
   }
 
   token(permit: string): string {
@@ -99,8 +94,7 @@ const accountText = (site: PinnedSite, note: Pick<PinNote, 'key' | 'at' | 'pin'>
 /** Whether the key of the note has signed it. The caller checks the permit. */
 export function isSignedNote(site: PinnedSite, note: PinNote): boolean {
   try {
-    const x = Buffer.from(base32.baseDecode(note.key)).toString('base64url')
-    const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
+    const key = publicKeyFrom(base32.baseDecode(note.key))
     return verify(null, utf8(noteText(site, note)), key, Buffer.from(note.signature, 'base64url'))
   } catch {
     return false

@@ -1,7 +1,9 @@
 // Keys that sign changes. One secret serves both protocols: it is the TSIG secret for RFC 2136 and transfers, and the
 // Ed25519 key follows from it. So a bridge or an edge that checks a TSIG can sign the change in the name of that key.
 
-import { createPrivateKey, createPublicKey, hkdfSync, type KeyObject, sign, verify } from 'node:crypto'
+import { hkdfSync, sign, verify } from 'node:crypto'
+import { toHex } from '../../base/bytes.ts'
+import { privateKeyFrom, publicBytesOf, publicKeyFrom } from '../../base/ed25519.ts'
 import { Fault } from '../../base/fault.ts'
 import { isSupported } from '../dnssec/algorithms.ts'
 import { type KeyPair, type PublicKey, type SigningKey, signingKey } from '../dnssec/dnskey.ts'
@@ -19,17 +21,13 @@ export interface Author {
   sign(text: string): Promise<string>
 }
 
-/** DER prefix for the seed of an Ed25519 key (RFC 8410 §7). */
-const pkcs8Head = Buffer.from('302e020100300506032b657004220420', 'hex')
-
 export const viaClient = 'client'
 
 export function keyAuthor(secret: Uint8Array, certificate?: string, via = viaClient): Author {
   const seed = Buffer.from(hkdfSync('sha256', secret, '', 'inxt key for changes of DNS records', 32))
-  const key = createPrivateKey({ key: Buffer.concat([pkcs8Head, seed]), format: 'der', type: 'pkcs8' })
-  const { x } = createPublicKey(key).export({ format: 'jwk' })
+  const key = privateKeyFrom(seed)
   return {
-    by: Buffer.from(x!, 'base64url').toString('hex'),
+    by: toHex(publicBytesOf(key)),
     certificate,
     via,
     sign: async text => sign(null, Buffer.from(text), key).toString('hex'),
@@ -37,16 +35,11 @@ export function keyAuthor(secret: Uint8Array, certificate?: string, via = viaCli
 }
 
 export function isSignedByKey(id: string, text: string, signature: string): boolean {
-  const key = publicKeyOf(id)
-  return key !== undefined && verify(null, Buffer.from(text), key, Buffer.from(signature, 'hex'))
-}
-
-function publicKeyOf(id: string): KeyObject | undefined {
-  const x = Buffer.from(id, 'hex').toString('base64url')
   try {
-    return createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
+    const key = publicKeyFrom(Buffer.from(id, 'hex'))
+    return verify(null, Buffer.from(text), key, Buffer.from(signature, 'hex'))
   } catch {
-    return undefined // the octets are no point of the curve
+    return false // the id is not a key
   }
 }
 

@@ -3,12 +3,13 @@
 // Release 0.4.0 does so unknowingly: it signs its answer to any request for the built-in chain, while later releases
 // refuse the one below. An edge of an open network has no such route, and is asked over libp2p.
 
-import { createPublicKey, randomUUID, verify } from 'node:crypto'
+import { randomUUID, verify } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import { chainApi } from '../../api/chain.ts'
 import { readResponse } from '../../api/response.ts'
 import { entriesUpTo } from '../../cache-bound.ts'
 import { createSingleFlight } from '../../concurrency/single-flight.ts'
+import { publicKeyFrom } from '../../ed25519.ts'
 import { createHttpClient } from '../http-client.ts'
 import { type EdgeAddress, edgeOrigin, reachedAddress, UnprovenEdge } from './dial.ts'
 
@@ -62,8 +63,7 @@ export async function requirePlainConsent(
   } else {
     const { result, edges, signature } = readResponse(chainApi.rpc, edge.address, status, `${body}`)
     const text = `inxt/chain-rpc/1\0${JSON.stringify([...Object.values(question), [result], edges])}`
-    const x = Buffer.from(peerKey.slice(2), 'hex').toString('base64url')
-    const key = createPublicKey({ key: { kty: 'OKP', crv: 'Ed25519', x }, format: 'jwk' })
+    const key = publicKeyFrom(Buffer.from(peerKey.slice(2), 'hex'))
     note(verify(null, Buffer.from(text), key, Buffer.from(signature.slice(2), 'hex')))
   }
   if (!consents.has(peerKey)) throw new Error('the server does not have the expected key')
