@@ -294,6 +294,16 @@ export function withoutFault(error: unknown): undefined {
   return undefined
 }
 
+/** Returns undefined if the synchronous `action` throws a Fault, or with `code`, only that one. */
+export function unlessFault<T>(action: () => T, code?: FaultCode): T | undefined {
+  try {
+    return action()
+  } catch (error) {
+    if (!isFault(error, code)) throw error
+    return undefined
+  }
+}
+
 /** Detects bugs in this code, in production too. Never catch the error to ignore it. */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new Error(`assertion failed: ${message}`)

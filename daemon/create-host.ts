@@ -1,7 +1,7 @@
 // Implements the `Host` of services (services/host.ts) with the parts of a running edge.
 
 import { join } from 'node:path'
-import { isFault } from '../base/fault.ts'
+import { unlessFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { realClockHistory } from '../base/io/real-clock-history.ts'
@@ -200,12 +200,7 @@ function createPeers({ network, content, reputation, clients, countries }: BaseP
     channel: overlay.channel,
     sign: overlay.sign,
     verify(peer, bytes, signature) {
-      try {
-        return verify(publicKeyOf(peer), bytes, signature)
-      } catch (error) {
-        if (isFault(error)) return false
-        throw error
-      }
+      return unlessFault(() => verify(publicKeyOf(peer), bytes, signature)) ?? false
     },
     seal: overlay.seal,
     open: overlay.openSealed,

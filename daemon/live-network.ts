@@ -3,7 +3,7 @@
 // the system clock, so an edge that started with a wrong clock recovers as soon as the clock is set.
 
 import { fromHex } from '../base/bytes.ts'
-import { isFault } from '../base/fault.ts'
+import { unlessFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
 import { realRandom } from '../base/io/secure-random.ts'
 import { memoize } from '../base/memoize.ts'
@@ -259,10 +259,5 @@ function targetOf(name: NameEntry): Target {
 }
 
 export function decodeRoot(contenthash: string): string | undefined {
-  try {
-    return formatCid(decodeContenthash(fromHex(contenthash)!))
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
-  }
+  return unlessFault(() => formatCid(decodeContenthash(fromHex(contenthash)!)))
 }

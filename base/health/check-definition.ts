@@ -4,7 +4,7 @@
 //
 // docs/operating/health-checks.md describes the options.
 
-import { Fault, withoutFault } from '../fault.ts'
+import { Fault, unlessFault } from '../fault.ts'
 
 export interface Check {
   readonly protocol: 'tcp' | 'udp' | 'http' | 'https'
@@ -86,11 +86,7 @@ export function parseCheck(text: string): Check {
 
 /** Returns undefined for an invalid text. */
 export function readCheck(text: string): Check | undefined {
-  try {
-    return parseCheck(text)
-  } catch (error) {
-    return withoutFault(error)
-  }
+  return unlessFault(() => parseCheck(text))
 }
 
 /** Returns the one spelling of a check. It is ASCII, and has spaces only before options. */

@@ -1,7 +1,7 @@
 // Finds the zone that an export describes: by its SOA record or its origin, by its file name, or by its hosts.
 
 import { basename } from 'node:path'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault, unlessFault } from '../../base/fault.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { relativeName } from '../../resolver/changes/record-sets.ts'
 import { types } from '../../resolver/wire/codes.ts'
@@ -63,11 +63,7 @@ export function nameInFileName(file: string): string | undefined {
 }
 
 function asDomain(text: string): string | undefined {
-  try {
-    return requireDomain(text)
-  } catch (error) {
-    return withoutFault(error)
-  }
+  return unlessFault(() => requireDomain(text))
 }
 
 /** Some providers write the name of the zone without its closing dot. */

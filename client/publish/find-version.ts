@@ -1,6 +1,6 @@
 // Finds the version that a text names: by its CID, or by its address.
 
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault, unlessFault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { splitVersionLabel, withoutLinkToken } from '../../edge/sites/version-hosts.ts'
 import type { SignedRequest } from '../signed-request.ts'
@@ -14,11 +14,7 @@ export function versionIn(text: string): string | undefined {
       withoutLinkToken(text),
     ) ?? []
   if (cid === undefined) return undefined
-  try {
-    return formatCid(parseCid(cid))
-  } catch (error) {
-    return withoutFault(error)
-  }
+  return unlessFault(() => formatCid(parseCid(cid)))
 }
 
 /** Fault input/invalid. */

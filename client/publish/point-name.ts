@@ -6,7 +6,7 @@
 
 import type { CID } from 'multiformats/cid'
 import { fromHex, toHex } from '../../base/bytes.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, unlessFault, withoutFault } from '../../base/fault.ts'
 import { readAhead } from '../../base/io/read-ahead.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { decodeContenthash, encodeContenthash, formatCid } from '../../content/dag/cid.ts'
@@ -79,11 +79,7 @@ export function followsPins(contenthash: string): boolean {
 
 /** Returns undefined for an empty hash (`0x`), and for other bytes that edges do not serve. */
 export function cidOf(contenthash: string): string | undefined {
-  try {
-    return formatCid(decodeContenthash(fromHex(contenthash)!))
-  } catch (error) {
-    return withoutFault(error)
-  }
+  return unlessFault(() => formatCid(decodeContenthash(fromHex(contenthash)!)))
 }
 
 /** A name that the wallet may change, as it was when the publication began. */

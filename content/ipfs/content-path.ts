@@ -8,7 +8,7 @@ import { base58btc } from 'multiformats/bases/base58'
 import { CID } from 'multiformats/cid'
 import * as digest from 'multiformats/hashes/digest'
 import { concatBytes, fromHex, fromUtf8, toHex, utf8 } from '../../base/bytes.ts'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault, unlessFault } from '../../base/fault.ts'
 import { cidOf, dagPbCodec, decodeContenthash, formatCid, parseCid, rawCodec } from '../dag/cid.ts'
 
 /** `path` has decoded segments that are joined by '/'. It is empty for the root itself. */
@@ -71,12 +71,8 @@ export function contenthashPath(contenthash: Uint8Array): ContentPath {
 /** Returns the name that a site follows, if its contenthash, in hexadecimal digits, is one of IPNS. */
 export function followedSource(contenthash: string | undefined): string | undefined {
   if (!contenthash?.startsWith('0xe501')) return undefined
-  try {
-    const content = contenthashPath(fromHex(contenthash)!)
-    return content.kind === 'ipns' ? content.name : undefined
-  } catch (error) {
-    return withoutFault(error)
-  }
+  const content = unlessFault(() => contenthashPath(fromHex(contenthash)!))
+  return content?.kind === 'ipns' ? content.name : undefined
 }
 
 /** The inverse of `followedSource`. Fault bytes/malformed for a name that the registry cannot store. */

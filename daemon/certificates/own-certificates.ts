@@ -9,7 +9,7 @@ import { LRUCache } from 'lru-cache'
 import { utf8 } from '../../base/bytes.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
-import { withoutFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import type { Certificate } from '../../base/io/tls-parameters.ts'
@@ -169,9 +169,5 @@ class OrderedCertificates implements OwnCertificates {
 
 /** Ignores the hourly limit, so that visitors who exhaust it cannot block the server's own certificates. */
 function beyondLimit(countOrder: () => void): void {
-  try {
-    countOrder()
-  } catch (error) {
-    withoutFault(error)
-  }
+  unlessFault(countOrder)
 }

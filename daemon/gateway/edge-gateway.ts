@@ -1,7 +1,7 @@
 // The gateway for ENS and IPFS at an edge. It gets the hosts that are not those of the network.
 
 import { join } from 'node:path'
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault, unlessFault } from '../../base/fault.ts'
 import { isIpAddress, validateHead } from '../../edge/semantics/host-and-port.ts'
 import type { Handler, IngressRequest } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
@@ -67,9 +67,5 @@ export async function openEdgeGateway(
 
 /** The edge rejects an invalid request itself. */
 function hostOf(request: IngressRequest): string {
-  try {
-    return validateHead(request).host
-  } catch (error) {
-    return withoutFault(error) ?? ''
-  }
+  return unlessFault(() => validateHead(request).host) ?? ''
 }

@@ -4,7 +4,7 @@
 // needs no copy of the site.
 
 import type { CID } from 'multiformats/cid'
-import { isFault } from '../../base/fault.ts'
+import { isFault, unlessFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { integerBelow, type Random } from '../../base/random.ts'
 import { blockBytesMax, verifiedBlock } from '../../content/dag/block.ts'
@@ -113,10 +113,5 @@ function someLink(random: Random, links: readonly Link[]): CID | undefined {
 
 /** A malformed node with the right hash is the fault of the site's owner. */
 function linksOf(cid: CID, bytes: Uint8Array): readonly Link[] {
-  try {
-    return decodeNode(cid, bytes).links
-  } catch (error) {
-    if (isFault(error)) return []
-    throw error
-  }
+  return unlessFault(() => decodeNode(cid, bytes).links) ?? []
 }

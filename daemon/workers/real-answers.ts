@@ -1,6 +1,6 @@
 // Tells the main thread which sites fail their visitors, and which origins answer. No path leaves the worker.
 
-import { withoutFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import { topic } from '../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { OriginPull } from '../../edge/proxy/origin-pull.ts'
@@ -58,7 +58,7 @@ export function watchAnswers(
   }
   return {
     onFailure(field: string): void {
-      const host = hostIn(field)
+      const host = unlessFault(() => parseAuthority(field).host) ?? ''
       const label = liveLabelOf(host)
       if (label !== undefined) failures.set(label, { label, host })
     },
@@ -77,13 +77,5 @@ export function watchAnswers(
           return response
         })
       },
-  }
-}
-
-function hostIn(field: string): string {
-  try {
-    return parseAuthority(field).host
-  } catch (error) {
-    return withoutFault(error) ?? ''
   }
 }

@@ -6,13 +6,13 @@
 import { join } from 'node:path'
 import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
-import { concatBytes, fromHex } from '../../base/bytes.ts'
+import { concatBytes } from '../../base/bytes.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { keepAliveClock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
-import { decodeContenthash, formatCid, parseCid } from '../../content/dag/cid.ts'
+import { parseCid } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
 import { resolvePath } from '../../content/dag/resolve-path.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
@@ -32,7 +32,7 @@ import type { Domains } from '../../services/domains/domains.ts'
 import type { ContentPart } from '../content/content.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
-import type { Network } from '../live-network.ts'
+import { decodeRoot, type Network } from '../live-network.ts'
 
 type ZoneDomains = Pick<Domains, 'serves' | 'withSite' | 'logs' | 'confirmedOf' | 'onChange'>
 
@@ -140,13 +140,8 @@ function* withZone({ follower }: Network, domains: ZoneDomains): Generator<strin
 function claimOf(network: Network, label: string): ZoneClaim | undefined {
   const name = network.name(label)
   if (name === undefined || name.zonehash === '0x') return undefined
-  try {
-    const root = formatCid(decodeContenthash(fromHex(name.zonehash)!))
-    return { root, sequence: name.sequence, owner: name.owner }
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
-  }
+  const root = decodeRoot(name.zonehash)
+  return root === undefined ? undefined : { root, sequence: name.sequence, owner: name.owner }
 }
 
 /**

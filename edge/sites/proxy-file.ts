@@ -5,7 +5,7 @@
 
 import { X509Certificate } from 'node:crypto'
 import * as v from 'valibot'
-import { isFault, withoutFault } from '../../base/fault.ts'
+import { isFault, unlessFault } from '../../base/fault.ts'
 import { checkText, invalidCheck, isHttp, parseCheck } from '../../base/health/check-definition.ts'
 import { parseIpNetwork, parseIpv4 } from '../../base/ip-address.ts'
 import { explain } from '../../base/schema.ts'
@@ -79,12 +79,7 @@ export function originNameOf(text: string): string | undefined {
 }
 
 function hostOf(text: string): string | undefined {
-  try {
-    parseAuthority(text)
-    return text
-  } catch (error) {
-    return withoutFault(error)
-  }
+  return unlessFault(() => parseAuthority(text)) && text
 }
 
 function certificatesOf(text: string): string | undefined {

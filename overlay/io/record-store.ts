@@ -10,7 +10,7 @@ import { type FileHandle, open } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite'
 import { crc32 } from 'node:zlib'
-import { withoutFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import { type DatabaseOptions, inOneStep, isEnvironmental, openDatabase } from '../../base/io/database.ts'
 import type { Meter } from '../../base/meter.ts'
 import { decodeRecord, encodeRecord, type SignedRecord } from '../records/record.ts'
@@ -166,10 +166,6 @@ function listedIn(row: SqlRow, once: (text: string) => string): Listed {
 /** Returns undefined if the row is damaged. */
 function decodeIntact({ checksum, bytes }: SqlRow): SignedRecord | undefined {
   if (!(bytes instanceof Uint8Array) || crc32(bytes) !== checksum) return undefined
-  try {
-    return decodeRecord(bytes)
-  } catch (error) {
-    // An earlier release has written it.
-    return withoutFault(error)
-  }
+  // A record of an earlier release may be unreadable.
+  return unlessFault(() => decodeRecord(bytes))
 }

@@ -1,7 +1,7 @@
 // Finds machines that fit, in the P-Grid: country by country, the nearest first, and in each of them the ranges of keys
 // with the machines that are large and cheap enough.
 
-import { isFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import type { SignedRecord } from '../records/record.ts'
 import { countryPrefix, decodeOffer, leastLevels, type Needs, type Offer, offerPrefix } from './offer.ts'
 import { rangesFrom } from './z-order.ts'
@@ -59,10 +59,6 @@ export async function searchOffers(read: ReadOffers, search: OfferSearch): Promi
 }
 
 function offerOf({ key, value, publisher, sequence }: SignedRecord): FoundOffer | undefined {
-  try {
-    return { ...decodeOffer(value, key), peer: publisher, at: sequence }
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
-  }
+  const offer = unlessFault(() => decodeOffer(value, key))
+  return offer && { ...offer, peer: publisher, at: sequence }
 }

@@ -6,7 +6,7 @@
 // recovered from them, so that one invalid value does not look like a missing log.
 
 import { toHex } from '../../base/bytes.ts'
-import { assert, Fault, isFault } from '../../base/fault.ts'
+import { assert, Fault, unlessFault } from '../../base/fault.ts'
 import {
   decodeTuple,
   decodeWord,
@@ -203,12 +203,7 @@ export function decodeSequence(source: Source, log: LogBody): number | undefined
   const index = planFor(source, log)?.names.indexOf('sequence') ?? -1
   if (index < 0) return undefined
   const at = 2 + 64 * index
-  try {
-    return decodeWord(formOf('uint64'), `0x${log.data.slice(at, at + 64)}`) as number
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
-  }
+  return unlessFault(() => decodeWord(formOf('uint64'), `0x${log.data.slice(at, at + 64)}`) as number)
 }
 
 /** Returns the event's name for display. */

@@ -5,7 +5,7 @@
 // `dnssec-verify` and `ldns-verify-zone`.
 
 import { equalBytes } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import { types, typeText } from '../wire/codes.ts'
 import { foldCase, type Name, nameText } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
@@ -121,12 +121,7 @@ function leastBy<T>(all: readonly T[], measure: (one: T) => number): T | undefin
 }
 
 function readIfValid(data: RecordData): ReturnType<typeof readSignature> | undefined {
-  try {
-    return readSignature(data)
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
-  }
+  return unlessFault(() => readSignature(data))
 }
 
 const words: Readonly<Record<Exclude<SignatureStatus, 'valid'>, string>> = {

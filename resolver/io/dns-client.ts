@@ -7,7 +7,7 @@
 import { randomInt } from 'node:crypto'
 import { createSocket } from 'node:dgram'
 import { createConnection, isIPv6 } from 'node:net'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, unlessFault } from '../../base/fault.ts'
 import { reachedAt } from '../../base/io/own-edge.ts'
 import { checkUdpBytesMax } from '../authoritative/own-checks.ts'
 import { classes, typeText } from '../wire/codes.ts'
@@ -63,13 +63,8 @@ export function queryFor({
 
 /** Returns the message in `packet` if it answers `query`; otherwise undefined. */
 export function answerTo(query: Message, packet: Uint8Array): Message | undefined {
-  let message: Message
-  try {
-    message = decodeMessage(packet)
-  } catch (error) {
-    if (isFault(error, 'bytes/malformed')) return undefined
-    throw error
-  }
+  const message = unlessFault(() => decodeMessage(packet), 'bytes/malformed')
+  if (message === undefined) return undefined
   if (message.id !== query.id || (message.flags & flagBits.QR) === 0) return undefined
   const question = query.questions[0]!
   const [repeated] = message.questions

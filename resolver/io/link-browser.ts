@@ -3,7 +3,7 @@
 import { createSocket, type Socket } from 'node:dgram'
 import { BlockList } from 'node:net'
 import { networkInterfaces } from 'node:os'
-import { isFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { decodeLinkMessage } from '../multicast/decode-mdns-message.ts'
 import { LinkBrowser, type LinkService } from '../multicast/find-local-services.ts'
@@ -45,11 +45,7 @@ export function browseLinks({ addresses, port = 5353, onServices }: LinkBrowserO
       if (now > resetAt) [packets, resetAt] = [0, now + tickMs]
       // Only machines of this network count, and only responders, which use the port (RFC 6762 §6 and §11).
       if (from.port !== port || !network.check(from.address) || ++packets > packetsPerTick) return
-      try {
-        browser.receive(decodeLinkMessage(packet), now)
-      } catch (error) {
-        if (!isFault(error)) throw error
-      }
+      unlessFault(() => browser.receive(decodeLinkMessage(packet), now))
     })
     socket.on('error', close)
     links.set(address, { socket, browser })

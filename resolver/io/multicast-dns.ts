@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
-import { isFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { classes, types } from '../wire/codes.ts'
 import { flagBits } from '../wire/header.ts'
@@ -60,7 +60,7 @@ ${instance}.local. IN A ${address}\n`,
     socket.send(encodeMessage({ ...empty, flags: 0, ...message }), multicastPort, group, () => {})
   const announce = (): void => send({ flags: flagBits.QR | flagBits.AA, answers })
   socket.on('message', (packet, from) => {
-    const message = decoded(packet)
+    const message = unlessFault(() => decodeMessage(packet))
     if (message === undefined) return
     if (message.questions.some(({ name, type: asked }) => foldCase(name) === type && asked === types.PTR))
       announce()
@@ -103,14 +103,5 @@ ${instance}.local. IN A ${address}\n`,
       clearInterval(timer)
       socket.close()
     },
-  }
-}
-
-function decoded(packet: Uint8Array): Message | undefined {
-  try {
-    return decodeMessage(packet)
-  } catch (error) {
-    if (isFault(error)) return undefined
-    throw error
   }
 }

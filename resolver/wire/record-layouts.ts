@@ -5,7 +5,7 @@
 // nothing depends on it.
 
 import { concatBytes, equalBytes, fromHex, toHex } from '../../base/bytes.ts'
-import { isFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import { types } from './codes.ts'
 import {
   algorithm,
@@ -200,12 +200,7 @@ function genericText(octets: Uint8Array): string {
 /** `text` must have no quoted strings. */
 function parsesTo(text: string, type: number, octets: Uint8Array): boolean {
   const words = (text.match(/\S+/g) ?? []).map(raw => ({ raw, line: 1, column: 1 }))
-  try {
-    return equalBytes(parseOctets(new Words(words, parseName), type), octets)
-  } catch (error) {
-    if (isFault(error)) return false
-    throw error
-  }
+  return unlessFault(() => equalBytes(parseOctets(new Words(words, parseName), type), octets)) ?? false
 }
 
 /**

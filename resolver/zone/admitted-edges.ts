@@ -4,7 +4,7 @@
 // owner left the choice open. Only the IPv4 address counts, because the channel between edges proves that the key
 // of the edge answers there (overlay/io/peer-channel.ts). The IPv6 address of an edge is only its own claim.
 
-import { isFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import { parseIpv4 } from '../../base/ip-address.ts'
 import { types } from '../wire/codes.ts'
 import { foldCase, type Name, nameText, parentOf, parseName, rootName } from '../wire/name.ts'
@@ -87,10 +87,5 @@ function hasAddress(node: ZoneNode, address: string): boolean {
 
 /** Returns the root name for invalid text. No zone here has that name. */
 function nameOf(host: string): Name {
-  try {
-    return foldCase(parseName(host))
-  } catch (error) {
-    if (isFault(error)) return rootName
-    throw error
-  }
+  return unlessFault(() => foldCase(parseName(host))) ?? rootName
 }

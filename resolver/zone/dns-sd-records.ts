@@ -9,7 +9,7 @@
 //
 // Names of instances are any UTF-8 text. Their hosts have names that browsers can ask for: "Büro 2" is xn--bro-2-kva.
 
-import { isFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import { types } from '../wire/codes.ts'
 import { asciiName, childOf, foldCase, labelsOf, type Name, nameBytesMax, parentOf } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
@@ -177,13 +177,8 @@ export function hostLabelOf(name: string): string | undefined {
     .toLowerCase()
     .trim()
     .replace(/[\s._]+/g, '-')
-  try {
-    const label = asciiName(words)
-    return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(label) ? label : undefined
-  } catch (error) {
-    if (!isFault(error)) throw error
-    return undefined
-  }
+  const label = unlessFault(() => asciiName(words)) ?? ''
+  return /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(label) ? label : undefined
 }
 
 /** Adds the addresses of `instances`, and returns the name of each one's machine. */

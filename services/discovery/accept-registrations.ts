@@ -1,7 +1,7 @@
 // Checks the signed records about services that machines and other edges send, applies them, and passes on what is new.
 // Each is a registration or its withdrawal, by a key that the owner of the site admitted.
 
-import { Fault, isFault, unknownNameMeaning } from '../../base/fault.ts'
+import { Fault, unknownNameMeaning, unlessFault } from '../../base/fault.ts'
 import { hasGoodSignature, type SignedRecord } from '../../overlay/records/record.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import type { ServiceTable } from './instance-table.ts'
@@ -86,12 +86,8 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
       return isNew
     },
     restore(record) {
-      try {
-        return apply(record, true)
-      } catch (error) {
-        if (isFault(error)) return false // one invalid record does not concern the others
-        throw error
-      }
+      // One invalid record does not concern the others.
+      return unlessFault(() => apply(record, true)) ?? false
     },
     namesChanged() {
       for (const [key, record] of unowned) {

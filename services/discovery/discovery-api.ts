@@ -1,6 +1,6 @@
 // The HTTP interface of services: GET /v1/services/… for applications, POST /inxt/services for registrations.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, unlessFault } from '../../base/fault.ts'
 import { networkOf, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
@@ -77,12 +77,7 @@ export function discoveryRoutes(options: DiscoveryRoutesOptions): Routes {
 
 /** One record that this edge refuses does not concern the others. */
 function acceptForwarded({ accept }: DiscoveryRoutesOptions, record: SignedRecord): boolean {
-  try {
-    return accept(record, true)
-  } catch (error) {
-    if (isFault(error)) return false
-    throw error
-  }
+  return unlessFault(() => accept(record, true)) ?? false
 }
 
 async function listServices(

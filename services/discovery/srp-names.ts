@@ -2,7 +2,7 @@
 // edge gives no name to another device, and forgets no record that a device may still withdraw.
 
 import * as v from 'valibot'
-import { withoutFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import { parseRecordText, recordText } from './record-text.ts'
 
@@ -73,10 +73,6 @@ const namesFile = v.object({
 
 /** Returns undefined for an unknown format. */
 export function parseSrpNames(json: unknown): readonly SrpName[] | undefined {
-  try {
-    const result = v.safeParse(namesFile, json)
-    return result.success ? result.output.names : undefined
-  } catch (error) {
-    return withoutFault(error)
-  }
+  const result = unlessFault(() => v.safeParse(namesFile, json))
+  return result?.success ? result.output.names : undefined
 }

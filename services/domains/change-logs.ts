@@ -7,7 +7,7 @@ import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault, unlessFault } from '../../base/fault.ts'
 import type { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { errorCodeOf } from '../../base/io/file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
@@ -324,12 +324,8 @@ export class ChangeLogs {
       this.#logs.delete(logKey(id))
       this.#ofKeys.delete(logKey(id))
       this.#files.delete(this.#fileOf(logKey(id)))
-      try {
-        this.#options.damage.remove(this.#fileOf(logKey(id)))
-      } catch (error) {
-        // A file that stays is read at the next start, and removed again when its room is needed.
-        withoutFault(error)
-      }
+      // A file that stays is read at the next start, and removed again when its room is needed.
+      unlessFault(() => this.#options.damage.remove(this.#fileOf(logKey(id))))
     }
     if (fits()) return
     this.#options.meter.count('zones.full')

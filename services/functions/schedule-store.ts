@@ -1,7 +1,7 @@
 // Where edges find the schedules of sites and claim their runs: among the values of a site, but apart from its keys.
 
 import { utf8 } from '../../base/bytes.ts'
-import { withoutFault } from '../../base/fault.ts'
+import { unlessFault } from '../../base/fault.ts'
 import type { ReplicatedValues } from '../key-value/replicated-values.ts'
 import { isSpaceOf, labelOfSpace, spaceOf } from '../key-value/value-spaces.ts'
 import type { ValueStore } from '../key-value/value-store.ts'
@@ -30,12 +30,8 @@ export function scheduleStore(
   const spaceFor = (label: string): string => spaceOf(tenureOf(label), 'schedules')
   const expiring = { metadata: undefined }
   const spaces = (): readonly string[] => {
-    try {
-      return mayBeTestRestore() ? [] : store.sites()
-    } catch (error) {
-      // A damaged file refuses during its salvage, and the caller is a timer.
-      return withoutFault(error) ?? []
-    }
+    // A damaged file refuses during its salvage, and the caller is a timer.
+    return unlessFault(() => (mayBeTestRestore() ? [] : store.sites())) ?? []
   }
   return {
     register: label =>

@@ -6,7 +6,7 @@
 // record, the newer of two counts, and an outdated one at worst leads to a failed handshake, because the stream
 // authenticates the peer.
 
-import { withoutFault } from '../../../base/fault.ts'
+import { unlessFault } from '../../../base/fault.ts'
 import type { Address } from '../../peer-address.ts'
 import type { PeerId } from '../../peer-id.ts'
 import { decodePeer } from '../../records/value-formats.ts'
@@ -42,10 +42,6 @@ export class MovedPeers {
 }
 
 function addressOf(value: Uint8Array): Address | undefined {
-  try {
-    const { host, port } = decodePeer(value)
-    return { host, port }
-  } catch (error) {
-    return withoutFault(error)
-  }
+  const peer = unlessFault(() => decodePeer(value))
+  return peer && { host: peer.host, port: peer.port }
 }
