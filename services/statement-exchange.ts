@@ -6,6 +6,7 @@
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { entriesUpTo } from '../base/cache-bound.ts'
+import { within } from '../base/concurrency/within.ts'
 import { isFault, withoutFault } from '../base/fault.ts'
 import type { Clock } from '../base/io/clock.ts'
 import { createYield } from '../base/io/yield.ts'
@@ -270,10 +271,7 @@ export class StatementExchange {
 
   #wait(work: Promise<void>): Promise<void> {
     const { clock, onBug } = this.#options
-    return new Promise(resolve => {
-      const cancel = clock.after(waitMs, resolve)
-      void work.catch(onBug).then(cancel).then(resolve)
-    })
+    return within(clock, waitMs, work.catch(onBug))
   }
 
   #others(): Peer[] {

@@ -6,6 +6,7 @@
 import { domainToASCII } from 'node:url'
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../base/cache-bound.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { formatCid } from '../../content/dag/cid.ts'
@@ -78,10 +79,7 @@ export class GatewayNames {
     const started = this.#refresh(name, stale?.site).finally(() => this.#running.delete(name))
     this.#running.set(name, started)
     if (stale === undefined) return started
-    return new Promise((resolve, reject) => {
-      const cancel = clock.after(refreshWaitMs, () => resolve(stale))
-      started.then(resolve, reject).finally(cancel)
-    })
+    return within(clock, refreshWaitMs, started).then(fresh => fresh ?? stale)
   }
 
   async #refresh(name: string, stale: NamedSite | undefined): Promise<NameAnswer> {

@@ -5,6 +5,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { unlessFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { classes, types } from '../wire/codes.ts'
@@ -74,22 +75,15 @@ ${instance}.local. IN A ${address}\n`,
       services.set(key, { ...found, endsAt: realClock.now() + 1000 * ttlS })
     }
   })
-  await new Promise<void>((resolve, reject) => {
-    socket.once('error', reject)
-    socket.bind(multicastPort, () => {
-      try {
-        socket.addMembership(group, address)
-        socket.setMulticastInterface(address)
-        resolve()
-      } catch (error) {
-        reject(error)
-      }
-    })
-  }).catch(error => {
+  try {
+    await once(socket.bind(multicastPort), 'listening')
+    socket.addMembership(group, address)
+    socket.setMulticastInterface(address)
+  } catch (error) {
     socket.close()
     throw error
-  })
-  socket.removeAllListeners('error').on('error', () => {})
+  }
+  socket.on('error', () => {})
   const query = (): void => send({ questions: [question] })
   const timer = setInterval(query, queriedEveryMs)
   announce()

@@ -1,5 +1,6 @@
 // Both ends of the connection of secure-channel.ts.
 
+import { once } from 'node:events'
 import { type Duplex, duplexPair } from 'node:stream'
 import { connect as connectTls, TLSSocket, type TLSSocketOptions } from 'node:tls'
 import { type EdgeEndpoint, upgradeAt } from '../../base/io/edge-client.ts'
@@ -23,12 +24,10 @@ export interface ChannelTarget {
 export async function connectChannel(target: ChannelTarget): Promise<TLSSocket> {
   const { edge, path, authorization, timeoutMs } = target
   const socket = await upgradeAt(edge, path, channelProtocol, { authorization }, timeoutMs)
-  return new Promise((resolve, reject) => {
-    const pskCallback = () => ({ psk: target.key, identity: channelProtocol })
-    const secure = connectTls({ socket, ...tls, pskCallback, checkServerIdentity: () => undefined })
-    secure.once('secureConnect', () => resolve(secure.off('error', reject)))
-    secure.once('error', reject)
-  })
+  const pskCallback = () => ({ psk: target.key, identity: channelProtocol })
+  const secure = connectTls({ socket, ...tls, pskCallback, checkServerIdentity: () => undefined })
+  await once(secure, 'secureConnect')
+  return secure
 }
 
 /** Accepts a connection. `outside` carries the encrypted bytes, and `secure` their content. Both end together. */

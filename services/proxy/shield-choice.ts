@@ -6,6 +6,7 @@
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { type Infer, nonNegative } from '../../base/schema.ts'
@@ -108,10 +109,7 @@ export class ShieldChoice {
   #ask(peer: PeerId, asked: Question): Promise<Answer | undefined> {
     const { peers, clock } = this.#host
     const answered = peer === peers.self ? this.#answer(asked, peer) : this.#askOther(peer, asked)
-    return new Promise((resolve, reject) => {
-      const cancel = clock.after(waitMs, () => resolve(undefined))
-      answered.catch(withoutFault).then(resolve, reject).finally(cancel)
-    })
+    return within(clock, waitMs, answered.catch(withoutFault))
   }
 }
 
