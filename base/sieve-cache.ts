@@ -14,8 +14,6 @@ export interface Sieve<Value> {
   /** Evicts entries until at most `bytesLeft` bytes remain. */
   shrink(bytesLeft: number): void
   usage(): { entries: number; bytes: number }
-  /** Lists the newest entry first. Listing does not count as use, and entries may be deleted meanwhile. */
-  list(): IterableIterator<readonly [key: string, value: Value]>
 }
 
 type Entry<Value> = {
@@ -34,10 +32,8 @@ const overheadBytes = 300
 export function createSieve<Value>(options: {
   bytesMax: number
   bytesOf: (value: Value) => number
-  /** Called on eviction, but not for replaced or deleted values. */
-  onEvicted?: (value: Value) => void
 }): Sieve<Value> {
-  const { bytesMax, bytesOf, onEvicted } = options
+  const { bytesMax, bytesOf } = options
   const entries = new Map<string, Entry<Value>>()
   let head: Entry<Value> | undefined
   let tail: Entry<Value> | undefined
@@ -61,7 +57,6 @@ export function createSieve<Value>(options: {
     }
     hand = entry.newer
     unlink(entry)
-    onEvicted?.(entry.value)
   }
 
   return {
@@ -95,8 +90,5 @@ export function createSieve<Value>(options: {
       while (bytes > Math.max(0, bytesLeft)) evictOne()
     },
     usage: () => ({ entries: entries.size, bytes }),
-    *list() {
-      for (let entry = head; entry !== undefined; entry = entry.older) yield [entry.key, entry.value]
-    },
   }
 }

@@ -55,11 +55,6 @@ export class ConcurrentRateLimiter {
     }
   }
 
-  /** Gives back what `client` took and did not use. */
-  refund(client: string, times: number): void {
-    Atomics.sub(this.#freeAt, this.#slotOf(client), this.#intervalNs * BigInt(times))
-  }
-
   #slotOf(client: string): number {
     return seededHash(client, this.#seed) & (slots - 1)
   }

@@ -8,8 +8,6 @@ export interface WorkerContext extends EdgeContext {
   /** Link to the main thread. */
   readonly link: Link
   readonly threadCount: number
-  /** From 0 to `threadCount - 1`. A replacement has the index of the thread that ended. */
-  readonly threadIndex: number
   /**
    * Registers a function that sends what its part has counted. It runs each second, when the main thread collects
    * the counters, and at the end.

@@ -38,7 +38,6 @@ type References = { readonly base: Reference[]; readonly local: Reference[] }
 export type CoordinatesFigures = {
   /** The median relative error against the last references is 1 before the first fit. */
   error: number
-  movementMsPerS: number
   samples: number
   refused: { malformed: number; stale: number; rtt: number }
   cluster: Label
@@ -65,8 +64,6 @@ export class Coordinates {
   #samples = 0
   #unfitted = 0
   #measureAt = 0
-  #fittedAt = 0
-  #movementMsPerS = 0
   readonly #refused = { malformed: 0, stale: 0, rtt: 0 }
 
   constructor({ tuning, random, self }: CoordinatesOptions) {
@@ -157,7 +154,6 @@ export class Coordinates {
   stats(): CoordinatesFigures {
     return {
       error: this.#own.base.error,
-      movementMsPerS: this.#movementMsPerS,
       samples: this.#samples,
       refused: { ...this.#refused },
       cluster: this.#own.label,
@@ -255,10 +251,6 @@ export class Coordinates {
       base: smoothed(base, this.#base, updateShare),
       local: isMember ? smoothed(local, this.#local, updateShare) : this.#local,
     })
-    const movedMs = Math.hypot(...this.#own.base.point.map((value, i) => value - base.point[i]!))
-    if (this.#fittedAt > 0 && now > this.#fittedAt)
-      this.#movementMsPerS = (1000 * movedMs) / (now - this.#fittedAt)
-    this.#fittedAt = now
   }
 
   #publish(coordinate: Coordinate): void {

@@ -25,7 +25,6 @@ export interface DelegationCache {
   addAddresses(host: Name, type: number, addresses: readonly string[], ttlS: number): void
   /** Returns the addresses that a cached zone cut above `host` has for it. */
   glueOf(host: Name): readonly string[]
-  clear(): void
 }
 
 /**
@@ -84,9 +83,6 @@ export function createDelegationCache(root: Cut, countMax: number, now: () => nu
         if (addresses.length > 0) return addresses
       }
       return []
-    },
-    clear() {
-      for (const map of [kept, plain, hosts]) map.clear()
     },
   }
 }

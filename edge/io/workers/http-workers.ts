@@ -146,7 +146,7 @@ export class HttpWorkers implements AsyncDisposable {
     const startedAt = performance.now()
     const worker = spawn({
       name: 'http',
-      workerData: { threadCount, threadIndex } satisfies ThreadData,
+      workerData: { threadCount } satisfies ThreadData,
       env: envWithCompileCache(),
       // A cached file outlives the thread that opened it.
       trackUnmanagedFds: false,

@@ -8,7 +8,6 @@ import type { SharedLimits } from './cross-thread-limits.ts'
 
 export interface ThreadData {
   readonly threadCount: number
-  readonly threadIndex: number
 }
 
 export interface ListenRequest extends ListenAddress {
