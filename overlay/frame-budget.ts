@@ -13,15 +13,15 @@ export type FrameBudgetOptions = {
    * All members share one such budget, and all other senders another. 2500 frames of 0.1 ms take a quarter of a core.
    */
   framesPerS?: number
-  /** A member normally sends about four frames a second: probes, their answers, and updates. */
-  memberFramesPerS?: number
-  /**
-   * Rate limit for a network without verified members. The burst is five times as high, because peers that start
-   * together can share a network.
-   */
-  networkFramesPerS?: number
 }
 
+/** A member normally sends about four frames a second: probes, their answers, and updates. */
+const memberFramesPerS = 50
+/**
+ * Rate limit for a network without verified members. The burst is five times as high, because peers that start
+ * together can share a network.
+ */
+const networkFramesPerS = 200
 const burstS = 5
 /** Frames that an invalid one counts as. */
 const invalidCost = 20
@@ -34,7 +34,7 @@ export class FrameBudget {
   readonly #others: { readonly all: TokenBucket; readonly each: RateLimiter }
 
   constructor(options: FrameBudgetOptions, now: number) {
-    const { framesPerS = 2500, memberFramesPerS = 50, networkFramesPerS = 200 } = options
+    const { framesPerS = 2500 } = options
     const budget = (perS: number) => ({
       all: new TokenBucket(framesPerS, now),
       each: new RateLimiter({ perS, burst: burstS * perS, clientsMax: sendersMax }),

@@ -6,15 +6,13 @@ import type { HttpClient, HttpRequestOptions, HttpResponse } from './http-client
 
 export interface ChannelWay {
   readonly connect: () => Promise<Duplex>
-  /** Omitted by edges, whose key the channel already proves. */
-  readonly authorization?: string
 }
 
 /** `wayOf` returns undefined if the caller has no credentials. */
 export type RequestWithFallback = (
   url: string,
   options: HttpRequestOptions,
-  wayOf: () => ChannelWay | undefined | Promise<ChannelWay | undefined>,
+  wayOf: () => ChannelWay | undefined,
 ) => Promise<HttpResponse>
 
 /** After a refusal, requests go straight to the channel for this long: the blocks of a version come together. */
@@ -27,11 +25,9 @@ export function withChannelFallback(client: HttpClient): RequestWithFallback {
     const origin = url.slice(0, url.indexOf('/', 'http://'.length))
     const plain = refusing.has(origin) ? undefined : await client.request(url, options)
     if (plain !== undefined && plain.status !== 403) return plain
-    const way = await wayOf()
+    const way = wayOf()
     if (way === undefined) return plain ?? client.request(url, options)
     if (plain !== undefined) refusing.set(origin, true)
-    const { connect, authorization } = way
-    const headers = { ...options.headers, ...(authorization !== undefined && { authorization }) }
-    return client.request(url, { ...options, headers, connect })
+    return client.request(url, { ...options, connect: way.connect })
   }
 }

@@ -28,18 +28,18 @@ export type PeerStreamsOptions = {
   /** Called for each peer that could not be dialled. */
   onUnreachable?: (peer: PeerId) => void
   meter: Meter
-  /** Per peer. */
-  queuedBytesMax?: number
 }
 
 type Stream = Awaited<ReturnType<Libp2p['dialProtocol']>>
 /** `waiting` holds the frames of a stream that is still being opened. */
 type Outbound = { stream: Stream | undefined; waiting: Uint8Array[]; waitingBytes: number }
 
+/** Per peer. */
+const queuedBytesMax = 1024 * 1024
 const closing = new Error('this peer is closing')
 
 export async function openPeerStreams(options: PeerStreamsOptions): Promise<PeerStreams> {
-  const { node, protocol, onFrame, onUnreachable, meter, queuedBytesMax = 1024 * 1024 } = options
+  const { node, protocol, onFrame, onUnreachable, meter } = options
   const streams = new Map<PeerId, Outbound>()
   const inbound = new Set<Stream>()
   let isClosed = false

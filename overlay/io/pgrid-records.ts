@@ -32,14 +32,14 @@ export type PgridRecordsOptions = {
   validate?: (record: SignedRecord) => Promise<boolean>
   /** Whether membership considers this peer live. A record is stored again when a responsible node is not. */
   isLive: (peer: PeerId) => boolean
-  /** The peer checks at this interval whether it must store records again. */
-  repairMs?: number
   /** Maximum number of keys that this peer publishes. */
   publicationsMax?: number
   /** Maximum pending requests. Further ones return an empty result. */
   openMax?: number
 }
 
+/** The peer checks at this interval whether it must store records again. */
+const repairMs = 2000
 /** Members often come and go in groups; one repair then covers them all. */
 const settleMs = 50
 /** Records per request of a range. */
@@ -60,7 +60,7 @@ export function createPgridRecords(
   options: PgridRecordsOptions,
 ): Records & { onEvent(event: QueryEvent): void } {
   const { clock, isLive, queries, run, self, sign } = options
-  const { dateOf = oneClock, publicationsMax = 10_000, repairMs = 2000 } = options
+  const { dateOf = oneClock, publicationsMax = 10_000 } = options
   const { settle, request, close } = createRequests(options)
   let cancelRepair = (): void => {}
   let isSettling = false
