@@ -14,6 +14,7 @@ import fcntl
 import heapq
 import json
 import os
+import random
 import select
 import signal
 import struct
@@ -92,12 +93,32 @@ class Bed:
             subprocess.run(["ip", "netns", "del", name])
 
 
+class Bottleneck:
+    # One direction of an access link, with a drop-tail queue.
+    def __init__(self, link, direction):
+        self.bytes_per_s = link[direction + "Mbps"] * 1e6 / 8
+        self.delay = link["rttMs"] / 2000
+        self.wait_max = link["queueMs"] / 1000
+        self.loss_share = link["lossShare"]
+        self.random = random.Random("%s %d" % (direction, link["seed"]))
+        self.free_at = 0
+
+    def arrival(self, now, size):
+        # Returns None for a dropped packet.
+        if self.random.random() < self.loss_share or self.free_at - now > self.wait_max:
+            return None
+        self.free_at = max(now, self.free_at) + size / self.bytes_per_s
+        return self.free_at + self.delay
+
+
 class Wires:
     def __init__(self, bed, delays_ms):
         self.bed = bed
         # These are one-way delays in seconds.
         self.late = [[ms / 2000 for ms in row] for row in delays_ms]
         self.group = None
+        self.uplinks = {}
+        self.downlinks = {}
         self.queue = []
         self.count = 0
 
@@ -110,9 +131,16 @@ class Wires:
             return
         if source and target and self.group and self.group[source] != self.group[target]:
             return
-        late = self.late[source - 1][target - 1] if source and target else 0
+        due = time.monotonic()
+        if source and target:
+            for link in (self.uplinks.get(source), self.downlinks.get(target)):
+                if link:
+                    due = link.arrival(due, len(packet))
+                    if due is None:
+                        return
+            due += self.late[source - 1][target - 1]
         self.count += 1
-        heapq.heappush(self.queue, (time.monotonic() + late, self.count, target, packet))
+        heapq.heappush(self.queue, (due, self.count, target, packet))
 
     def deliver(self):
         # Returns the seconds until the next packet is due.
@@ -135,6 +163,9 @@ class Wires:
                     self.group[machine] = number
         if "lossShare" in command:
             self.bed.lose(command["lossShare"])
+        if "link" in command:
+            self.uplinks[command["machine"]] = Bottleneck(command["link"], "up")
+            self.downlinks[command["machine"]] = Bottleneck(command["link"], "down")
         if "own" in command:
             # A descriptor is kept, because the kernel may give the id to another process.
             self.bed.owned.append(os.pidfd_open(command["own"]))

@@ -14,6 +14,18 @@ import { isNetworkPrivate } from '../private-network.ts'
 import { toolsMissing } from '../tools.ts'
 import type { Rtts } from './matrix.ts'
 
+/** The link between one machine and all others. */
+export interface AccessLink {
+  /** Added to the round trips of the matrix. */
+  readonly rttMs: number
+  readonly downMbps: number
+  readonly upMbps: number
+  /** A packet that would wait longer is dropped. */
+  readonly queueMs: number
+  /** Random loss in each direction. */
+  readonly lossShare: number
+}
+
 /** Machines are numbered from 1; machine k has row and column k - 1 of the matrix. */
 export interface Testbed {
   /** Address of the test process, reachable without delay or loss. A chain can listen here for all machines. */
@@ -36,6 +48,8 @@ export interface Testbed {
   processes(machine: number): number[]
   /** Drops this share of the packets between machines, in steps of a thousandth. */
   lose(share: number): Promise<void>
+  /** Puts the machine behind a new, empty link. `seed` selects the positions of the lost packets. */
+  shape(machine: number, link: AccessLink, seed: number): Promise<void>
   /** Registers a process outside the machines that must end with the bed. */
   own(pid: number): Promise<void>
   /** Kills all processes on the machines and removes the machines. */
@@ -99,6 +113,7 @@ export async function openTestbed(rtts: Rtts): Promise<Testbed> {
       return listed.split('\n').filter(Boolean).map(Number)
     },
     lose: lossShare => send({ lossShare }),
+    shape: (machine, link, seed) => send({ machine, link: { ...link, seed } }),
     own: pid => send({ own: pid }),
     async close() {
       relay.stdin.end()
