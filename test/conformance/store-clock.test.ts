@@ -113,7 +113,8 @@ for (const days of [1, 365])
       async () => (await send(engine, 'EXISTS', 'old lock', 'new lock')) === ':0',
     )
     const { changes, parts } = await engine.snapshot()
-    const snapshot = await Array.fromAsync(await parts)
+    const snapshot = []
+    for await (const part of await parts) snapshot.push(part)
     await reload(snapshot)
     assert.match(await send(engine, 'TTL', 'counter'), /^:3[56]\d\d$/)
 
