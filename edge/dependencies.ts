@@ -22,6 +22,7 @@ export interface Sites {
    * for one whose owner owes this edge too much, 'denied' for one that the operator refuses.
    */
   find(label: string): ServedVersion | 'unknown' | 'empty' | 'unpaid' | 'denied'
+  unpaidCause?(label: string): string | undefined
   /** Whether names or their first versions may be missing, so that none may be denied. */
   isStale?(): boolean
   /** The rules of a site that `find` knows, as the same object until they change. 'unknown' closes the site. */

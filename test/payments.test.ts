@@ -314,16 +314,28 @@ describe('payments', () => {
       for (const [site] of sites) edge.serve(site, 10)
       edge.billing.count(network.now)
       await edge.billing.checkCredit(network.now, one / 100n)
-      return sites.flatMap(([site, { address }]) => (edge.billing.isRefused(site, address) ? site : []))
+      return sites.flatMap(([site, { address }]) => {
+        const cause = edge.billing.causeOfRefusal(site, address)
+        return cause ? `${site}: ${cause}` : []
+      })
     }
-    assert.deepEqual(await refused(), ['dust', 'gift'])
+    assert.deepEqual(await refused(), ['dust: balance', 'gift: name'])
     await edge.start()
-    assert.deepEqual(await refused(), ['dust', 'gift'], 'a restart gives no new credit')
+    assert.deepEqual(await refused(), ['dust: balance', 'gift: name'], 'a restart gives no new credit')
+    const { warnings } = await inxt('account', 'show', ...(await as(dust.account)))
+    assert.match(warnings.join(), /owes edges 0\.2\d* INXT more/)
     await deposit(dust, 10n * one)
     await accept(funded, 'gift')
     assert.deepEqual(await refused(), [])
     await allow(funded, 0n)
-    assert.deepEqual(await refused(), ['funded', 'gift'])
+    assert.deepEqual(await refused(), ['funded: edge', 'gift: edge'])
+    const words = [...(await as(funded.account)), '--yes']
+    await inxt('account', 'set', '--daily-max', '0.004', ...words)
+    await allow(funded, one / 1000n, edge)
+    assert.deepEqual(await refused(), ['funded: cap', 'gift: cap'])
+    const { terms, dailyMaxWei } = await inxt('account', 'allow', edge.address, '--cover', ...words)
+    assert.equal(BigInt(dailyMaxWei), 4n * BigInt(terms.edges[0].capWei))
+    assert.deepEqual(await refused(), [])
 
     edge.isExcluded = true
     edge.usage.add({ service: 'storage', site: 'dust', unit: 'byte-hours', amount: 1e12 })
@@ -516,8 +528,11 @@ describe('payments', () => {
     const first = await servePeriod()
     await edge.billing.checkCredit(network.now, one / 100n)
     assert.deepEqual(
-      [edge.billing.isRefused('veteran', owner.address), edge.billing.isRefused('rider', rider.address)],
-      [false, true],
+      [
+        edge.billing.causeOfRefusal('veteran', owner.address),
+        edge.billing.causeOfRefusal('rider', rider.address),
+      ],
+      [undefined, 'balance'],
     )
     const second = await servePeriod()
 

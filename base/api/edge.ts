@@ -383,6 +383,10 @@ export const edgeApi = defineRoutes({
         v.optional(v.boolean()),
         'Whether its clock has jumped ahead in the last day, and no steady clock has confirmed that.',
       ),
+      unpaidCauses: about(
+        v.optional(withdrawn),
+        'For each of `unpaidSites`: `balance`, `cap`, `prices`, `daily-max`, `edge` or `name`.',
+      ),
       withdrawal: v.object({
         hasWrongClock: v.boolean(),
         hasOldChain: v.optional(v.boolean()),

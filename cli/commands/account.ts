@@ -59,7 +59,11 @@ function accountJson({ payer, funds, terms, approvers, now, names, edges }: Acco
 
 async function show(overview: AccountState, options: { json: boolean }, transaction?: string): Promise<void> {
   if (options.json)
-    return printJson({ ...accountJson(overview), ...(transaction !== undefined && { transaction }) })
+    return printJson({
+      ...accountJson(overview),
+      warnings: overview.warnings,
+      ...(transaction !== undefined && { transaction }),
+    })
   const { payer, funds, terms, approvers, takesVouchers, now, names, edges } = overview
   const { balance, available, dailyMax, leaving, withdrawableAt } = funds
   const until = fundedUntil(funds, now)
@@ -152,6 +156,7 @@ interface AllowOptions extends SendingOptions {
   scoreMin: string
   arrears: boolean
   keep: boolean
+  cover: boolean
 }
 
 export async function accountAllow(named: string[], options: AllowOptions): Promise<void> {
@@ -166,6 +171,8 @@ export async function accountAllow(named: string[], options: AllowOptions): Prom
       'input/invalid',
       '--keep leaves the highest prices as they are, so it cannot be used with --price-max.',
     )
+  if (options.cover && (isKeeping || (options.cap ?? options.priceMax) !== undefined))
+    throw new Fault('input/invalid', '--cover cannot be used with --cap, --price-max or --keep.')
   const pricesMax = parsePrices(options.priceMax ?? '', '--price-max')
   const cap = amountIn(options.cap)
   const scoreMin = Number(options.scoreMin)
@@ -179,6 +186,7 @@ export async function accountAllow(named: string[], options: AllowOptions): Prom
       scoreMin,
       hasArrears,
       isKeeping,
+      isCovering: options.cover,
     }),
   )
 }
@@ -199,7 +207,7 @@ export async function accountShow(
   await show(await readAccount({ ...(await chainRequestFor(options)), address }), options)
 }
 
-function printReview({ edges, expectedUntil }: Review): void {
+function printReview({ edges, debt, expectedUntil }: Review): void {
   const terminal = createTerminal()
   terminal.line(edges.length === 0 ? '\n  No edge may bill the account.\n' : '')
   if (edges.length === 0) return
@@ -218,7 +226,8 @@ function printReview({ edges, expectedUntil }: Review): void {
       ),
     ]),
   )
-  if (expectedUntil !== undefined)
+  if (debt > 0n) terminal.line(`\n  The account owes edges ${amountText(debt)} INXT more than it has.`)
+  else if (expectedUntil !== undefined)
     terminal.line(`\n  If this use continues, the balance lasts until ${timeText(expectedUntil)} UTC.`)
   terminal.line()
 }
@@ -240,6 +249,7 @@ export async function accountReview(
         return { entry, address, ...amounts, failure, problems }
       },
     ),
+    debtWei: `${review.debt}`,
     expectedUntil: isoText(review.expectedUntil),
     dropped,
   })

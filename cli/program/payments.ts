@@ -55,6 +55,11 @@ export function addPayments(program: Command): void {
       '--cap <inxt>',
       'maximum that each may bill per period (default: an equal share of the daily maximum)',
     )
+    .option(
+      '--cover',
+      'raise the terms of these edges, or of those that refuse a site, to their usage',
+      false,
+    )
     .option('--keep', 'keep the allowed edges and the highest prices, and only fill free slots', false)
     .option('--count <edges>', 'number of edges to choose', wholeNumber, defaultPolicy.count)
     .option(

@@ -1,7 +1,7 @@
 // The checks of `inxt doctor` for origins, records, services and applications. The edges have run them already.
 
 import type { SiteFailure, TargetHealth } from '../../base/api/health.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { isFault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import {
@@ -13,13 +13,13 @@ import {
   targetHint,
   targetText,
 } from '../../base/text/target-text.ts'
-import { readWalletKey } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { type HealthFilter, readDomainHealth } from '../health/read-health.ts'
 import { surveyHealth } from '../health/site-health.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { EdgeReport } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { signsSilently } from '../wallet/signs-silently.ts'
 import { visitorsFail } from './verdict.ts'
 
 interface TargetSource extends HealthFilter {
@@ -58,12 +58,6 @@ export async function checkTargets(source: TargetSource): Promise<CheckResult[]>
     if (!isFault(error)) throw error
     return [warning('health checks', `their states could not be read: ${error.message}`, error.hint)]
   }
-}
-
-async function signsSilently({ walletFile, addresses }: OpenChain): Promise<boolean> {
-  const passphrase = () => Promise.reject(new Fault('wallet/locked', 'the wallet is encrypted'))
-  const key = await readWalletKey(walletFile, { chainId: addresses.chainId, passphrase }).catch(withoutFault)
-  return key !== undefined
 }
 
 /** Without a signature, edges say that a target fails, but not whose. Cached pages may hide that from other checks. */

@@ -49,18 +49,29 @@ async function checksFor(
   options: NetworkCheckOptions,
   name: string | undefined,
 ): Promise<readonly CheckResult[]> {
-  if (name === undefined) return (await checkNetwork(options)).checks
-  if (!name.includes('.')) return checkSite(options, name)
+  if (!name?.includes('.')) {
+    const checking =
+      name === undefined ? checkNetwork(options).then(({ checks }) => checks) : checkSite(options, name)
+    return (await Promise.all([paymentChecks(options, name), checking])).flat()
+  }
   const { chain, network } = options
   const domain = requireDomain(name)
   if (domain.endsWith(`.${network.suffix}`))
-    return checkSite(options, await labelOf(domain.slice(0, -network.suffix.length - 1)))
+    return checksFor(options, await labelOf(domain.slice(0, -network.suffix.length - 1)))
   if (isFault(chain)) throw chain
   if ((await listClaims(chain, domain)).length === 0)
     throw new Fault('input/invalid', `nobody has claimed the domain ${domain}`, {
       hint: 'Specify a site, or a domain that `inxt sites` shows.',
     })
   return (await checkNetwork({ ...options, domain })).checks
+}
+
+async function paymentChecks(
+  { chain }: NetworkCheckOptions,
+  site: string | undefined,
+): Promise<CheckResult[]> {
+  if (isFault(chain) || chain.addresses.contracts.EdgePayments === undefined) return []
+  return (await import('./check-payments.ts')).checkPayments(chain, site)
 }
 
 /** Returns the Fault of a chain that does not answer or is another one, because edges serve without it. */

@@ -195,6 +195,7 @@ const siteHint = 'Check the origin, function or application of the site. `inxt l
 const keepsOut = [401, 403, 429]
 
 function pageHint(status: number, address: string, worksElsewhere: boolean): string {
+  if (status === 402) return 'If the edge is not paid for the site, `inxt account show` tells its owner why.'
   if (status === 404) return 'Does the site have an index.html?'
   if (status === 451)
     return "Status 451: the page is on the operator's deny list, unless a rule of the site sends this status."

@@ -1,11 +1,13 @@
 // What the visitors of each site get, for `inxt sites` and the dashboard.
 
 import { healthApi, type TargetHealth } from '../../base/api/health.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, healthRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { requireCurrentEdges } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
+import { ownSites } from '../own-sites.ts'
+import { findRefusals, needsAttention } from '../payments/refused-sites.ts'
 import { type Signer, signedGrant } from '../signed-grant.ts'
 import { type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -34,7 +36,7 @@ export function readSitesHealth(request: SignedRequest): Promise<SitesHealth> {
 /** As `readSitesHealth`, on an open chain. */
 export async function sitesHealthOn(
   chain: OpenChain,
-  wallet: Signer,
+  wallet: Signer & { readonly address: string },
   edges: readonly EdgeEndpoint[],
 ): Promise<SitesHealth> {
   await using channel = await PrivateEdges.open(chain)
@@ -46,7 +48,20 @@ export async function sitesHealthOn(
     edge,
     withoutOrigin.flatMap(({ site }) => site ?? []),
   )
-  return { sites: judgeSites({ ...found, cachedSites }), targets }
+  return {
+    sites: judgeSites({ ...found, cachedSites, unpaid: await unpaidSites(chain, wallet.address) }),
+    targets,
+  }
+}
+
+async function unpaidSites(chain: OpenChain, address: string): Promise<SiteHealth[]> {
+  if (chain.addresses.contracts.EdgePayments === undefined) return []
+  const sites = (await ownSites(chain, address).catch(withoutFault))?.map(({ name }) => name) ?? []
+  return (await findRefusals(chain, sites)).filter(needsAttention).map(({ site, isTotal, what, hint }) => ({
+    site,
+    state: isTotal ? 'failing' : 'degraded',
+    reason: `${what}. ${hint}`,
+  }))
 }
 
 /** Asks the edges at once, and returns one that has answered. Faults of the first edge if none answers. */

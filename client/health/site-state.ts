@@ -40,10 +40,17 @@ interface Findings {
   readonly siteFailures?: readonly SiteFailure[]
   /** Sites whose start page an edge has in its cache. */
   readonly cachedSites: readonly string[]
+  readonly unpaid?: readonly SiteHealth[]
 }
 
 /** Returns the sites that are not live, the worst first. */
-export function judgeSites({ targets, failingSites, siteFailures, cachedSites }: Findings): SiteHealth[] {
+export function judgeSites({
+  targets,
+  failingSites,
+  siteFailures,
+  cachedSites,
+  unpaid = [],
+}: Findings): SiteHealth[] {
   const failing = Map.groupBy(
     targets.filter(one => isTroubled(one) && one.site !== undefined),
     ({ site }) => site!,
@@ -64,9 +71,11 @@ export function judgeSites({ targets, failingSites, siteFailures, cachedSites }:
     if (own.length > 0) return { site, state: 'degraded', reason: reasonOf(own) }
     return { site, state: 'not-checked', reason: reasonOf(unchecked.get(site)!) }
   }
-  return [...new Set([...failing.keys(), ...failingSites, ...unchecked.keys()])]
-    .map(judge)
-    .sort((a, b) => rankOfState(a.state) - rankOfState(b.state) || a.site.localeCompare(b.site))
+  const judged = [...new Set([...failing.keys(), ...failingSites, ...unchecked.keys()])].map(judge)
+  const ranked = [...unpaid, ...judged].sort(
+    (a, b) => rankOfState(a.state) - rankOfState(b.state) || a.site.localeCompare(b.site),
+  )
+  return [...Map.groupBy(ranked, ({ site }) => site).values()].map(([worst]) => worst!)
 }
 
 /** An origin that the edges may not check is usually one to which they may not send visitors either. */

@@ -1,6 +1,7 @@
 // The deposit from which the owner of sites pays the edges of an open network, and the terms on which they may bill it.
 
 import { Fault } from '../../base/fault.ts'
+import type { UnpaidCause } from '../../base/text/unpaid-text.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
 import { refuseEmpty } from '../optional-lists.ts'
 import { openChainOf } from '../publish/publication-session.ts'
@@ -8,8 +9,8 @@ import { labelOf, type SignedRequest, signerAddress, withWallet } from '../signe
 import { payingTeam } from '../team/change-open-team.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { type AccountState, overviewOf } from './account-overview.ts'
+import { debtWarnings, refusalWarnings } from './account-warnings.ts'
 import { type AccountPlan, OwnerAccount } from './owner-account.ts'
-import { refusalWarnings } from './refused-sites.ts'
 import type { Review } from './review-edges.ts'
 import { type AccountRequest, sendAsOwner, sendAsTeam } from './send-changes.ts'
 
@@ -22,7 +23,10 @@ export interface RulesRequest extends AccountRequest {
 
 type Allowance = Parameters<OwnerAccount['allow']>[0]
 
-export interface AllowRequest extends AccountRequest, Allowance {}
+export interface AllowRequest extends AccountRequest, Allowance {
+  /** Raise the terms of the named edges, or else of those that refuse a site, to the usage that they state. */
+  readonly isCovering?: boolean
+}
 
 export interface ChangedAccount extends AccountState {
   /** Undefined if nothing had to change. */
@@ -47,20 +51,28 @@ export async function readAccount(
     request.address === undefined
       ? await signerAddress(request, chain)
       : requireAddress(request.address, 'an address')
-  const state = await overviewOf(await OwnerAccount.read(chain, payer.toLowerCase()))
-  return { ...state, warnings: [...state.warnings, ...(await refusalWarnings(chain, state))] }
+  const account = await OwnerAccount.read(chain, payer.toLowerCase())
+  const state = await overviewOf(account)
+  const more = await Promise.all([debtWarnings(account), refusalWarnings(chain, state)])
+  return { ...state, warnings: [...state.warnings, ...more.flat()] }
 }
 
 /** Adds `amount`, in 1e-18 INXT, to the account. Faults: input/invalid, wallet/*, chain/*. */
 export function deposit(request: RulesRequest & { readonly amount: bigint }): Promise<ChangedAccount> {
-  return change(request, account =>
-    account.deposit(request.amount, request.dailyMax, approversIn(account, request)),
+  return change(
+    request,
+    account => account.deposit(request.amount, request.dailyMax, approversIn(account, request)),
+    'balance',
   )
 }
 
 /** Changes the daily maximum or the approvers. Faults as `deposit`. */
 export function setAccountRules(request: RulesRequest): Promise<ChangedAccount> {
-  return change(request, account => account.setRules(request.dailyMax, approversIn(account, request)))
+  return change(
+    request,
+    account => account.setRules(request.dailyMax, approversIn(account, request)),
+    'daily-max',
+  )
 }
 
 /**
@@ -80,7 +92,9 @@ export function cancelWithdrawal(request: AccountRequest): Promise<ChangedAccoun
 /** Chooses the edges that may bill the account. Faults as `deposit`. */
 export async function allowEdges(request: AllowRequest): Promise<ChangedAccount> {
   refuseEmpty('named', request.named, 'a new choice of all edges')
-  return change(request, account => account.allow(request))
+  if (!request.isCovering) return change(request, account => account.allow(request))
+  const { coverUsage } = await import('./cover-usage.ts')
+  return change(request, account => coverUsage(account, request.named))
 }
 
 /** Revokes the right of edges, given by address or entry, to bill the account. Faults as `deposit`. */
@@ -110,6 +124,7 @@ export async function reviewAccount(
   const account = await OwnerAccount.read(chain, wallet.address)
   const review = await reviewEdges(account, wallet, factor)
   request.onReview?.(review)
+  for (const warning of await refusalWarnings(chain, await overviewOf(account))) request.onWarning?.(warning)
   const dropped = review.edges.flatMap(({ entry, cap, problems }) =>
     request.drop && cap > 0n && problems.length > 0 ? entry : [],
   )
@@ -118,14 +133,17 @@ export async function reviewAccount(
   return { ...review, dropped }
 }
 
-function change(request: AccountRequest, plan: AccountPlan): Promise<ChangedAccount> {
+/** If the change `ends` one cause of refusals, the result warns of the others. */
+function change(request: AccountRequest, plan: AccountPlan, ends?: UnpaidCause): Promise<ChangedAccount> {
   return withWallet(request, async (chain, wallet) => {
     const payer =
       request.team === undefined ? wallet.address : await payingTeam(chain, request.team, wallet.address)
     const account = await OwnerAccount.read(chain, payer)
     const send = payer === wallet.address ? sendAsOwner : sendAsTeam
     const transaction = await send(account, wallet, [await plan(account)].flat(), request)
-    return { ...(await overviewOf(await OwnerAccount.read(chain, payer))), transaction }
+    const state = await overviewOf(await OwnerAccount.read(chain, payer))
+    const remaining = ends ? await refusalWarnings(chain, state, ends) : []
+    return { ...state, warnings: [...state.warnings, ...remaining], transaction }
   })
 }
 

@@ -31,6 +31,13 @@ export interface Unpaid {
   readonly uncovered: bigint
 }
 
+/** A millionth of an INXT, the smallest amount that is shown. */
+export const collectedMin = 10n ** 12n
+
+export function collectsSomething({ dues }: Claim): boolean {
+  return total(dues, ({ payable }) => payable) >= collectedMin
+}
+
 export function unpaidOnTerms(contracts: PaymentContracts, edge: EntryOnChain, all: readonly Due[]): Unpaid {
   return {
     dues: all.filter(({ amount }) => amount > 0n),

@@ -18,7 +18,7 @@ import { listEdges } from '../registry-from-edges.ts'
 import type { SignedRequest } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { sendSteps } from '../wallet/send-steps.ts'
-import { type Claim, type Unpaid, unpaidByReports, unpaidOnTerms } from './claims.ts'
+import { type Claim, collectsSomething, type Unpaid, unpaidByReports, unpaidOnTerms } from './claims.ts'
 import { newestTime } from './owner-account.ts'
 import { inBatches } from './paid-edges.ts'
 
@@ -66,14 +66,15 @@ export async function claimEarnings(request: EarningsRequest): Promise<Collected
         'The edge keeps its earnings for 90 days.',
     })
   const before = describe(unpaid)
-  if (unpaid.claims.length === 0) return { before, collected: [], refusals: [] }
+  const worthwhile = unpaid.claims.filter(collectsSomething)
+  if (worthwhile.length === 0) return { before, collected: [], refusals: [] }
   const missing = total(dues, ({ amount, payable }) => amount - payable)
   const fate = takesVouchers
     ? 'A claim forfeits that part: wait if they may be funded.'
     : 'That part stays due.'
   if (missing > 0n) request.onDetails?.([`Accounts cannot pay ${amountText(missing)} INXT now. ${fate}`])
   const wallet = await chain.openWallet()
-  const { claims, refusals } = await prepareAll(unpaid.claims)
+  const { claims, refusals } = await prepareAll(worthwhile)
   for (const why of refusals) request.onWarning?.(`One voucher is not collected: ${why}`)
   const steps = claims.map(({ call, dues: paid }) => {
     const payable = total(paid, due => due.payable)

@@ -3,6 +3,7 @@
 import { Fault, isFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { total } from '../../registry-contract/payments/bills.ts'
+import { collectedMin } from './claims.ts'
 import { claimEarnings, type EarningsRequest, readEarnings } from './earnings.ts'
 
 /** Returns the collected INXT wei. Faults: payment/refused if some stay due or are unknown, and those of a claim. */
@@ -16,7 +17,7 @@ export async function collectLastEarnings(request: EarningsRequest, hasPrices: b
   if (before === undefined || before.dues.length === 0) return 0n
   const { collected } = await claimEarnings(request)
   const due = total((await readEarnings(request)).dues, ({ amount }) => amount)
-  if (due > 0n)
+  if (due >= collectedMin)
     throw stakeKept(
       `owners cannot pay ${amountText(due)} INXT that this edge has earned`,
       'Try again when the accounts in `inxt earnings show` have funds',

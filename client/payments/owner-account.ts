@@ -149,8 +149,7 @@ export class OwnerAccount {
     const { terms, funds } = this.state
     const calls = await this.#approverCalls(approverKeys)
     if (dailyMax === undefined) return calls.length === 0 ? [] : [this.#funds('name the approvers', calls)]
-    const title = `edges take at most ${amountText(dailyMax)} INXT a day`
-    const change = this.#funds(title, [fundsCall('setDailyMax', dailyMax), ...calls])
+    const change = this.#dailyMax(dailyMax, calls)
     if (terms === undefined || dailyMax <= funds.dailyMax) return [change]
     return [
       { ...change, details: ['The caps of the edges do not rise. `inxt account allow` sets new ones.'] },
@@ -197,6 +196,36 @@ export class OwnerAccount {
         hint: 'For other edges, raise --price-max, lower --score-min, or name a dropped edge.',
       },
     )
+  }
+
+  /** Raises the caps of these entries, and the daily maximum by as much. It also accepts their prices. */
+  async raiseCaps(wanted: ReadonlyMap<number, bigint>): Promise<AccountChange[]> {
+    if (wanted.size === 0) return []
+    const { terms, funds } = this.state
+    const caps = new Map(terms?.caps)
+    let added = 0n
+    for (const [entry, cap] of wanted) {
+      const before = caps.get(entry) ?? 0n
+      if (cap <= before) continue
+      if (cap > funds.balance)
+        throw new Fault(
+          'input/invalid',
+          `Entry ${entry} needs a cap of ${amountText(cap)} INXT, which is above the balance.`,
+          {
+            hint: 'Check its usage with `inxt account review`. Then deposit more, or drop the edge.',
+          },
+        )
+      caps.set(entry, cap)
+      added += cap - before
+    }
+    const needed = least(
+      periodsPerDay * total([...caps.values()], cap => cap),
+      funds.dailyMax + periodsPerDay * added,
+    )
+    const dailyMax = needed > funds.dailyMax ? needed : funds.dailyMax
+    const named = [...wanted.keys()].map(String)
+    const changes = await this.#allow(await this.#choose({ named }), { named }, dailyMax, caps)
+    return dailyMax === funds.dailyMax ? changes : [this.#dailyMax(dailyMax), ...changes]
   }
 
   /** `named` are addresses or entries. An edge that has left the registry has only an entry. */
@@ -283,11 +312,16 @@ export class OwnerAccount {
   }
 
   /** Returns no change without edges. */
-  async #allow(edges: readonly Candidate[], choice: EdgeChoice, dailyMax: bigint): Promise<AccountChange[]> {
+  async #allow(
+    edges: readonly Candidate[],
+    choice: EdgeChoice,
+    dailyMax: bigint,
+    raised?: ReadonlyMap<number, bigint>,
+  ): Promise<AccountChange[]> {
     const { terms, approvers } = this.state
     if (edges.length === 0) return []
     const kept = choice.named?.length || choice.isKeeping ? terms : undefined
-    const before = kept?.caps ?? new Map<number, bigint>()
+    const before = raised ?? kept?.caps ?? new Map<number, bigint>()
     const entries = edges.map(({ entry }) => entry)
     const { cap } = choice
     const caps =
@@ -349,6 +383,11 @@ export class OwnerAccount {
     )
   }
 
+  #dailyMax(amount: bigint, calls: readonly string[] = []): AccountChange {
+    const title = `edges take at most ${amountText(amount)} INXT a day`
+    return this.#funds(title, [fundsCall('setDailyMax', amount), ...calls])
+  }
+
   #funds(title: string, calls: readonly string[]): AccountChange {
     return {
       title,
@@ -375,7 +414,7 @@ const isNamed = ({ entry, addresses }: PaidEdge, text: string): boolean =>
   addresses.includes(text) || `${entry}` === text
 
 /** Anybody can register any address, so an address may belong to several entries. */
-function requireEdge(all: readonly PaidEdge[], text: string): PaidEdge {
+export function requireEdge(all: readonly PaidEdge[], text: string): PaidEdge {
   const [edge, ...others] = all.filter(one => isNamed(one, text))
   if (edge === undefined)
     throw new Fault('input/invalid', `No edge is registered as ${JSON.stringify(text)}.`)

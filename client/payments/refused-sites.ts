@@ -1,33 +1,55 @@
-// Asks edges which of an owner's sites they refuse as unpaid. The chain does not know an edge's credit.
+// Asks edges which sites they refuse as unpaid. The chain does not know an edge's credit.
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { unpaidText } from '../../base/text/unpaid-text.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import type { AccountState } from './account-overview.ts'
+
+export interface Refusal {
+  readonly site: string
+  readonly cause: string | undefined
+  readonly edges: readonly string[]
+  /** Whether no edge that has answered serves the site. */
+  readonly isTotal: boolean
+  readonly what: string
+  readonly hint: string
+}
 
 const askedMax = 100
 const timeoutMs = 1500
 
-/** Returns a warning for each edge that refuses a site. The edges that may bill the account are asked first. */
-export async function refusalWarnings(
+/** Returns one refusal for each site and cause. The edges that are `allowed` to bill are asked first. */
+export async function findRefusals(
   chain: OpenChain,
-  { names = [], edges }: AccountState,
-): Promise<string[]> {
-  if (names.length === 0) return []
-  const allowed = new Set(edges.map(({ address }) => address))
+  sites: readonly string[],
+  allowed: readonly { readonly address: string | null }[] = [],
+): Promise<Refusal[]> {
+  if (sites.length === 0) return []
+  const first = new Set(allowed.map(({ address }) => address))
   const all = (await edgesInRegistry(chain).catch(withoutFault)) ?? []
-  all.sort((a, b) => Number(allowed.has(b.address)) - Number(allowed.has(a.address)))
-  const warnings = all.slice(0, askedMax).map(async edge => {
+  all.sort((a, b) => Number(first.has(b.address)) - Number(first.has(a.address)))
+  const asking = all.slice(0, askedMax).map(async edge => {
     const answer = await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault)
-    const unpaid = new Set(answer?.withdrawal.unpaidSites)
-    const sites = names.flatMap(({ name }) => (unpaid.has(name) ? name : []))
-    if (sites.length === 0) return []
-    const remedy = allowed.has(edge.address)
-      ? 'Compare its use with its cap and the balance: `inxt account review`.'
-      : `To pay it, use \`inxt account allow ${edge.address}\`.`
-    return `Edge ${edge.address} refuses ${sites.join(', ')} as unpaid. ${remedy}`
+    const causes = new Map(answer?.withdrawal.unpaidSites?.map((site, i) => [site, answer.unpaidCauses?.[i]]))
+    return answer === undefined ? [] : { address: edge.address, causes }
   })
-  return (await Promise.all(warnings)).flat()
+  const answers = (await Promise.all(asking)).flat()
+  return sites.flatMap(site => {
+    const refusing = answers.filter(({ causes }) => causes.has(site))
+    const isTotal = refusing.length === answers.length
+    return [...Map.groupBy(refusing, ({ causes }) => causes.get(site))].map(([cause, some]) => {
+      const edges = some.map(({ address }) => address)
+      const { reason, command } = unpaidText(cause, site, edges[0])
+      const who = edges.length === 1 ? 'refuses' : `and ${edges.length - 1} more refuse`
+      const what = `${edges[0]} ${who} ${site} as unpaid, because ${reason}`
+      return { site, cause, edges, isTotal, what, hint: `Run \`${command}\`.` }
+    })
+  })
+}
+
+/** An owner pays only some edges of a large network, so it is normal that the others refuse. */
+export function needsAttention({ cause, isTotal }: Refusal): boolean {
+  return isTotal || cause !== 'edge'
 }

@@ -41,6 +41,8 @@ export interface EdgeReview {
 
 export interface Review {
   readonly edges: readonly EdgeReview[]
+  /** What edges have not collected, beyond the balance. */
+  readonly debt: bigint
   /** When the balance runs out at last week's usage, in seconds. Undefined if there was no usage. */
   readonly expectedUntil: number | undefined
 }
@@ -99,8 +101,10 @@ export async function reviewEdges(account: OwnerAccount, wallet: Wallet, factor:
   const traffic = edges.map(edge => edge.traffic)
   const week = edges.flatMap(({ charges }) => ofWeek(charges))
   const usedS = weekEnd - week.reduce((first, { start }) => Math.min(first, start), weekEnd - periodS)
-  const left = funds.balance - least(funds.balance, funds.leaving + total(edges, ({ due }) => due))
+  const due = total(edges, edge => edge.due)
+  const left = funds.balance - least(funds.balance, funds.leaving + due)
   return {
+    debt: due - least(due, funds.balance),
     edges: edges.map((edge, i) => {
       const usual = usualBeside(traffic, i, factor)
       if (usual === undefined) return edge

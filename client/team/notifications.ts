@@ -81,7 +81,7 @@ async function askAnEdge(
 ): Promise<Notifications> {
   if (!isPrivateNetwork(chain.addresses))
     throw new Fault('input/invalid', 'only private networks send notifications', {
-      hint: 'Watch the metrics of your edge with Prometheus.',
+      hint: 'Run `inxt doctor` from a timer to watch your sites and your account. For an edge, use Prometheus.',
     })
   await using channel = await PrivateEdges.open(chain)
   const terms = { name: allSites, root: notificationsRoot, untilAt: Date.now() + grantMs }

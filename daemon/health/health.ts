@@ -82,7 +82,7 @@ export class Health {
   #isAnnounced = true
   #hasHttp3 = false
   #lacksZones = (): boolean => false
-  #unpaidSites: readonly string[] = []
+  #unpaidCauses: ReadonlyMap<string, string> = new Map()
   #published: Withdrawal
   /** `blocks` may be on another disk. Its failure must not stop the chain or the databases. */
   #blocksFault: Fault | undefined
@@ -129,14 +129,18 @@ export class Health {
 
   routes(keys: KeyCheck): Routes {
     const { overlay } = this.#parts.network
-    return serve(edgeApi.condition, async request => ({
-      peer: overlay.peer,
-      withdrawal: (await keys.refusalOf(request))
+    return serve(edgeApi.condition, async request => {
+      const withdrawal = (await keys.refusalOf(request))
         ? { ...this.#published, ...noSites }
-        : withdrawalInView(this.#published, await keys.viewOf(request)),
-      now: Date.now(),
-      hasSkippedTime: realClockHistory.skipped().length > 0,
-    }))
+        : withdrawalInView(this.#published, await keys.viewOf(request))
+      return {
+        peer: overlay.peer,
+        withdrawal,
+        unpaidCauses: withdrawal.unpaidSites?.map(site => this.#unpaidCauses.get(site) ?? ''),
+        now: Date.now(),
+        hasSkippedTime: realClockHistory.skipped().length > 0,
+      }
+    })
   }
 
   /** An edge with a wrong clock cannot check the expiry of a grant. Its Fault makes commands try the next edge. */
@@ -172,8 +176,8 @@ export class Health {
     this.#publish()
   }
 
-  setUnpaidSites(labels: readonly string[]): void {
-    this.#unpaidSites = labels.slice(0, withdrawnMax)
+  setUnpaidSites(causes: readonly [label: string, cause: string][]): void {
+    this.#unpaidCauses = new Map(causes.slice(0, withdrawnMax))
     this.#publish()
   }
 
@@ -283,6 +287,7 @@ export class Health {
     const roots = [...denied.sites().values()].filter(root => denied.hasRoot(root))
     const hasOldChain =
       this.#parts.chain.builtIn?.hasOldChain() ?? leavesDns(this.#settings, network.standing)
+    const unpaidSites = [...this.#unpaidCauses.keys()]
     const lacksZones = !hasOldChain && this.#lacksZones()
     return {
       hasWrongClock: this.problems.has('clock'),
@@ -293,8 +298,8 @@ export class Health {
       hasHttp3: this.#hasHttp3,
       lacksIpv6: this.#ipv6.isMissing,
       deniedSites: [...denied.sites().keys()].slice(0, withdrawnMax),
-      incompleteSites: [...incomplete, ...outdated, ...this.#unpaidSites].sort().slice(0, withdrawnMax),
-      unpaidSites: this.#unpaidSites,
+      incompleteSites: [...incomplete, ...outdated, ...unpaidSites].sort().slice(0, withdrawnMax),
+      unpaidSites,
       deniedRoots: [...roots, ...partial].slice(0, withdrawnMax),
     }
   }

@@ -32,5 +32,9 @@ export function servedSites({ edge, sites }: Pick<HttpSources, 'edge' | 'sites'>
       if (site === undefined) return 'empty'
       return payments.refusesVisitors(name) ? 'unpaid' : site
     },
+    unpaidCause(label) {
+      const name = network.name(label)
+      return name && payments.causeOfRefusal(name)
+    },
   }
 }

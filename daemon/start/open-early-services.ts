@@ -40,11 +40,12 @@ export async function openEarlyServices(context: ServiceContext, core: Needs): P
     const name = core.network.name(label)
     return name !== undefined && payments.refusesVisitors(name)
   }
-  const isRefused = (label: string): boolean => {
+  const withCause = (label: string): [string, string][] => {
     const name = core.network.name(label)
-    return name !== undefined && payments.isRefused(name)
+    const cause = name && payments.causeOfRefusal(name)
+    return cause ? [[label, cause]] : []
   }
-  const withdraw = (): void => core.health.setUnpaidSites(payments.refusedSites().filter(isRefused))
+  const withdraw = (): void => core.health.setUnpaidSites(payments.refusedSites().flatMap(withCause))
   payments.onChange(withdraw)
   core.events.on('chain', withdraw)
   withdraw()

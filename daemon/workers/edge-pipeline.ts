@@ -80,6 +80,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
       keepsFiles,
       isIsolated: decisions.isIsolated,
       rulesOf: hosts.rulesOf,
+      unpaidCause: hosts.unpaidCause,
       isStale: () => hosts.facts.isStale,
       refusesPath: stored.refusesPath,
     },

@@ -7,6 +7,7 @@ import type { DomainSites } from '../../services/domains/domain-sites.ts'
 
 export interface SiteRecord {
   readonly found: ReturnType<Sites['find']>
+  readonly unpaidCause?: string | undefined
   /** Whether requests wait for the next record, because a new version is being fetched. */
   readonly isPending: boolean
   readonly earlierRoots: readonly string[]

@@ -92,6 +92,8 @@ export class HostTable {
 
   readonly rulesOf = (label: string): SiteRecord['rules'] => this.#required(label).rules
 
+  readonly unpaidCause = (label: string): string | undefined => this.#required(label).unpaidCause
+
   readonly earlierRoots = (label: string, root: string): readonly string[] => {
     const record = this.recordOf(label)
     return typeof record?.found === 'object' && record.found.root === root ? record.earlierRoots : []

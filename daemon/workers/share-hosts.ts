@@ -20,7 +20,7 @@ import {
 import { NameFilter } from './name-filter.ts'
 
 export interface HostSources {
-  readonly sites: Pick<Sites, 'find' | 'pending' | 'earlierRoots' | 'rulesOf'>
+  readonly sites: Pick<Sites, 'find' | 'pending' | 'earlierRoots' | 'rulesOf' | 'unpaidCause'>
   /** Returns the labels of the registry, including expired ones. */
   readonly labels: () => Iterable<string>
   readonly termOf: (label: string) => Pick<SiteRecord, 'tenure' | 'expiresAt'>
@@ -142,6 +142,7 @@ export class SharedHosts implements Disposable {
     const earlierRoots = (version && sites.earlierRoots?.(label, version.root)) ?? []
     const record = {
       found,
+      unpaidCause: found === 'unpaid' ? sites.unpaidCause?.(label) : undefined,
       isPending: pending !== undefined,
       earlierRoots,
       rules: sites.rulesOf?.(label),

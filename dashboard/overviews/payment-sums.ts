@@ -47,6 +47,7 @@ export interface AccountOverview {
 
 export interface AccountDetails {
   readonly spending: readonly UseOfDay[]
+  readonly debtWei: string
   readonly expectedUntil: number | null
   /** Owner's names that the account does not pay for. */
   readonly unaccepted: readonly string[]

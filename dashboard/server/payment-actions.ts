@@ -1,7 +1,12 @@
 // What a visitor of the dashboard does about payments, as the owner of sites or the operator of an edge.
 
 import { Fault } from '../../base/fault.ts'
-import { type Unpaid, unpaidByReports, unpaidOnTerms } from '../../client/payments/claims.ts'
+import {
+  collectsSomething,
+  type Unpaid,
+  unpaidByReports,
+  unpaidOnTerms,
+} from '../../client/payments/claims.ts'
 import { type AccountPlan, newestTime, OwnerAccount } from '../../client/payments/owner-account.ts'
 import { reviewEdges } from '../../client/payments/review-edges.ts'
 import { Statements } from '../../client/payments/statements.ts'
@@ -45,11 +50,12 @@ export class PaymentActions {
 
   async review(): Promise<AccountDetails> {
     const account = await OwnerAccount.read(this.#chain, this.#wallet.address)
-    const { edges, expectedUntil } = await this.#steps.step('the edges send their statements', () =>
+    const { edges, debt, expectedUntil } = await this.#steps.step('the edges send their statements', () =>
       reviewEdges(account, this.#wallet, outlierFactor),
     )
     return {
       spending: useByDay(edges, account.state.now),
+      debtWei: `${debt}`,
       expectedUntil: expectedUntil === undefined ? null : 1000 * expectedUntil,
       unaccepted: (await account.names()).flatMap(({ name, isAccepted }) => (isAccepted ? [] : name)),
       edges: edges.map(({ entry, address = '', cap, week, failure, problems }) => {
@@ -84,7 +90,7 @@ export class PaymentActions {
       return { ...unpaidOnTerms(contracts, edge, dues), charges }
     }
     const before = await this.#steps.step('the edge sends its statement', read)
-    const claims = isCollecting ? before.claims : []
+    const claims = isCollecting ? before.claims.filter(collectsSomething) : []
     for (const { prepare } of claims)
       await this.#steps.step('the claim is paid', async () => wallet.send(await prepare()))
     const after = claims.length === 0 ? before : await read()

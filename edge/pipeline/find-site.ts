@@ -5,6 +5,7 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { Fault } from '../../base/fault.ts'
+import { unpaidText } from '../../base/text/unpaid-text.ts'
 import type { Sites } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { type IngressStep, required } from '../request-context.ts'
@@ -26,7 +27,7 @@ export function findSite(sites: Sites, suffixes: readonly string[]): IngressStep
     if ((found === 'unknown' || found === 'empty') && sites.isStale?.()) return notKnown(host)
     if (found === 'unknown') return notRegistered(host, label)
     if (found === 'empty') return notPublished(host, label)
-    if (found === 'unpaid') return notPaid(host)
+    if (found === 'unpaid') return notPaid(host, label, sites.unpaidCause?.(label))
     if (found === 'denied')
       return faultPage(new Fault('content/denied', `${host} is on the deny list of this edge`))
     const { root, sequence, unreachable } = found
@@ -84,12 +85,13 @@ function notPublished(host: string, label: string): IngressResponse {
   })
 }
 
-function notPaid(host: string): IngressResponse {
+function notPaid(host: string, label: string, cause: string | undefined): IngressResponse {
+  const { reason, command } = unpaidText(cause, label)
   return errorPage({
     status: 402,
     title: 'This site is not paid for',
     what: `The request was for ${host}.`,
-    meaning: "The account of the site's owner is empty, and this edge is not free.",
-    hint: 'If you own the site: inxt account deposit <amount>',
+    meaning: `This edge is paid from the account of the site's owner, but ${reason}.`,
+    hint: `If you own the site: ${command}`,
   })
 }

@@ -57,6 +57,7 @@ export const sites: Sites = {
     if (label === 'owing') return 'unpaid'
     return label === 'reserved' ? 'empty' : 'unknown'
   },
+  unpaidCause: () => 'balance',
   labelOfDomain: host => (host === 'www.example.org' ? 'welcome' : undefined),
 }
 

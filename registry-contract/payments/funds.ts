@@ -1,7 +1,9 @@
 // What follows from the funds of an account: how long they last, when an edge collects, and how much credit it gives.
 // Amounts are in INXT wei, and times in seconds since the epoch.
 
+import type { UnpaidCause } from '../../base/text/unpaid-text.ts'
 import {
+  type Bill,
   type BillingTime,
   chargeOf,
   chargeUnder,
@@ -42,6 +44,18 @@ export function lastsUntil(amount: bigint, daily: bigint, now: number): number |
 /** An account is low if it holds less than the maximum of a week, which is the withdrawal term of most networks. */
 export function isLow({ balance, leaving, dailyMax }: Funds): boolean {
   return beyond(balance, leaving) < 7n * dailyMax
+}
+
+/**
+ * Returns for how many days the balance lasts at the rate of last week's bills, or else of all `bills`, or else at
+ * the daily maximum. Bills are no late sign, because an edge collects once it is owed a twentieth of the balance.
+ */
+export function daysLeft(funds: Funds, bills: readonly Omit<Bill, 'payer'>[], now: number): number {
+  const ofWeek = bills.filter(({ end }) => end > now - 7 * dayS)
+  const recent = ofWeek.length > 0 ? ofWeek : bills
+  const days = (now - recent.reduce((first, { start }) => Math.min(first, start), now - dayS)) / dayS
+  const billed = Number(total(recent, ({ amount }) => amount)) / days
+  return Number(beyond(funds.balance, funds.leaving)) / Math.min(billed || Infinity, Number(funds.dailyMax))
 }
 
 /** Returns the balance that cannot be withdrawn before `time`. */
@@ -85,8 +99,9 @@ export function worthCollecting(
 }
 
 /**
- * Returns the sites that have used more than `credit` without payment. `periods` are those of one payer, and include
- * the running one. The newest terms decide, so an owner who allows the edge is served again at once.
+ * Returns the sites that have used more than `credit` without payment, each with the main cause. `periods` are those
+ * of one payer, and include the running one. The newest terms decide, so an owner who allows the edge is served
+ * again at once.
  *
  * Each name that the owner has not accepted has a credit of its own. Otherwise anybody could transfer a name to
  * the owner, and have all sites of that owner refused.
@@ -96,7 +111,9 @@ export function sitesBeyondCredit(
   standing: Standing,
   credit: bigint,
   { now, periodS }: BillingTime,
-): string[] {
+): Map<string, UnpaidCause> {
+  const [offer] = standing.offers
+  let isCapped = false
   const unaccepted = new Map<string, bigint>()
   const accepted = new Set<string>()
   let uncovered = 0n
@@ -108,12 +125,24 @@ export function sitesBeyondCredit(
     if (start >= Math.max(standing.paidUntil, now - periodsMax * periodS))
       due += chargeOf(period, standing).amount
     if (start < now - weekPeriods * periodS) continue
-    uncovered += chargeUnder(standing.offers[0], { ...period, uses }).uncovered
+    const charge = chargeUnder(offer, { ...period, uses })
+    uncovered += charge.uncovered
+    isCapped ||= charge.amount === offer?.cap
     for (const use of period.uses)
       if (!isAcceptedAt(Number.MAX_VALUE, use, standing))
         unaccepted.set(use.site, (unaccepted.get(use.site) ?? 0n) + costOfUse(use, prices))
   }
-  const cover = least(standing.available, stayingUntil(standing, now + periodS))
-  const refused = [...unaccepted].flatMap(([site, cost]) => (cost > credit ? site : []))
-  return uncovered + beyond(due, cover) > credit ? [...refused, ...accepted] : refused
+  const refused = new Map<string, UnpaidCause>()
+  for (const [site, cost] of unaccepted) if (cost > credit) refused.set(site, 'name')
+  const staying = stayingUntil(standing, now + periodS)
+  const missing = beyond(due, least(standing.available, staying))
+  const mainCause = (): UnpaidCause => {
+    if (missing > uncovered) return due > staying ? 'balance' : 'daily-max'
+    if (!offer?.cap) return 'edge'
+    return isCapped ? 'cap' : 'prices'
+  }
+  if (uncovered + missing > credit) for (const site of accepted) refused.set(site, mainCause())
+  // Other changes are of no use without funds, and the first deposit makes them all.
+  if (staying === 0n) for (const site of refused.keys()) refused.set(site, 'balance')
+  return refused
 }

@@ -30,6 +30,6 @@ test('a check of credit that the chain interrupts is made up completely', async 
   await assert.rejects(billing.checkCredit(60, 1n))
   failing = undefined
   assert.equal(await billing.checkCredit(60, 1n), true)
-  assert.ok(billing.isRefused('ann', 'ann') && billing.isRefused('bob', 'bob'))
+  assert.ok(billing.causeOfRefusal('ann', 'ann') && billing.causeOfRefusal('bob', 'bob'))
   assert.equal(await billing.checkCredit(60, 1n), false)
 })

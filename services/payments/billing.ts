@@ -6,6 +6,7 @@ import type { ClockHistory } from '../../base/clock-history.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { amountText } from '../../base/text/token-amount.ts'
+import type { UnpaidCause } from '../../base/text/unpaid-text.ts'
 import type { UsageReader } from '../../base/usage.ts'
 import {
   type BillingTime,
@@ -69,18 +70,18 @@ export class Billing {
   #rounds = 0
   /** Payers with usage since the last credit check; undefined before the first check. */
   #active: Set<string> | undefined
-  #refused: ReadonlyMap<string, ReadonlySet<string>> = new Map()
+  #refused: ReadonlyMap<string, ReadonlyMap<string, UnpaidCause>> = new Map()
 
   constructor(parts: BillingParts) {
     this.#parts = parts
   }
 
   refusedSites(): string[] {
-    return [...this.#refused.values()].flatMap(sites => [...sites])
+    return [...this.#refused.values()].flatMap(sites => [...sites.keys()])
   }
 
-  isRefused(site: string, owner: string): boolean {
-    return this.#refused.get(owner)?.has(site) ?? false
+  causeOfRefusal(site: string, owner: string): UnpaidCause | undefined {
+    return this.#refused.get(owner)?.get(site)
   }
 
   /**
@@ -143,7 +144,7 @@ export class Billing {
     }
     const payers = new Set([...(this.#active ?? ledger.payers()), ...this.#refused.keys()])
     const active = (this.#active = new Set<string>())
-    const refused = new Map<string, ReadonlySet<string>>()
+    const refused = new Map<string, ReadonlyMap<string, UnpaidCause>>()
     try {
       for (const payer of payers) {
         const asked = [edge.entry, payer, ledger.unaccepted(payer)] as const
@@ -154,7 +155,7 @@ export class Billing {
           ...ledger.periodsOf(payer, Math.min(standing.paidUntil, now - weekPeriods * periodS)),
         ]
         const sites = sitesBeyondCredit(periods, standing, credit, { now, periodS })
-        if (sites.length > 0) refused.set(payer, new Set(sites))
+        if (sites.size > 0) refused.set(payer, sites)
       }
     } catch (error) {
       // Nothing has changed, and the next check begins with the same payers.
@@ -164,7 +165,7 @@ export class Billing {
     return this.#refuse(refused)
   }
 
-  #refuse(refused: ReadonlyMap<string, ReadonlySet<string>>): boolean {
+  #refuse(refused: ReadonlyMap<string, ReadonlyMap<string, UnpaidCause>>): boolean {
     const isChanged = !isDeepStrictEqual(refused, this.#refused)
     this.#refused = refused
     return isChanged

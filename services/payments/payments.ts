@@ -7,6 +7,7 @@ import { DamagedFiles } from '../../base/io/damaged-files.ts'
 import { isDamage, isEnvironmental } from '../../base/io/database.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { parseAmount } from '../../base/text/token-amount.ts'
+import type { UnpaidCause } from '../../base/text/unpaid-text.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
@@ -26,12 +27,14 @@ import { type StatementParts, statementRoute } from './statement-route.ts'
 
 export interface PaymentChain extends SendingChain, Pick<StatementParts, 'contractOwners'> {}
 
+type OwnedName = { readonly label: string; readonly owner: string }
+
 export interface PaymentPart extends Service {
   readonly routes: Routes
-  /** Whether this edge refuses a site because its owner does not pay. */
-  readonly isRefused: (name: { readonly label: string; readonly owner: string }) => boolean
-  /** Like `isRefused`, but only once the DNS answers that named this edge for the site have expired. */
-  readonly refusesVisitors: PaymentPart['isRefused']
+  /** Returns why this edge refuses a site as unpaid, if it does. */
+  readonly causeOfRefusal: (name: OwnedName) => UnpaidCause | undefined
+  /** A refusal reaches visitors only once the DNS answers that named this edge for the site have expired. */
+  readonly refusesVisitors: (name: OwnedName) => boolean
   /** Returns the labels that are refused for their present or a former owner. */
   readonly refusedSites: () => readonly string[]
   readonly prices: PriceLists['current']
@@ -57,7 +60,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   if (addresses.contracts.EdgePayments === undefined)
     return {
       routes: {},
-      isRefused: () => false,
+      causeOfRefusal: () => undefined,
       refusesVisitors: () => false,
       refusedSites: () => [],
       prices: lists.current,
@@ -160,8 +163,7 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
   }
   const notices = new RefusalNotices(clock, 1000 * settings['dns.addressTtlS'] + spreadMs, changed)
   stack.defer(() => notices.update(new Set()))
-  const isRefused: PaymentPart['isRefused'] = ({ label, owner }) =>
-    opened?.billing.isRefused(label, owner) ?? false
+  const causeOfRefusal = ({ label, owner }: OwnedName) => opened?.billing.causeOfRefusal(label, owner)
   const checkCredit = async (credit: bigint): Promise<void> => {
     await count()
     if (!(await opened!.billing.checkCredit(nowS(), credit))) return
@@ -191,8 +193,8 @@ export async function openPayments(host: BaseHost, chain: PaymentChain): Promise
       ...statementRoute({ networkId, ledger: async () => (await open()).ledger, isOperator, contractOwners }),
       ...reportRoutes(reports),
     },
-    isRefused,
-    refusesVisitors: name => isRefused(name) && notices.hasEnded(name.label),
+    causeOfRefusal,
+    refusesVisitors: name => causeOfRefusal(name) !== undefined && notices.hasEnded(name.label),
     refusedSites: () => opened?.billing.refusedSites() ?? [],
     prices: lists.current,
     onChange: action => void actions.push(action),

@@ -112,6 +112,9 @@ function OwnSpending({ account: { address, spending } }: { readonly account: Acc
         {details?.unaccepted.map(name => button(`Pay for ${name}`, 'accept-name', { name }))}
       </p>
       <ActionSteps action={action} />
+      {details && details.debtWei !== '0' && (
+        <p class="notice">The account owes edges {inxtText(details.debtWei)} INXT more than it has.</p>
+      )}
       {details?.expectedUntil && (
         <p>If this use continues, the balance lasts until {dayText(details.expectedUntil)}.</p>
       )}

@@ -1,0 +1,45 @@
+// Checks that edges are paid for a site, or for the sites of this machine's wallet. It never asks for a passphrase.
+
+import { isFault, withoutFault } from '../../base/fault.ts'
+import { amountText } from '../../base/text/token-amount.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { daysLeft } from '../../registry-contract/payments/funds.ts'
+import { type CheckResult, failed, ok, warning } from '../check-result.ts'
+import { overviewOf } from '../payments/account-overview.ts'
+import { OwnerAccount } from '../payments/owner-account.ts'
+import { findRefusals, needsAttention } from '../payments/refused-sites.ts'
+import { recentBills } from '../payments/verify-bills.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { visitorsFail } from './verdict.ts'
+
+export async function checkPayments(chain: OpenChain, site: string | undefined): Promise<CheckResult[]> {
+  try {
+    const payer = site
+      ? (await readName(chain.reader, chain.addresses, site)).owner
+      : await readWalletAddress(chain.walletFile).catch(withoutFault)
+    if (!payer) return []
+    const account = await OwnerAccount.read(chain, payer.toLowerCase())
+    const { names, edges, takesVouchers, funds } = await overviewOf(account)
+    const sites = site ? [site] : (names?.map(({ name }) => name) ?? [])
+    const refusals = (await findRefusals(chain, sites, edges))
+      .filter(needsAttention)
+      .map(({ isTotal, what, hint }) => (isTotal ? visitorsFail : warning)('payment', what, hint))
+    const isPaying = funds.dailyMax > 0n && names?.length !== 0 && (takesVouchers || edges.length > 0)
+    return isPaying ? [...refusals, await checkBalance(account)] : refusals
+  } catch (error) {
+    if (!isFault(error)) throw error
+    return [warning('deposit', `could not be read: ${error.message}`, error.hint)]
+  }
+}
+
+async function checkBalance({ chain, state }: OwnerAccount): Promise<CheckResult> {
+  const { payer, funds, contracts, now } = state
+  const bills = (await recentBills(chain, contracts, payer).catch(withoutFault)) ?? []
+  const balance = `${amountText(funds.balance, 'down')} INXT`
+  if (daysLeft(funds, bills, now) >= 7)
+    return ok('deposit', `the account's ${balance} last for more than a week`)
+  const what =
+    funds.balance === 0n ? 'the account is empty' : `the account's ${balance} run out within a week`
+  return failed('deposit', what, 'Run `inxt account deposit AMOUNT`. `inxt account review` shows the usage.')
+}
