@@ -9,7 +9,6 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { existsSync, readFileSync } from 'node:fs'
-import { setPriority } from 'node:os'
 import { join, matchesGlob, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
 import { isBuildCurrent } from '../cli/current-build.mjs'
@@ -18,7 +17,7 @@ import { projectRoot } from '../test/harness/processes.ts'
 import { enterPrivateNetwork } from '../test/private-network.ts'
 import { toolsMissing } from '../test/tools.ts'
 import { hasNginxBrotli } from './http-servers.ts'
-import { machineOf, openMachines, peerNames } from './pages/machines.ts'
+import { machineOf, openMachines, peerNames, prioritiseRelay } from './pages/machines.ts'
 import { copyToPeers, startPeers } from './pages/peers.ts'
 import { printSummary, printWaterfalls, summaryOf, type Visits } from './pages/report.ts'
 import { type Row, rows, warmUpLink } from './pages/rows.ts'
@@ -60,7 +59,8 @@ function missingTool(): string | false {
     return "needs Debian's nginx and libnginx-mod-http-brotli-static"
   if (peers.includes('h2o') && !isInstalled('h2o')) return "needs Debian's h2o"
   if (peers.some(name => name.startsWith('caddy')) && !isInstalled('caddy')) return 'needs Caddy 2.7 or later'
-  return testbedMissing() || toolsMissing('chromium', 'certutil', 'curl')
+  if (!isInstalled('chromium-headless-shell')) return "needs Debian's chromium-headless-shell"
+  return testbedMissing() || toolsMissing('certutil', 'curl')
 }
 
 const missing = missingTool()
@@ -74,8 +74,6 @@ if (refusal) {
 if (process.env['INXT_BUILT'] === undefined && !isBuildCurrent())
   execFileSync(process.execPath, [join(projectRoot, 'deploy', 'build.ts')])
 process.env['INXT_BUILT'] ??= 'on'
-// The servers and the browser inherit the priority, so that other work on the machine delays them less.
-setPriority(-15)
 
 await using stack = new AsyncDisposableStack()
 process.once('SIGINT', () => void stack.disposeAsync().finally(() => process.exit(130)))
@@ -108,7 +106,10 @@ async function visit(
   prepare = async () => {},
 ): Promise<Visit> {
   await setup.bed.shape(machineOf('visitor'), link, round)
-  return target.site === 'download' ? download(setup, target) : visitPage(browser, target, prepare)
+  using _ = link === warmUpLink ? undefined : prioritiseRelay(setup.bed)
+  return target.site === 'download'
+    ? await download(setup, target)
+    : await visitPage(browser, target, prepare)
 }
 
 async function warmUp(target: Target): Promise<void> {

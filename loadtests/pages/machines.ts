@@ -7,7 +7,8 @@ import { temporaryFolder } from '../../test/harness/place.ts'
 export const peerNames = ['nginx', 'caddy', 'caddy-h3', 'h2o'] as const
 export const serverNames = ['inxt', 'baseline', ...peerNames] as const
 export const holderNames = ['holder-1', 'holder-2'] as const
-const machineNames = ['visitor', ...serverNames, ...holderNames] as const
+/** A publisher uploads to the edge with the lowest address, which must be a holder. */
+const machineNames = [...holderNames, ...serverNames, 'visitor'] as const
 
 export type PeerName = (typeof peerNames)[number]
 export type ServerName = (typeof serverNames)[number]
@@ -31,11 +32,15 @@ export async function openMachines(stack: AsyncDisposableStack): Promise<Setup> 
   const isHolder = machineNames.map(name => name.startsWith('holder'))
   const rtts = isHolder.map(from => isHolder.map(to => (from === to ? 0 : holderRttMs)))
   const bed = stack.adopt(await openTestbed(rtts), opened => opened.close())
-  // A link does not wait for a core.
-  execFileSync('chrt', ['--fifo', '--pid', '1', `${bed.relayPid}`])
   // Otherwise the kernel would remember the visitor's link from one visit to the next.
   for (const name of machineNames) setTcpOption(bed, name, 'tcp_no_metrics_save', 1)
   return { bed, folder, stack }
+}
+
+/** A real link does not wait for a core, so the relay gets real-time priority until the result is disposed. */
+export function prioritiseRelay({ relayPid }: Testbed): Disposable {
+  execFileSync('chrt', ['--fifo', '--pid', '1', `${relayPid}`])
+  return { [Symbol.dispose]: () => void execFileSync('chrt', ['--other', '--pid', '0', `${relayPid}`]) }
 }
 
 /** Affects only the network namespace of the machine. */

@@ -1,11 +1,15 @@
 // The edge that the browser visits, alone in a private network or with two distant holders.
 
+import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { edgeSecretFile, offerSecret } from '../../base/io/local-secret.ts'
-import { rendezvousWeight } from '../../base/rendezvous-hash.ts'
+import { rendezvous } from '../../base/rendezvous-hash.ts'
+import { chunkBytes } from '../../content/dag/build-dag.ts'
+import { formatCid } from '../../content/dag/cid.ts'
+import { buildFixture } from '../../content/dag/testing-dags.ts'
 import type { Published } from '../../test/e2e/edge-view.ts'
 import {
   invitationFor,
@@ -20,7 +24,6 @@ import { holderNames, hostOf, labelOf, type MachineName, machineOf, type Setup, 
 import { compressedTexts, type Files, pathOf, writeFiles } from './sites.ts'
 
 const deadlineMs = 120_000
-const publicationsMax = 20
 
 export class VisitedEdge {
   readonly name: 'inxt' | 'baseline'
@@ -73,17 +76,22 @@ export class VisitedEdge {
       })
   }
 
-  /** Publishes new sites until one is assigned to the holders only. */
+  /** Publishes a new site that is assigned to the holders only. */
   async addElsewhere(create: () => Files): Promise<{ site: string; files: Files; root: string }> {
-    const statuses = await Promise.all([this.name, ...holderNames].map(name => this.#status(name)))
-    for (let i = 0; i < publicationsMax; i++) {
-      const site = `cold${randomBytes(4).toString('hex')}`
-      const files = create()
-      const { root } = await this.#publish(site, files)
-      const [own, ...others] = statuses.map(({ peer }) => rendezvousWeight(root, peer))
-      if (others.every(weight => weight > own!) && !(await this.stores(root))) return { site, files, root }
-    }
-    throw new Error(`The edge got a copy of each of ${publicationsMax} sites.`)
+    const peers = await Promise.all(
+      [this.name, ...holderNames].map(async name => (await this.#status(name)).peer),
+    )
+    let files: Files
+    let root: string
+    do {
+      files = create()
+      root = formatCid((await buildFixture(files, chunkBytes)).root)
+    } while (rendezvous(root, peers, holderNames.length).includes(peers[0]!))
+    const site = `cold${randomBytes(4).toString('hex')}`
+    const published = await this.#publish(site, files)
+    assert.equal(published.root, root)
+    assert.notEqual(published.uploadedTo, this.#setup.bed.address(machineOf(this.name)))
+    return { site, files, root }
   }
 
   async stores(root: string): Promise<boolean> {

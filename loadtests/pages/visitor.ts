@@ -45,9 +45,8 @@ export async function startBrowser(
   authorities: readonly string[],
 ): Promise<Browser> {
   const executablePath = join(folder, 'chromium')
-  const command = `exec ${bed.inside(machineOf('visitor')).join(' ')} chromium "$@"`
-  // The browser gets a session of its own, in which a nice value has no effect on other programs (sched(7)).
-  writeFileSync(executablePath, `#!/bin/sh\nnice >/proc/self/autogroup\n${command}\n`, { mode: 0o755 })
+  const command = `exec ${bed.inside(machineOf('visitor')).join(' ')} chromium-headless-shell "$@"`
+  writeFileSync(executablePath, `#!/bin/sh\n${command}\n`, { mode: 0o755 })
   const addresses = serverNames.map(name => `MAP ${hostOf('*', name)} ${bed.address(machineOf(name))}`)
   const args = [
     '--no-proxy-server',
