@@ -72,7 +72,7 @@ const suspectFactor = 2
 /** A hedge transfers a block twice, and closes the connection of the loser. Copies of sites therefore hedge late. */
 const bulkHedgeMsMin = 1000
 /** Abort reason for a request that timed out. */
-const timedOut = new Error('another provider takes the place of this one')
+const timedOut = new Error('the block did not arrive in time')
 
 export class BlockFetcher {
   readonly streams: CarStreams
@@ -231,8 +231,8 @@ function run(fetch: ProviderFailover, task: FetchRun): Promise<Delivery> {
       if (isOver) return
       for (const effect of effects) {
         if (effect.do === 'ask') startRequest(effect.provider)
-        else if (effect.do === 'drop') stops.get(effect.id)?.abort(timedOut)
-        else if (effect.do === 'find') find(true)
+        else if (effect.do === 'drop') stops.get(effect.id)?.abort(effect.isTimeout ? timedOut : undefined)
+        else if (effect.do === 'find') find(effect.fresh)
         else fail(task.missing())
       }
       cancelTimer()

@@ -38,14 +38,21 @@ describe('pursuit', () => {
     assert.equal(brief(hedgedFetch.wake(hedgedFetch.wakeAt())), 'find')
   })
 
-  test('a provider that timed out is dropped only if another one is waiting', () => {
+  test('waiting providers take turns in the last slot, and the earlier requests continue', () => {
     const hedgedFetch = createProviderFailover(options)
     hedgedFetch.found(abcd, 0)
     hedgedFetch.wake(100)
     hedgedFetch.wake(200)
-    assert.equal(hedgedFetch.wakeAt(), 1000)
-    assert.equal(brief(hedgedFetch.wake(1000)), 'drop d')
-    assert.equal(brief(hedgedFetch.failed('a', 'failed', 1001)), '') // no longer its business
+    assert.equal(hedgedFetch.wakeAt(), 400)
+    assert.deepEqual(hedgedFetch.wake(400), [
+      { do: 'drop', id: 'c', isTimeout: false },
+      { do: 'ask', provider: abcd[3] },
+    ])
+    assert.equal(brief(hedgedFetch.failed('c', 'failed', 401)), '') // no longer its business
+    assert.deepEqual(hedgedFetch.wake(600), [{ do: 'find', fresh: false }])
+    hedgedFetch.found([...abcd, provider('e')], 600)
+    assert.equal(brief(hedgedFetch.wake(600)), 'drop c')
+    assert.equal(hedgedFetch.wakeAt(), 1000, 'a second turn is twice as long')
     const alone = createProviderFailover({ ...options, roundsMax: 1 })
     alone.found([provider('a')], 0)
     assert.equal(alone.wakeAt(), 30_000)
@@ -80,7 +87,7 @@ describe('pursuit', () => {
     assert.equal(brief(hedgedFetch.found([], 60)), 'give-up')
   })
 
-  test('any sequence of events has at most three requests, one per provider and round, and an end', () => {
+  test('any sequence of events has at most three requests, one per provider and list, and an end', () => {
     const refusal = fc.constantFrom('missing', 'mismatched', 'failed', 'slow')
     fc.assert(
       fc.property(fc.array(fc.nat(9), { maxLength: 12 }), fc.infiniteStream(refusal), (ids, fates) => {
@@ -89,6 +96,7 @@ describe('pursuit', () => {
         const liars = new Set<string>()
         let now = 0
         let requestedBlocks = 0
+        let lists = 1
         const queue: FailoverEffect[] = [
           ...hedgedFetch.found(
             ids.map(id => provider(`${id}`)),
@@ -99,6 +107,7 @@ describe('pursuit', () => {
           assert.ok(steps < 500, 'no end')
           const effect = queue.shift()
           if (effect?.do === 'give-up') break
+          if (effect?.do === 'find') lists++
           if (effect?.do === 'find')
             queue.push(
               ...hedgedFetch.found(
@@ -125,7 +134,7 @@ describe('pursuit', () => {
           }
         }
         assert.equal(under.length, 0)
-        assert.ok(requestedBlocks <= 2 * new Set(ids).size)
+        assert.ok(requestedBlocks <= lists * new Set(ids).size)
       }),
       { seed: 1, numRuns: 500 },
     )

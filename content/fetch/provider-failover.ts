@@ -3,10 +3,10 @@
 //
 // One provider is queried first. When it fails, lacks the block or sends wrong data, the next one is queried at once.
 // When it takes longer than nearly always, the next one is queried as well (Dean and Barroso, "The Tail at Scale",
-// 2013), with at most `requestsMax` open requests; the first answer wins. A provider that exceeds its timeout is
-// dropped only if others are waiting for its slot, because a slow provider is better than none. After all providers
-// were tried, the list is requested again, because new ones may have appeared: after an increasing pause, or while open
-// requests take long. After `roundsMax` lists the block is missing.
+// 2013), with at most `requestsMax` open requests; the first answer wins. Further providers take turns in the last
+// slot, so slow ones cannot keep a healthy one waiting. The earlier requests keep their progress, because the slow link
+// may be our own. After all providers were tried, the list is requested again, because new ones may have appeared: after
+// an increasing pause, or after each turn while requests are open. After `roundsMax` rounds the block is missing.
 
 import type { Provider } from './provider-lookup.ts'
 
@@ -14,7 +14,7 @@ export type ProviderFailoverOptions = {
   readonly requestsMax: number
   /** Returns the delay after which an answer of this provider is late. */
   readonly hedgeMs: (id: string) => number
-  /** Request timeout while other providers are available. */
+  /** Basis of the length of a turn, and of the time limit of a request. */
   readonly timeoutMs: number
   readonly roundsMax: number
   /** Delay before the second provider lookup. Grows linearly with each further one. */
@@ -24,9 +24,9 @@ export type ProviderFailoverOptions = {
 export type FailoverEffect =
   | { do: 'ask'; provider: Provider }
   /** Cancel this request. Its failure need not be reported. */
-  | { do: 'drop'; id: string }
-  /** Look up the providers without a cache and call `found`. */
-  | { do: 'find' }
+  | { do: 'drop'; id: string; isTimeout: boolean }
+  /** Look up the providers, without a cache if `fresh`, and call `found`. */
+  | { do: 'find'; fresh: boolean }
   | { do: 'give-up' }
 
 /** `missing`: it lacks the block. `mismatched`: it sent other bytes. `failed`: everything else. */
@@ -39,17 +39,23 @@ export interface ProviderFailover {
   wakeAt(): number
 }
 
-/** Timeout multiplier if there is no other provider: a 256 KiB block may arrive at 1 kB/s. */
-const soleProviderFactor = 30
+/** Time limit of a request, as a multiple of `timeoutMs`: a 256 KiB block may arrive at 1 kB/s. */
+const limitFactor = 30
+/** 2 s by default: enough for a block from another continent on a new connection. */
+const turnShare = 0.2
 const never = Number.POSITIVE_INFINITY
 
 export function createProviderFailover(options: ProviderFailoverOptions): ProviderFailover {
   const { requestsMax, timeoutMs, roundsMax, pauseMs } = options
+  const turnMs = turnShare * timeoutMs
+  /** Turns that each provider has used up. Its next one is longer. */
+  const turns = new Map<string, number>()
   const banned = new Set<string>()
   let candidates: Provider[] = []
   /** Start time of each open request, oldest first. */
   const openRequests = new Map<string, number>()
   let rounds = 0
+  let roundAt = Number.NEGATIVE_INFINITY
   let finding = true
   let hedgeAt = never
   let findAt = never
@@ -63,24 +69,26 @@ export function createProviderFailover(options: ProviderFailoverOptions): Provid
     }
     if (openRequests.size === 0 && rounds >= roundsMax && !finding) return [{ do: 'give-up' }]
     const isListLeft = rounds < roundsMax && !finding && candidates.length === 0
-    findAt = isListLeft ? now + (openRequests.size > 0 ? timeoutMs : pauseMs * rounds) : never
+    findAt = isListLeft ? now + (openRequests.size > 0 ? turnMs : pauseMs * rounds) : never
     return provider === undefined ? [] : [{ do: 'ask', provider }]
   }
   const canHedge = (): boolean => candidates.length > 0 && openRequests.size < requestsMax
-  /** Returns when the earliest request exceeds its timeout. */
-  const dropAt = (): number => {
-    const { value: requestedAt, done } = openRequests.values().next()
-    if (done) return never
-    return (
-      requestedAt +
-      (candidates.length > 0 && openRequests.size >= requestsMax ? 1 : soleProviderFactor) * timeoutMs
-    )
+  const oldestAt = (): number => openRequests.values().next().value ?? never
+  const dropAt = (): number => oldestAt() + limitFactor * timeoutMs
+  const turnEndsAt = (): number => {
+    if (candidates.length === 0 || openRequests.size < requestsMax) return never
+    const [id, requestedAt] = [...openRequests].at(-1)!
+    return requestedAt + turnMs * 2 ** (turns.get(id) ?? 0)
   }
 
   return {
     found(providers, now) {
       finding = false
-      rounds++
+      // A round lasts as long as its first request, so a slow provider does not end the search for others.
+      if (oldestAt() > roundAt) {
+        rounds++
+        roundAt = now
+      }
       const ids = new Set<string>(openRequests.keys())
       candidates = providers.filter(({ id }) => !ids.has(id) && !banned.has(id) && ids.add(id))
       return requestNext(now)
@@ -94,15 +102,17 @@ export function createProviderFailover(options: ProviderFailoverOptions): Provid
       if (now >= findAt) {
         findAt = never
         finding = true
-        return [{ do: 'find' }]
+        return [{ do: 'find', fresh: openRequests.size === 0 }]
       }
-      if (now >= dropAt()) {
-        const id = openRequests.keys().next().value!
+      const isTimeout = now >= dropAt()
+      if (isTimeout || now >= turnEndsAt()) {
+        const id = [...openRequests.keys()].at(isTimeout ? 0 : -1)!
         openRequests.delete(id)
-        return [{ do: 'drop', id }, ...requestNext(now)]
+        turns.set(id, (turns.get(id) ?? 0) + 1)
+        return [{ do: 'drop', id, isTimeout }, ...requestNext(now)]
       }
       return canHedge() && now >= hedgeAt ? requestNext(now) : []
     },
-    wakeAt: () => Math.min(canHedge() ? hedgeAt : never, findAt, dropAt()),
+    wakeAt: () => Math.min(canHedge() ? hedgeAt : never, findAt, dropAt(), turnEndsAt()),
   }
 }

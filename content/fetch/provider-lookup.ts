@@ -3,8 +3,8 @@
 // Providers are looked up once for a site, not for each block: a provider of the root nearly always has the rest. An
 // answer is current for a short time, since providers change within seconds. After that it is still returned at once
 // and refreshed in the background: an outdated list costs a detour, a lookup costs every visitor a round trip or two. A
-// caller whose providers all failed requests a fresh answer, which also includes recently listed providers: while
-// several edges are down, the record of a live provider may be unavailable.
+// caller whose providers all failed requests a fresh answer. Each answer also includes recently listed providers:
+// while several edges are down, the record of a live provider may be unavailable.
 
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
@@ -66,8 +66,8 @@ export function createProviderCache(providers: Providers, options: { freshMs: nu
     const found = await lookup(providers, key)
     if (found.length === 0 || answers.get(key) !== known) return
     const { listed } = known
-    withFormer(found, listed, now)
-    answers.set(key, { lookedUpAt: now, foundAt: now, answer: Promise.resolve(found), listed })
+    const answer = Promise.resolve(withFormer(found, listed, now))
+    answers.set(key, { lookedUpAt: now, foundAt: now, answer, listed })
   }
   return {
     async find(root, now, fresh) {

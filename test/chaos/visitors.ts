@@ -5,6 +5,8 @@
 // network can hide from a connected client. A kept connection that ends before the response is opened once more, as
 // browsers do.
 //
+// A response must begin within `headMsMax`, not counting the time until a frozen edge continues.
+//
 // An answer with one address is a failure too, if verdicts have removed the others.
 
 import { delay } from '../../base/io/clock.ts'
@@ -26,7 +28,7 @@ export interface Figures {
   moved: number
   /** Keep-alive connections that closed before the response. */
   reopened: number
-  /** Longest time to the head of a correct response, including the DNS query and failed attempts. */
+  /** Longest time from a request to the head of its response, at an edge that was running all that time. */
   slowestHeadMs: number
 }
 
@@ -45,6 +47,7 @@ export interface VisitorOptions {
 
 /** The TTL of edge addresses in the devnet. */
 const ttlMs = 5000
+const headMsMax = 15_000
 const queryMs = 2000
 const serverFailure = 2
 /** Maximum pause between two requests of one visitor. */
@@ -66,7 +69,7 @@ export async function readOn(options: VisitorOptions): Promise<void> {
     const wanted = draw(options)
     const { host, path, sizeBytes, manner, kind } = wanted
     const startedAt = performance.now()
-    const failure = await visit(options, resolve, received, { wanted, figures, startedAt })
+    const failure = await visit(options, resolve, received, wanted)
     if (signal.aborted) return
     figures.requests++
     if (failure !== undefined) {
@@ -106,8 +109,6 @@ function drawKind(length: number, random: Random): Wanted['kind'] {
   return chance < 0.95 ? 'revalidate' : 'missing'
 }
 
-type Visit = { readonly wanted: Wanted; readonly figures: Figures; readonly startedAt: number }
-
 interface Failure {
   readonly what: string
   /** The edge at this address answered. */
@@ -119,9 +120,9 @@ async function visit(
   options: VisitorOptions,
   resolve: Resolve,
   seenVersions: Map<string, Seen>,
-  { wanted, figures, startedAt }: Visit,
+  wanted: Wanted,
 ): Promise<Failure | undefined> {
-  const { connections, network, wasDown } = options
+  const { connections, network, wasDown, figures } = options
   const targets = await resolve(wanted.host)
   if (typeof targets === 'string') return { what: targets }
   const { httpPort, httpsPort } = network.edges[0]!
@@ -130,11 +131,13 @@ async function visit(
   for (const address of targets) {
     const sentAt = performance.now()
     const outcome = await retry(wanted, { connections, address, port }, seenVersions, figures)
-    if (outcome.kind === 'good') {
-      figures.slowestHeadMs = Math.max(figures.slowestHeadMs, outcome.headAt - startedAt)
-      return undefined
-    }
+    const headAt = outcome.headAt || performance.now()
+    const headMs = Math.round(headAt - sentAt)
     const excuse = wasDown(address, sentAt)
+    if (excuse === undefined) figures.slowestHeadMs = Math.max(figures.slowestHeadMs, headMs)
+    if (headMs > headMsMax && wasDown(address, headAt - headMsMax) === undefined)
+      return { what: `${address}: no response began for ${headMs} ms. ${outcome.what}`, address }
+    if (outcome.kind === 'good') return undefined
     const description = `${address}: ${outcome.what}${excuse === undefined ? '' : ` (${excuse})`}`
     if (!isExcused(outcome, excuse)) return { what: description, address }
     if (outcome.kind === 'vain') figures.vain++
