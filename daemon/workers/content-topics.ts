@@ -32,7 +32,10 @@ export const contentTopics = {
   /** Blocks that were read from the disk, and sites that visitors have requested. */
   used: topic<{ blocks: readonly string[]; roots: readonly string[] }>('content.used'),
   schedule: topic<Compression>('variants.schedule'),
-  compressNow: topic<Compression & { client: string }, CompressedFile | undefined>('variants.now'),
+  compressNow: topic<
+    Compression & { client: string; waitMs: number | undefined },
+    CompressedFile | undefined
+  >('variants.now'),
   denyUpdate: topic<DenyUpdate>('deny.update'),
   /** Another list has been applied to all sites. */
   denyListChanged: topic<void>('deny.changed'),

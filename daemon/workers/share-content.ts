@@ -51,7 +51,7 @@ export function shareContent(
   })
   group.handle(topics.schedule, file => variants.schedule(sourceFileOf(served, file), file.coding))
   group.handle(topics.compressNow, async (file, call) => {
-    const made = await variants.compressNow(sourceFileOf(served, file), file.coding, file.client)
+    const made = await variants.compressNow(sourceFileOf(served, file), file.coding, file.client, file.waitMs)
     return made && { tag: made.tag, bytes: transferred(made.bytes, call) }
   })
 }

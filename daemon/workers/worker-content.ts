@@ -114,7 +114,8 @@ function workerVariants(link: Link, store: VariantStore): Variants {
       scheduled.add(key)
       link.send(topics.schedule, { root, cid, sizeBytes, coding })
     },
-    compressNow: async ({ root, cid, sizeBytes }, coding, client) =>
-      store.read(cid, coding) ?? link.call(topics.compressNow, { root, cid, sizeBytes, coding, client }),
+    compressNow: async ({ root, cid, sizeBytes }, coding, client, waitMs) =>
+      store.read(cid, coding) ??
+      link.call(topics.compressNow, { root, cid, sizeBytes, coding, client, waitMs }),
   }
 }

@@ -1,15 +1,22 @@
 // A download that began with a variant continues with it, at the edge that made it.
 
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { mock, test } from 'node:test'
 import { brotliDecompressSync } from 'node:zlib'
 import { concatBytes } from '../../base/bytes.ts'
+import { allocateSharedCache } from '../../base/io/threads/byte-cache.ts'
+import { createMeter } from '../../base/meter.ts'
+import { VirtualClock } from '../../sim/content/virtual.ts'
+import type { Content } from '../dependencies.ts'
+import { createIngress } from '../ingress.ts'
 import type { RequestContext } from '../request-context.ts'
 import { collect } from '../semantics/body.ts'
 import { type Field, fieldLines, type IngressResponse } from '../semantics/message.ts'
-import type { Variants } from '../sites/compressed-variants.ts'
+import { type Compress, compressSync } from '../sites/compress.ts'
+import { createVariants, type Variants } from '../sites/compressed-variants.ts'
+import { VariantStore } from '../sites/variant-store.ts'
 import { longText } from '../transcripts/testing-rules.ts'
-import { content, createTestIngress, request } from '../transcripts/testing-sites.ts'
+import { content, createTestIngress, request, sites } from '../transcripts/testing-sites.ts'
 import { chooseCompression } from './choose-compression.ts'
 
 const host: Field = ['Host', 'welcome.inxt']
@@ -49,7 +56,7 @@ test('several ranges in one response do too', async () => {
     assert.ok(body.includes(bytes.subarray(start, end)))
 })
 
-test('the first client gets the uncompressed file, later ones the variant', async () => {
+test('the first client gets a small file uncompressed, later ones the variant', async () => {
   const ingress = createTestIngress()
   const send = () => ingress(request({ target: '/late.txt', fields: [host, ['Accept-Encoding', 'zstd']] }))
   const first = await send()
@@ -60,6 +67,66 @@ test('the first client gets the uncompressed file, later ones the variant', asyn
   await ingress(request({ target: '/late.txt', fields }))
   const [coding] = fieldLines((await send()).fields, 'content-encoding')
   assert.equal(coding, 'zstd')
+})
+
+/** An edge with one script from a peer, whose best variant is never finished. */
+function edgeWithScript(quick: Compress = async (...job) => compressSync(...job)) {
+  const script = Buffer.from(longText.repeat(10))
+  const clock = new VirtualClock()
+  const meter = createMeter()
+  const compress = mock.fn(quick)
+  const variants = createVariants({
+    store: new VariantStore(allocateSharedCache({ bytesMax: 1 << 20 })),
+    compress: (...job) => (job[2] === 'quick' ? compress(...job) : new Promise(() => {})),
+    clock,
+    meter,
+    share: 1,
+    onBug: assert.ifError,
+  })
+  const files: Content = {
+    ...content,
+    resolve: async (_, path) =>
+      path === 'app.js' ? { kind: 'file', cid: 'app', sizeBytes: script.length } : { kind: 'missing' },
+    async *read(_root, _cid, { start, end }, _signal, onSource) {
+      onSource?.({ from: 'peer', which: 'holder' })
+      yield script.subarray(start, end)
+    },
+  }
+  const ingress = createIngress({
+    suffixes: ['inxt'],
+    ownHosts: [],
+    routes: {},
+    sites,
+    content: files,
+    meter,
+    variants,
+  })
+  const send = async (method = 'GET', ...more: Field[]) =>
+    ingress(request({ method, target: '/app.js', fields: [host, accept, ...more] }))
+  return { script, clock, send, compressions: () => compress.mock.callCount() }
+}
+
+test('the first clients of a larger file share one quick compression, and learn its source', async () => {
+  const { script, send, compressions } = edgeWithScript()
+  for (const response of [...(await Promise.all([send(), send()])), await send()]) {
+    assert.deepEqual(brotliDecompressSync(await bytesOf(response)), script)
+    assert.match(fieldLines(response.fields, 'server-timing').join(), /peer/)
+  }
+  assert.equal(compressions(), 1)
+})
+
+test('HEAD, ranges and conditions wait for no compression', async () => {
+  const { send, compressions } = edgeWithScript()
+  assert.equal((await send('HEAD')).status, 200)
+  assert.equal((await send('GET', ['Range', 'bytes=0-1'])).status, 206)
+  assert.equal((await send('GET', ['If-None-Match', '"app-br-00000000"'])).status, 304)
+  assert.equal((await send('GET', ['If-Match', '"app"'])).status, 200)
+  assert.equal(compressions(), 0)
+})
+
+test('a client gets the uncompressed file if compression is late', async () => {
+  const { script, clock, send } = edgeWithScript(() => new Promise(() => {}))
+  assert.deepEqual(Buffer.from(await bytesOf(await clock.run(send(), 200))), script)
 })
 
 test('compression while a client waits counts for this client', async () => {

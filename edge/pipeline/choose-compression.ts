@@ -1,23 +1,32 @@
 // Chooses the content coding of a file (RFC 9110 §8.4, §12.5.3).
 //
-// A compressed variant that exists is sent. A missing one is scheduled, and this client gets the file uncompressed;
-// only a client that refuses `identity` waits. Ranges refer to the uncompressed file, so that parts from different
-// edges fit together, unless If-Range names a variant.
+// A compressed variant that exists is sent. A missing one is scheduled, and this client gets a quick compression if that
+// saves time, or if it refuses `identity`. Ranges refer to the uncompressed file, so that parts from different edges
+// fit together, unless If-Range names a variant.
 
 import type { Content } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
+import { collect } from '../semantics/body.ts'
 import {
   type Answer,
   fieldValue,
   hasField,
   type IngressResponse,
   type Representation,
+  type Source,
 } from '../semantics/message.ts'
 import { acceptedCodings, type Coding } from '../sites/accept-encoding.ts'
 import { codingOfTag, type SourceFile, sourceFileOf, type Variants } from '../sites/compressed-variants.ts'
 import type { SiteFile } from '../sites/site-file.ts'
 import { failedCondition } from './preconditions.ts'
+
+type Send = (representation: Representation, variant?: Uint8Array) => Answer
+
+/** A smaller file fits into the first flight of TCP. A larger one is a download, which should begin at once. */
+const quickBytes = { min: 14 * 1024, max: 2 * 1024 * 1024 }
+/** Estimates the time that compression saves on a mobile link: a round trip, and half of the bytes at 8 Mbit/s. */
+const savedMs = (sizeBytes: number): number => 100 + sizeBytes / 2000
 
 export function chooseCompression(
   content: Pick<Content, 'read'>,
@@ -25,18 +34,39 @@ export function chooseCompression(
 ): IngressStep {
   const original = ({ site, cid, sizeBytes }: SiteFile): SourceFile =>
     sourceFileOf(content, { root: site.root, cid, sizeBytes })
+  const sendQuick = async (context: RequestContext, coding: Coding, send: Send): Promise<IngressResponse> => {
+    const file = required(context, 'file')
+    const { client, signal } = context.request
+    // The response names the source of the file, not that of the variant.
+    let source: Source | undefined
+    const first = content.read(
+      file.site.root,
+      file.cid,
+      { start: 0, end: 1 },
+      signal,
+      one => (source ??= one),
+    )
+    await collect(first, 1)
+    const made = await variants!.compressNow(original(file), coding, client, savedMs(file.sizeBytes))
+    const response = await (made && made.bytes.length < file.sizeBytes
+      ? send(file.negotiated(coding, { tag: made.tag, sizeBytes: made.bytes.length }), made.bytes)
+      : send(file.negotiated('identity')))
+    return { ...response, source: () => source }
+  }
   return (context, next) => {
     const file = required(context, 'file')
-    const send = (representation: Representation, variant?: Uint8Array): Answer =>
-      next({ ...context, representation, variant })
+    const send: Send = (representation, variant) => next({ ...context, representation, variant })
     if (file.isEncoded) return send(file.plain)
     const accepted = acceptedCodings(fieldValue(context.request.fields, 'accept-encoding'))
     const isWorthIt = variants !== undefined && file.isCompressible
     if (!isWorthIt && accepted.includes('identity')) return send(file.plain)
     if (variants === undefined) return notAcceptable()
-    let isWanted = false
+    let wanted: Coding | undefined
     for (const coding of codingsToTry(context, file, accepted)) {
-      if (coding === 'identity') return send(file.negotiated(coding))
+      if (coding === 'identity')
+        return wanted && isWorthWaiting(context, file)
+          ? sendQuick(context, wanted, send)
+          : send(file.negotiated(coding))
       const variant = variants.get(file.cid, coding)
       if (typeof variant === 'object') {
         const representation = file.negotiated(coding, variant)
@@ -47,9 +77,9 @@ export function chooseCompression(
         const bytes = variant.read(hasField(context.request.fields, 'range') ? 'get' : 'lend')
         if (bytes !== undefined) return send(representation, bytes)
       }
-      if (variant !== 'worthless' && isWorthIt && !isWanted) {
+      if (variant !== 'worthless' && isWorthIt && wanted === undefined) {
         variants.schedule(original(file), coding)
-        isWanted = true
+        wanted = coding
       }
     }
     const [first] = accepted
@@ -62,6 +92,12 @@ export function chooseCompression(
           : send(file.negotiated(first, { tag: made.tag, sizeBytes: made.bytes.length }), made.bytes),
       )
   }
+}
+
+function isWorthWaiting({ request: { method, fields } }: RequestContext, file: SiteFile): boolean {
+  if (method !== 'GET' || file.sizeBytes < quickBytes.min || file.sizeBytes > quickBytes.max) return false
+  if (hasField(fields, 'range') || hasField(fields, 'if-match')) return false
+  return failedCondition(fields, file.negotiated('identity')) === undefined
 }
 
 /** The codings in the order to try them. */

@@ -1,10 +1,11 @@
 // Compressed variants of files, made once for each CID and cached within a memory limit.
 //
-// The first client gets the uncompressed file while the variant is made in the background, one at a time, with pauses
-// that limit the CPU share. Variants depend only on verified bytes, so no request can influence what another
-// client gets.
+// The best variant is made in the background, one at a time, with pauses that limit the CPU share. Until then, clients
+// may wait for a quick one. Variants depend only on verified bytes, so no request can influence what another client
+// gets.
 
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
+import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { networkOf } from '../../base/ip-address.ts'
@@ -32,9 +33,15 @@ export interface Variants {
   schedule(original: SourceFile, coding: Coding): void
   /**
    * Compresses quickly for a client that waits, one file at a time for each client. Later ones get the same bytes until
-   * there are better ones. Returns undefined without room, and for a large file. Throws the Faults of reading.
+   * there are better ones. Returns undefined without room, for a large file, and after `waitMs`. Throws the Faults of
+   * reading.
    */
-  compressNow(original: SourceFile, coding: Coding, client: string): Promise<CompressedFile | undefined>
+  compressNow(
+    original: SourceFile,
+    coding: Coding,
+    client: string,
+    waitMs?: number,
+  ): Promise<CompressedFile | undefined>
 }
 
 export interface VariantsOptions {
@@ -60,6 +67,7 @@ export function createVariants(options: VariantsOptions): Variants {
   const immediate = new FairShare(immediateBytesMax)
   /** The immediate compressions of a client, one after the other. */
   const inTurn = createKeyedMutex()
+  const quickRuns = createSingleFlight<CompressedFile | undefined>()
   let isBusy = false
   /** The key of the variant that is being made in the background. */
   let current: string | undefined
@@ -84,6 +92,14 @@ export function createVariants(options: VariantsOptions): Variants {
     current = undefined
     clock.after((clock.now() - startedAt) * (1 / share - 1), () => void runNext())
   }
+  const runQuickly = async (original: SourceFile, coding: Coding, client: string) => {
+    const { cid, sizeBytes } = original
+    if (sizeBytes > fileBytesMax || !immediate.acquire(client, sizeBytes)) return undefined
+    return inTurn(client, async () => {
+      const bytes = await compress(await collect(original.read(), fileBytesMax), coding, 'quick')
+      return { tag: store.set(cid, coding, 'quick', bytes), bytes }
+    }).finally(() => immediate.release(client, sizeBytes))
+  }
 
   return {
     get: (cid, coding) => store.get(cid, coding),
@@ -101,20 +117,16 @@ export function createVariants(options: VariantsOptions): Variants {
       })
       if (!isBusy) void runNext()
     },
-    async compressNow(original, coding, address) {
-      const client = networkOf(address, 32)
-      const { cid, sizeBytes } = original
-      const kept = store.read(cid, coding)
+    async compressNow(original, coding, address, waitMs) {
+      const kept = store.read(original.cid, coding)
       if (kept !== undefined) return kept
-      if (sizeBytes > fileBytesMax || !immediate.acquire(client, sizeBytes)) return undefined
-      try {
-        return await inTurn(client, async () => {
-          const bytes = await compress(await collect(original.read(), fileBytesMax), coding, 'quick')
-          return { tag: store.set(cid, coding, 'quick', bytes), bytes }
-        })
-      } finally {
-        immediate.release(client, sizeBytes)
-      }
+      const work = () => runQuickly(original, coding, networkOf(address, 32))
+      // Without a time limit, a client must not wait in the queue of another one.
+      if (waitMs === undefined) return work()
+      return new Promise((resolve, reject) => {
+        const cancel = clock.after(waitMs, () => resolve(undefined))
+        void quickRuns.join(`${original.cid} ${coding}`, work).then(resolve, reject).finally(cancel)
+      })
     },
   }
 }
