@@ -14,7 +14,7 @@ import { formatCid } from '../dag/cid.ts'
 import { carTarget, carType, verifyCarStream } from '../dag/export-car.ts'
 import type { Gateway } from './gateway-interface.ts'
 import type { FetchFailure } from './provider-failover.ts'
-import type { Provider } from './provider-lookup.ts'
+import type { Provider, Providers } from './provider-lookup.ts'
 import type { ProviderStats } from './provider-stats.ts'
 
 /** The blocks from `from`, which belongs to the site `root`, along the path `rest`. */
@@ -35,6 +35,7 @@ interface CarStreamsOptions {
   readonly clock: Clock
   readonly meter: Meter
   readonly gateway: Gateway
+  readonly providers: Providers
   readonly stats: ProviderStats
   readonly onOutcome?: OnOutcome
   /** Returns the providers of a site, the best one for a request of `bytes` first. */
@@ -68,13 +69,15 @@ export class CarStreams {
 
   /**
    * Yields all blocks from one of a site to the first bytes of the file at the end of a path, in one round trip, from
-   * one provider of a site that many edges have. Throws no Fault, because every block can also be requested alone.
+   * one provider. Throws no Fault, because every block can also be requested alone.
    */
-  async *prefetch({ root, from, rest }: PrefetchStart): AsyncGenerator<Delivery> {
-    const { clock, meter, gateway, stats, find, onOutcome } = this.#options
+  async *prefetch({ root, from, rest }: PrefetchStart): AsyncGenerator<Delivery & { rttMs: number }> {
+    const { providers, clock, meter, gateway, stats, find, onOutcome } = this.#options
     const { ordered, isCommon } = await find(root, false, flightBytes)
     const provider = ordered[0]
-    if (provider === undefined || !isCommon || gateway.car === undefined) return
+    if (provider === undefined || gateway.car === undefined) return
+    // The first responsible edge shields the only source of a site.
+    if (!isCommon && providers.responsible?.(formatCid(root))[0]?.id !== provider.id) return
     const selection = {
       root: from,
       path: rest,
@@ -86,7 +89,7 @@ export class CarStreams {
     meter.count('fetch.prefetches')
     try {
       for await (const block of verifyCarStream(selection, gateway.car(provider, request), prefetchBytesMax))
-        yield { ...block, from: provider.id, isCommon }
+        yield { ...block, from: provider.id, isCommon, rttMs: provider.rttMs ?? 0 }
       onOutcome?.(provider.id, 'delivered')
     } catch (error) {
       this.#failed(error, provider, 'fetch.prefetches.failed')
@@ -96,11 +99,11 @@ export class CarStreams {
 
   /**
    * Yields the listed blocks of a site from one complete provider, in this order, without those that it lacks. Throws
-   * only the reason of the signal.
+   * only the reason of the signal. A preload has none, and uses the same provider as a prefetch.
    */
-  async *batch(root: CID, cids: readonly CID[], signal: AbortSignal): AsyncGenerator<Delivery> {
+  async *batch(root: CID, cids: readonly CID[], signal?: AbortSignal): AsyncGenerator<Delivery> {
     const { clock, meter, gateway, stats, find, onOutcome } = this.#options
-    const { ordered, isCommon } = await find(root, false)
+    const { ordered, isCommon } = await find(root, false, signal ? undefined : flightBytes)
     const usable = ordered.filter(({ id }) => stats.allowsBatches(id, clock.now()))
     const provider = usable.find(({ isComplete }) => isComplete !== false)
     if (provider === undefined || gateway.car === undefined) return
@@ -111,7 +114,7 @@ export class CarStreams {
       accept: 'application/vnd.ipld.car',
       body: JSON.stringify({ cids: cids.map(formatCid) }),
       bytesMax: batchBytesMax,
-      signal: AbortSignal.any([signal, late.signal]),
+      signal: signal ? AbortSignal.any([signal, late.signal]) : late.signal,
     }
     meter.count('fetch.batches')
     try {
@@ -125,7 +128,7 @@ export class CarStreams {
       }
       onOutcome?.(provider.id, 'delivered')
     } catch (error) {
-      signal.throwIfAborted()
+      signal?.throwIfAborted()
       this.#failed(error, provider, 'fetch.batches.failed')
       stats.batchFailed(provider.id, clock.now())
     } finally {

@@ -18,12 +18,14 @@ import { BlockFetcher, type FetchOptions, type FetchRequest } from '../fetch/blo
 import { type Delivery, headBytes, type PrefetchStart } from '../fetch/car-streams.ts'
 import { warmupBlock } from '../fetch/connection-warmup.ts'
 import { createPrefetcher, type PathPosition } from '../fetch/prefetch.ts'
+import { createSitePreload } from '../fetch/site-preload.ts'
 import type { BlockStore } from './block-store.ts'
 import { type Found, LocalBlocks, type Source } from './local-blocks.ts'
 
 export type BlocksOptions = FetchOptions & {
   readonly store: BlockStore
   readonly memoryBytesMax: number
+  readonly mayPreload?: (root: CID, cid: CID) => boolean
 }
 
 export type BlockContext = {
@@ -76,6 +78,8 @@ export type Blocks = {
 
 /** Fetches of single blocks for one site that is stored as a whole. */
 export const siteFetchesMax = 8
+/** With a nearer provider, a preload saves less time than it takes. */
+const preloadRttMsMin = 20
 
 export function createBlocks(options: BlocksOptions): Blocks {
   const { meter } = options
@@ -92,13 +96,23 @@ export function createBlocks(options: BlocksOptions): Blocks {
   const reads = createSingleFlight<Found | undefined>()
   const fetches = createSingleFlight<Found>()
 
+  const preload = createSitePreload({
+    ...options,
+    local: async cid => (await here.find(cid))?.bytes,
+    batch: (root, cids) => fetch.streams.batch(root, cids),
+    keep: block => keep(block, block.isCommon),
+  })
   /** Stores the blocks of a prefetch stream. Its visitors do not wait for the disk. */
   async function* open(start: PrefetchStart): AsyncGenerator<Delivery> {
     const writes: Promise<unknown>[] = []
+    let isFar = false
     for await (const block of fetch.streams.prefetch(start)) {
       writes.push(keep(block, block.isCommon))
+      isFar = block.rttMs >= preloadRttMsMin
       yield block
     }
+    // The warm connection is free again.
+    if (isFar) void preload.start(start.root)
     await Promise.all(writes)
   }
   const prefetcher = createPrefetcher({ ...options, open, headBytes, silenceMs: options.hedgeMs })
@@ -109,6 +123,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
     signal: AbortSignal,
   ): Promise<Found> => {
     const { cid, isBulk } = request
+    await preload.wait(request.root, cid)
     const found = await here.find(cid, isBulk)
     if (found !== undefined) return found
     const prefetched = await prefetcher.get(cid, request.root, position, signal)

@@ -34,7 +34,6 @@ import {
   type ReplicationController,
 } from '../../content/replication/replication-controller.ts'
 import type { ServedVersions } from '../../content/replication/served-versions.ts'
-import type { BlockStore } from '../../content/store/block-store.ts'
 import { type Blocks, createBlocks } from '../../content/store/get-block.ts'
 import type { Content } from '../../edge/dependencies.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
@@ -132,7 +131,7 @@ export async function openContent(
   })
   stack.defer(async () => gateway.close())
   const suppliers = createReverseConnections()
-  const unguarded = openBlocks(context, network, reputation, { store, gateway, suppliers })
+  const unguarded = openBlocks(context, network, reputation, { store, gateway, suppliers, denied })
   const guarded = guardBlocks(unguarded, denied, cid => enforcer.erase(cid))
   const blocks = reportFailures(guarded, (error, root, cid) => {
     if (isFault(error, 'content/missing')) versions.blockMissing(root, cid)
@@ -213,7 +212,7 @@ function openBlocks(
   { settings, meter, log }: EdgeContext,
   network: Network,
   reputation: Pick<Reputation, 'of' | 'observe' | 'suspect'>,
-  { store, gateway, suppliers }: { store: BlockStore; gateway: Gateway; suppliers: ReverseConnections },
+  { store, gateway, suppliers, denied }: Pick<ContentPart, 'store' | 'gateway' | 'suppliers' | 'denied'>,
 ): Blocks {
   return createBlocks({
     store,
@@ -237,6 +236,7 @@ function openBlocks(
       else reputation.observe(provider, evidenceOf[outcome])
     },
     coldBelow,
+    mayPreload: (root, cid) => network.named.has(formatCid(root)) && !denied.hasBlock(cid),
     onMismatch(report) {
       meter.count('content.mismatches')
       log.warn(report, 'a provider sent bytes with a wrong hash')

@@ -58,7 +58,9 @@ export function rulesAndSecurityHeaders(
     if (before !== undefined) return onward(before)
     const { signal } = received.request
     // For a new root, start fetching the requested file while the rules are loaded.
-    content.resolve(root, target.segments.join('/'), signal).catch(() => {})
+    const { segments, directory } = target
+    const path = directory || segments.length === 0 ? [...segments, 'index.html'] : segments
+    content.resolve(root, path.join('/'), signal).catch(() => {})
     return Promise.resolve(ruleCache.load(root, signal)).then(onward)
   }
 }

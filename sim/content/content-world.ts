@@ -7,6 +7,7 @@
 import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import { createMeter, type Meter } from '../../base/meter.ts'
+import { exportBlocks } from '../../content/dag/block-batch-car.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { exportCar } from '../../content/dag/export-car.ts'
 import { readFile } from '../../content/dag/read-file.ts'
@@ -47,6 +48,9 @@ export type ContentWorldOptions = {
   /** Time to find the providers. */
   readonly lookUpMs: number
   readonly supportsCar: boolean
+  /** IDs of the responsible edges. With them, the site counts as one with a single source. */
+  readonly responsible?: readonly string[]
+  readonly mayPreload?: (root: CID, cid: CID) => boolean
 }
 
 export type ContentWorld = {
@@ -75,7 +79,9 @@ export function createContentWorld(options: ContentWorldOptions): ContentWorld {
         await clock.wait(options.lookUpMs)
         return found
       },
+      responsible: () => found.filter(({ id }) => options.responsible?.includes(id)),
     },
+    ...(options.mayPreload && { mayPreload: options.mayPreload }),
     clock,
     meter,
     gateway: gatewayOf(options, count => meter.count('asks', count)),
@@ -84,11 +90,11 @@ export function createContentWorld(options: ContentWorldOptions): ContentWorld {
     requestsMax: 3,
     hedgeMs: 400,
     timeoutMs: idleMs,
-    roundsMax: 3,
+    roundsMax: 7,
     pauseMs: 200,
     requestsPerProviderMax: 8,
     cacheTtlMs: 2000,
-    coldBelow: 1,
+    coldBelow: options.responsible ? Number.POSITIVE_INFINITY : 1,
     banMs: 600_000,
     onMismatch: mismatch => mismatches.push(mismatch),
   })
@@ -153,19 +159,13 @@ function gatewayOf(
       return bytes.map((byte, i) => (i === bytes.length >> 1 ? byte ^ 1 : byte))
     },
     ...(supportsCar && {
-      async *car({ id }: Provider, { target, signal }: CarRequest) {
+      async *car({ id }: Provider, { target, body, signal }: CarRequest) {
         const answer = await connect(id, signal)
-        const { pathname, searchParams } = new URL(target, 'http://holder')
-        const [root = '', ...segments] = pathname.split('/').slice(2).map(decodeURIComponent)
-        const last = Number(searchParams.get('entity-bytes')?.split(':')[1])
-        const selection = {
-          root: parseCid(root),
-          path: segments.join('/'),
-          scope: 'entity',
-          duplicates: false,
-        } as const
+        const parts = body
+          ? exportBlocks(site.get, JSON.parse(body).cids.map(parseCid))
+          : exportPath(site, target)
         let sent = 0
-        for await (const part of exportCar(site.get, { ...selection, bytes: { first: 0, last } })) {
+        for await (const part of parts) {
           for (let at = 0; at < part.length; at += pieceBytes) {
             const piece = part.slice(at, at + pieceBytes)
             await transfer(answer, piece.length, signal)
@@ -179,6 +179,14 @@ function gatewayOf(
       },
     }),
   }
+}
+
+function exportPath(site: Fixture, target: string): AsyncIterable<Uint8Array> {
+  const { pathname, searchParams } = new URL(target, 'http://holder')
+  const [root = '', ...segments] = pathname.split('/').slice(2).map(decodeURIComponent)
+  const bytes = { first: 0, last: Number(searchParams.get('entity-bytes')?.split(':')[1]) }
+  const path = segments.join('/')
+  return exportCar(site.get, { root: parseCid(root), path, scope: 'entity', duplicates: false, bytes })
 }
 
 /** Describes the providers for the messages of failed checks. */
