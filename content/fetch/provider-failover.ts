@@ -5,8 +5,8 @@
 // When it takes longer than nearly always, the next one is queried as well (Dean and Barroso, "The Tail at Scale",
 // 2013), with at most `requestsMax` open requests; the first answer wins. Further providers take turns in the last
 // slot, so slow ones cannot keep a healthy one waiting. The earlier requests keep their progress, because the slow link
-// may be our own. After all providers were tried, the list is requested again, because new ones may have appeared: after
-// an increasing pause, or after each turn while requests are open. After `roundsMax` rounds the block is missing.
+// may be our own. After all providers were tried, the list is requested again, because new ones may have appeared:
+// after an increasing pause, or after each turn while requests are open. After `roundsMax` rounds the block is missing.
 
 import type { Provider } from './provider-lookup.ts'
 

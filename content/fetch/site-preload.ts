@@ -34,6 +34,8 @@ const runningMax = 4
 const unneeded = /\.(html|map)$/
 /** A link to a node does not tell the size of the node itself. */
 const leafBytes = ({ cid, totalBytes }: Link): number => (cid.code === rawCodec ? totalBytes : 0)
+/** Style sheets and scripts block rendering. */
+const rank = (link: Link): number => (/\.(css|m?js)$/.test(link.name) ? 0 : listBytesMax) + leafBytes(link)
 
 export function createSitePreload({ clock, hedgeMs, mayPreload, local, batch, keep }: PreloadOptions) {
   const started = new LRUCache<string, true>({ max: 1000 })
@@ -62,7 +64,7 @@ export function createSitePreload({ clock, hedgeMs, mayPreload, local, batch, ke
     }
     await plan({ cid: root, name: '', totalBytes: 0 })
     while (queue.length > 0) {
-      queue.sort((a, b) => leafBytes(a) - leafBytes(b))
+      queue.sort((a, b) => rank(a) - rank(b))
       const cids = queue.splice(0).map(({ cid }) => cid)
       for await (const block of batch(root, cids)) {
         // The sizes in links are only claims.

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict'
 import { mock, test } from 'node:test'
 import { brotliDecompressSync } from 'node:zlib'
 import { concatBytes } from '../../base/bytes.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { allocateSharedCache } from '../../base/io/threads/byte-cache.ts'
 import { createMeter } from '../../base/meter.ts'
-import { VirtualClock } from '../../sim/content/virtual.ts'
 import type { Content } from '../dependencies.ts'
 import { createIngress } from '../ingress.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -72,13 +72,12 @@ test('the first client gets a small file uncompressed, later ones the variant', 
 /** An edge with one script from a peer, whose best variant is never finished. */
 function edgeWithScript(quick: Compress = async (...job) => compressSync(...job)) {
   const script = Buffer.from(longText.repeat(10))
-  const clock = new VirtualClock()
   const meter = createMeter()
   const compress = mock.fn(quick)
   const variants = createVariants({
     store: new VariantStore(allocateSharedCache({ bytesMax: 1 << 20 })),
     compress: (...job) => (job[2] === 'quick' ? compress(...job) : new Promise(() => {})),
-    clock,
+    clock: realClock,
     meter,
     share: 1,
     onBug: assert.ifError,
@@ -103,7 +102,7 @@ function edgeWithScript(quick: Compress = async (...job) => compressSync(...job)
   })
   const send = async (method = 'GET', ...more: Field[]) =>
     ingress(request({ method, target: '/app.js', fields: [host, accept, ...more] }))
-  return { script, clock, send, compressions: () => compress.mock.callCount() }
+  return { script, send, compressions: () => compress.mock.callCount() }
 }
 
 test('the first clients of a larger file share one quick compression, and learn its source', async () => {
@@ -125,8 +124,8 @@ test('HEAD, ranges and conditions wait for no compression', async () => {
 })
 
 test('a client gets the uncompressed file if compression is late', async () => {
-  const { script, clock, send } = edgeWithScript(() => new Promise(() => {}))
-  assert.deepEqual(Buffer.from(await bytesOf(await clock.run(send(), 200))), script)
+  const { script, send } = edgeWithScript(() => new Promise(() => {}))
+  assert.deepEqual(Buffer.from(await bytesOf(await send())), script)
 })
 
 test('compression while a client waits counts for this client', async () => {

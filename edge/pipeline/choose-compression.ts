@@ -1,8 +1,8 @@
 // Chooses the content coding of a file (RFC 9110 §8.4, §12.5.3).
 //
-// A compressed variant that exists is sent. A missing one is scheduled, and this client gets a quick compression if that
-// saves time, or if it refuses `identity`. Ranges refer to the uncompressed file, so that parts from different edges
-// fit together, unless If-Range names a variant.
+// A compressed variant that exists is sent. A missing one is scheduled, and this client gets a quick compression if
+// that saves time, or if it refuses `identity`. Ranges refer to the uncompressed file, so that parts from different
+// edges fit together, unless If-Range names a variant.
 
 import type { Content } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
