@@ -5,7 +5,7 @@ import { types } from '../wire/codes.ts'
 import { isWithin, nameText, parseName, rootName } from '../wire/name.ts'
 import { dataText } from '../wire/presentation.ts'
 import { readMaster } from '../zone/parse-zone-file.ts'
-import { type Rrset, setsByOwner } from '../zone/rrset.ts'
+import { type Rrset, rrsetsOf, setsByOwner } from '../zone/rrset.ts'
 import { createBlockedNames, decide } from './blocked-names.ts'
 import { followAliases } from './local-aliases.ts'
 import { createLocalAnswers } from './local-answers.ts'
@@ -165,8 +165,10 @@ describe('local answers', () => {
   const rules = createBlockedNames('a list')
   runToEnd(readBlockList('ads.example', rules))
   runToEnd(readHosts('192.168.1.9 nas.home nas\nfd00::9 nas.home\n', rules))
+  runToEnd(readHosts('192.168.1.8 family.example *.family.example tv.local', rules))
   const zone =
-    'web.lan. A 192.168.1.7\n*.dev.lan. A 127.0.0.1\na.dev.lan. A 127.0.0.2\nwww.lan. CNAME web.lan.\n'
+    'web.lan. A 192.168.1.7\n*.dev.lan. A 127.0.0.1\na.dev.lan. A 127.0.0.2\nwww.lan. CNAME web.lan.\n' +
+    'alias.family.example. CNAME web.lan.\n'
   const { records } = readMaster(zone, { origin: rootName, file: 'records', defaultTtlS: 60 })
   const own = setsByOwner(records)
   const local = createLocalAnswers({
@@ -182,6 +184,15 @@ describe('local answers', () => {
     ['nas.home', types.A, '0 192.168.1.9'],
     ['nas.home', types.AAAA, '0 fd00::9'],
     ['nas', types.AAAA, '0'],
+    ['nas', types.TXT, '0'],
+    ['nas.home', types.TXT, '0'],
+    ['tv.local', types.TXT, '0'],
+    ['family.example', types.AAAA, '0'],
+    ['family.example', types.HTTPS, '0'],
+    ['family.example', types.MX, undefined],
+    ['family.example', types.SOA, undefined],
+    ['_acme-challenge.family.example', types.TXT, undefined],
+    ['x.alias.family.example', types.A, '0 192.168.1.8'],
     ['localhost', types.A, '0 127.0.0.1'],
     ['a.localhost', types.AAAA, '0 ::1'],
     ['printer.local', types.A, '3'],
@@ -201,6 +212,33 @@ describe('local answers', () => {
       assert.equal(answer && shown(answer), expected)
     })
   }
+
+  const received = (name: string, rcode: number, text: string): Resolution => {
+    const sets = rrsetsOf(readMaster(text, { origin: rootName, file: 'answer', defaultTtlS: 60 }).records)
+    return local.inspect(parseName(name), localResolution(rcode, sets, { ttlS: 60, source: '' }), '')
+  }
+
+  test('a public answer neither denies a name with a local address, nor makes it an alias', () => {
+    assert.equal(shown(received('nas.family.example', 3, '')), '0')
+    assert.equal(shown(received('nas.other.example', 3, '')), '3')
+    const alias = received(
+      'www.family.example',
+      0,
+      'www.family.example. CNAME cdn.example.\ncdn.example. TXT a',
+    )
+    assert.deepEqual([shown(alias), nameText(alias.answers[0]!.name)], ['0 "a"', 'www.family.example.'])
+  })
+
+  test('the rebinding protection covers the address hints of HTTPS records', () => {
+    const count = (name: string, params: string) =>
+      received(name, 0, `${name}. HTTPS 1 cdn.example. ${params}`).answers.length
+    const params = ['alpn=h2 ipv4hint=192.0.2.1,10.0.0.1', 'ipv6hint=fd00::1', 'ipv4hint=192.0.2.1', '']
+    assert.deepEqual(
+      params.map(one => count('www.example', one)),
+      [0, 0, 1, 1],
+    )
+    assert.equal(count('www.corp.example', 'ipv4hint=10.0.0.1'), 1)
+  })
 
   test('aliases lead to local and to other names', async () => {
     const set = (name: string, type: number, text: string): Rrset => {

@@ -11,11 +11,12 @@ import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { rcodes, types } from '../wire/codes.ts'
 import { childOf, foldCase, isWithin, type Name, nameText, parentOf, parseName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
+import { hintedAddresses } from '../wire/svcparams.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { type BlockedNames, blocksAnything, type Decision } from './blocked-names.ts'
 import { blockAllRule, type ClientFilter, isUnblocked, ruleFor } from './client-filter.ts'
 import { reasons } from './extended-dns-error.ts'
-import { privateReverseZones } from './local-domains.ts'
+import { privateReverseZones, routerDomains } from './local-domains.ts'
 import { mayBePrivate } from './private-address-users.ts'
 import { targetOf } from './read-zone-answer.ts'
 import type { Resolution } from './recursor.ts'
@@ -67,6 +68,11 @@ const blockedAnswers = {
   nodata: { rcode: rcodes.NOERROR, addresses: [] },
   refused: { rcode: rcodes.REFUSED, addresses: [] },
 } satisfies Record<string, Rewrite>
+const serviceTypes: readonly number[] = [types.HTTPS, types.SVCB]
+/** Types that could lead a client to the public server of a name with a local address. */
+const replacedTypes: readonly number[] = [types.A, types.AAAA, types.CNAME, types.ANY, ...serviceTypes]
+/** Types that an alias does not take over from its target. */
+const structuralTypes: readonly number[] = [types.CNAME, types.DNAME, types.SOA, types.NS]
 const loopback = [parseIpv4('127.0.0.1')!, parseIpv6('::1')!]
 const loopbackNames = new Set(loopback.map(reverseName))
 
@@ -103,8 +109,11 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
   const objectionTo = (name: Name, { answers }: Resolution, filter: ClientFilter, client: string) => {
     let inner: Uint8Array | undefined
     for (const set of answers) {
-      for (const data of set.data)
+      for (const data of set.data) {
         if (data.kind === 'address' && isPrivateAddress(data.bytes)) inner = data.bytes
+        else if (data.kind === 'raw' && serviceTypes.includes(set.type))
+          inner ??= hintedAddresses(data.bytes).find(isPrivateAddress)
+      }
       const target = set.type === types.CNAME ? targetOf({ sets: [set] }) : undefined
       const decision = target ? ruleFor(filter, foldCase(target)) : undefined
       // An exception for the name covers its aliases.
@@ -129,35 +138,68 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
       ? resolution
       : withTtlMax(resolution, Math.max(0, Math.floor((endsAt - now()) / 1000)))
 
+  const answerByRules = (name: Name, type: number, client: string): Resolution | undefined => {
+    const filter = filterOf(client)
+    const decision = ruleFor(filter, name)
+    if (canaries.has(name) && (decision?.isBlocked ?? restrictsAnything(filter))) return canary(decision)
+    if (decision?.rewrite && !decision.isBlocked)
+      return rewritten(name, type, decision.rewrite, `rewritten by ${listOf(decision)}`)
+    if (decision?.isBlocked) return blocked(name, type, decision)
+    const special = specialName(name, type)
+    if (special) return special.rcode === rcodes.NXDOMAIN && isPrivate(name, client) ? undefined : special
+    const schedule = blockAllFor(filter, name, client)
+    const alias = filter.hasSafeSearch ? safeSearchHost(name, type) : undefined
+    // Only its addresses show whether a public name belongs to the home.
+    if (schedule && (alias || !mayLeadHome(filter, name, client))) return blocked(name, type, schedule)
+    return alias && rewritten(name, type, { alias, addresses: [] }, safeSearchSource)
+  }
+
+  /** Returns whether a name with a line of a hosts file keeps its public records of this type, as in dnsmasq. */
+  const staysPublic = (name: Name, type: number, client: string): boolean => {
+    if (replacedTypes.includes(type) || !hosts().has(ownerOf(name, hosts(), records()))) return false
+    const isLocalOnly = parentOf(name) === '' || routerDomains.some(domain => isWithin(name, domain))
+    return !isLocalOnly && answerByRules(name, type, client) === undefined
+  }
+
+  /** Removes NXDOMAIN and aliases from a name with a local address, because caches apply both to all its types. */
+  const besideLocalAddress = (name: Name, resolution: Resolution): Resolution => {
+    const { rcode, answers } = resolution
+    if (rcode !== rcodes.NXDOMAIN && !answers.some(set => set.type === types.CNAME)) return resolution
+    if (hosts().size === 0 || !hosts().has(ownerOf(name, hosts(), records()))) return resolution
+    return {
+      ...resolution,
+      rcode: rcodes.NOERROR,
+      answers: answers
+        .filter(set => !structuralTypes.includes(set.type))
+        .map(set => ({ ...set, name, signatures: [] })),
+      authorities: [],
+      security: resolution.security === 'bogus' ? 'bogus' : 'insecure',
+    }
+  }
+
   return {
     /** `name` is in lower case. Returns undefined if others must be queried. */
     answer(name: Name, type: number, client: string): Resolution | undefined {
       const own = ownRecords(name, type, hosts(), records())
-      if (own !== undefined) return own
-      const filter = filterOf(client)
-      const decision = ruleFor(filter, name)
-      if (canaries.has(name) && (decision?.isBlocked ?? restrictsAnything(filter))) return canary(decision)
-      if (decision?.rewrite && !decision.isBlocked)
-        return rewritten(name, type, decision.rewrite, `rewritten by ${listOf(decision)}`)
-      if (decision?.isBlocked) return blocked(name, type, decision)
-      const special = specialName(name, type)
-      if (special) return special.rcode === rcodes.NXDOMAIN && isPrivate(name, client) ? undefined : special
-      const schedule = blockAllFor(filter, name, client)
-      const alias = filter.hasSafeSearch ? safeSearchHost(name, type) : undefined
-      // Only its addresses show whether a public name belongs to the home.
-      if (schedule && (alias || !mayLeadHome(filter, name, client))) return blocked(name, type, schedule)
-      return alias && rewritten(name, type, { alias, addresses: [] }, safeSearchSource)
+      if (own === undefined) return answerByRules(name, type, client)
+      return own.answers.length === 0 && staysPublic(name, type, client) ? undefined : own
     },
     /** Returns the answer that a client may have in place of `resolution`. */
     inspect(name: Name, resolution: Resolution, client: string): Resolution {
       const filter = filterOf(client)
-      return objectionTo(name, resolution, filter, client) ?? endingWith(filter, resolution)
+      return besideLocalAddress(
+        name,
+        objectionTo(name, resolution, filter, client) ?? endingWith(filter, resolution),
+      )
     },
     /** Like `inspect`, for a name of a network or of ENS. Its private address does not make it one of the home. */
     inspectProved(name: Name, type: number, resolution: Resolution, client: string): Resolution {
       const filter = filterOf(client)
       const schedule = blockAllFor(filter, name, client)
-      return schedule ? blocked(name, type, schedule) : endingWith(filter, resolution)
+      return besideLocalAddress(
+        name,
+        schedule ? blocked(name, type, schedule) : endingWith(filter, resolution),
+      )
     },
   }
 }
@@ -211,7 +253,7 @@ export function ownRecords(
   records: ReadonlyMap<Name, readonly Rrset[]>,
 ): Resolution | undefined {
   if (hosts.size + records.size === 0) return undefined
-  const owner = hosts.has(name) || records.has(name) ? name : (wildcardFor(name, hosts, records) ?? name)
+  const owner = ownerOf(name, hosts, records)
   const sets = records.get(owner)?.map(set => (owner === name ? set : { ...set, name }))
   const addresses = hosts.get(owner)
   const host = type === types.PTR && sets === undefined ? hostAt(name, hosts) : undefined
@@ -222,18 +264,23 @@ export function ownRecords(
   return localResolution(rcodes.NOERROR, answers, { ttlS: localTtlS, source: 'local records' })
 }
 
-/** Returns the name `*` below the closest name that has records (RFC 4592). */
-function wildcardFor(
+/**
+ * Returns the wildcard that answers for `name`, or else `name`. A closer name with records hides the wildcard of a zone
+ * file (RFC 4592), but not that of a hosts file.
+ */
+function ownerOf(
   name: Name,
   hosts: BlockedNames['hosts'],
   records: ReadonlyMap<Name, readonly Rrset[]>,
-): Name | undefined {
+): Name {
+  if (hosts.has(name) || records.has(name)) return name
+  let isHidden = false
   for (let at = parentOf(name); at !== ''; at = parentOf(at)) {
     const wildcard = `${wildcardLabel}${at}` as Name
-    if (records.has(wildcard) || hosts.has(wildcard)) return wildcard
-    if (records.has(at)) return undefined
+    if (hosts.has(wildcard) || (!isHidden && records.has(wildcard))) return wildcard
+    isHidden ||= records.has(at)
   }
-  return undefined
+  return name
 }
 
 /** Returns the first name of a hosts file with the address that a reverse name stands for. */

@@ -8,6 +8,7 @@
 
 import { concatBytes } from '../../base/bytes.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import { readName } from './name.ts'
 import { malformed, Reader } from './reader.ts'
 import { octets16 } from './writer.ts'
 import { quoted, shown, stringOctets, syntaxError, type Words } from './zone-file-words.ts'
@@ -226,6 +227,20 @@ export function paramsText(octets: Uint8Array): string {
     texts.push(text === '' ? keyText(key) : `${keyText(key)}=${text}`)
   }
   return texts.join(' ')
+}
+
+/** Returns the addresses of `ipv4hint` and `ipv6hint` in the data of a valid record. */
+export function hintedAddresses(data: Uint8Array): Uint8Array[] {
+  const reader = new Reader(data)
+  const addresses: Uint8Array[] = []
+  reader.u16()
+  readName(reader)
+  while (reader.left > 0) {
+    const key = reader.u16()
+    const value = reader.take(reader.u16())
+    if (key === 4 || key === 6) addresses.push(...chunks(value, key === 4 ? 4 : 16))
+  }
+  return addresses
 }
 
 /** Reads the parameters up to `end`. Throws Fault `bytes/malformed`. */
