@@ -388,9 +388,35 @@ class Merge {
     }
   }
 
+  /** Returns the filter of a client without the common lists. What the configuration blocked for it stays blocked. */
+  #detach(before: Partial<Client> & Pick<Client, 'name'>, imported: Client): Filter {
+    this.#omissions.push({
+      place: 'clients',
+      entry: before.name,
+      what: 'The client lacked a common list or rule, so it has copies of the others and misses later ones.',
+      hint: 'Add new lists, rules and schedules to the client too, or remove its `usesCommonLists: false`.',
+      isImportant: true,
+    })
+    if (before.usesCommonLists === false) return imported
+    const existing = (setting: 'block' | 'rules'): string[] => [
+      ...new Set(this.#before[setting]).difference(new Set(this.#imported[setting])),
+    ]
+    // A copy of a common exception would win against the client's own blocks.
+    const isBlock = (rule: string): boolean =>
+      rankOf(rule) === ranks.block || rankOf(rule) === ranks.importantBlock
+    const schedules = this.#before.schedules?.filter(({ blockAll, rules }) => blockAll || rules?.length)
+    return {
+      ...imported,
+      block: union(imported.block, existing('block')),
+      rules: union(imported.rules, existing('rules').filter(isBlock)),
+      schedules: union(imported.schedules, schedules),
+    }
+  }
+
   #client(before: Partial<Client> & Pick<Client, 'name' | 'addresses'>, imported: Client): Client {
     const prefix = `${before.name}: `
-    const { block, rules, ...optional } = this.#filter(prefix, before, imported)
+    const filter = imported.usesCommonLists ? imported : this.#detach(before, imported)
+    const { block, rules, ...optional } = this.#filter(prefix, before, filter)
     const addresses = imported.addresses.filter(
       one => !before.addresses.some(own => own.toLowerCase() === one),
     )

@@ -207,7 +207,10 @@ clients:
 `,
       'allow: [10.0.0.0/8, 192.168.1.0/24]',
     )
-    assert.deepEqual((await run()).omissions, [])
+    assert.deepEqual(
+      (await run()).omissions.map(({ entry }) => entry),
+      ['Console', 'Parents (192.168.1.3)'],
+    )
     const resolver = await start()
     const [tablet, parent, otherParent, unfiltered, guest] = [2, 3, 4, 5, 99].map(host => `192.168.1.${host}`)
     const [blocked, remote] = ['0.0.0.0', '10.1.2.3']
@@ -275,7 +278,7 @@ clients:
     )
     assert.deepEqual(
       omissions.map(({ entry, isImportant }) => `${isImportant ? '!' : ''}${entry}`),
-      ['192.168.1.9 nas.lan', '!tls://other.example'],
+      ['192.168.1.9 nas.lan', '!Tablet', '!tls://other.example'],
     )
     assert.deepEqual(await readConfiguration(file), {
       allow: ['192.168.1.0/24'],
@@ -286,7 +289,15 @@ clients:
       forward: ['corp.example=10.0.0.53', '192.0.2.1'],
       rules: ['||mine.example^', 'ads.example'],
       localRecords: ['nas.lan A 192.168.1.99', '192.168.1.9 tv.lan'],
-      clients: [{ name: 'Tablet', addresses: ['192.168.1.2'], usesCommonLists: false, block: [], rules: [] }],
+      clients: [
+        {
+          name: 'Tablet',
+          addresses: ['192.168.1.2'],
+          usesCommonLists: false,
+          block: [],
+          rules: ['||mine.example^'],
+        },
+      ],
     })
     const text = await readFile(file, 'utf8')
     for (const comment of own.match(/# .*/g)!) assert.ok(text.includes(comment), comment)
@@ -295,6 +306,34 @@ clients:
 
     assert.partialDeepStrictEqual(await run(), { isSaved: false, copy: null })
     assert.equal(await readFile(file, 'utf8'), text)
+  })
+
+  test('a child that lacks one common rule stays protected by the existing lists and schedules', async t => {
+    const bedtime = { from: '21:00', to: '07:00', rules: ['games.example'] }
+    const own = { block: listOf(['adult.example']), rules: ['@@||video.example^'], schedules: [bedtime] }
+    const gravity: Gravity = {
+      groups: [[1, 'Children']],
+      domains: [
+        [1, 'ads.example', [0]],
+        [1, 'video.example', [1]],
+      ],
+      clients: [
+        ['192.168.1.2', [0], 'Mum'],
+        ['192.168.1.3', [1], 'Kid'],
+      ],
+    }
+    const { run, start } = await household(t, piHole6Export(gravity, '[dns]\nport = 53'), JSON.stringify(own))
+    const detached = (await run()).omissions.filter(({ hint }) => hint.includes('usesCommonLists'))
+    assert.deepEqual(
+      detached.map(({ entry, isImportant }) => [entry, isImportant]),
+      [['Kid', true]],
+    )
+    const resolver = await start()
+    const answers = ['adult', 'video', 'ads'].map(label =>
+      answerOf(resolver, `${label}.example`, '192.168.1.3'),
+    )
+    assert.deepEqual(await Promise.all(answers), ['0.0.0.0', '0.0.0.0', 'public'])
+    assert.partialDeepStrictEqual(resolver.policy.clientAt('Kid')!.schedules, [bedtime])
   })
 
   test('names the clients and lists that the file keeps from applying', async t => {
