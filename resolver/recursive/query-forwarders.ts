@@ -34,6 +34,8 @@ export const idleMs = 8000
 /** Sets CD, because answers are validated here and the forwarder need not do it. */
 export const queryOptions = { dnssecOk: true, flags: flagBits.RD | flagBits.CD }
 export const silence = 'does not answer in time'
+/** Silence about one name, whose own servers are probably down. */
+export const nameSilence = 'is reachable, but does not answer for some names'
 
 /** Returns undefined for an answer, which may say that the name does not exist. */
 export function failureIn(reply: Reply): string | undefined {
@@ -55,11 +57,13 @@ export function createForwarderQueries(
     name: Name,
     type: number,
     endsAt: number,
+    isAnsweredElsewhere?: () => boolean,
   ): Promise<Found | string> => {
     const { text, label } = forwarder
     const startedAt = clock.now()
     return forwarder.ask(name, type, endsAt - startedAt).then(reply => {
-      times.report(text, typeof reply === 'string' ? undefined : clock.now() - startedAt)
+      if (reply !== nameSilence || isAnsweredElsewhere?.())
+        times.report(text, typeof reply === 'string' ? undefined : clock.now() - startedAt)
       if (typeof reply === 'string') return `${label} ${reply}`
       const answers = readAnswers(reply, rootName, name, type, true)
       return answers.size > 0 ? { answers, server: label } : `${label} ${failureIn(reply)}`
@@ -75,17 +79,19 @@ export function createForwarderQueries(
       : forwarders.toSorted((a, b) => rank(a) - rank(b)).slice(0, triesMax)
     let denial: Found | undefined
     let open = 0
+    let isAnswered = false
     return new Promise((resolve, reject) => {
       const askNext = (): void => {
         const forwarder = left.shift()
         if (forwarder === undefined) return
         open++
         const cancel = whenOverdue(askNext)
-        askOne(forwarder, name, type, endsAt).then(found => {
+        askOne(forwarder, name, type, endsAt, () => isAnswered).then(found => {
           cancel()
           open--
           const isAnswer = typeof found !== 'string'
           if (isAnswer && (!isOrdered || found.answers.get(name)!.sets.length > 0)) {
+            isAnswered = true
             left.length = 0
             resolve(found)
             return

@@ -1,10 +1,13 @@
 // Forwarders over real sockets on loopback: UDP and TCP. Each answers for a signed world.
 
 import assert from 'node:assert/strict'
+import { createSocket } from 'node:dgram'
+import { once } from 'node:events'
 import { mkdtemp, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { realClock } from '../../../base/io/clock.ts'
 import type { Listener } from '../../../base/io/listen.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
@@ -20,6 +23,7 @@ import { createTestClock, testRecursor } from '../testing-recursor.ts'
 import { createSignedWorld, rootServer, worldAt } from '../testing-signed-internet.ts'
 import { fileForwarder, hostFinder, serversIn } from './following-forwarders.ts'
 import { openForwarder } from './forwarders.ts'
+import { answerPacket } from './testing-forwarder.ts'
 
 const address = '127.0.0.1'
 const open: Listener[] = []
@@ -165,4 +169,25 @@ test('a client of another network is refused', async () => {
   const packet = Buffer.from('000101000001000000000000037777770474657374000001 0001'.replace(' ', ''), 'hex')
   const answer = (await respond(packet, { address: '192.0.2.1', port: 1 }, 'udp'))!
   assert.equal(decodeMessage(answer).flags & 0xf, 5)
+})
+
+test('silence counts against a forwarder only if it answers nothing else', async t => {
+  await using server = createSocket('udp4').bind(0, address)
+  await once(server, 'listening')
+  server.on('message', async (packet, from) => {
+    if (!/dead/i.test(decodeMessage(packet).questions[0]!.name))
+      server.send(await answerPacket(packet), from.port, address)
+  })
+  const forwarder = openForwarder(`${address}:${server.address().port}`)
+  t.after(() => forwarder.close())
+  const times = new ServerTimes()
+  const upstream = createForwarderQueries([forwarder], times, realClock)
+  const ask = (name: string, limitMs: number) => upstream(parseName(name), 1, realClock.now() + limitMs)
+  const health = () => [forwarder.state.problem, times.read(1)[0]!.failures]
+  await ask('www.plain.test', 5000)
+  await ask('dead.test', 5000)
+  assert.deepEqual(health(), [undefined, 0])
+  server.removeAllListeners('message')
+  await ask('www.plain.test', 100)
+  assert.deepEqual(health(), ['does not answer in time', 1])
 })

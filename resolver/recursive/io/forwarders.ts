@@ -1,14 +1,17 @@
 // Opens forwarders: UDP with TCP for long answers, TCP, TLS (RFC 7858) and HTTPS (RFC 8484), and notes their state.
 
 import { realClock } from '../../../base/io/clock.ts'
+import { createTimeoutQueue } from '../../../base/limits/timeout-queue.ts'
 import { ServerClient } from '../../delegation/io/query-server.ts'
 import { ServerTimes } from '../../delegation/server-response-times.ts'
-import { rcodes } from '../../wire/codes.ts'
+import { rcodes, types } from '../../wire/codes.ts'
 import { rcodeOf } from '../../wire/message.ts'
+import { rootName } from '../../wire/name.ts'
 import { type ForwarderServer, isAddress, parseForwarder, urlHost } from '../parse-forwarders.ts'
 import {
   type Forwarder,
   failureIn,
+  nameSilence,
   overdueMs,
   queryOptions,
   silence,
@@ -27,6 +30,8 @@ export class ForwarderState {
   defect: string | undefined
   /** Duration of the last query that was answered. */
   ms: number | undefined
+  /** Time of the last reply, also to a probe. */
+  repliedAt = Number.NEGATIVE_INFINITY
   /** Last known addresses of a host name. */
   addresses: readonly string[] = []
 
@@ -46,14 +51,27 @@ export function openForwarder(
   state = new ForwarderState(),
 ): OpenForwarder {
   const transport = openTransport(text, lookUp, state)
+  const whenLate = createTimeoutQueue(realClock, timeoutMs / 2)
   let isClosed = false
+  let checkedAt = Number.NEGATIVE_INFINITY
+  /** Tells a dead domain from a dead forwarder, with a question that every resolver answers at once. */
+  const check = async (silentSince: number): Promise<void> => {
+    if (Math.max(checkedAt, state.repliedAt) > silentSince) return
+    checkedAt = realClock.now()
+    const reply = await transport.ask(rootName, types.SOA, timeoutMs / 2)
+    if (typeof reply !== 'string') state.repliedAt = realClock.now()
+  }
   return {
     text,
     label: parseForwarder(text).label,
     state,
     async ask(name, type, limitMs) {
       const startedAt = realClock.now()
+      const cancel = whenLate(() => void check(startedAt))
       const reply = await transport.ask(name, type, Math.min(timeoutMs, limitMs))
+      cancel()
+      if (typeof reply !== 'string') state.repliedAt = realClock.now()
+      else if (reply === silence && state.repliedAt > startedAt) return nameSilence
       // SERVFAIL is about the name, not about the forwarder.
       if (isClosed || (typeof reply !== 'string' && rcodeOf(reply) === rcodes.SERVFAIL)) return reply
       state.failure = failureIn(reply)
