@@ -137,6 +137,7 @@ test('the word of an edge is no proof', async () => {
   const [proved, told] = [await answerOf(false), await answerOf(true)]
   assert.deepEqual([proved.isProved, told.isProved], [true, false])
   assert.match(proved.source, /^storage proof at block \d+/)
+  assert.equal(told.isFromPrivateNetwork, true)
   assert.match(told.source, /^signed by an edge at block \d+/)
 })
 

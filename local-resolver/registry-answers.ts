@@ -99,17 +99,18 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
     const labels = labelsOf(foldCase(name.slice(0, name.length - suffix.length) as Name))
     const label = labels.at(-1)
     let source = 'the network'
-    let isProved = false
+    let trust = { isProved: false, isFromPrivateNetwork: false }
     if (label !== undefined && !reservedLabels.has(label)) {
       try {
         const proven = await names.find(label)
-        isProved = isProof(proven)
+        trust = { isProved: isProof(proven), isFromPrivateNetwork: proven.source === withoutProof }
         source = sourceText(proven)
         const isSiteHost = labels.length === 1 && proven.site?.contentCid !== undefined
         if (isSiteHost && siteTypes.has(type) && gateway?.isReachedBy(client))
-          return { ...ask(respondWithGateway!, name, type, source), isProved }
+          return { ...ask(respondWithGateway!, name, type, source), ...trust }
         const told = proven.record.zonehash === '0x' ? undefined : await loadOrAsk(label, name, type)
-        if (told !== undefined) return resolutionOf(told, 'an edge, because the network withholds its zones')
+        if (told !== undefined)
+          return { ...resolutionOf(told, 'an edge, over plain DNS'), isFromPrivateNetwork: true }
         const { owner, delegate } = proven.record
         const isService = proven.site !== undefined && labels.length > 1 && labels[0] !== '_dnslink'
         if (isService) await options.services?.load(label, [owner, delegate])
@@ -125,7 +126,7 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
     const site = label === undefined || label === 'ipfs' ? startPage : label
     if (siteTypes.has(type) && (site === startPage || names.latest(site)?.site))
       await options.loadEdgesOf?.(site)
-    return { ...ask(respond, name, type, source), isProved }
+    return { ...ask(respond, name, type, source), ...trust }
   }
   return {
     answer: (name, type, client) => (isWithin(name, suffix) ? find(name, type, client) : undefined),
@@ -144,7 +145,7 @@ function sourceText({ record, source }: Proven): string {
   const { number } = record.block
   const text =
     source === withoutProof
-      ? `signed by an edge at block ${number}, because the network withholds its proofs`
+      ? `signed by an edge at block ${number}`
       : `storage proof at block ${number}, ${source}`
   const followed = followedSource(record.contenthash)
   return followed === undefined

@@ -17,6 +17,7 @@ export const stepCounts = v.object({
   at: about(v.number(), 'The start of the ten minutes.'),
   queries: v.number(),
   blocked: v.number(),
+  failed: v.optional(v.number()),
 })
 
 const counted = v.object({ name: v.string(), count: v.number() })

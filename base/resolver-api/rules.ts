@@ -38,6 +38,10 @@ const explanation = v.object({
     v.string(),
     '`secure`, `insecure`, `bogus`, `proved` (by the chain), `blocked` or `indeterminate`.',
   ),
+  isFromPrivateNetwork: about(
+    v.optional(v.boolean()),
+    'An edge of a private network answered, without a proof.',
+  ),
   answers: v.array(v.string()),
   source: v.string(),
   isCached: v.boolean(),

@@ -39,6 +39,7 @@ export class Devices implements Disposable {
   readonly #readLeases = batchRuns(() => this.#leases.refresh(this.#parts.settings.leases))
   readonly #stop: () => void
   #neighboursAt = 0
+  #addressCount = 0
 
   constructor(parts: Parts, serverPort: number, log: Log) {
     this.#parts = parts
@@ -68,12 +69,18 @@ export class Devices implements Disposable {
     const addresses = [...new Set([...seen.keys(), ...logged.slice(0, 1000).map(({ name }) => name)])]
     await this.#refresh(addresses)
     addresses.sort((a, b) => lastAt(b) - lastAt(a))
-    return groupDevices(addresses, address => this.#neighbours.hardwareOf(address)).map(device => ({
+    return groupDevices(addresses, address => this.#neighbours.hardwareOf(address), seen).map(device => ({
       ...device,
       name: device.addresses.map(address => this.#nameOf(address)).find(Boolean) ?? '',
       label: this.#parts.policy.clientAt(device.addresses[0]!)?.name ?? '',
       lastAt: lastAt(device.addresses[0]!) || null,
     }))
+  }
+
+  /** Returns the address with the name of its device, if that is known already. */
+  describe(address: string): string {
+    const name = this.#parts.policy.clientAt(address)?.name ?? this.#nameOf(address)
+    return name ? `${name} (${address})` : address
   }
 
   [Symbol.dispose](): void {
@@ -93,7 +100,10 @@ export class Devices implements Disposable {
   async #refresh(addresses: readonly string[]): Promise<void> {
     await this.#readLeases()
     const isLocal = (address: string): boolean => isPrivateAddress(address) || address.includes(':')
-    if (addresses.some(isLocal) && realClock.now() - this.#neighboursAt > neighboursMs) {
+    const isDue =
+      addresses.length !== this.#addressCount || realClock.now() - this.#neighboursAt > neighboursMs
+    if (addresses.some(isLocal) && isDue) {
+      this.#addressCount = addresses.length
       this.#neighboursAt = realClock.now()
       await this.#neighbours.refresh().catch(withoutFault)
     }

@@ -649,6 +649,23 @@ describe('the local resolver', { concurrency: 6 }, () => {
     assert.equal((await call('/devices', undefined, other)).status, 401)
   })
 
+  test('names a flooding device, but not to others, and counts its queries as failed', async t => {
+    await using silent = createSocket('udp4').bind(0, '127.0.0.1')
+    await once(silent, 'listening')
+    const forward = `down.example=127.0.0.1:${silent.address().port}`
+    const clients = [{ name: 'Gadget', addresses: ['127.0.0.1'] }]
+    const { call, lookUp, status } = await open(t, JSON.stringify({ forward, clients, allow: other }))
+    const port = Number(status().addresses[0]!.split(':')[1])
+    await using gadget = createSocket('udp4')
+    for (let i = 0; i < 5000 && status().clientProblems!.length === 0; i++) {
+      gadget.send(encodeMessage(queryFor({ name: `x${i}.down.example`, type: types.A })), port, '127.0.0.1')
+      if (i % 100 === 0) await lookUp('localhost')
+    }
+    assert.match((await call('/status')).clientProblems.join(), /^Gadget \(127.0.0.1\) sent too many/)
+    assert.deepEqual((await call('/status', undefined, other)).clientProblems, [])
+    assert.ok((await call('/history')).steps.some(({ failed = 0 }) => failed > 0))
+  })
+
   test('gives Prometheus its metrics, without names, clients or keys', async t => {
     const forward = ['udp://127.0.0.1:9', 'corp.example=https://s3cret.dns.example/s3cret?s3cret']
     const text = JSON.stringify({ queryLog: 'clients', block: 'list.txt', forward })

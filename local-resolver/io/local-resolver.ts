@@ -5,6 +5,7 @@
 import { join } from 'node:path'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, faultCodes, isFault } from '../../base/fault.ts'
+import { realClock } from '../../base/io/clock.ts'
 import { type FileWatch, watchFiles } from '../../base/io/file-watcher.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { LastSettings, type StartAttempt } from '../../base/io/last-settings.ts'
@@ -21,6 +22,7 @@ import type { NetworkSource } from '../../resolver/recursive/local-domains.ts'
 import type { Resolution } from '../../resolver/recursive/recursor.ts'
 import type { LocalResponder } from '../../resolver/recursive/responder.ts'
 import { isWithin, type Name } from '../../resolver/wire/name.ts'
+import { RejectedClients } from '../rejected-clients.ts'
 import { type GivenSettings, mergeSettings, type ResolverSettings } from '../resolver-settings.ts'
 import type { Configuration } from '../rule-edits.ts'
 import {
@@ -82,6 +84,7 @@ export class LocalResolver implements AsyncDisposable {
   names: NetworkNames | undefined
   gateway: LocalGateway | undefined
   readonly filters = new CurrentFilters(() => this.#responder.clear())
+  readonly rejected = new RejectedClients()
   readonly devices: Devices
   readonly listeners: ResolverListeners
   readonly pageSecret: PageSecret
@@ -141,6 +144,9 @@ export class LocalResolver implements AsyncDisposable {
       network: this.names?.status() ?? null,
       lists: [...this.policy.lists.files(), ...this.policy.services.files()],
       ...this.recursor.status(),
+      clientProblems: this.rejected.problems(realClock.now(), this.isAllowed, client =>
+        this.devices.describe(client),
+      ),
       ...this.filters.status(),
       configuration: {
         file,

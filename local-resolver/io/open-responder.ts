@@ -11,6 +11,7 @@ import { createLocalAnswers } from '../../resolver/recursive/local-answers.ts'
 import type { Recursor, Resolution } from '../../resolver/recursive/recursor.ts'
 import { createLocalResponder, type LocalResponder } from '../../resolver/recursive/responder.ts'
 import type { Name } from '../../resolver/wire/name.ts'
+import type { RejectedClients } from '../rejected-clients.ts'
 import type { ResolverSettings } from '../resolver-settings.ts'
 import type { NamePolicy } from './name-policy.ts'
 import type { QueryHistory } from './query-history.ts'
@@ -21,6 +22,7 @@ export interface ResolverParts {
   readonly recursor: NetworkRecursor
   readonly policy: NamePolicy
   readonly history: QueryHistory
+  readonly rejected: RejectedClients
   isAllowed(address: string): boolean
   filterOf(client: string): ClientFilter
   provedAnswer(name: Name, type: number, client: string): Promise<Resolution> | undefined
@@ -41,7 +43,7 @@ export function openResponder(
   const dateNow = oncePerTurn(Date.now)
   const recursor: Pick<Recursor, 'resolve' | 'refusal'> = {
     resolve: (name, type, wanted) => parts.recursor.resolve(name, type, wanted),
-    refusal: (name, type) => parts.recursor.refusal(name, type),
+    refusal: (name, type, client) => parts.recursor.refusal(name, type, client),
   }
   const local = createLocalAnswers({
     filterOf: client => parts.filterOf(client),
@@ -72,6 +74,7 @@ export function openResponder(
       repeated?.reportSent()
       parts.history.statistics.count(outcome, client, dateNow(), tookMs)
     },
+    onRejected: (client, why) => parts.rejected.add(client, why, realClock.now()),
     onBug: error => log.error({ err: error }, 'a DNS query failed because of a bug'),
     later: afterThisTurn,
   })

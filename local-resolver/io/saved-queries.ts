@@ -212,7 +212,8 @@ function* countNames(entries: readonly LogEntry[], counts: NameCounts): Work<voi
     if (Math.floor(at / 60_000) !== minute) [minute, day] = [Math.floor(at / 60_000), dayOf(at)]
     if (!counts.has(day)) counts.set(day, { allowed: new Map(), blocked: new Map(), client: new Map() })
     const kinds = counts.get(day)!
-    increase(outcome.result === 'blocked' ? kinds.blocked : kinds.allowed, nameTextOf(outcome), 1)
+    if (outcome.result !== 'failed')
+      increase(outcome.result === 'blocked' ? kinds.blocked : kinds.allowed, nameTextOf(outcome), 1)
     if (client !== '') increase(kinds.client, client, 1)
     if (i % 100 === 0) yield
   }

@@ -43,6 +43,11 @@ function rowsOf(resolver: LocalResolver): Row[] {
       'Answered queries, by result: blocked, failed, cached or resolved',
       Object.entries(results).map(([result, count]) => [{ result }, count]),
     ],
+    [
+      'inxt_resolver_rejected_queries_total',
+      'Queries of clients that are refused or limited',
+      Object.entries(resolver.rejected.counts).map(([reason, count]) => [{ reason }, count]),
+    ],
     ['inxt_resolver_stale_answers_total', 'Answers given after their expiry', statistics.stale],
     ['inxt_resolver_unlogged_queries_total', 'Queries that the query log has missed', unlogged],
     ['inxt_resolver_cache_entries', 'Answers in the cache', cache.entries],

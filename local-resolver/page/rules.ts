@@ -74,6 +74,7 @@ async function explain(
     type: typeText(type),
     rcode: rcodeText(rcode),
     security: verdictOf(resolution),
+    isFromPrivateNetwork: resolution.isFromPrivateNetwork,
     answers: answers.flatMap(set =>
       set.data.map(data => `${nameText(set.name)} ${typeText(set.type)} ${dataText(data, set.type)}`),
     ),

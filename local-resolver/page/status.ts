@@ -36,6 +36,7 @@ function withoutNames<Status extends Omit<ResolverStatus, 'access'>>(status: Sta
     statistics: { ...statistics, topBlocked: [], log: [] },
     upstreams: [],
     forwarders: [],
+    clientProblems: [],
     lists: [],
     pauses: status.pauses?.filter(({ client }) => client === undefined),
     runningSchedules: [],

@@ -41,7 +41,10 @@ export class CountsOverTime {
     this.#perSecond[this.#second % secondsKept]!++
     this.#day.queries++
     this.#step.queries++
-    if (result === 'failed') this.#day.failed++
+    if (result === 'failed') {
+      this.#day.failed++
+      this.#step.failed = (this.#step.failed ?? 0) + 1
+    }
     if (result !== 'blocked') return
     this.#day.blocked++
     this.#step.blocked++

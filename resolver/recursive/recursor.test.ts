@@ -331,7 +331,7 @@ describe('servers that fail or lie', () => {
   })
   test('a flood of random names below a silent server leaves room for others', async () => {
     const { ask, world, recursor } = setUp()
-    const refusal = (name: string) => recursor.refusal(parseName(name), types.A)?.rcode
+    const refusal = (name: string) => recursor.refusal(parseName(name), types.A, '')?.rcode
     await ask('www.plain.test A')
     assert.equal(refusal('flood.plain.test'), undefined)
     const silent = Promise.withResolvers<undefined>()
@@ -341,8 +341,9 @@ describe('servers that fail or lie', () => {
     assert.equal(shown(await ask('www.signed.test A')), 'secure NOERROR 192.0.2.80')
     const names = ['another.plain.test', 'flood1.plain.test', 'www.plain.test', 'www.signed.test']
     assert.deepEqual(names.map(refusal), [2, undefined, undefined, undefined])
+    assert.match(shown(await ask('another.plain.test A', { client: '10.0.0.2' })), /NXDOMAIN/)
     silent.resolve(undefined)
     assert.ok((await Promise.all(flood)).every(({ rcode }) => rcode === 2))
-    assert.equal(refusal('another.plain.test'), undefined)
+    assert.equal(refusal('later.plain.test'), undefined)
   })
 })

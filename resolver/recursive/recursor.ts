@@ -11,9 +11,9 @@ import { foldCase, type Name, nameText } from '../wire/name.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import type { Decision } from './blocked-names.ts'
 import { DenialCache } from './denial-cache.ts'
-import { DomainLimit, tooMany } from './domain-limit.ts'
 import { type Reason, reasons } from './extended-dns-error.ts'
 import { filteredVerdict } from './filtered-answers.ts'
+import { LookUpShares } from './lookup-shares.ts'
 import type { Found, Upstream } from './query-zone-servers.ts'
 import { targetOf, type ZoneAnswer } from './read-zone-answer.ts'
 import { newSteps, sourcesMax, TrustChain, type TrustOptions } from './trust-chain.ts'
@@ -35,6 +35,8 @@ export interface Resolution {
   readonly isStale: boolean
   /** Proved by other means than DNSSEC, such as a chain. */
   readonly isProved?: boolean
+  /** Answered by an edge of a private network, which gives proofs only to holders of a key. */
+  readonly isFromPrivateNetwork?: boolean
   /** Depends on the address of the client, so that no other client may get it. */
   readonly isPersonal?: boolean
   /** Rule that blocked the name. */
@@ -78,8 +80,10 @@ const negativeMaxS = 3 * 3600
 /** RFC 9520 §3.2 requires 1 s at least; people retry after a few. */
 const failureS = 5
 const failuresMax = 10_000
-/** Maximum concurrent lookups. Each takes about 20 kB with its sockets. */
-const flightsMax = 2000
+const tooMany: Reason = {
+  code: reasons.noReachableAuthority,
+  text: 'this client has too many unanswered queries',
+}
 /** Wait before a client gets a stale answer, while the lookup continues (RFC 8767 §5). */
 const staleAfterMs = 1800
 /** From RFC 8767 §4. */
@@ -103,7 +107,7 @@ export class Recursor {
   readonly #trust: TrustChain
   readonly #hints: UnvalidatedRecords
   readonly #denials = new DenialCache()
-  readonly #domains = new DomainLimit()
+  readonly #shares: LookUpShares
   readonly #flights = new Map<string, Promise<StoredAnswer | Reason>>()
   readonly #failures = new Map<string, { readonly reason: Reason; readonly endsAt: number }>()
   /** Cutoff before which bogus answers are ignored. */
@@ -113,6 +117,7 @@ export class Recursor {
     this.#options = options
     this.#clock = options.clock
     this.#limitTime = createTimeoutQueue(options.clock, answerMs)
+    this.#shares = new LookUpShares(options.clock.now)
     this.#hints = new UnvalidatedRecords(options.clock.now)
     this.#trust = new TrustChain({
       ...options,
@@ -139,14 +144,11 @@ export class Recursor {
     })
   }
 
-  /**
-   * Returns what a question gets at once while too many others of its domain are looked up, or else undefined. `name`
-   * is in lower case.
-   */
-  refusal(name: Name, type: number): Resolution | undefined {
-    if (!this.#domains.isFull(name) || this.#flights.has(`${type} ${name}`)) return undefined
+  /** Returns what a question gets at once if the client has used up its share of look-ups. `name` is in lower case. */
+  refusal(name: Name, type: number, client: string): Resolution | undefined {
+    if (!this.#shares.isUsedUp(client, name) || this.#flights.has(`${type} ${name}`)) return undefined
     const known = this.#options.store.get(name, type) ?? this.#denial(name, type, this.#clock.now())
-    return known === undefined ? failed(tooMany(name)) : undefined
+    return known === undefined ? failed(tooMany) : undefined
   }
 
   /** Takes the DS answer of a referral, and looks up the keys of `zone` ahead of their use. */
@@ -180,7 +182,7 @@ export class Recursor {
         return failed({ code: reasons.invalidData, text: `${nameText(first)}: ${what}` })
       }
       seen.add(name)
-      const found = this.#find(name, type, wanted.isRefresh === true)
+      const found = this.#find(name, type, wanted)
       const step = found instanceof Promise ? await found : found
       if ('code' in step) return failed(step)
       const { answer } = step
@@ -193,13 +195,13 @@ export class Recursor {
   }
 
   /** Finds one step: a cached answer, or that of a look-up that all clients share. */
-  #find(name: Name, type: number, isRefresh: boolean): Step | Promise<Step | Reason> {
+  #find(name: Name, type: number, { isRefresh, client = '' }: ResolveOptions): Step | Promise<Step | Reason> {
     const stored = this.#options.store.get(name, type)
     const kept = stored?.security === 'bogus' && stored.storedAt <= this.#bogusUntil ? undefined : stored
     const now = this.#clock.now()
     const known = kept !== undefined && kept.endsAt > now ? kept : this.#denial(name, type, now)
     if (known !== undefined && !isRefresh) return { answer: known, isCached: true, isStale: false }
-    const flight = this.#share(name, type)
+    const flight = this.#share(name, type, client)
     if (kept === undefined || !this.#isUsable(kept)) return flight.then(fresh)
     return within(this.#clock, staleAfterMs, flight).then(result => {
       if (result !== undefined && !('code' in result) && result.security !== 'bogus') return fresh(result)
@@ -219,21 +221,21 @@ export class Recursor {
     return found === undefined || this.#trust.isUnchecked(name) ? undefined : found
   }
 
-  #share(name: Name, type: number): Promise<StoredAnswer | Reason> {
+  #share(name: Name, type: number, client: string): Promise<StoredAnswer | Reason> {
     const key = `${type} ${name}`
     const before = this.#failures.size === 0 ? undefined : this.#failures.get(key)
     if (before !== undefined && before.endsAt > this.#clock.now()) return Promise.resolve(before.reason)
     const shared = this.#flights.get(key)
     if (shared !== undefined) return shared
-    if (this.#flights.size >= flightsMax || this.#domains.isFull(name)) return Promise.resolve(tooMany(name))
-    this.#domains.add(name)
+    if (this.#shares.isUsedUp(client, name)) return Promise.resolve(tooMany)
+    const release = this.#shares.begin(client, name)
     const flight = this.#lookUp(name, type)
-    const end = (): void => {
+    const end = (hasFailed: boolean): void => {
       this.#flights.delete(key)
-      this.#domains.remove(name)
+      release(hasFailed)
     }
     const finish = (result: StoredAnswer | Reason): void => {
-      end()
+      end('code' in result)
       this.#failures.delete(key)
       const reason = 'code' in result ? result : this.#keep(name, type, result)
       if (reason === undefined) return
@@ -242,7 +244,10 @@ export class Recursor {
     }
     // Until it is stored, the answer is found here.
     this.#flights.set(key, flight)
-    flight.then(result => this.#options.later(() => finish(result)), end)
+    flight.then(
+      result => this.#options.later(() => finish(result)),
+      () => end(true),
+    )
     return flight
   }
 

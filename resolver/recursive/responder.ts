@@ -35,6 +35,9 @@ import { type Outcome, outcomeOf } from './query-outcome.ts'
 import { proofTypes, recordsIn } from './read-zone-answer.ts'
 import type { Recursor, Resolution, ResolveOptions } from './recursor.ts'
 
+/** `refused`: the client may not use the resolver. `limited`: it has used up its share of look-ups. */
+export type Rejection = 'refused' | 'limited'
+
 export interface LocalResponderOptions {
   readonly recursor: Pick<Recursor, 'resolve' | 'refusal'>
   /** Returns whether the client with this address may use the resolver. */
@@ -51,6 +54,7 @@ export interface LocalResponderOptions {
   readonly now: () => number
   readonly encodedMax: number
   readonly onAnswer: (outcome: Outcome, client: string, tookMs: number) => void
+  readonly onRejected?: (client: string, why: Rejection) => void
   /** Lets the sockets repeat answers directly. */
   readonly repeated?: RepeatedAnswers | undefined
   readonly onBug: (error: unknown) => void
@@ -134,7 +138,10 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
     if (result === 'silence') return undefined
     if (result !== rcodes.NOERROR) return bareReply(packet, result)
     const { address } = client
-    if (!isAllowed(address)) return bareReply(packet, rcodes.REFUSED)
+    if (!isAllowed(address)) {
+      options.onRejected?.(address, 'refused')
+      return bareReply(packet, rcodes.REFUSED)
+    }
     const identified = options.identify?.(address)
     const found =
       identified === undefined ? encoded.find(packet, client, transport, groupOf(address), now()) : undefined
@@ -175,12 +182,13 @@ export function createLocalResponder(options: LocalResponderOptions): LocalRespo
 /** Answers that need not be waited for leave together, so a flood of names takes little time from the others. */
 function refuseFlood(
   query: Query,
-  { recursor, local, onAnswer }: Pick<LocalResponderOptions, 'recursor' | 'local' | 'onAnswer'>,
+  { recursor, local, onAnswer, onRejected }: LocalResponderOptions,
 ): Uint8Array | undefined {
   const { question, client } = query
   const name = foldCase(question.name)
-  const resolution = recursor.refusal(name, question.type)
+  const resolution = recursor.refusal(name, question.type, client.address)
   if (resolution === undefined || local(name, question.type, client.address) !== undefined) return undefined
+  onRejected?.(client.address, 'limited')
   onAnswer(outcomeOf(name, question.type, resolution), client.address, 0)
   return encode(query, resolution).bytes
 }

@@ -20,8 +20,8 @@ const loggedPerSecondMax = 5000
 export class Statistics {
   readonly overTime: CountsOverTime
   readonly results: Record<QueryResult, number> = { blocked: 0, failed: 0, cached: 0, resolved: 0 }
-  /** Time of the last query, by client address. Only at the level `clients`: the time identifies a logged query. */
-  readonly clients = new Map<string, { lastAt: number }>()
+  /** First and last query, by client address. Only at the level `clients`: a time identifies a logged query. */
+  readonly clients = new Map<string, { readonly firstAt: number; lastAt: number }>()
   /** Queries that the log has missed while it was on. */
   unlogged = 0
   readonly #log: (entry: LogEntry) => boolean
@@ -87,7 +87,7 @@ export class Statistics {
   #noteClient(client: string, at: number): void {
     const known = this.clients.get(client)
     if (known !== undefined) known.lastAt = at
-    else this.clients.set(client, { lastAt: at })
+    else this.clients.set(client, { firstAt: at, lastAt: at })
     if (this.clients.size > clientsMax) this.clients.delete(this.clients.keys().next().value!)
   }
 

@@ -104,6 +104,7 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
   for (const { forwarder, problem } of forwarders)
     if (problem !== null)
       terminal.line(`  ${terminal.paint('red', `the forwarder ${labelOf(forwarder)} ${problem}`)}`)
+  for (const text of status.clientProblems ?? []) terminal.line(`  ${terminal.paint('yellow', text)}`)
   for (const pause of pausesIn(status)) terminal.line(`  ${terminal.paint('yellow', pauseText(pause))}`)
   for (const schedule of status.runningSchedules ?? [])
     terminal.line(`  ${scheduleText(schedule, status.timeZone!)}`)
@@ -282,7 +283,9 @@ export async function resolverWhy(name: string, type: string, options: ClientOpt
   line('question', `${answer.name} ${answer.type}`)
   line('answer', answer.rcode)
   for (const record of answer.answers) line('', record)
-  line('validation', terminal.paint(colour, answer.security))
+  if (answer.isFromPrivateNetwork && answer.security === 'insecure')
+    line('validation', 'private network: the resolver trusts its edges')
+  else line('validation', terminal.paint(colour, answer.security))
   if (answer.reason !== '') line('reason', answer.reason)
   if (answer.rule) line('rule', `${answer.rule.text} (${answer.rule.list}, line ${answer.rule.line})`)
   const { schedule, pauses = [] } = answer

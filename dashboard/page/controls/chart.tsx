@@ -10,7 +10,7 @@ export interface Series {
   readonly label: string
   readonly values: readonly number[]
   /** Colour name from the style sheet. */
-  readonly colour: 'accent' | 'bad' | 'good'
+  readonly colour: 'accent' | 'bad' | 'good' | 'warning'
 }
 
 interface ChartProps {

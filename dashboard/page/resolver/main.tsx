@@ -68,7 +68,7 @@ function ResolverPage() {
 
 /** Says how names are resolved, and offers the log-in and the pause. */
 function Banner() {
-  const { route, problem, logIn, serviceProblem, configuration, access } = usePage().status
+  const { route, problem, logIn, serviceProblem, clientProblems, configuration, access } = usePage().status
   const change = useChange()
   const [isPausing, setPausing] = useState(false)
   const button = (text: string, path: string) => (
@@ -96,6 +96,9 @@ function Banner() {
       )}
       <RunningPauses />
       <Problem text={serviceProblem} />
+      {clientProblems.map(text => (
+        <Problem key={text} text={text} />
+      ))}
       <Problem text={change.problem} />
       <Problem
         text={configuration.problem && `The configuration file is not applied: ${configuration.problem}`}

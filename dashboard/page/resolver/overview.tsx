@@ -95,8 +95,13 @@ function QueryChart({ label, step, bars }: QueryChartProps) {
       step={step}
       times={bars.map(({ at }) => at)}
       series={[
-        { label: 'Allowed', colour: 'accent', values: bars.map(({ queries, blocked }) => queries - blocked) },
+        {
+          label: 'Allowed',
+          colour: 'accent',
+          values: bars.map(({ queries, blocked, failed = 0 }) => queries - blocked - failed),
+        },
         { label: 'Blocked', colour: 'bad', values: bars.map(({ blocked }) => blocked) },
+        { label: 'Failed', colour: 'warning', values: bars.map(({ failed = 0 }) => failed) },
       ]}
       isStacked
     />
@@ -106,8 +111,8 @@ function QueryChart({ label, step, bars }: QueryChartProps) {
 function lastDays({ days }: History): QueryChartProps['bars'] {
   return Array.from({ length: daysShown }, (_, i) => {
     const at = new Date().setHours(-24 * (daysShown - 1 - i), 0, 0, 0)
-    const { queries = 0, blocked = 0 } = days.find(({ day }) => day === dayText(at)) ?? {}
-    return { at, queries, blocked }
+    const { queries = 0, blocked = 0, failed = 0 } = days.find(({ day }) => day === dayText(at)) ?? {}
+    return { at, queries, blocked, failed }
   })
 }
 

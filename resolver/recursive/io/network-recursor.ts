@@ -198,8 +198,11 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     })
   }
 
-  refusal(name: Name, type: number): Resolution | undefined {
-    return this.#usual.refusal(name, type)
+  refusal(name: Name, type: number, client: string): Resolution | undefined {
+    const usual = this.#usual.refusal(name, type, client)
+    const direct = this.#direct.refusal(name, type, client)
+    if (usual === undefined && direct === undefined) return undefined
+    return this.#isDirect(name, type) && !this.#asksBack(name, client) ? direct : usual
   }
 
   /** Returns whether `name` may have a private address. During a log-in, every name may. */
