@@ -1,5 +1,5 @@
 // Sends stored files over TCP without copying them through this process (sendfile(2)), reads several at once, and reads
-// a small one from the kernel's cache.
+// a small one from the kernel's cache. Also limits the unsent bytes of a socket.
 //
 // Files are sent on a thread of libuv's pool, because they may have to come from the disk. The work ends when they are
 // sent or the client has not read for `waitMs`; edge/io/file-sender.ts then continues by ordinary means. A file is sent
@@ -323,6 +323,27 @@ napi_value ReadCached(napi_env env, napi_callback_info info) {
   return result;
 }
 
+/** Bounds of TCP_NOTSENT_LOWAT: one TLS record, and Linux's default maximum of a send buffer. */
+constexpr double kUnsentMin = 16 * 1024, kUnsentMax = 4 * 1024 * 1024;
+
+/** limitUnsent(socket, ms) returns the bytes that the connection can send in that time. */
+napi_value LimitUnsent(napi_env env, napi_callback_info info) {
+  size_t count = 2;
+  napi_value arguments[2], result;
+  int32_t socket = -1, ms = 0;
+  napi_get_cb_info(env, info, &count, arguments, nullptr, nullptr);
+  napi_get_value_int32(env, arguments[0], &socket);
+  napi_get_value_int32(env, arguments[1], &ms);
+  tcp_info tcp = {};
+  socklen_t length = sizeof(tcp);
+  if (getsockopt(socket, IPPROTO_TCP, TCP_INFO, &tcp, &length) != 0 || tcp.tcpi_rtt == 0) return nullptr;
+  const double bytes = 1000.0 * ms * tcp.tcpi_snd_cwnd * tcp.tcpi_snd_mss / tcp.tcpi_rtt;
+  const int limit = static_cast<int>(bytes < kUnsentMin ? kUnsentMin : bytes > kUnsentMax ? kUnsentMax : bytes);
+  setsockopt(socket, IPPROTO_TCP, TCP_NOTSENT_LOWAT, &limit, sizeof(limit));
+  napi_create_double(env, bytes, &result);
+  return result;
+}
+
 }  // namespace
 
 NAPI_MODULE_INIT() {
@@ -330,6 +351,7 @@ NAPI_MODULE_INIT() {
                 {{"sendFiles", SendFiles},
                  {"readFiles", ReadFiles},
                  {"readCached", ReadCached},
+                 {"limitUnsent", LimitUnsent},
                  {"describeListener", DescribeListener},
                  {"sendDescriptor", SendDescriptor}});
 }

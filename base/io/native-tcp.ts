@@ -1,4 +1,4 @@
-// The add-on of native/tcp.cc, which sends and reads stored files, and passes sockets on.
+// The add-on of native/tcp.cc, which sends and reads stored files, limits send queues, and passes sockets on.
 //
 // It is compiled when the package is installed. Without it, or with `INXT_NATIVE=off`, the same bytes are sent for more
 // CPU time.
@@ -25,6 +25,8 @@ export interface NativeTcp {
    * size (-1 without a file) and ctimeMs after the read, and then 1 if the thread had to wait all the same, else 0.
    */
   readCached(path: string, buffer: Uint8Array, results: Float64Array): number
+  /** Limits the kernel's unsent bytes to what a TCP socket can send in `ms`. Returns that amount, if it is known. */
+  limitUnsent(socket: number, ms: number): number | undefined
   /** Returns a text such as `udp 192.0.2.1 53` for a socket that listens or is not connected. */
   describeListener(descriptor: number): string | undefined
   /** Sends a datagram with a descriptor to a UNIX socket. Returns 0 or an error number. */

@@ -14,6 +14,7 @@ import {
   settings,
   windowMax,
 } from './frames.ts'
+import { type Priority, parsePriority, priorityOfDependency } from './priority.ts'
 
 export class ConnectionError extends Error {
   readonly code: number
@@ -23,11 +24,18 @@ export class ConnectionError extends Error {
   }
 }
 
+/** The priority fields of RFC 7540 §6.3. */
+interface Dependency {
+  readonly isOnItself: boolean
+  readonly priority: Priority | undefined
+}
+
 export type Frame =
   /** `flowBytes` count for flow control, including padding. */
   | { type: 'data'; stream: number; bytes: Buffer; flowBytes: number; ends: boolean }
-  | { type: 'headers'; stream: number; block: Buffer; ends: boolean; dependsOnItself: boolean }
-  | { type: 'priority'; stream: number; dependsOnItself: boolean }
+  | { type: 'headers'; stream: number; block: Buffer; ends: boolean; dependency: Dependency | undefined }
+  | { type: 'priority'; stream: number; dependency: Dependency }
+  | { type: 'priorityUpdate'; stream: number; priority: Priority }
   | { type: 'rstStream'; stream: number }
   | { type: 'settings'; ack: boolean; values: [id: number, value: number][] }
   | { type: 'ping'; ack: boolean; payload: Buffer }
@@ -38,7 +46,7 @@ export type Frame =
 interface Block {
   readonly stream: number
   readonly ends: boolean
-  readonly dependsOnItself: boolean
+  readonly dependency: Dependency | undefined
   readonly parts: Buffer[]
   bytes: number
 }
@@ -119,7 +127,9 @@ export class FrameParser {
       case frameTypes.continuation:
         return this.#piece(flagBits, payload)
       case frameTypes.priority:
-        return { type: 'priority', stream, dependsOnItself: parentOf(payload) === stream }
+        return { type: 'priority', stream, dependency: dependencyOf(stream, payload) }
+      case frameTypes.priorityUpdate:
+        return priorityUpdateOf(payload)
       case frameTypes.rstStream:
         return { type: 'rstStream', stream }
       case frameTypes.settings:
@@ -136,16 +146,16 @@ export class FrameParser {
 
   #headers(flagBits: number, stream: number, payload: Buffer): Frame | undefined {
     let rest = unpadded(flagBits, payload)
-    let dependsOnItself = false
+    let dependency: Dependency | undefined
     if (flagBits & flags.priority) {
       if (rest.length < 5)
         throw new ConnectionError(codes.frameSizeError, 'HEADERS too short for its priority (§6.2)')
-      dependsOnItself = parentOf(rest) === stream
+      dependency = dependencyOf(stream, rest)
       rest = rest.subarray(5)
     }
     const ends = (flagBits & flags.endStream) !== 0
-    if (flagBits & flags.endHeaders) return { type: 'headers', stream, block: rest, ends, dependsOnItself }
-    this.#block = { stream, ends, dependsOnItself, parts: [], bytes: 0 }
+    if (flagBits & flags.endHeaders) return { type: 'headers', stream, block: rest, ends, dependency }
+    this.#block = { stream, ends, dependency, parts: [], bytes: 0 }
     return this.#piece(flagBits, rest)
   }
 
@@ -160,8 +170,8 @@ export class FrameParser {
       throw new ConnectionError(codes.enhanceYourCalm, 'header block too long')
     if (!(flagBits & flags.endHeaders)) return undefined
     this.#block = undefined
-    const { stream, ends, dependsOnItself, parts } = block
-    return { type: 'headers', stream, block: Buffer.concat(parts), ends, dependsOnItself }
+    const { stream, ends, dependency, parts } = block
+    return { type: 'headers', stream, block: Buffer.concat(parts), ends, dependency }
   }
 }
 
@@ -172,7 +182,12 @@ const streamTypes: readonly number[] = [
   frameTypes.rstStream,
   frameTypes.continuation,
 ]
-const connectionTypes: readonly number[] = [frameTypes.settings, frameTypes.ping, frameTypes.goaway]
+const connectionTypes: readonly number[] = [
+  frameTypes.settings,
+  frameTypes.ping,
+  frameTypes.goaway,
+  frameTypes.priorityUpdate,
+]
 const exactBytes: Readonly<Record<number, number>> = {
   [frameTypes.priority]: 5,
   [frameTypes.rstStream]: 4,
@@ -221,7 +236,17 @@ function unpadded(flagBits: number, payload: Buffer): Buffer {
   return payload.subarray(1, payload.length - padding)
 }
 
-/** The dependency of RFC 7540 §5.3.1, which RFC 9113 has only as unused bytes. */
-function parentOf(payload: Buffer): number {
-  return payload.readUInt32BE(0) & windowMax
+function dependencyOf(stream: number, payload: Buffer): Dependency {
+  return {
+    isOnItself: (payload.readUInt32BE(0) & windowMax) === stream,
+    priority: priorityOfDependency(payload),
+  }
+}
+
+function priorityUpdateOf(payload: Buffer): Frame {
+  if (payload.length < 4) throw new ConnectionError(codes.frameSizeError, 'PRIORITY_UPDATE too short (§4.2)')
+  const stream = payload.readUInt32BE(0) & windowMax
+  if (stream % 2 === 0)
+    throw new ConnectionError(codes.protocolError, 'PRIORITY_UPDATE for no request (RFC 9218 §7.1)')
+  return { type: 'priorityUpdate', stream, priority: parsePriority(payload.toString('latin1', 4)) }
 }

@@ -11,6 +11,8 @@ export const frameTypes = {
   goaway: 7,
   windowUpdate: 8,
   continuation: 9,
+  /** RFC 9218 §7.1. */
+  priorityUpdate: 16,
 } as const
 
 export const flags = { endStream: 1, ack: 1, endHeaders: 4, padded: 8, priority: 0x20 } as const

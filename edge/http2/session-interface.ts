@@ -4,6 +4,7 @@ import type { CookielessHost } from '../semantics/cookieless-host.ts'
 import type { Field } from '../semantics/message.ts'
 import type { FloodLimits } from './flood-limits.ts'
 import type { RequestHead } from './parse-request.ts'
+import type { Priority } from './priority.ts'
 
 export type SessionEvent =
   /** `head` is undefined if the header fields exceed a limit (431). `ends`: no body follows, and no event 'ended'. */
@@ -13,13 +14,14 @@ export type SessionEvent =
       readonly head: RequestHead | undefined
       readonly headBytes: number
       readonly ends: boolean
+      /** From frames, which take precedence over the Priority field. */
+      readonly priority: Priority | undefined
     }
   | { readonly kind: 'data'; readonly stream: number; readonly bytes: Buffer }
   | { readonly kind: 'ended'; readonly stream: number; readonly trailers: readonly Field[] }
   /** The response is no longer needed. */
   | { readonly kind: 'reset'; readonly stream: number }
-  /** More can be sent on this stream, or on all if it is 0. */
-  | { readonly kind: 'room'; readonly stream: number }
+  | { readonly kind: 'priority'; readonly stream: number; readonly priority: Priority }
 
 export interface SessionOptions extends CookielessHost {
   readonly streamsMax: number

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import fc from 'fast-check'
-import { frame, headBytes, preface, settingsFrame } from './frames.ts'
+import { frame, frameTypes, headBytes, preface, settingsFrame } from './frames.ts'
 import { Session } from './session.ts'
 
 const options = {
@@ -21,7 +21,12 @@ const payload = fc.oneof(
   fc.constantFrom(0, 1, 4, 5, 6, 8).chain(length => fc.uint8Array({ minLength: length, maxLength: length })),
 )
 const frames = fc.array(
-  fc.record({ type: fc.nat(11), marks: fc.nat(255), stream: fc.constantFrom(0, 1, 1, 2, 3, 5, 7), payload }),
+  fc.record({
+    type: fc.constantFrom(...Object.values(frameTypes), 10),
+    marks: fc.nat(255),
+    stream: fc.constantFrom(0, 1, 1, 2, 3, 5, 7),
+    payload,
+  }),
   { maxLength: 40 },
 )
 

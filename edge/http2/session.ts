@@ -26,6 +26,7 @@ import {
 } from './frames.ts'
 import { CompressionError, Decoder, Encoder, type Head } from './hpack.ts'
 import { isValidField, parseRequest, type RequestHead } from './parse-request.ts'
+import type { Priority } from './priority.ts'
 import type { SessionEvent, SessionOptions } from './session-interface.ts'
 import { createStream, EndedStreams, type Stream, type StreamEnd, takeData } from './stream.ts'
 import { StreamTable } from './stream-table.ts'
@@ -43,6 +44,8 @@ export class Session {
   #events: SessionEvent[] = []
   /** The fields of the last valid request. */
   #accepted: readonly Field[] = []
+  /** The latest priority that arrived before its request (RFC 9218 §7). */
+  #early: { readonly stream: number; readonly priority: Priority } | undefined
   #now = 0
   #hasSettings = false
   #lastStream = 0
@@ -117,6 +120,10 @@ export class Session {
     if (stream === undefined || stream.localEnded) return
     addHeaderFrames(this.#out, id, this.#encoder.encode(head), ends)
     if (ends) this.#localEnd(stream)
+  }
+
+  isOpen(id: number): boolean {
+    return this.#streams.has(id)
   }
 
   /** Bytes that can be sent on a stream now. Negative after the client reduced its window, or if the stream ended. */
@@ -200,7 +207,12 @@ export class Session {
         break
       case 'priority':
         this.#spend(1)
-        if (frame.dependsOnItself) this.#reset(frame.stream, codes.protocolError)
+        if (frame.dependency.isOnItself) this.#reset(frame.stream, codes.protocolError)
+        else this.#prioritize(frame.stream, frame.dependency.priority)
+        break
+      case 'priorityUpdate':
+        this.#spend(1)
+        this.#prioritize(frame.stream, frame.priority)
         break
       case 'rstStream':
         this.#requireOpened(frame.stream)
@@ -220,6 +232,12 @@ export class Session {
       default:
         this.#spend(1)
     }
+  }
+
+  #prioritize(stream: number, priority: Priority | undefined): void {
+    if (priority === undefined) return
+    if (stream > this.#lastStream) this.#early = { stream, priority }
+    else this.#events.push({ kind: 'priority', stream, priority })
   }
 
   #hasResponse(id: number): boolean {
@@ -272,7 +290,7 @@ export class Session {
     this.#spend(1)
   }
 
-  #fields({ stream: id, block, ends, dependsOnItself }: Frame & { type: 'headers' }): void {
+  #fields({ stream: id, block, ends, dependency }: Frame & { type: 'headers' }): void {
     if (id % 2 === 0)
       throw new ConnectionError(codes.protocolError, 'clients must use odd stream numbers (§5.1.1)')
     // The compression table is shared by all blocks, so each is decoded even if its fields are not needed.
@@ -292,9 +310,9 @@ export class Session {
       // §6.8: requests after the last GOAWAY are ignored; the client repeats them on another connection.
       if (this.#drainState === 'yes') return
       if (this.#isFull()) this.#reset(id, codes.refusedStream)
-      else if (dependsOnItself || short || (head === undefined && !isTruncated))
+      else if (dependency?.isOnItself || short || (head === undefined && !isTruncated))
         this.#reset(id, codes.protocolError)
-      else this.#begin(id, head, listBytes, ends)
+      else this.#begin(id, head, listBytes, ends, dependency?.priority)
     }
   }
 
@@ -304,12 +322,19 @@ export class Session {
     return this.#streams.size >= streamsMax || this.#requestsInProgress >= streamsMax * 2
   }
 
-  #begin(id: number, head: RequestHead | undefined, headBytes: number, ends: boolean): void {
+  #begin(
+    id: number,
+    head: RequestHead | undefined,
+    headBytes: number,
+    ends: boolean,
+    stated?: Priority,
+  ): void {
+    const priority = this.#early?.stream === id ? this.#early.priority : stated
     const windows = { send: this.#streamWindow, receive: this.#options.streamWindowBytes }
     const stream = createStream(id, windows, head?.sizeBytes)
     this.#streams.add(id, stream)
     this.#requestsInProgress++
-    this.#events.push({ kind: 'request', stream: id, head, headBytes, ends })
+    this.#events.push({ kind: 'request', stream: id, head, headBytes, ends, priority })
     stream.remoteEnded = ends
   }
 
@@ -331,7 +356,6 @@ export class Session {
         throw new ConnectionError(codes.flowControlError, 'flow control window too large (§6.9.2)')
     }
     this.#streamWindow = value
-    this.#events.push({ kind: 'room', stream: 0 })
   }
 
   #ping({ ack, payload }: Frame & { type: 'ping' }): void {
@@ -350,7 +374,6 @@ export class Session {
       this.#sendWindow += more
       if (this.#sendWindow > windowMax)
         throw new ConnectionError(codes.flowControlError, 'flow control window too large (§6.9.1)')
-      this.#events.push({ kind: 'room', stream: 0 })
       return
     }
     this.#requireOpened(id)
@@ -359,7 +382,6 @@ export class Session {
     stream.sendWindow += more
     if (more === 0) this.#reset(id, codes.protocolError)
     else if (stream.sendWindow > windowMax) this.#reset(id, codes.flowControlError)
-    else this.#events.push({ kind: 'room', stream: id })
   }
 
   #requireOpened(id: number): void {

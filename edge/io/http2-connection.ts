@@ -1,28 +1,29 @@
 // A connection with HTTP/2: frames from the session, responses from the handler.
 //
-// Frames of one turn of the event loop are sent in one write. Each response requests its next chunk only if its own
-// flow control window, that of the connection, and the socket have space. So a slow client costs one chunk per
-// response, and responses that share a connection take turns.
+// Frames of one turn of the event loop are sent in one write. Each response requests its next chunk only when the
+// last one has left the send queue, so a slow client costs one chunk per response.
 
 import type { Socket } from 'node:net'
-import { endLoan } from '../../base/buffer-pool.ts'
 import type { FileRun } from '../../base/file-part.ts'
 import { ordinaryHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { codes } from '../http2/frames.ts'
+import { neutralPriority, type Priority, parsePriority, priorityOfType } from '../http2/priority.ts'
+import { Scheduler, type Sender } from '../http2/scheduler.ts'
 import { Session } from '../http2/session.ts'
 import type { SessionEvent } from '../http2/session-interface.ts'
 import { StreamTable } from '../http2/stream-table.ts'
 import { isGrpc } from '../proxy/origin-messages.ts'
 import { noBody, noTrailers } from '../semantics/body.ts'
 import { areValid } from '../semantics/header-validation.ts'
-import type { Field, IngressResponse } from '../semantics/message.ts'
+import { type Field, fieldValue, type IngressResponse } from '../semantics/message.ts'
 import { BodyQueue } from './body-queue.ts'
 import type { Client, ServerContext } from './client-limits.ts'
 import type { HttpConnection } from './connections/client-socket.ts'
 import { ConnectionTimeouts } from './connections/connection-timeouts.ts'
 import { HeldBytes, noRoomForHead } from './connections/held-bytes.ts'
 import { lingerBytesMax } from './connections/lingering-close.ts'
-import { joinedBytesMax, partBytes, writeParts } from './connections/write-buffer.ts'
+import { SendQueue } from './connections/send-queue.ts'
+import { partBytes } from './connections/write-buffer.ts'
 import { readFiles } from './file-reader.ts'
 import { clientLeft, Exchange, rejection } from './http-exchange.ts'
 
@@ -31,10 +32,6 @@ const streamWindowBytes = 256 * 1024
 const windowBytes = 1024 * 1024
 /** A browser that leaves a page resets up to a hundred streams at once. */
 const flood = { burst: 2000, perS: 200 }
-/** Chunk size at which the responses of a connection are interleaved. */
-const sharedPartBytes = 64 * 1024
-/** Maximum size of responses that are combined in one write. The rest of the buffer is for frames. */
-const togetherBytesMax = joinedBytesMax - 16 * 1024
 /** Unsent bytes at which the client counts as not reading, so that the server stops reading too. */
 const unsentBytesMax = 1024 * 1024
 /** Received bytes that force a write, because only a write shows whether the client reads. */
@@ -49,8 +46,7 @@ interface Request {
   /** The client of a gRPC stream may be silent for as long as the origin allows. */
   readonly mayPause: boolean
   isHeadSent: boolean
-  /** Called when there may be space again, or will never be. */
-  wake: (() => void) | undefined
+  readonly sender: Sender
 }
 
 export class Http2Connection implements HttpConnection {
@@ -60,8 +56,8 @@ export class Http2Connection implements HttpConnection {
   readonly #session: Session
   readonly #timeouts: ConnectionTimeouts
   readonly #requests = new StreamTable<Request>()
-  /** Bodies whose last frame is in the next write. */
-  readonly #framedBodies: Uint8Array[] = []
+  readonly #scheduler = new Scheduler()
+  readonly #queue: SendQueue
   #held: HeldBytes | undefined
   #requestCount = 0
   #bodyBytes = 0
@@ -81,8 +77,9 @@ export class Http2Connection implements HttpConnection {
     const bounds = { streamsMax, headBytesMax, fieldsMax, cookielessHost, streamWindowBytes, windowBytes }
     this.#session = new Session({ ...bounds, discardedBytesMax: lingerBytesMax, flood }, now)
     this.#timeouts = new ConnectionTimeouts(limits, now)
+    this.#queue = new SendQueue(socket, this.#session, this.#scheduler, () => this.#flush())
     socket.on('data', (bytes: Buffer) => this.#receive(bytes))
-    socket.on('drain', () => this.#wakeAll())
+    socket.on('drain', () => socket.resume())
     socket.on('end', () => {
       this.#write()
       socket.end()
@@ -113,7 +110,7 @@ export class Http2Connection implements HttpConnection {
     const exceeded = this.#timeouts.exceeded(now, {
       awaitsBody: requests.some(({ body, mayPause }) => body?.isAwaited && !mayPause),
       receivedBytes: this.#bodyBytes,
-      awaitsReader: this.#socket.writableNeedDrain || requests.some(({ wake }) => wake !== undefined),
+      awaitsReader: this.#socket.writableNeedDrain || !this.#queue.isEmpty,
       sentBytes: this.#socket.bytesWritten - this.#socket.writableLength,
     })
     if (exceeded === undefined) return
@@ -125,7 +122,7 @@ export class Http2Connection implements HttpConnection {
 
   #receive(bytes: Buffer): void {
     for (const event of this.#session.receive(bytes, this.#context.clock.now())) this.#handle(event)
-    // TLS reports each record by itself, and responses that waited for the window continue after this call.
+    // TLS reports each record by itself, so more requests may follow in this turn.
     if ((this.#unansweredBytes += bytes.length) > unansweredBytesMax) this.#write()
     else this.#flush()
     if (this.#socket.writableLength > unsentBytesMax) this.#socket.pause()
@@ -147,15 +144,13 @@ export class Http2Connection implements HttpConnection {
     } else if (event.kind === 'reset') {
       request?.exchange.abandon()
       request?.body?.fail(clientLeft())
-      request?.wake?.()
-    } else if (event.stream === 0) {
-      this.#wakeAll()
-    } else {
-      request?.wake?.()
+      this.#queue.cancel(event.stream)
+    } else if (request !== undefined && !this.#client.isForwarder) {
+      this.#scheduler.reprioritize(request.sender, event.priority)
     }
   }
 
-  #begin({ stream, head, headBytes, ends }: SessionEvent & { kind: 'request' }): void {
+  #begin({ stream, head, headBytes, ends, priority }: SessionEvent & { kind: 'request' }): void {
     const { limits, isClosing } = this.#context
     if (++this.#requestCount >= limits.requestsPerConnectionMax || isClosing) this.#session.drain()
     if (head === undefined) {
@@ -190,9 +185,17 @@ export class Http2Connection implements HttpConnection {
       return
     }
     const mayPause = body !== undefined && isGrpc(fields)
-    const request: Request = { exchange, body, heldBytes, mayPause, isHeadSent: false, wake: undefined }
+    const sender = this.#scheduler.createSender(stream, this.#requestedPriority(priority, fields))
+    const request: Request = { exchange, body, heldBytes, mayPause, isHeadSent: false, sender }
     this.#requests.add(stream, request)
     void this.#answer(stream, method, request)
+  }
+
+  #requestedPriority(ofFrames: Priority | undefined, fields: readonly Field[]): Priority | undefined {
+    // RFC 9218 §13.1: visitors who share the connection of a load balancer must not delay each other.
+    if (this.#client.isForwarder) return neutralPriority
+    const field = fieldValue(fields, 'priority')
+    return ofFrames ?? (field === undefined ? undefined : parsePriority(field))
   }
 
   #done(heldBytes: number): void {
@@ -230,14 +233,11 @@ export class Http2Connection implements HttpConnection {
     const isSmall = body instanceof Uint8Array && body.length === sizeBytes && body.length <= partBytes
     if (trailers !== undefined || !(body === undefined || isSmall)) return false
     const bytes = body as Uint8Array | undefined
-    const size = bytes?.length ?? 0
-    if (this.#socket.writableNeedDrain || this.#session.room(stream) < size) return false
-    if (this.#session.untakenBytes + size > togetherBytesMax) return false
     const isEmpty = bytes === undefined || bytes.length === 0
+    if (this.#socket.writableNeedDrain) return false
+    if (!isEmpty && !this.#queue.hasRoomFor(stream, bytes.length)) return false
     this.#session.respond(stream, response, isEmpty)
-    if (isEmpty) return true
-    this.#session.send(stream, bytes, true)
-    this.#framedBodies.push(bytes)
+    if (!isEmpty) this.#queue.sendWhole(stream, bytes)
     return true
   }
 
@@ -266,13 +266,16 @@ export class Http2Connection implements HttpConnection {
 
   async #send(stream: number, response: IngressResponse, request?: Request): Promise<void> {
     const { body, sizeBytes, trailers } = response
+    const sender = request?.sender ?? this.#scheduler.createSender(stream, undefined)
+    sender.priority ??= priorityOfType(fieldValue(response.fields, 'content-type') ?? '')
+    sender.sizeBytes = sizeBytes ?? 0
     const bytes = body ?? new Uint8Array(0)
     const isComplete = bytes instanceof Uint8Array && trailers === undefined
     const isEmpty = isComplete && bytes.length === 0
     this.#session.respond(stream, response, isEmpty)
     if (isEmpty) this.#flush()
     else if (isComplete && (request === undefined || bytes.length === sizeBytes))
-      await this.#sendData(stream, bytes, true, request, Math.min(bytes.length, partBytes))
+      await this.#sendData(sender, bytes, true, Math.min(bytes.length, partBytes))
     else await this.#stream(stream, response, request!)
   }
 
@@ -284,25 +287,25 @@ export class Http2Connection implements HttpConnection {
     let missingBytes = response.sizeBytes ?? Number.POSITIVE_INFINITY
     for (let chunk = await chunks.next(); chunk !== undefined; chunk = await chunks.next()) {
       if (!(chunk instanceof Uint8Array)) {
-        if (!(await this.#sendFiles(stream, chunk, request))) return
+        if (!(await this.#sendFiles(request.sender, chunk))) return
         missingBytes -= chunk.sentBytes
         continue
       }
       missingBytes -= chunk.length
       // The chunk that completes the body waits for the end of its source. If the source has more, the response is cut.
       if (missingBytes === 0) last = chunk
-      else if (!(await this.#sendData(stream, chunk, false, request))) return
+      else if (!(await this.#sendData(request.sender, chunk, false))) return
     }
     const trailers = response.trailers?.() ?? []
     const isEnd = trailers.length === 0
-    if ((isEnd || last.length > 0) && !(await this.#sendData(stream, last, isEnd, request))) return
+    if ((isEnd || last.length > 0) && !(await this.#sendData(request.sender, last, isEnd))) return
     if (!isEnd) this.#session.respond(stream, { fields: trailers }, true)
     this.#flush()
   }
 
-  async #sendFiles(stream: number, run: FileRun, request: Request): Promise<boolean> {
+  async #sendFiles(sender: Sender, run: FileRun): Promise<boolean> {
     for await (const bytes of readFiles(run)) {
-      const isNeeded = await this.#sendData(stream, bytes, false, request)
+      const isNeeded = await this.#sendData(sender, bytes, false)
       // The buffer will be used again, and writing copies its frames.
       this.#write()
       if (!isNeeded) return false
@@ -311,63 +314,26 @@ export class Http2Connection implements HttpConnection {
   }
 
   /**
-   * Resolves when there is space for more, with false if the response is no longer needed. `heldBytes` stay in memory
+   * Resolves when all bytes are in frames, with false if the response is no longer needed. `heldBytes` stay in memory
    * while it waits: of a body that is shared, only one part.
    */
   async #sendData(
-    stream: number,
+    sender: Sender,
     bytes: Uint8Array,
     isEnd: boolean,
-    request: Request | undefined,
     heldBytes = bytes.length,
   ): Promise<boolean> {
-    for (let at = 0; ; ) {
-      const part = bytes.subarray(at, at + (this.#requests.size > 1 ? sharedPartBytes : partBytes))
-      const sent = this.#session.send(stream, part, isEnd && at + part.length === bytes.length)
-      at += sent
-      if (isEnd && at === bytes.length) this.#framedBodies.push(bytes)
-      // Responses that end or use up their window in one turn of the event loop share a write.
-      if ((at === bytes.length || sent < part.length) && this.#session.untakenBytes <= partBytes)
-        this.#flush()
-      else this.#write()
-      const hasSpace = at < bytes.length && sent === part.length && !this.#socket.writableNeedDrain
-      if (hasSpace && !this.#socket.destroyed) {
-        // A plain socket may take a whole body within one turn of the event loop.
-        if (this.#requests.size > 1) await new Promise(resolve => setImmediate(resolve))
-        continue
-      }
-      if (at === bytes.length && (isEnd || !this.#socket.writableNeedDrain)) return true
-      if (request === undefined || request.exchange.reason !== undefined || this.#socket.destroyed) {
-        this.#session.reset(stream)
-        return false
-      }
-      if (!(await this.#drained(request, heldBytes))) {
-        this.#session.reset(stream, codes.enhanceYourCalm)
-        return false
-      }
-      if (at === bytes.length) return request.exchange.reason === undefined
-    }
-  }
-
-  /** Unsent bytes of all connections have a limit. Returns false at once for the clients with the most. */
-  async #drained(request: Request, heldBytes: number): Promise<boolean> {
+    const sent = this.#queue.send(sender, bytes, isEnd)
+    this.#flush()
+    if (typeof sent === 'boolean') return sent
     const { unsentBytes, meter } = this.#context
     const { network } = this.#client
-    if (!unsentBytes.acquire(network, heldBytes)) {
-      meter.count('http.limited.buffers')
-      return false
-    }
-    await new Promise<void>(resolve => {
-      request.wake = resolve
-    })
-    request.wake = undefined
-    unsentBytes.release(network, heldBytes)
-    return true
-  }
-
-  #wakeAll(): void {
-    if (this.#socket.isPaused()) this.#socket.resume()
-    for (const { wake } of this.#requests.values()) wake?.()
+    if (unsentBytes.acquire(network, heldBytes))
+      return sent.finally(() => unsentBytes.release(network, heldBytes))
+    meter.count('http.limited.buffers')
+    this.#queue.cancel(sender.stream)
+    this.#session.reset(sender.stream, codes.enhanceYourCalm)
+    return false
   }
 
   /** Writes all frames at the end of this turn of the event loop, in which more origins and files may answer. */
@@ -376,17 +342,15 @@ export class Http2Connection implements HttpConnection {
     this.#isFlushing = true
     setImmediate(() => {
       this.#isFlushing = false
+      this.#queue.fill()
       this.#write()
     })
   }
 
   #write(): void {
-    const frames = this.#session.takeFrames()
+    this.#queue.write()
     this.#unansweredBytes = 0
     if (this.#socket.destroyed) return
-    const isCopied = frames.length > 0 && writeParts(this.#socket, frames)
-    for (let body = this.#framedBodies.pop(); body !== undefined; body = this.#framedBodies.pop())
-      if (isCopied) endLoan(body)
     if (this.#session.error !== undefined) {
       this.#context.meter.count('http.malformed')
       this.#socket.destroySoon()
@@ -409,10 +373,10 @@ export class Http2Connection implements HttpConnection {
   }
 
   #onClose(): void {
-    for (const { exchange, body, wake } of this.#requests.values()) {
+    for (const { exchange, body } of this.#requests.values()) {
       exchange.abandon()
       body?.fail(clientLeft())
-      wake?.()
     }
+    this.#queue.cancelAll()
   }
 }

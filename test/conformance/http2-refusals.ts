@@ -55,6 +55,12 @@ const refusedFrames: Case[] = [
     ['PRIORITY on stream 0', connection(PROTOCOL), priority(0)],
     ['PRIORITY of four octets', stream(SIZE), frame(t.priority, 0, 1, integers(3))],
   ]),
+  ...rows('RFC 9218 §7.1', [
+    ['PRIORITY_UPDATE on a stream', connection(PROTOCOL), frame(t.priorityUpdate, 0, 1, integers(1))],
+    ['PRIORITY_UPDATE for stream 0', connection(PROTOCOL), frame(t.priorityUpdate, 0, 0, integers(0))],
+    ['PRIORITY_UPDATE for a push', connection(PROTOCOL), frame(t.priorityUpdate, 0, 0, integers(2))],
+    ['PRIORITY_UPDATE of three octets', connection(SIZE), frame(t.priorityUpdate, 0, 0, hex('000001'))],
+  ]),
   ...rows('§6.4', [
     ['RST_STREAM on stream 0', connection(PROTOCOL), rst(0)],
     ['RST_STREAM of three octets', connection(SIZE), headers(get), frame(t.rstStream, 0, 1, hex('000000'))],

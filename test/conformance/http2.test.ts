@@ -114,6 +114,7 @@ describe('HTTP/2', () => {
     ['PING', c.ping()],
     ['SETTINGS', settingsFrame({})],
     ['PRIORITY', frame(frameTypes.priority, 0, 1, Buffer.alloc(5))],
+    ['PRIORITY_UPDATE', frame(frameTypes.priorityUpdate, 0, 0, Buffer.from('\0\0\0\x01u=1'))],
     ['empty DATA', frame(frameTypes.data, 0, 1, Buffer.alloc(0))],
     ['unknown frames', frame(0x77, 0, 0, Buffer.alloc(0))],
     ['windows opened by one octet', c.windowUpdate(0, 1)],

@@ -31,14 +31,14 @@ const sharedBuffer = (): Buffer => (shared ??= Buffer.allocUnsafeSlow(joinedByte
  * The socket may refer to a single part, and to a body after its text, until it has sent them. Others are copied.
  * Returns whether the parts may be overwritten.
  */
-export function writeParts(socket: Socket, parts: readonly Part[]): boolean {
+export function writeParts(socket: Socket, parts: readonly Part[], onWritten?: () => void): boolean {
   if (parts.length === 1 && typeof parts[0] !== 'string') {
-    socket.write(parts[0]!)
+    socket.write(parts[0]!, onWritten)
     return false
   }
   if (!('encrypted' in socket) && parts.length <= 2 && typeof parts[0] === 'string') {
     socket.cork()
-    for (const part of parts) socket.write(part, 'latin1')
+    for (const part of parts) socket.write(part, 'latin1', onWritten)
     socket.uncork()
     // A stream that stands in for a socket passes its chunks on.
     return socket.writableLength === 0 && Object.getPrototypeOf(socket) === Socket.prototype
@@ -47,13 +47,14 @@ export function writeParts(socket: Socket, parts: readonly Part[]): boolean {
   for (const part of parts) size += part.length
   // TLS has encrypted or copied the bytes when `write` returns, unless it is still busy with earlier ones.
   const isFreeAfter = 'encrypted' in socket && socket.writableLength === 0 && size <= joinedBytesMax
-  if (isFreeAfter) socket.write(joinInto(sharedBuffer(), parts))
+  if (isFreeAfter) socket.write(joinInto(sharedBuffer(), parts), onWritten)
   else if (size < pooledBytesMin || size > joinedBytesMax)
-    socket.write(joinInto(Buffer.allocUnsafe(size), parts))
+    socket.write(joinInto(Buffer.allocUnsafe(size), parts), onWritten)
   else {
     const buffer = takeBuffer(size)
     socket.write(joinInto(buffer, parts), error => {
       if (!error && !socket.destroyed) releaseBuffer(buffer)
+      onWritten?.()
     })
   }
   return true

@@ -1,0 +1,132 @@
+// The chunks that wait to be sent over an HTTP/2 connection, at most one for each response.
+//
+// Bytes become frames only when the socket is about to take them, so the scheduler decides as late as possible.
+
+import type { Socket } from 'node:net'
+import { endLoan } from '../../../base/buffer-pool.ts'
+import { headBytes } from '../../http2/frames.ts'
+import { isLong, type Scheduler, type Sender } from '../../http2/scheduler.ts'
+import type { Session } from '../../http2/session.ts'
+import { StreamTable } from '../../http2/stream-table.ts'
+import { limitUnsent } from './unsent-limit.ts'
+import { partBytes, writeParts } from './write-buffer.ts'
+
+/** Maximum size of a turn while other responses wait. */
+const sharedPartBytes = 64 * 1024
+
+interface Chunk {
+  readonly sender: Sender
+  readonly bytes: Uint8Array
+  readonly isEnd: boolean
+  at: number
+  resolve: ((isSent: boolean) => void) | undefined
+}
+
+export class SendQueue {
+  readonly #socket: Socket
+  readonly #session: Session
+  readonly #scheduler: Scheduler
+  readonly #onWritten: () => void
+  readonly #chunks = new StreamTable<Chunk>()
+  /** Bodies whose last frame is in the next write. */
+  readonly #framedBodies: Uint8Array[] = []
+  #writeBytes: number
+
+  /** `onRoom` must schedule `fill` and `write`. */
+  constructor(socket: Socket, session: Session, scheduler: Scheduler, onRoom: () => void) {
+    this.#socket = socket
+    this.#session = session
+    this.#scheduler = scheduler
+    this.#writeBytes = limitUnsent(socket, 'page')
+    this.#onWritten = () => {
+      if (!this.isEmpty) onRoom()
+    }
+  }
+
+  get isEmpty(): boolean {
+    return this.#chunks.size === 0
+  }
+
+  /** Whether a body may skip the queue, by `sendWhole`. */
+  hasRoomFor(stream: number, sizeBytes: number): boolean {
+    return this.isEmpty && sizeBytes <= Math.min(this.#room(), this.#session.room(stream))
+  }
+
+  sendWhole(stream: number, body: Uint8Array): void {
+    this.#session.send(stream, body, true)
+    this.#framedBodies.push(body)
+  }
+
+  /** Resolves when all bytes are in frames, or with false if the stream or the connection ends first. */
+  send(sender: Sender, bytes: Uint8Array, isEnd: boolean): boolean | Promise<boolean> {
+    if (this.#socket.destroyed || !this.#session.isOpen(sender.stream)) return false
+    const chunk: Chunk = { sender, bytes, isEnd, at: 0, resolve: undefined }
+    this.#chunks.add(sender.stream, chunk)
+    const isDue =
+      bytes.length === 0 || (bytes.length <= this.#room() && this.#scheduler.next(this.#ready()) === sender)
+    if (isDue && this.#takeTurn(chunk)) return true
+    return new Promise(resolve => {
+      chunk.resolve = resolve
+    })
+  }
+
+  cancel(stream: number): void {
+    this.#chunks.get(stream)?.resolve?.(false)
+    this.#chunks.delete(stream)
+  }
+
+  cancelAll(): void {
+    for (const { sender } of this.#chunks.values()) this.cancel(sender.stream)
+  }
+
+  /** Makes the frames for one write. */
+  fill(): void {
+    if (this.isEmpty || this.#room() <= 0) return
+    const ready = this.#ready()
+    if (ready.length > 0)
+      this.#writeBytes = limitUnsent(this.#socket, ready.every(isLong) ? 'download' : 'page')
+    while (ready.length > 0 && this.#room() > 0 && this.#session.untakenBytes < partBytes) {
+      const sender = this.#scheduler.next(ready)!
+      const chunk = this.#chunks.get(sender.stream)!
+      const isComplete = this.#takeTurn(chunk)
+      // The source may have its next chunk at hand, which less urgent responses must not overtake.
+      if (isComplete && !chunk.isEnd) return
+      if (isComplete || this.#session.room(sender.stream) <= 0) ready.splice(ready.indexOf(sender), 1)
+    }
+  }
+
+  write(): void {
+    const frames = this.#session.takeFrames()
+    if (this.#socket.destroyed || frames.length === 0) return
+    const isCopied = writeParts(this.#socket, frames, this.#onWritten)
+    for (let body = this.#framedBodies.pop(); body !== undefined; body = this.#framedBodies.pop())
+      if (isCopied) endLoan(body)
+  }
+
+  #room(): number {
+    if (this.#socket.writableNeedDrain || this.#socket.writableEnded) return 0
+    const limit = Math.min(this.#writeBytes - headBytes, 2 * partBytes)
+    return limit - this.#socket.writableLength - this.#session.untakenBytes
+  }
+
+  #ready(): Sender[] {
+    const waiting = this.#chunks.values().map(({ sender }) => sender)
+    return waiting.filter(({ stream }) => this.#session.room(stream) > 0)
+  }
+
+  /** Returns whether the chunk is complete. */
+  #takeTurn(chunk: Chunk): boolean {
+    const { sender, bytes, isEnd, at } = chunk
+    const part = bytes.subarray(
+      at,
+      at + Math.min(this.#room(), this.#chunks.size > 1 ? sharedPartBytes : partBytes),
+    )
+    chunk.at += this.#session.send(sender.stream, part, isEnd && at + part.length === bytes.length)
+    if (chunk.at > at) this.#scheduler.countTurn(sender, chunk.at - at)
+    if (chunk.at < bytes.length) return false
+    if (isEnd) this.#framedBodies.push(bytes)
+    this.#chunks.delete(sender.stream)
+    chunk.resolve?.(true)
+    return true
+  }
+}
