@@ -1,34 +1,38 @@
 // `npm run load -- edge`: the CPU time of an edge of a network for each answer, beside nginx, Caddy and Knot.
 //
 //   npm run load -- edge [--json] [--rounds 11] [--seconds 1] [--row files] [--workers 2] [--profile FOLDER]
-//                        [--baseline CHECKOUT] [--baseline-set NAME=VALUE]
+//                        [--against COMMIT] [--against-set NAME=VALUE]
 //
 // The edge and its peers take turns on core 0, and the load comes from core 1. A warm-up fills the caches and does
 // not count. The figures are medians of the rounds. `--profile` writes a CPU profile of the edge.
 // `--workers` sets `http.workers` and measures the rows of HTTP. Given several times, it restarts the edge for each.
-// `--baseline` names a built checkout of another release, whose edge takes turns too, with one thread.
-// `--baseline-set` changes its settings: `--baseline . --baseline-set requestLog.retentionMs=0` shows the log's cost.
+// `--against` replaces the peers with the edge of a commit, or of a built checkout. The two take turns until their
+// ratio is known within 5 %, for at most `--rounds` rounds (60).
+// `--against-set` changes its settings: `--against . --against-set requestLog.retentionMs=0` shows the log's cost.
 
 import { execFileSync } from 'node:child_process'
-import { join } from 'node:path'
+import { existsSync } from 'node:fs'
+import { join, resolve } from 'node:path'
 import { parseArgs } from 'node:util'
+import { checkOutEarlier } from '../test/earlier-checkout.ts'
 import { type Devnet, onDevnet } from '../test/harness/launcher.ts'
 import { DnsRows } from './edge/dns-rows.ts'
 import { HttpRows } from './edge/http-rows.ts'
 import { devnetFlags, MeasuredNetwork } from './edge/measured-network.ts'
-import { type Figures, measureRow, type Row } from './edge/row.ts'
+import { compareRow, type Figures, measureRow, type Row } from './edge/row.ts'
 import { hasNginxBrotli } from './http-servers.ts'
+import { type PairedRatio, roundsMin } from './paired-ratio.ts'
 import { isInstalled, residentMb } from './server-process.ts'
 
 const { values: flags } = parseArgs({
   allowPositionals: true,
   options: {
     json: { type: 'boolean', default: false },
-    rounds: { type: 'string', default: '11' },
+    rounds: { type: 'string' },
     seconds: { type: 'string', default: '1' },
     workers: { type: 'string', multiple: true },
-    baseline: { type: 'string' },
-    'baseline-set': { type: 'string', multiple: true },
+    against: { type: 'string' },
+    'against-set': { type: 'string', multiple: true, default: [] },
     row: { type: 'string', multiple: true },
     profile: { type: 'string' },
   },
@@ -46,11 +50,17 @@ if (process.env['INXT_BUILT'] === undefined) {
   process.env['INXT_BUILT'] = 'on'
 }
 
+const otherProgram = flags.against === undefined ? undefined : programOf(flags.against)
 await onDevnet(devnetFlags(95), devnet =>
-  flags.baseline === undefined
+  otherProgram === undefined
     ? measure(devnet)
-    : onDevnet(devnetFlags(94), other => measure(devnet, other), join(flags.baseline, 'cli', 'inxt.mjs')),
+    : onDevnet(devnetFlags(94), other => measure(devnet, other), otherProgram),
 )
+
+function programOf(folderOrCommit: string): string {
+  const isFolder = existsSync(join(folderOrCommit, 'dist', 'build.json'))
+  return resolve(isFolder ? folderOrCommit : checkOutEarlier(folderOrCommit), 'cli', 'inxt.mjs')
+}
 
 async function measure(devnet: Devnet, other?: Devnet): Promise<void> {
   await using network = new MeasuredNetwork(devnet)
@@ -63,23 +73,25 @@ async function measure(devnet: Devnet, other?: Devnet): Promise<void> {
     process.exitCode = 1
     return
   }
-  const rounds = { rounds: Number(flags.rounds), seconds: Number(flags.seconds) }
+  const rounds = { rounds: Number(flags.rounds ?? (baseline ? 60 : 11)), seconds: Number(flags.seconds) }
   const nodeFlags = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`]
   for (const workers of flags.workers ?? [undefined]) {
-    await network.startEdge(nodeFlags, workers === undefined ? [] : [`http.workers=${workers}`])
-    await baseline?.startEdge([], flags['baseline-set'])
+    const settings = workers === undefined ? [] : [`http.workers=${workers}`]
+    await network.startEdge(nodeFlags, settings)
+    await baseline?.startEdge([], [...settings, ...flags['against-set']])
     if (!flags.json) {
       if (workers !== undefined) console.log(`http.workers=${workers}`)
       console.log(
-        lineOf(
-          'row',
-          ['edge µs', 'peer µs', 'ratio', 'to Caddy', 'main thread', baseline && 'to baseline'],
-          'peer',
-        ),
+        baseline
+          ? lineOf('row', ['ratio', '95 % from', 'to', 'rounds'], `relative to ${flags.against}`)
+          : lineOf('row', ['edge µs', 'peer µs', 'ratio', 'to Caddy', 'main thread'], 'peer'),
       )
     }
-    for (const [at, row] of rows.entries())
-      if (flags.row?.includes(row.name) ?? true) print(row, await measureRow(row, rounds, baselineRows?.[at]))
+    for (const [at, row] of rows.entries()) {
+      if (flags.row?.includes(row.name) === false) continue
+      if (baselineRows) printComparison(row, await compareRow(row, baselineRows[at]!, rounds))
+      else print(row, await measureRow(row, rounds))
+    }
     const residentMib = Math.round(residentMb(network))
     console.log(
       flags.json ? JSON.stringify({ row: 'memory', residentMib }) : `resident memory: ${residentMib} MiB`,
@@ -100,7 +112,6 @@ function print({ name, peer, traffic }: Row, found: Figures): void {
     found.ratio.toFixed(2),
     found.caddyRatio?.toFixed(2) ?? '',
     `${Math.round(100 * found.mainThreadShare)} %`,
-    found.baselineRatio?.toFixed(2),
   ]
   console.log(
     flags.json
@@ -109,8 +120,19 @@ function print({ name, peer, traffic }: Row, found: Figures): void {
   )
 }
 
-function lineOf(name: string, cells: readonly (string | undefined)[], rest: string): string {
-  return `${name.padEnd(12)}${cells.map(cell => cell?.padStart(13) ?? '').join('')}   ${rest}`
+function printComparison({ name }: Row, found: PairedRatio): void {
+  const { ratio, low, high, rounds, isPrecise } = found
+  const cells = [...[ratio, low, high].map(value => value.toFixed(2)), `${rounds}`]
+  const verdict = low > 1 ? 'worse' : high < 1 ? 'better' : 'no difference found'
+  console.log(
+    flags.json
+      ? JSON.stringify({ row: name, against: flags.against, ...found })
+      : lineOf(name, cells, isPrecise ? verdict : `${verdict}; not known within 5 %`),
+  )
+}
+
+function lineOf(name: string, cells: readonly string[], rest: string): string {
+  return `${name.padEnd(12)}${cells.map(cell => cell.padStart(13)).join('')}   ${rest}`
 }
 
 function missingTools(): string | undefined {
@@ -125,6 +147,8 @@ function missingTools(): string | undefined {
 }
 
 function invalidNumber(): string | undefined {
+  if (flags.against !== undefined && Number(flags.rounds) < roundsMin)
+    return `--against needs at least ${roundsMin} rounds.`
   const name = (['rounds', 'seconds', 'workers'] as const).find(flag =>
     [flags[flag] ?? []].flat().some(text => !/^[1-9]\d*$/.test(text)),
   )

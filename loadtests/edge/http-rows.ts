@@ -49,7 +49,6 @@ export class HttpRows {
         name: 'rules',
         traffic: '`files` with 100 rules and 10,000 blocked addresses, beside a site without',
         peer: 'itself',
-        hasNoBaseline: true,
         prepare: async () => {
           const paths = await images()
           await this.#once('rules', async () => {

@@ -1,5 +1,6 @@
 // A row of `npm run load -- edge`: one kind of traffic, sent to an edge and to its peers.
 
+import { type PairedRatio, pairedRatio } from '../paired-ratio.ts'
 import { cpuTimeUs, engineTimeUs, mainThreadTimeUs, ownTimeUs } from '../server-process.ts'
 
 export interface Contender {
@@ -17,8 +18,6 @@ export interface Row {
   readonly peer: string
   /** Whether the time of child processes is left out. */
   readonly omitsChildren?: boolean
-  /** Whether the row needs a feature that earlier releases lack. */
-  readonly hasNoBaseline?: boolean
   /** Publishes what the row needs, and starts the peers on core 0. */
   prepare(): Promise<{ readonly edge: Contender; readonly peer: Contender; readonly caddy?: Contender }>
 }
@@ -32,8 +31,6 @@ export interface Figures {
   readonly caddyRatio?: number
   /** The part of the edge's CPU time that its main thread has used, from 0 to 1. */
   readonly mainThreadShare: number
-  /** The edge's CPU time relative to that of another build. */
-  readonly baselineRatio?: number
 }
 
 const warmUpS = { min: 4, max: 16, step: 2 }
@@ -58,27 +55,31 @@ interface Rounds {
   readonly seconds: number
 }
 
-/** `baseline` is the same row in the network of another build. */
-export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline?: Row): Promise<Figures> {
-  const [{ edge, peer, caddy }, other] = await Promise.all([
-    row.prepare(),
-    row.hasNoBaseline ? undefined : baseline?.prepare(),
-  ])
-  for (const contender of [other?.edge, edge, peer, caddy])
-    if (contender && !contender.restart) await warmUp(contender)
+async function measureRound(row: Row, contender: Contender, seconds: number) {
   const timeOf = row.omitsChildren ? ownTimeUs : cpuTimeUs
-  const measure = async (contender: Contender) => {
-    await contender.restart?.()
-    const allBefore = timeOf(contender)
-    const mainBefore = mainThreadTimeUs(contender)
-    const answers = await contender.drive(contender.restart ? coldS : seconds)
-    const mainUs = mainThreadTimeUs(contender) - mainBefore
-    const allUs = timeOf(contender) - allBefore
-    return { us: allUs / answers, mainThreadShare: mainUs / allUs }
-  }
+  await contender.restart?.()
+  const allBefore = timeOf(contender)
+  const mainBefore = mainThreadTimeUs(contender)
+  const answers = await contender.drive(contender.restart ? coldS : seconds)
+  const mainUs = mainThreadTimeUs(contender) - mainBefore
+  const allUs = timeOf(contender) - allBefore
+  return { us: allUs / answers, mainThreadShare: mainUs / allUs }
+}
+
+/** Returns the edge's CPU time relative to another build's. `other` is the same row in that build's network. */
+export async function compareRow(row: Row, other: Row, { rounds, seconds }: Rounds): Promise<PairedRatio> {
+  const [{ edge: ours }, { edge: theirs }] = await Promise.all([row.prepare(), other.prepare()])
+  for (const edge of [ours, theirs]) if (!edge.restart) await warmUp(edge)
+  const costOf = (edge: Contender) => async () => (await measureRound(row, edge, seconds)).us
+  return pairedRatio(costOf(ours), costOf(theirs), rounds)
+}
+
+export async function measureRow(row: Row, { rounds, seconds }: Rounds): Promise<Figures> {
+  const { edge, peer, caddy } = await row.prepare()
+  for (const contender of [edge, peer, caddy]) if (contender && !contender.restart) await warmUp(contender)
+  const measure = (contender: Contender) => measureRound(row, contender, seconds)
   const found: Figures[] = []
   while (found.length < rounds) {
-    const before = other && (await measure(other.edge))
     const { us: edgeUs, mainThreadShare } = await measure(edge)
     const { us: peerUs } = await measure(peer)
     found.push({
@@ -87,7 +88,6 @@ export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline
       ratio: edgeUs / peerUs,
       mainThreadShare,
       ...(caddy && { caddyRatio: edgeUs / (await measure(caddy)).us }),
-      ...(before && { baselineRatio: edgeUs / before.us }),
     })
   }
   const median = (key: keyof Figures): number =>
@@ -98,6 +98,5 @@ export async function measureRow(row: Row, { rounds, seconds }: Rounds, baseline
     ratio: median('ratio'),
     mainThreadShare: median('mainThreadShare'),
     ...(caddy && { caddyRatio: median('caddyRatio') }),
-    ...(other && { baselineRatio: median('baselineRatio') }),
   }
 }
