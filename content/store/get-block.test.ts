@@ -136,6 +136,17 @@ describe('blocks', () => {
     assert.equal(meter.read()['blocks.memory'], 2)
   })
 
+  test('a file enters the memory for a visitor, but not for a copy', async () => {
+    const small = blockOf(rawCodec, noise(1, 6000))
+    const { blocks } = world([])
+    await blocks.put(small)
+    assert.deepEqual(await blocks.local(small.cid), small.bytes)
+    await blocks.get(small.cid, { isBulk: true })
+    assert.equal(blocks.usage().memoryBytes, 0)
+    await blocks.get(small.cid)
+    assert.equal(blocks.inMemory(formatCid(small.cid))?.length, 6000)
+  })
+
   test('an evicted block that a visitor still uses is not read again', async () => {
     const large = blockOf(rawCodec, noise(8, 70_000))
     const other = Array.from({ length: 40 }, (_, seed) => blockOf(rawCodec, noise(seed + 9, 10_000)))

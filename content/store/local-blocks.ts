@@ -5,7 +5,7 @@ import { BytesInUse } from '../../base/bytes-in-use.ts'
 import type { StoredFile } from '../../base/file-part.ts'
 import { type CacheMemory, SharedCache } from '../../base/io/threads/byte-cache.ts'
 import type { Meter } from '../../base/meter.ts'
-import { formatCid, inlineBytes } from '../dag/cid.ts'
+import { formatCid, inlineBytes, isRawCid } from '../dag/cid.ts'
 import type { BlockStore } from './block-store.ts'
 
 /** Where a block was found. */
@@ -79,7 +79,8 @@ export class LocalBlocks {
   }
 
   remember(key: string, bytes: Uint8Array, isBulk = false): void {
-    if (isBulk && bytes.length > bulkKeptBytesMax) return
+    // Files enter the memory when a visitor requests them, and not when another edge copies them.
+    if (isBulk && (isRawCid(key) || bytes.length > bulkKeptBytesMax)) return
     if (this.cache.sizeOf(key) === undefined) this.cache.set(key, bytes)
     this.#inUse.set(key, bytes)
   }
