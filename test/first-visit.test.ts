@@ -55,6 +55,7 @@ async function openEdge(
   return {
     ...world,
     clock,
+    root: site.root,
     /** Edges do this when a name changes. */
     fetchRoot: () => durationMs(blocks.get(site.root)),
     visitMs: (...targets: string[]) => durationMs(Promise.all(targets.map(get))),
@@ -148,6 +149,16 @@ describe('with a healthy holder, a response takes under 15 s', () => {
     const providers = holders('silent', 'silent', 'silent', 'honest')
     const edge = await openEdge(tree, { providers, responsible: ['0', '1', '2'] })
     const ms = await edge.visitMs('/a/b/file.bin')
+    assert.ok(ms < 15_000, `${ms} ms`)
+  })
+
+  test('behind 100 blocks of downloads', async () => {
+    const others = files(100, 20_000)
+    const providers = [{ ...holders('honest')[0]!, bytesPerMs: 100 }]
+    const edge = await openEdge({ page: 'Hello', others }, { providers, supportsCar: false })
+    for (const bytes of Object.values(others))
+      void edge.blocks.get(cidOf(rawCodec, bytes), { root: edge.root })
+    const ms = await edge.visitMs('/page')
     assert.ok(ms < 15_000, `${ms} ms`)
   })
 

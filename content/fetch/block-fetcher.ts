@@ -63,6 +63,8 @@ export type FetchRequest = {
   readonly queriesResponsible: boolean
   /** No visitor waits for the block. */
   readonly isBulk?: boolean
+  /** A response cannot begin without the block, so it does not queue behind downloads. */
+  readonly isOnPath?: boolean
 }
 
 /** Maximum queued requests per provider. */
@@ -91,7 +93,10 @@ export class BlockFetcher {
   }
 
   /** Throws `content/missing` after the last provider failed, or the reason of the signal. */
-  block({ cid, root, queriesResponsible, isBulk }: FetchRequest, signal: AbortSignal): Promise<Delivery> {
+  block(
+    { cid, root, queriesResponsible, isBulk, isOnPath }: FetchRequest,
+    signal: AbortSignal,
+  ): Promise<Delivery> {
     const { clock, providers, timeoutMs } = this.#options
     const factor = this.#localFaults.excused(clock.now()).length > 0 ? suspectFactor : 1
     const hedgeMs = (id: string): number =>
@@ -110,7 +115,8 @@ export class BlockFetcher {
         return [...usable.map(edge => ({ ...edge, fetches: true })), ...found.ordered]
       },
       request: async (provider, stop) => {
-        const result = await this.#request(provider, { cid, root, bytesMax: blockBytesMax, signal: stop })
+        const wanted = { cid, root, bytesMax: blockBytesMax, signal: stop }
+        const result = await this.#request(provider, wanted, isOnPath)
         return typeof result === 'string' ? result : { ...result, from: provider.id, isCommon }
       },
     })
@@ -128,10 +134,10 @@ export class BlockFetcher {
     return { ordered: this.#stats.order(found, clock.now(), bytes), isCommon }
   }
 
-  async #request(provider: Provider, wanted: BlockRequest): Promise<Block | FetchFailure> {
+  async #request(provider: Provider, wanted: BlockRequest, isOnPath = false): Promise<Block | FetchFailure> {
     const { clock, meter, gateway, onOutcome } = this.#options
     const { id } = provider
-    const release = await this.#slots.take(id, wanted.signal).catch(() => undefined)
+    const release = await this.#slots.take(`${id} ${isOnPath}`, wanted.signal).catch(() => undefined)
     if (release === undefined) return 'failed'
     const requestedAt = clock.now()
     meter.count('fetch.requests')

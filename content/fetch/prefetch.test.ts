@@ -87,6 +87,13 @@ describe('heads', () => {
     disk.resolve()
   })
 
+  test('without a stream, a small file does not wait for the disk either', async () => {
+    const site = await buildFixture(tree)
+    const { provider } = await startProvider(site, () => undefined)
+    const stalled = { ...createMemoryStore({ bytesMax: 1e6 }), put: () => new Promise<never>(() => {}) }
+    assert.equal(`${Buffer.from(await edgeBeside(provider, stalled).read(site.root, 'c'))}`, 'c')
+  })
+
   test('stored blocks of the path are not sent again', async () => {
     const site = await buildFixture(tree)
     const { provider, requests } = await startProvider(site)

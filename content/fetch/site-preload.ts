@@ -22,7 +22,6 @@ interface PreloadOptions {
   readonly mayPreload?: (root: CID, cid: CID) => boolean
   readonly local: (cid: CID) => Promise<Uint8Array | undefined>
   readonly batch: (root: CID, cids: readonly CID[]) => AsyncIterable<Delivery>
-  /** Makes a block readable at once, and resolves when it is on the disk. */
   readonly keep: (block: Delivery) => Promise<unknown>
 }
 
@@ -70,7 +69,7 @@ export function createSitePreload({ clock, hedgeMs, mayPreload, local, batch, ke
         // The sizes in links are only claims.
         receivedBytes += block.bytes.length
         if (receivedBytes > listBytesMax) return
-        keep(block).catch(() => {})
+        await keep(block)
         await arrived(block)
       }
     }

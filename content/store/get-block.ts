@@ -80,6 +80,7 @@ export type Blocks = {
 export const siteFetchesMax = 8
 /** With a nearer provider, a preload saves less time than it takes. */
 const preloadRttMsMin = 20
+const writesBehindMax = 64
 
 export function createBlocks(options: BlocksOptions): Blocks {
   const { meter } = options
@@ -93,6 +94,12 @@ export function createBlocks(options: BlocksOptions): Blocks {
     here.remember(formatCid(block.cid), block.bytes, isBulk)
     return write(options, block, isCommon)
   }
+  let writesBehind = 0
+  /** Waits for the disk only if it is far behind. The thread that writes has a low priority, and a queue. */
+  const keepBehind = async (block: Delivery): Promise<void> => {
+    const written = keep(block, block.isCommon).finally(() => writesBehind--)
+    if (++writesBehind > writesBehindMax) await written
+  }
   const reads = createSingleFlight<Found | undefined>()
   const fetches = createSingleFlight<Found>()
 
@@ -100,7 +107,7 @@ export function createBlocks(options: BlocksOptions): Blocks {
     ...options,
     local: async cid => (await here.find(cid))?.bytes,
     batch: (root, cids) => fetch.streams.batch(root, cids),
-    keep: block => keep(block, block.isCommon),
+    keep: keepBehind,
   })
   /** Stores the blocks of a prefetch stream. Its visitors do not wait for the disk. */
   async function* open(start: PrefetchStart): AsyncGenerator<Delivery> {
@@ -127,10 +134,11 @@ export function createBlocks(options: BlocksOptions): Blocks {
     const found = await here.find(cid, isBulk)
     if (found !== undefined) return found
     const prefetched = await prefetcher.get(cid, request.root, position, signal)
-    const { from, bytes, isCommon } = prefetched ?? (await fetch.block(request, signal))
+    const isOnPath = position !== undefined
+    const block = prefetched ?? (await fetch.block({ ...request, isOnPath }, signal))
     meter.count(prefetched ? 'blocks.prefetched' : 'blocks.fetched')
-    if (prefetched === undefined) await keep({ cid, bytes }, isCommon, isBulk)
-    return { bytes, source: { from: 'peer', which: from } }
+    if (prefetched === undefined) await (isOnPath ? keepBehind(block) : keep(block, block.isCommon, isBulk))
+    return { bytes: block.bytes, source: { from: 'peer', which: block.from } }
   }
 
   const get: Blocks['get'] = async (
