@@ -144,7 +144,7 @@ describe('keeping', () => {
     const aborted = assert.rejects(keep.pin(root, { signal: stop.signal }), /enough/)
     stop.abort(new Error('enough'))
     await aborted
-    const released = assert.rejects(keep.pin(root), { name: 'AbortError' })
+    const released = assert.rejects(keep.pin(root), { code: 'content/missing' })
     await new Promise(setImmediate)
     await keep.release(root)
     await released

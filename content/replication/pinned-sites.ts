@@ -62,7 +62,7 @@ export interface PinnedSites {
   /**
    * Resolves when `root` is complete and pinned. Callers for the same root share one fetch; only the functions of the
    * first one are called, with each block. `admit` may throw to end the fetch. Throws `content/missing`, `store/full`,
-   * `bytes/too-large`, the reason of the signal, or an abort if the root is released meanwhile.
+   * `bytes/too-large`, or the reason of the signal. A root that is released meanwhile counts as missing.
    */
   pin(
     root: CID,
@@ -140,7 +140,7 @@ export function createPinnedSites(options: PinnedSitesOptions): PinnedSites {
     },
     async release(root) {
       const key = formatCid(root)
-      stops.get(key)?.abort()
+      stops.get(key)?.abort(new Fault('content/missing', `${key} was released before it was complete`))
       await serialise(key, async () => {
         if (!pinned.delete(key)) return
         complete.delete(key)
