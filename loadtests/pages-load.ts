@@ -75,8 +75,13 @@ if (process.env['INXT_BUILT'] === undefined && !isBuildCurrent())
   execFileSync(process.execPath, [join(projectRoot, 'deploy', 'build.ts')])
 process.env['INXT_BUILT'] ??= 'on'
 
-await using stack = new AsyncDisposableStack()
-process.once('SIGINT', () => void stack.disposeAsync().finally(() => process.exit(130)))
+const stack = new AsyncDisposableStack()
+let interrupted: Promise<void> | undefined
+process.once('SIGINT', () => {
+  interrupted = stack.disposeAsync().finally(() => process.exit(130))
+})
+// An interruption fails the running step, whose error must not end the process before the clean-up.
+await using _cleanUp = { [Symbol.asyncDispose]: () => interrupted ?? stack.disposeAsync() }
 const setup = await openMachines(stack)
 const edge = new VisitedEdge(
   setup,

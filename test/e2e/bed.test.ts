@@ -1,4 +1,4 @@
-// Checks the test bed itself with two plain processes: delay, loss and partitions.
+// Checks the test bed itself with two plain processes: delay, rate, loss and partitions.
 
 import assert from 'node:assert/strict'
 import { type ChildProcess, spawn } from 'node:child_process'
@@ -87,6 +87,23 @@ describe('the test bed', { skip: testbedMissing() }, () => {
       return Math.abs(lostShare - 0.19) < 0.045 || undefined
     })
     await testMachines.lose(0)
+  })
+
+  test('an access link adds its delay, limits the rate, bounds its queue and loses packets', async () => {
+    const link = { rttMs: 50, downMbps: 100, upMbps: 100, queueMs: 250, lossShare: 0 }
+    // A message of 128 bytes takes 102 ms at this rate, so the fourth one would wait too long.
+    await testMachines.shape(2, { ...link, upMbps: 0.01 }, 1)
+    await testMachines.shape(3, { ...link, lossShare: 0.1 }, 1)
+    const [rttMs] = await Promise.all([
+      until('three of four messages pass', 120_000, async () => {
+        const { udpMs, lostShare } = await request(2, 4)
+        return lostShare === 0.25 ? udpMs! : undefined
+      }),
+      until('a fifth is lost', 120_000, async () => {
+        return Math.abs((await request(3, 2000)).lostShare - 0.19) < 0.045 || undefined
+      }),
+    ])
+    assert.ok(rttMs >= rtts[0]![1]! + 50 + 102, `${rttMs} ms`)
   })
 
   test('processes on the machines end with the bed', async () => {
