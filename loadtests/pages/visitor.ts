@@ -64,13 +64,18 @@ export async function startBrowser(
 const timingScript = (fileCount: number): string => `(async () => {
   const observe = (type, isWanted) => new Promise((resolve, reject) => {
     setTimeout(() => reject(new Error(location.host + ' lacks an entry of the type ' + type)), ${timeoutMs})
-    new PerformanceObserver(list => list.getEntries().filter(isWanted).forEach(resolve)).observe({ type, buffered: true })
+    const observer = new PerformanceObserver(list => list.getEntries().filter(isWanted).forEach(resolve))
+    observer.observe({ type, buffered: true })
   })
   const responses = () => ['navigation', 'resource'].flatMap(type => performance.getEntriesByType(type))
   const first = await observe('paint', entry => entry.name === 'first-contentful-paint')
   const largest = await observe('largest-contentful-paint', entry => entry.id === 'largest')
   await observe('resource', () => responses().length >= ${fileCount})
-  return { firstPaint: first.startTime, largestPaint: largest.startTime, responses: responses().map(one => one.toJSON()) }
+  return {
+    firstPaint: first.startTime,
+    largestPaint: largest.startTime,
+    responses: responses().map(entry => entry.toJSON()),
+  }
 })()`
 
 /** A new context has no cache, connection or TLS session. `prepare` runs just before the navigation. */
