@@ -31,7 +31,7 @@ export function withAccessHint(fault: Fault, configurationFile: string): Fault {
     return fault
   const hint =
     `Keep the file in ${dirname(configurationFile)}, readable for the resolver's user. ` +
-    'The service cannot read home folders.'
+    'The service cannot read home folders. `sudo inxt resolver install --service` gives it the files in its own.'
   return new Fault(code, message, { hint, cause })
 }
 

@@ -1,11 +1,12 @@
 // Saves imported settings in the configuration file, with a copy of the previous one.
 
 import { lstatSync } from 'node:fs'
+import { stat } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import { fileText, sizeText } from '../../base/bytes.ts'
+import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, type Modes } from '../../base/io/file.ts'
-import { readGuarded, writeGuarded } from '../../base/io/guarded-files.ts'
+import { readAsOwner, writeAsOwner } from '../../base/io/files-as-owner.ts'
 import type { GivenSettings } from '../resolver-settings.ts'
 import { changedYaml } from '../yaml-settings.ts'
 import { accessOf, parseConfiguration } from './configuration-file.ts'
@@ -19,8 +20,8 @@ export interface PreviousFile {
 
 /** Fault config/unreadable. */
 export async function readPrevious(file: string): Promise<PreviousFile> {
-  const read = await readGuarded(file, fileLimits.text)
-  return { file, access: accessOf(read?.stats), text: read && fileText(read.bytes) }
+  const text = await readAsOwner(file, fileLimits.text)
+  return { file, access: accessOf(await stat(file).catch(() => undefined)), text }
 }
 
 /** Returns the text with the changes, if the resolver can read that. Fault config/invalid. */
@@ -47,10 +48,10 @@ export async function saveImport(
 ): Promise<string | undefined> {
   const { file, access } = previous
   const copy = previous.text === undefined ? undefined : unusedCopy(file)
-  if (copy !== undefined) await writeGuarded(copy, previous.text!, access)
+  if (copy !== undefined) await writeAsOwner(copy, previous.text!, access)
   // A running resolver must find these files as soon as the configuration names them.
-  for (const [name, content] of files) await writeGuarded(join(dirname(file), name), content, access)
-  await writeGuarded(file, text, access)
+  for (const [name, content] of files) await writeAsOwner(join(dirname(file), name), content, access)
+  await writeAsOwner(file, text, access)
   return copy
 }
 

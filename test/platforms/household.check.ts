@@ -152,11 +152,10 @@ test('it follows addresses that come later', async () => {
   )
 })
 
-test('commands of root reach the service, which can write a file that root has replaced', async () => {
+test('commands of root reach the service, and a repair gives it a file that root has replaced', async () => {
   assert.match(await follow('The settings'), /old\.txt/)
   await blocks('ads.example')
-  await guest.run(`cp ${configuration} copy; mv copy ${configuration}; chown 0:0 ${state}/inxt
-    systemctl restart inxt-resolver`)
+  await guest.run(`cp ${configuration} copy; mv copy ${configuration}; chown 0:0 ${state}/inxt; ${install}`)
   await blocks('ads.example')
   await guest.run('sudo inxt resolver block more.example')
   await blocks('more.example')
@@ -182,10 +181,21 @@ test('a second run leaves a healthy service alone, and repairs a damaged one', a
   const [pid, settings] = [await mainPid(), await guest.run(`cat ${configuration}`)]
   assert.match(await guest.run(install), /password +unchanged/)
   assert.equal(await mainPid(), pid)
-  await guest.run(`systemctl stop inxt-resolver; rm ${unit} ${state} /etc/systemd/resolved.conf.d/inxt.conf
-    systemctl daemon-reload; chmod -R 0 /var/lib/private/inxt-resolver/inxt; ${install}`)
+  await guest.run(`systemctl stop inxt-resolver; rm ${unit} /etc/systemd/resolved.conf.d/inxt.conf
+    systemctl daemon-reload; chmod -R 0 ${state}/inxt; ${install}`)
   assert.equal(await fromLaptop('more.example'), '0.0.0.0')
   assert.equal(await guest.run(`cat ${configuration}`), settings)
+})
+
+test('a service with a dynamic user, as in release 0.6.0, obeys commands and moves over with its data', async () => {
+  await guest.run(`sed -i 's/^User=.*/DynamicUser=yes/; /DirectoryMode/d' ${unit}
+    systemctl daemon-reload; systemctl restart inxt-resolver; test -L ${state}`)
+  await blocks('more.example')
+  await guest.run('sudo inxt resolver block moved.example')
+  assert.match(await guest.run(`rm ${state}; ${install}`), /password +unchanged/)
+  await blocks('moved.example')
+  const folders = `${state} /var/cache/inxt-resolver`
+  assert.equal(await guest.run(`find ${folders} ! -user inxt-dns; stat -c %a ${folders}`), '700\n700')
 })
 
 test('it runs from a closed home folder, and follows a Node.js that has moved', async () => {

@@ -79,9 +79,9 @@ export const succeeds = (program: string, ...args: string[]): boolean =>
   spawnSync(program, args, { stdio: 'ignore' }).status === 0
 
 /** The group outlives a deleted user unless login.defs has USERGROUPS_ENAB. */
-export function newUserArgs(home: string, hasGroup: boolean): string[] {
-  const group = hasGroup ? ['--gid', service.user] : ['--user-group']
-  return ['--system', ...group, '--home-dir', home, '--shell', '/usr/sbin/nologin', service.user]
+export function newUserArgs(home: string, hasGroup: boolean, user: string = service.user): string[] {
+  const group = hasGroup ? ['--gid', user] : ['--user-group']
+  return ['--system', ...group, '--home-dir', home, '--shell', '/usr/sbin/nologin', user]
 }
 
 /** Creates the user of the service and its folders, unless they exist. */

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, normalize } from 'node:path'
 import { isUrl } from '../../../base/io/download-lists.ts'
 import { fileLimits, readOptionalText, readWholeFile, unreadable } from '../../../base/io/file.ts'
-import { readGuardedText, writeGuarded } from '../../../base/io/guarded-files.ts'
+import { readAsOwner, writeAsOwner } from '../../../base/io/files-as-owner.ts'
 import { parseConfiguration } from '../../../local-resolver/io/configuration-file.ts'
 import {
   type GivenSettings,
@@ -50,7 +50,7 @@ export async function draftConfiguration(files: readonly string[], isHousehold: 
 
 /** The other files are those of the user who installs, whose links are followed. */
 async function readSource(source: string, isInstalled: boolean): Promise<string | undefined> {
-  if (isInstalled) return readGuardedText(source, fileLimits.text)
+  if (isInstalled) return readAsOwner(source, fileLimits.text)
   return existsSync(source) ? readOptionalText(source) : undefined
 }
 
@@ -72,13 +72,13 @@ export async function writeDraft(file: string, { source, added, settings }: Draf
       const from = join(dirname(source), path)
       // The service reports a missing file, if it needs it.
       if (!existsSync(from)) continue
-      await writeGuarded(join(dirname(file), path), await readWholeFile(from, fileLimits.large), {
+      await writeAsOwner(join(dirname(file), path), await readWholeFile(from, fileLimits.large), {
         file: 0o600,
       })
     }
   const text = source === undefined ? heading : await readSource(source, source === file)
   if (text === undefined) throw unreadable(source!, { code: 'ENOENT' })
-  await writeGuarded(file, isUnchanged ? text : changedYaml(text, added, file), { file: 0o600 })
+  await writeAsOwner(file, isUnchanged ? text : changedYaml(text, added, file), { file: 0o600 })
   return true
 }
 

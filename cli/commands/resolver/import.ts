@@ -17,7 +17,7 @@ import { mergeSettings } from '../../../local-resolver/resolver-settings.ts'
 import { markFailed } from '../../standard-streams.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { type ImportReport, printImport, type RunningResolver } from './import-report.ts'
-import { giveToResolver, resolverConfigurationFile } from './installed-paths.ts'
+import { resolverConfigurationFile } from './installed-paths.ts'
 import { offerPageSecret } from './offer-page-secret.ts'
 
 export interface ImportOptions {
@@ -55,7 +55,6 @@ export async function importSettings(source: string, options: ImportOptions): Pr
   const text = await importedText(previous, changes)
   const isSaved = !options.dryRun && Object.keys(changes).length > 0
   const copy = isSaved ? await saveImport(previous, text, files) : undefined
-  if (isSaved && process.getuid?.() === 0) await giveToResolver(file)
   return {
     program: converted.program,
     file,

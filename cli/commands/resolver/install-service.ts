@@ -8,8 +8,8 @@ import { join } from 'node:path'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { fileLimits, readOptionalText } from '../../../base/io/file.ts'
+import { readAsOwner, runAsOwner, writeAsOwner } from '../../../base/io/files-as-owner.ts'
 import { lockFolder } from '../../../base/io/folder-lock.ts'
-import { readGuarded, removeGuarded, touchGuarded, writeGuarded } from '../../../base/io/guarded-files.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
@@ -28,17 +28,12 @@ import { type Draft, draftConfiguration, writeDraft } from './configuration-draf
 import { findsNames } from './finds-names.ts'
 import { findHomeNetwork, type HomeNetwork, listensAt } from './home-network.ts'
 import { printRouterSettings, printService } from './install-report.ts'
-import {
-  giveToResolver,
-  makeStateFolder,
-  ownConfigurationFile,
-  restoreStateLink,
-  servicePaths,
-} from './installed-paths.ts'
+import { ownConfigurationFile, restoreStateLink, servicePaths } from './installed-paths.ts'
 import { removeService, requireServiceSupport, startResolver } from './linux-service.ts'
 import { offerPageSecret } from './offer-page-secret.ts'
 import { requireFreePort } from './port-holders.ts'
 import { releaseSystemDns, switchSystemDns } from './switch-dns.ts'
+import { hasUsableFolders, repairFolders } from './system-user.ts'
 import { resolverUnit, serviceAddress } from './systemd-unit.ts'
 
 /** The resolver may have to try each of its routes. */
@@ -57,6 +52,8 @@ export async function installService(
   await using stack = new AsyncDisposableStack()
   stack.defer(await lockFolder('/run/inxt-resolver-install'))
   restoreStateLink()
+  // The checks need the settings.
+  await readAsOwner(servicePaths.configuration, fileLimits.json).catch(repairFolders)
   const home = isHousehold ? await findHomeNetwork() : undefined
   const draft = await draftConfiguration([servicePaths.configuration, ...usersFiles()], isHousehold)
   const { settings } = draft
@@ -109,16 +106,16 @@ async function requireUsable(
   await requireFreePort(serviceAddress.port, ['udp', 'tcp'], addresses)
   if (page !== undefined)
     await requireFreePort(page.port, ['tcp'], page.address === '0.0.0.0' ? addresses : [page.address])
-  const problem = source === servicePaths.configuration && (await lastingProblem(page))
+  // Wrong rights may be the cause, and are repaired later.
+  const problem = source === servicePaths.configuration && hasUsableFolders() && (await lastingProblem(page))
   if (problem) refuse(problem, `Correct ${source}, and run this command again.`)
 }
 
-/** Returns why a running service rejects its configuration, although it has read that again with the right owner. */
+/** Returns why a running service rejects its configuration, although it has read that again. */
 async function lastingProblem(page: ListenAddress | undefined): Promise<string | undefined> {
   const problem = async () => (await statusAt(page))?.configuration?.problem ?? undefined
   if ((await problem()) === undefined) return undefined
-  await giveToResolver(servicePaths.state)
-  await touchGuarded(servicePaths.configuration)
+  runAsOwner(servicePaths.configuration, 'touch -c "$1"')
   await poll({ withinMs: reloadMs, pauseMs: 500 }, async () => (await problem()) === undefined)
   return problem()
 }
@@ -143,18 +140,16 @@ function generatePassword(): string {
 async function startOrUndo(draft: Draft, addresses: readonly string[]): Promise<void> {
   const { configuration, unit } = servicePaths
   const before = {
-    settings: await readGuarded(configuration, fileLimits.json),
+    settings: await readAsOwner(configuration, fileLimits.json),
     unit: await readOptionalText(unit),
   }
+  const isRepaired = await repairFolders()
   try {
-    makeStateFolder()
-    await startResolver(addresses, await writeDraft(configuration, draft))
+    await startResolver(addresses, (await writeDraft(configuration, draft)) || isRepaired)
   } catch (error) {
     await releaseSystemDns()
-    if (before.settings === undefined) await removeGuarded(configuration)
-    else await writeGuarded(configuration, before.settings.bytes, { file: 0o600 })
-    // A unit of release 0.5.0 does not correct the owner.
-    await giveToResolver(configuration)
+    if (before.settings === undefined) runAsOwner(configuration, 'rm -f "$1"')
+    else await writeAsOwner(configuration, before.settings, { file: 0o600 })
     if (before.unit === undefined) await removeService()
     else {
       await installUnit(resolverUnit, before.unit)

@@ -1,14 +1,11 @@
-// The files of the resolver's service, which root reads and writes only through base/io/guarded-files.ts.
-//
-// On Linux, systemd chooses the service's user at each start (DynamicUser), so only the owner of its folders names it.
+// The files of the resolver's service, which root reads and writes only through base/io/files-as-owner.ts.
 
-import { existsSync, mkdirSync, rmSync, statSync, symlinkSync } from 'node:fs'
+import { existsSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'
 import { settingsFolder } from '../../../base/io/environment-variables.ts'
-import { giveToOwner, touchGuarded } from '../../../base/io/guarded-files.ts'
 import { desktopConfigurationFile } from './desktop-dns.ts'
 
-/** As in deploy/systemd/inxt-resolver.service. The first two folders are links into a folder `private` beside them. */
+/** As in deploy/systemd/inxt-resolver.service. */
 export const servicePaths = {
   state: '/var/lib/inxt-resolver',
   cache: '/var/cache/inxt-resolver',
@@ -24,7 +21,7 @@ export const ownConfigurationFile = (): string => join(settingsFolder(), 'resolv
 
 /**
  * Returns the file that a command should edit: the service's for root on a machine that has or had the service, and
- * otherwise the user's, which an installation takes over. Call `giveToResolver` after writing.
+ * otherwise the user's, which an installation takes over.
  */
 export async function resolverConfigurationFile(): Promise<string> {
   const { unit, configuration } = servicePaths
@@ -35,29 +32,10 @@ export async function resolverConfigurationFile(): Promise<string> {
   return (await desktopConfigurationFile()) ?? ownConfigurationFile()
 }
 
-/** Creates the private state folder and its link as systemd does. With two real folders, the service cannot start. */
-export function makeStateFolder(): void {
+/** Restores the link to the state folder of a dynamic user. Without it, the settings would seem missing. */
+export function restoreStateLink(): void {
   const { state } = servicePaths
-  if (existsSync(state)) return
-  mkdirSync(privateState, { recursive: true, mode: 0o700 })
+  if (existsSync(state) || !existsSync(privateState)) return
   rmSync(state, { force: true })
   symlinkSync(stateTarget, state)
-}
-
-/** Restores the link to the state folder. Without it, the settings would seem missing, and be overwritten. */
-export function restoreStateLink(): void {
-  if (existsSync(privateState)) makeStateFolder()
-}
-
-/**
- * Lets the service read and write all files of the folder that contains `path`, and makes it read its configuration
- * again. Does nothing for a path outside the service's folders. Returns whether the rights were wrong.
- */
-export async function giveToResolver(path: string): Promise<boolean> {
-  const folder = [servicePaths.state, servicePaths.cache].find(one => `${path}/`.startsWith(`${one}/`))
-  if (folder === undefined || !existsSync(folder)) return false
-  const isChanged = await giveToOwner(folder)
-  if (isChanged) await touchGuarded(servicePaths.configuration)
-  // systemd gives a folder of root to the service at its next start.
-  return isChanged || statSync(folder).uid === 0
 }

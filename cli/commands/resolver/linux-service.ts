@@ -13,7 +13,7 @@ import { queryDns } from '../../../resolver/io/dns-client.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 import { hiddenPath, installUnit, programArgs, shippedUnit, succeeds } from '../edge/systemd-service.ts'
 import { propertyOf, runProgram, systemctl } from '../upgrade/run-program.ts'
-import { giveToResolver, servicePaths } from './installed-paths.ts'
+import { servicePaths } from './installed-paths.ts'
 import {
   hasOwnCommand,
   isInstalledUnit,
@@ -70,14 +70,9 @@ export function requireRoot(): void {
 /** Resolves when the service answers at the addresses. A healthy one with the same unit and settings runs on. */
 export async function startResolver(addresses: readonly string[], hasNewSettings: boolean): Promise<void> {
   const text = resolverUnitText(await shippedUnit(resolverUnit), programArgs(), versionText())
-  const changes = [
-    hasNewSettings,
-    await giveToResolver(servicePaths.state),
-    await giveToResolver(servicePaths.cache),
-    await installUnit(resolverUnit, text),
-  ]
+  const isNewUnit = await installUnit(resolverUnit, text)
   await flushFileSystem(dirname(servicePaths.unit))
-  if (changes.includes(true) || !(await answersAt(addresses))) await restartResolver(addresses)
+  if (hasNewSettings || isNewUnit || !(await answersAt(addresses))) await restartResolver(addresses)
 }
 
 /** Fault net/unreachable quotes the log of the service. */

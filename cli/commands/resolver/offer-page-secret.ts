@@ -3,7 +3,7 @@
 import { join } from 'node:path'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { cacheFolder } from '../../../base/io/environment-variables.ts'
-import { readGuardedText } from '../../../base/io/guarded-files.ts'
+import { readAsOwner } from '../../../base/io/files-as-owner.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { offerSecret } from '../../../base/io/local-secret.ts'
 import { pageSecretFile } from '../../../local-resolver/io/page-secret.ts'
@@ -22,6 +22,6 @@ export function offerPageSecret({ address: listening, port }: ListenAddress): Ed
   const folders = [cacheFolder(), serviceCacheFolders[process.platform] ?? []].flat()
   const files = folders.map(folder => pageSecretFile(folder, { address, port }))
   // A link could lead to the secret of an edge, which the resolver would then receive.
-  offerSecret({ address, httpPort: port, files, read: readGuardedText })
+  offerSecret({ address, httpPort: port, files, read: readAsOwner })
   return { address, httpPort: port }
 }

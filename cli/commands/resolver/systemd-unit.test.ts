@@ -25,6 +25,17 @@ test('of a hidden folder, the service sees only Node.js and the packages', () =>
   assert.equal(lineOf(unitFor('/usr/bin/node', '/tmp/inxt/cli/inxt.mjs'), 'BindReadOnlyPaths'), '/tmp/inxt')
 })
 
+test('an installed unit has a fixed user and closed folders, and runs nothing as root', () => {
+  const text = unitFor('/bin/inxt')
+  assert.deepEqual(
+    ['User', 'StateDirectoryMode', 'CacheDirectoryMode'].map(name => lineOf(text, name)),
+    ['inxt-dns', '0700', '0700'],
+  )
+  assert.doesNotMatch(text, /DynamicUser|ExecStartPre/)
+  // Release 0.6.0 installs the shipped unit at an upgrade, and creates no user.
+  assert.deepEqual([lineOf(shipped, 'DynamicUser'), lineOf(shipped, 'User')], ['yes', undefined])
+})
+
 test('a copied unit is replaced only if no option is lost', () => {
   assert.deepEqual([unitFor('/bin/inxt'), shipped].map(isInstalledUnit), [true, false])
   const withGateway = shipped.replace('127.0.0.1:53', '127.0.0.1:53 --gateway')

@@ -7,6 +7,7 @@ import { releaseLink } from '../edge/systemd-service.ts'
 import { servicePaths } from '../resolver/installed-paths.ts'
 import { restartResolver } from '../resolver/linux-service.ts'
 import { releaseSystemDns } from '../resolver/switch-dns.ts'
+import { prepareServiceUser } from '../resolver/system-user.ts'
 import { isInstalledUnit, resolverUnit, resolverUnitText, serviceAddress } from '../resolver/systemd-unit.ts'
 import { launcherIn } from './assemble-release.ts'
 import { shippedIn } from './installed-service.ts'
@@ -20,6 +21,7 @@ export async function upgradeResolver({ folder, version }: Release): Promise<boo
   if (isInstalledUnit(before)) {
     const shipped = await shippedIn(folder, `systemd/${resolverUnit}.service`)
     const text = resolverUnitText(shipped, [launcherIn(releaseLink)], version)
+    await prepareServiceUser()
     await writeWhole(servicePaths.unit, text, { file: 0o644 })
     await systemctl('daemon-reload')
   }
