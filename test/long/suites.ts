@@ -217,10 +217,16 @@ export const suites: Readonly<Record<string, Suite>> = {
     debian: ['containerd', 'containernetworking-plugins', 'mmdebstrap'],
   },
   'platforms-compose': {
-    summary: 'a network under Docker Compose is created, upgraded to a broken and a good release, and joined',
+    summary: 'Docker Compose: a network is created, upgraded and joined, and a resolver serves a household',
     ...platform('compose'),
     usualS: 423,
-    covers: [...archive, 'daemon/admin', 'services/io/bubblewrap.ts', 'docs/operating/containers.md'],
+    covers: [
+      ...archive,
+      'daemon/admin',
+      'services/io/bubblewrap.ts',
+      'docs/operating/containers.md',
+      'docs/resolver/installation.md',
+    ],
     debian: ['mmdebstrap'],
   },
   'platforms-hosting': {

@@ -1,11 +1,12 @@
-// The Compose file of a release under Docker: a network of the earlier release is created, upgraded and joined.
+// The Compose files of a release under Docker: a network of the earlier release is created, upgraded and joined, and a
+// resolver serves a household.
 
 import assert from 'node:assert/strict'
 import { readFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { temporaryFolder } from '../harness/place.ts'
-import { outputOf, type Ran, until } from '../harness/processes.ts'
+import { outputOf, type Ran, ran, until } from '../harness/processes.ts'
 import { resolveAt } from '../harness/visitor.ts'
 import { earlier, earlierFolder, next, releasesFolder, withoutHttps } from '../installation/releases.ts'
 import { commandsIn } from '../manual/commands-in.ts'
@@ -122,4 +123,39 @@ describe('an edge under Docker Compose', () => {
     const { stdout } = await second.attempt(`${inxt} doctor`)
     assert.match(stdout, /this container does not allow a sandbox.*--security-opt\s+seccomp=seccomp\.json/s)
   })
+})
+
+test('a resolver under Docker Compose knows devices by MAC address, and keeps its settings', async () => {
+  assert.ok(isNetworkPrivate(), 'the check needs a network namespace')
+  await using stack = new AsyncDisposableStack()
+  const manual = 'resolver/installation.md'
+  const laptop = '02:00:00:00:00:50'
+  const password = 'the password of a household'
+  addBridge('bed1', '192.168.1.50')
+  outputOf(await ran('ip', ['link', 'set', 'bed1', 'address', laptop]))
+  const host = new DockerHost(await temporaryFolder('compose', stack), addHost('bed1', 'home', '192.168.1.2'))
+  const blocks = (name: string) =>
+    until(`${name} is blocked`, 60_000, async () =>
+      (await resolveAt(host.address, name, 53, 10_000)).addresses.find(address => address === '0.0.0.0'),
+    )
+  await host.start(stack, next)
+  const build =
+    'TZ=UTC docker compose -f compose.resolver.yaml build --build-arg BASE=base --build-arg PACKAGES='
+  await host.withArchive(archiveOf(next), () => host.run(build))
+  for (const line of await commandsIn(manual, 'With Docker Compose'))
+    await host.run(line.replace(' exec ', ` exec -T -e INXT_PASSPHRASE='${password}' `))
+  await blocks('ads.example')
+
+  const [copyOut, copyBack, importOld] = await commandsIn(manual, 'The settings in a container')
+  const clients = `clients: [{ name: laptop, addresses: ["${laptop}"], rules: [games.example] }]`
+  await host.run(`${copyOut}; echo '${clients}' >> resolver.yaml; ${copyBack}`)
+  await blocks('games.example')
+  await host.run(`echo 'user_rules: [old.example]' > AdGuardHome.yaml; ${importOld}`)
+
+  await host.run('docker compose down; docker compose up --detach --wait')
+  for (const name of ['ads.example', 'games.example', 'old.example']) await blocks(name)
+  const origin = `http://${host.address}:5380`
+  assert.equal((await fetch(`${origin}/queries`)).status, 401)
+  const signIn = { method: 'POST', headers: { origin }, body: JSON.stringify({ password }) }
+  assert.equal((await fetch(`${origin}/sign-in`, signIn)).status, 200)
 })
