@@ -1,9 +1,9 @@
 // `npm run load -- pages`: when a first visitor sees a page from an edge, beside nginx, Caddy and H2O.
 //
 //   npm run load -- pages [--json] [--row shop-mobile] [--row '*-cold'] [--peer h2o] [--peer none] [--rounds 5]
-//                         [--baseline CHECKOUT] [--waterfall]
+//                         [--against CHECKOUT] [--waterfall]
 //
-// Needs root, for a test bed. `--baseline` adds the edge of another built checkout beside the peers, and `--waterfall`
+// Needs root, for a test bed. `--against` adds the edge of another built checkout beside the peers, and `--waterfall`
 // prints the times of each response.
 
 import assert from 'node:assert/strict'
@@ -35,7 +35,7 @@ const { values: flags } = parseArgs({
     row: { type: 'string', multiple: true, default: ['*'] },
     peer: { type: 'string', multiple: true, default: [...peerNames] },
     rounds: { type: 'string', default: '5' },
-    baseline: { type: 'string' },
+    against: { type: 'string' },
     waterfall: { type: 'boolean', default: false },
   },
 })
@@ -49,8 +49,8 @@ function invalidFlag(): string | undefined {
   const peer = flags.peer.find(name => ![...peerNames, 'none'].includes(name))
   if (peer !== undefined) return `--peer needs ${peerNames.join(', ')} or none, not ${peer}`
   if (!/^[1-9]\d?$/.test(flags.rounds)) return `--rounds needs a number from 1 to 99, not ${flags.rounds}`
-  if (flags.baseline !== undefined && !existsSync(join(flags.baseline, 'cli', 'inxt.mjs')))
-    return `--baseline needs the folder of a built checkout, not ${flags.baseline}`
+  if (flags.against !== undefined && !existsSync(join(flags.against, 'cli', 'inxt.mjs')))
+    return `--against needs the folder of a built checkout, not ${flags.against}`
   return flags.json && flags.waterfall ? '--waterfall cannot be combined with --json' : undefined
 }
 
@@ -89,7 +89,7 @@ const edge = new VisitedEdge(
   projectRoot,
   selected.some(row => row.state),
 )
-const edges = flags.baseline ? [edge, new VisitedEdge(setup, 'baseline', resolve(flags.baseline))] : [edge]
+const edges = flags.against ? [edge, new VisitedEdge(setup, 'baseline', resolve(flags.against))] : [edge]
 const filesOf = new Map([...new Set(selected.map(row => row.site))].map(site => [site, sites[site]()]))
 for (const one of edges) await one.start()
 for (const [site, files] of filesOf) {
