@@ -20,12 +20,14 @@ import { openTenures } from '../../services/io/tenure-file.ts'
 import { openSqliteLogs, type SqliteLogs } from '../../services/key-value/io/sqlite-logs.ts'
 import { isComplete, type StoreLog } from '../../services/key-value/leader/store-log.ts'
 import { isSpaceOf, labelOfSpace, spaceOf } from '../../services/key-value/value-spaces.ts'
-import type { Tenures } from '../../services/tenures.ts'
+import { labelOfTenure, type Tenures } from '../../services/tenures.ts'
 import { readSavedNames } from './saved-names.ts'
 
 export interface UnpackedBackup {
   readonly manifest: Manifest
   readonly scratch: ScratchFolder
+  /** Releases what readers open, before the scratch folder is deleted. */
+  readonly stack: AsyncDisposableStack
   readonly data: string
   readonly addresses: Addresses
   readonly registry: Registry
@@ -36,7 +38,7 @@ export interface UnpackedBackup {
   stores(kind: 'databases' | 'objects'): Promise<Map<string, StoreLog>>
 }
 
-/** A site, database, bucket or zone in a backup. */
+/** A site, database, bucket, volume or zone in a backup. */
 export interface SavedItem {
   readonly name: string
   /** Writes a new file or folder. */
@@ -57,6 +59,7 @@ export async function unpackBackup(
   file: string,
   mayNeedBlocks: boolean,
   stack: AsyncDisposableStack,
+  volumesOfSite?: string,
 ): Promise<UnpackedBackup> {
   const scratch = stack.use(await openScratchFolder())
   const unpack = (isWanted: (name: string) => boolean): Promise<Manifest> =>
@@ -66,7 +69,9 @@ export async function unpackBackup(
       async (name, bytes) => isWanted(name) && scratch.requireRoom(bytes).then(() => true),
     )
   const hasBlocks = mayNeedBlocks && (await isStream(file))
-  const manifest = await unpack(name => (isBlock(name) ? hasBlocks : !name.startsWith('volumes/')))
+  const isOtherVolume = (name: string): boolean =>
+    name.startsWith('volumes/') && labelOfTenure(name.split('/')[1]!) !== volumesOfSite
+  const manifest = await unpack(name => (isBlock(name) ? hasBlocks : !isOtherVolume(name)))
   const data = join(scratch.path, 'data')
   const addresses = await addressesIn(scratch.path, manifest)
   const { registry, team } = await readSavedNames(data, addresses)
@@ -85,6 +90,7 @@ export async function unpackBackup(
   return {
     manifest,
     scratch,
+    stack,
     data,
     addresses,
     registry,

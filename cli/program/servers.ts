@@ -303,7 +303,7 @@ function addBackup(edge: Command): void {
 
   const archive = 'archive that `inxt edge backup` wrote, or - for standard input'
   example(withJson(edge.command('contents')), 'inxt edge contents inxt-backup.tar.gz')
-    .description('check a backup, and list its sites, databases, buckets and zones')
+    .description('check a backup, and list its sites, databases, buckets, volumes and zones')
     .argument('<file>', archive)
     .action(async (file, options) =>
       (await import('../commands/edge/extract.ts')).edgeContents(file, options),
@@ -313,14 +313,15 @@ function addBackup(edge: Command): void {
     withJson(edge.command('extract')),
     'inxt edge extract inxt-backup.tar.gz database shop/main main.sql',
   )
-    .description('extract one site, database, bucket or zone from a backup, without starting an edge')
+    .description('extract one site, database, bucket, volume or zone from a backup, without starting an edge')
     .argument('<file>', archive)
     .addArgument(
-      new Argument('<kind>', 'site, database, bucket or zone').choices([
+      new Argument('<kind>', 'site, database, bucket, volume or zone').choices([
         'site',
         'database',
         'bucket',
         'zone',
+        'volume',
       ]),
     )
     .argument('<name>', 'name as `inxt edge contents` lists it')

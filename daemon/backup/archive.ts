@@ -29,13 +29,17 @@ export const manifestName = 'backup.json'
 const sumsName = 'SHA256SUMS'
 const gzipMagic = 0x1f8b
 
+const fileName = v.pipe(v.string(), v.regex(/^\w[\w.-]*$/))
+/** Release 0.6.0 wrote no `names`. */
+const savedVolumes = v.object({ tenure: fileName, copy, names: v.optional(v.array(fileName)) })
+
 const manifestSchema = v.object({
   version: v.picklist([1, 2], 'must be 1 or 2: restore this backup with a newer inxt'),
   createdAt: v.string(),
   data: v.string(),
   /** Base of relative paths in the settings. */
   workingFolder: v.string(),
-  volumes: v.optional(v.array(v.object({ tenure: v.pipe(v.string(), v.regex(/^\w[\w.-]*$/)), copy })), []),
+  volumes: v.optional(v.array(savedVolumes), []),
   /** Names what the backup does not contain. */
   without: v.optional(v.array(v.string()), []),
   /** Entries of `without` that the server should have had. */

@@ -13,7 +13,7 @@ import { type AddFile, fileOf, type Manifest } from './archive.ts'
 
 const partBytes = 8 * 1024 * 1024
 
-const volumesIn = (data: string): string => join(data, 'hosting', 'volumes')
+export const volumesIn = (data: string): string => join(data, 'hosting', 'volumes')
 
 export async function tenuresIn(data: string): Promise<string[]> {
   const names: string[] = []
@@ -27,11 +27,13 @@ export async function addVolumes(add: AddFile, data: string): Promise<Manifest['
   for (const tenure of await tenuresIn(data)) {
     const folder = await diskFolderOf(data, tenure)
     if (folder === undefined) continue
-    const copy = await sendVolumes(folder, async stream => {
+    const names: string[] = []
+    const copy = await sendVolumes(folder, async (stream, found) => {
+      names.push(...found)
       let count = 0
       for await (const part of inParts(stream)) await add(fileOf(`volumes/${tenure}/${count++}`, part))
     }).catch(cause => rethrowForSite(tenure, cause))
-    if (copy !== undefined) volumes.push({ tenure, copy })
+    if (copy !== undefined) volumes.push({ tenure, copy, names })
   }
   return volumes
 }
@@ -72,7 +74,7 @@ async function* inParts(stream: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8
 /** Makes the disks in the data folder of an unpacked archive. Each part is deleted after its use, to save space. */
 export async function restoreVolumes(
   unpacked: string,
-  { volumes }: Manifest,
+  { volumes }: Pick<Manifest, 'volumes'>,
   bytesMax: number,
 ): Promise<void> {
   for (const { tenure, copy } of volumes) {

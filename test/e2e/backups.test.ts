@@ -1,11 +1,14 @@
 // The recipes for backups in docs/operating/running-it.md, with restic and a running private network of one edge.
 
 import assert from 'node:assert/strict'
-import { readdir, readFile } from 'node:fs/promises'
+import { chown, mkdir, readdir, readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { writeWhole } from '../../base/io/file.ts'
+import { unpackBackup } from '../../cli/backups/unpacked-backup.ts'
 import { checkBackups } from '../../cli/commands/edge/check-backups.ts'
+import { firstUser } from '../../services/hosting/privileged/container-users.ts'
+import { VolumeDisk } from '../../services/hosting/privileged/volume-disk.ts'
 import { inxtPath, type Ran, ran } from '../harness/processes.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { toolsMissing } from '../tools.ts'
@@ -152,6 +155,35 @@ describe('backups of a running edge', { skip }, () => {
       'inxt edge backup - --no-content | inxt edge extract - bucket shop part --json',
     )
     assert.deepEqual([code, JSON.parse(stdout).lost], [1, keys.filter(key => key !== 'empty').sort()])
+  })
+
+  test('a volume is taken out, with the owners of its files', { skip: toolsMissing('btrfs') }, async t => {
+    await inxt(`edge backup ./owners.tar.gz --data ${edge.data}`)
+    const { tenures } = await unpackBackup(at('owners.tar.gz'), false, stack)
+    const disk = new VolumeDisk(join(edge.data, 'hosting/volumes', tenures.keyOf('shop')))
+    t.after(() => disk.delete())
+    await disk.restore(2 ** 25)
+    for (const name of ['data', 'logs']) {
+      const file = join(await disk.volume(name, mkdir), 'rows')
+      await writeWhole(file, `the ${name}`)
+      await chown(file, firstUser + 70, firstUser + 71)
+    }
+    await disk.add({ epoch: 1, index: 1, members: ['self'] })
+    const [extract, restore] = await recipe('Restore a volume')
+    const printed = output(
+      await shell(
+        'mkdir volumes; cd volumes; inxt edge backup - >inxt-backup.tar.gz',
+        extract!,
+        'tar --numeric-owner -tvf data.tar; tar -xOf data.tar',
+        '! inxt edge extract - volume shop other.tar <inxt-backup.tar.gz 2>&1',
+      ),
+    )
+    assert.ok(printed.includes(restore!), printed)
+    assert.match(printed, /70\/71 .* \.\/rows\nthe data.*no volume shop, but shop\/data, shop\/logs/s)
+    assert.match(
+      await inxt('edge contents ./volumes/inxt-backup.tar.gz'),
+      /volume +shop\/data\n +volume +shop\/logs/,
+    )
   })
 
   test('a restore beside the running original is refused, and leaves nothing', async () => {

@@ -8,10 +8,12 @@ import { isSystemError, unwritten } from '../../../base/io/file.ts'
 import { typedLine } from '../../../base/io/shell.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { standardStream } from '../../../daemon/backup/archive.ts'
+import { requireVolumeTools } from '../../../services/hosting/privileged/volume-backup.ts'
 import { savedBuckets } from '../../backups/saved-buckets.ts'
 import { copiedSites, copiedZones } from '../../backups/saved-copies.ts'
 import { savedDatabases } from '../../backups/saved-databases.ts'
 import { savedSites } from '../../backups/saved-sites.ts'
+import { listVolumes, savedVolumes } from '../../backups/saved-volumes.ts'
 import { savedZones } from '../../backups/saved-zones.ts'
 import {
   type Extracted,
@@ -28,6 +30,7 @@ const readers = {
   database: savedDatabases,
   bucket: savedBuckets,
   zone: async (backup: UnpackedBackup) => [...(await savedZones(backup)), ...(await copiedZones(backup))],
+  volume: savedVolumes,
 }
 
 interface Wanted {
@@ -44,7 +47,7 @@ export async function edgeContents(file: string, options: { json: boolean }): Pr
   await using stack = new AsyncDisposableStack()
   const backup = await unpackBackup(file, false, stack)
   const items: { kind: string; name: string }[] = []
-  for (const [kind, read] of Object.entries(readers))
+  for (const [kind, read] of Object.entries({ ...readers, volume: listVolumes }))
     for (const name of (await read(backup)).map(item => item.name).sort()) items.push({ kind, name })
   const { createdAt, without, lost } = backup.manifest
   const { suffix } = backup.addresses
@@ -72,12 +75,19 @@ export async function edgeExtract(
     throw new Fault('input/invalid', what, { hint: 'Specify a new file or folder.' })
   }
   await using stack = new AsyncDisposableStack()
-  const backup = await unpackBackup(file, kind !== 'database', stack)
   // The name of a reverse zone may have a slash of its own (RFC 2317).
   const subjectOf = (text: string): string => text.split(kind === 'zone' ? /\/(?=0x[0-9a-f]{40}$)/ : '/')[0]!
   const site = subjectOf(name)
+  const isVolume = kind === 'volume'
+  if (isVolume) await requireVolumeTools()
+  const backup = await unpackBackup(
+    file,
+    kind !== 'database' && !isVolume,
+    stack,
+    isVolume ? site : undefined,
+  )
   const related = (await readers[kind](backup, site)).filter(item => subjectOf(item.name) === site)
-  // The name of a site is enough for its only database or bucket.
+  // The name of a site is enough for its only database, bucket or volume.
   const item = name === site && related.length === 1 ? related[0] : related.find(one => one.name === name)
   if (item === undefined) {
     const others = related.length > 0 ? `, but ${related.map(one => one.name).join(', ')}` : ''

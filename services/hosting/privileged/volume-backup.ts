@@ -9,6 +9,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { isAlive, unlessMissing } from '../../../base/io/file.ts'
+import { volumePattern } from '../application.ts'
 import { diskProblem, mountDisk } from '../io/loop-disk.ts'
 import type { Copy } from '../volume-replica.ts'
 import {
@@ -32,7 +33,7 @@ const attemptsMax = 10
  */
 export async function sendVolumes(
   folder: string,
-  send: (parts: AsyncIterable<Uint8Array>) => Promise<void>,
+  send: (parts: AsyncIterable<Uint8Array>, names: string[]) => Promise<void>,
 ): Promise<Copy | undefined> {
   if ((await readDiskState(folder)).copies.length === 0) return undefined
   await requireOwnDisk(join(folder, diskFile))
@@ -47,7 +48,8 @@ export async function sendVolumes(
   const snapshot = join(backups, name)
   stack.defer(() => discard(snapshot))
   const { epoch, index } = await takeSnapshot(folder, disk, snapshot)
-  await sendSubvolume([snapshot], send)
+  const names = await volumeNamesIn(snapshot)
+  await sendSubvolume([snapshot], parts => send(parts, names))
   // With its members of today, an old copy could later be a majority by itself, and outrank newer ones. The id is new,
   // because no other machine can send the difference to this snapshot.
   return { id: newId(), epoch, index, members: [] }
@@ -100,6 +102,19 @@ export async function receiveVolumes(
   await rename(await checked(join(copies, name)), join(copies, copy.id))
   await btrfs('filesystem', 'sync', copies)
   await writeDiskState(folder, { copies: [copy], isOwn: false })
+}
+
+/** Mounts what `receiveVolumes` has made, and returns the folder with the volumes. */
+export async function mountReceived(
+  stack: AsyncDisposableStack,
+  folder: string,
+  { id }: Copy,
+): Promise<string> {
+  return join(await mount(stack, folder, 0), 'copies', id)
+}
+
+export async function volumeNamesIn(copy: string): Promise<string[]> {
+  return (await readdir(copy)).filter(name => volumePattern.test(name))
 }
 
 /** Fault tool/missing. */
