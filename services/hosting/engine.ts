@@ -78,6 +78,8 @@ export interface Launch extends Reports {
   readonly before: Running | undefined
   /** Whether the two versions cannot run side by side. */
   readonly mustReplace: boolean
+  /** Memory that is left once this version has replaced `before`. */
+  readonly spareBytes: number
   /** Called once the engine has the images, before it changes any container. */
   readonly makeRoom: (isInPlace: boolean) => Promise<void>
 }

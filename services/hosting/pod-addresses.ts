@@ -18,6 +18,8 @@ export function podAddresses({ hasPrivateSubnet }: Addressed) {
     bridge: `${prefix}1`,
     /** A service keeps its slot while its pod exists, also when other services come and go. */
     service: (slot: number) => `${prefix}${slot + 2}`,
+    /** Returns the address of a container that starts beside its predecessor. Each service has two of these. */
+    spare: (index: number) => `${prefix}${254 - index}`,
     /** Returns the address of a link to something outside the application (io/links.ts). */
     link: (index: number) => `${prefix}${index + 100}`,
   }

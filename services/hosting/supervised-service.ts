@@ -68,6 +68,8 @@ export class Program {
   /** Pending start, stop or exit check. */
   task: Promise<void> | undefined
   isChecking = false
+  /** Old version, which serves until this one is healthy. */
+  predecessor: Program | undefined
 
   constructor(service: Supervised) {
     this.service = service
@@ -111,7 +113,7 @@ export class Program {
     const state = this.isStopped && phase !== 'running' ? 'stopped' : phase
     const health = phase === 'running' ? this.health?.state : undefined
     // An order counts once its program has ended.
-    const isObeyed = orderedAt > 0 && this.mustEnd === undefined
+    const isObeyed = orderedAt > 0 && this.mustEnd === undefined && !(this.isStopped && this.predecessor)
     return {
       name: this.service.name,
       state,

@@ -23,8 +23,12 @@ export interface Containers {
   start(service: string): Promise<void>
   /** Ends the program with its own signal and grace period. Its container stays. */
   stop(service: string): Promise<void>
+  /** Removes the predecessor, and gives its traffic to the new version. */
+  retire(service: string): Promise<void>
+  /** Makes further calls apply to the predecessor. */
+  revert(service: string): void
   /** Returns undefined while the program runs. */
-  exitOf(service: string): Promise<Exit | undefined>
+  exitOf(service: string, isPredecessor?: boolean): Promise<Exit | undefined>
   /** A check that takes longer than its `timeoutMs` has failed. */
   passes(service: string, check: HealthCheck): Promise<boolean>
   /** Requests the path at the port for visitors. With an empty path, it only connects. */
@@ -61,7 +65,7 @@ export class Supervisor {
   isReady = false
   /** Duration of the last request for the `health` path. */
   answerMs = 0
-  #programs: ReadonlyMap<string, Program>
+  #programs: Map<string, Program>
   #healthPath: string
   #minutesToOpen: number
   readonly #containers: Containers
@@ -106,30 +110,38 @@ export class Supervisor {
   async turn(): Promise<void> {
     if (this.#owner === undefined || this.#isPaused) return
     this.#obey(false)
-    for (const program of this.#all) if (program.isRunning) this.#watch(program)
+    for (const program of this.#all) if (program.isRunning || program.predecessor) this.#watch(program)
     this.#watchIngress()
     this.#step()
-    const isUp = (one: Program): boolean => one.isHealthy && this.#now() >= one.startedAt + settleMs
     this.isReady ||=
-      this.#all.every(
-        one => one.isStopped || one.isCompleted || isUp(one) || (hasFailed(one) && this.#isOptional(one)),
-      ) &&
+      this.#all.every(one => this.#hasStarted(one) && one.predecessor === undefined) &&
       (this.state() === 'stopped' || (this.state() === 'running' && this.#ingress.hasAnswered))
     if (this.#bugs.length > 0) throw this.#bugs.splice(0)[0]
   }
 
   /**
    * Stops the services that have changed or are gone, and calls `recreate` for their containers. The others go on.
-   * As with `docker compose up`, services that have ended start again.
+   * As with `docker compose up`, services that have ended start again. Those of `beside` stop only when their new
+   * version is healthy.
    */
-  async update(next: Definition, changed: readonly string[], recreate: () => Promise<void>): Promise<void> {
+  async update(
+    next: Definition,
+    changed: readonly string[],
+    recreate: () => Promise<void>,
+    beside: readonly string[] = [],
+  ): Promise<void> {
     await this.#pause()
     this.isReady = false
     try {
       const isKept = ({ service: { name } }: Program): boolean =>
         !changed.includes(name) && next.services.some(one => one.name === name)
+      for (const name of beside) {
+        const predecessor = this.#programs.get(name)!
+        const { service, orderedAt } = predecessor
+        this.#programs.set(name, Object.assign(new Program(service), { predecessor, orderedAt }))
+      }
       for (const program of this.#all)
-        if (!isKept(program)) this.#restart(program, updated)
+        if (!isKept(program) && program.predecessor === undefined) this.#restart(program, updated)
         else if (program.phase !== 'running') program.renew(updated)
       await this.#endMarked()
       await recreate()
@@ -146,9 +158,26 @@ export class Supervisor {
     }
   }
 
+  /** Gives up the new versions that have not replaced their predecessors. Supervision pauses until `update`. */
+  async revert(): Promise<void> {
+    await this.#pause()
+    for (const [name, { predecessor }] of this.#programs) {
+      if (predecessor === undefined) continue
+      this.#containers.revert(name)
+      this.#programs.set(name, predecessor)
+      if (predecessor.service.isEntrance)
+        this.#ingress = Object.assign(new AppIngressHealth(), { isAnswering: true })
+    }
+  }
+
+  isServing(name: string): boolean {
+    const program = this.#programs.get(name)
+    return program?.isRunning === true && (!program.service.isEntrance || this.state() === 'running')
+  }
+
   /** Ends the supervision and all programs, each one before those that it depends on. */
   async stopAll(): Promise<void> {
-    await this.#pause()
+    await this.revert()
     this.#owner = undefined
     for (const program of this.#all) program.renew(updated)
     await this.#endMarked()
@@ -162,6 +191,8 @@ export class Supervisor {
   /** The state is that of the ingress alone. Visitors wait while it is `starting`. */
   state(): 'starting' | 'running' | 'failing' | 'stopped' {
     const ingresses = this.#ingresses
+    const predecessor = ingresses[0]?.predecessor
+    if (predecessor !== undefined) return predecessor.isRunning ? 'running' : 'starting'
     if (this.#isOpen && this.#ingress.isAnswering) return 'running'
     if (ingresses.some(({ isStopped }) => isStopped)) return 'stopped'
     const isDown = (one: Program): boolean =>
@@ -206,6 +237,13 @@ export class Supervisor {
     return isOver ? this.problem() || 'the service for visitors has exited' : ''
   }
 
+  #hasStarted(program: Program): boolean {
+    const isUp = program.isHealthy && this.#now() >= program.startedAt + settleMs
+    return (
+      isUp || program.isStopped || program.isCompleted || (hasFailed(program) && this.#isOptional(program))
+    )
+  }
+
   #isOptional({ service: { name } }: Program): boolean {
     const uses = this.#all.flatMap(({ service }) => service.waitsFor.filter(one => one.service === name))
     return uses.length > 0 && uses.every(one => one.isOptional)
@@ -246,6 +284,7 @@ export class Supervisor {
     const other = this.#programs.get(service)
     if (other === undefined || other.isStopped || other.isCompleted) return true
     if (isOptional && hasFailed(other)) return true
+    if (other.predecessor !== undefined) return false
     if (until === 'service_started') return other.phase !== 'waiting' && other.mustEnd === undefined
     return until === 'service_healthy' && other.isHealthy
   }
@@ -271,11 +310,15 @@ export class Supervisor {
 
   /** Also restarts the dependents that set `restart: true` in `depends_on`. */
   #restart(program: Program, ending: Ending): void {
+    for (const one of [program, ...this.#restartedWith(program)]) one.renew(ending)
+  }
+
+  #restartedWith(program: Program): Program[] {
     const all = new Set([program])
     for (const { service } of all)
       for (const other of this.#all)
         if (other.service.waitsFor.some(one => one.service === service.name && one.restarts)) all.add(other)
-    for (const one of all) one.renew(ending)
+    return [...all].slice(1)
   }
 
   /** Begins each start and stop that is due. */
@@ -376,8 +419,9 @@ export class Supervisor {
     const { service, health } = program
     if (program.task === undefined)
       this.#run(program, async () => {
-        const exit = await this.#containers.exitOf(service.name)
+        const exit = program.isRunning ? await this.#containers.exitOf(service.name) : undefined
         if (exit !== undefined) this.#ended(program, endingOf(exit), exit.code === 0)
+        if (program.predecessor !== undefined) await this.#watchPredecessor(program, program.predecessor)
       })
     if (health === undefined || program.isChecking || this.#now() < health.dueAt) return
     program.isChecking = true
@@ -393,6 +437,21 @@ export class Supervisor {
         })
       this.#step()
     })
+  }
+
+  /** Retires the old version once the new one can serve, or if the old one no longer can. */
+  async #watchPredecessor(program: Program, predecessor: Program): Promise<void> {
+    const { name, isEntrance } = program.service
+    const isAnswering = program.isRunning && this.#ingress.hasAnswered && this.#ingress.isAnswering
+    if (this.#hasStarted(program) && (!isEntrance || isAnswering || program.isStopped))
+      predecessor.renew(updated)
+    const exit = await this.#containers.exitOf(name, true)
+    if (exit !== undefined) predecessor.renew(endingOf(exit))
+    if (predecessor.mustEnd === undefined) return
+    await this.#containers.retire(name)
+    program.predecessor = undefined
+    this.#owner?.onExit({ service: name, ...predecessor.mustEnd })
+    for (const one of this.#restartedWith(program)) one.renew(updated)
   }
 
   #watchIngress(): void {

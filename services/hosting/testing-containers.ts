@@ -25,6 +25,7 @@ export class TestContainers implements Containers {
   /** Has the paths that were requested at the ingress, and an empty one for each bare connection. */
   readonly probes: string[] = []
   readonly startedAt = new Map<string, number>()
+  readonly predecessorExits = new Map<string, Exit>()
   readonly #clock: Clock
   readonly #scripts: Readonly<Record<string, Script>>
 
@@ -44,7 +45,17 @@ export class TestContainers implements Containers {
     this.startedAt.delete(service)
   }
 
-  async exitOf(service: string): Promise<Exit | undefined> {
+  async retire(service: string): Promise<void> {
+    await this.#wait(this.#scripts[service]?.stopS)
+    this.events.push(`retire ${service}`)
+  }
+
+  revert(service: string): void {
+    this.events.push(`revert ${service}`)
+  }
+
+  async exitOf(service: string, isPredecessor = false): Promise<Exit | undefined> {
+    if (isPredecessor) return this.predecessorExits.get(service)
     const [afterS, code] = this.#scripts[service]?.ends ?? [Number.POSITIVE_INFINITY, 0]
     if (this.#ageOf(service) < afterS) return undefined
     return code === 'memory' ? { code: 137, isOutOfMemory: true } : { code, isOutOfMemory: false }

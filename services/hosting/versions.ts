@@ -24,6 +24,7 @@ export interface VersionOptions {
       makeRoom: (isInPlace?: boolean) => Promise<void>,
       before: Running | undefined,
       mustReplace: boolean,
+      spareBytes: number,
     ): Promise<Running>
     /** Removes the images that no container uses. */
     prune(): Promise<void>
@@ -93,6 +94,7 @@ export class Versions {
     }
     // With room for both, the old version answers until the new one does.
     const mustReplace = sharesVolumes || version !== one.root || !this.fits(deployment)
+    const spareBytes = this.#left(deployment, before).memoryBytes
     let isPrepared = false
     const makeRoom = async (isInPlace = false): Promise<void> => {
       isPrepared = true
@@ -103,7 +105,13 @@ export class Versions {
     }
     one.starting = deployment
     try {
-      const started = await this.#options.containers.start(deployment, makeRoom, before, mustReplace)
+      const started = await this.#options.containers.start(
+        deployment,
+        makeRoom,
+        before,
+        mustReplace,
+        spareBytes,
+      )
       if (one.running === undefined || one.running.instance === started.instance) {
         one.running = started
         one.orders = this.#options.orders(one.name)
@@ -142,14 +150,18 @@ export class Versions {
   }
 
   /** Whether the machine has room for a version, if `replaced` ends. */
-  fits({ application }: Deployment, replaced?: Running): boolean {
+  fits(deployment: Deployment, replaced?: Running): boolean {
+    return Object.values(this.#left(deployment, replaced)).every(left => left >= 0)
+  }
+
+  #left({ application }: Deployment, replaced?: Running): Room {
     const free = this.#machine.free()
     const needs = needsOf(application)
     const more = needsOf(replaced?.application ?? { services: [] })
-    return (
-      free.processors + more.processors >= needs.processors &&
-      free.memoryBytes + more.memoryBytes >= needs.memoryBytes
-    )
+    return {
+      processors: free.processors + more.processors - needs.processors,
+      memoryBytes: free.memoryBytes + more.memoryBytes - needs.memoryBytes,
+    }
   }
 
   /** Removes the containers and their images. */

@@ -25,6 +25,26 @@ export interface NetworkPlan {
 
 /** Name of the forwarder's socket for the main ingress. */
 export const mainSocket = 'in'
+/** Name of the socket for health checks, which leads to the newest container of the main ingress. */
+export const checkSocket = 'check'
+
+/** Returns the entrances with `checkSocket` first. A service that has two containers keeps its ports of `before`. */
+export function entrancesDuringUpdate(
+  version: PodVersion,
+  planned: Forwarding['entrances'],
+  before: Forwarding['entrances'],
+  spareOf: (service: string) => number | undefined,
+): Forwarding['entrances'] {
+  const { service, spare } = podAddresses(version)
+  const doubled = version.services.filter(({ name }) => spareOf(name) !== undefined)
+  const spares = new Map(doubled.map(({ name, slot }) => [service(slot), spare(spareOf(name)!)]))
+  const kept = before.filter(({ addresses }) => spares.has(addresses[0]!))
+  const { addresses, port } = planned[0]!
+  return [
+    { socket: checkSocket, addresses: addresses.map(one => spares.get(one) ?? one), port },
+    ...planned.map(one => kept.find(({ socket }) => socket === one.socket) ?? one),
+  ]
+}
 
 export function planNetwork(version: PodVersion, options: NetworkOptions): NetworkPlan {
   const { deployment, services } = version

@@ -57,6 +57,7 @@ const web = (version: string) =>
     },
   )
 const job = service('job', 'exit 0')
+const echo = service('echo', 'exec nc -ll -p 7 -e /bin/cat')
 
 describe('an application in a pod', { skip }, () => {
   const stack = new AsyncDisposableStack()
@@ -91,17 +92,18 @@ describe('an application in a pod', { skip }, () => {
     services: readonly FullService[],
     mustReplace = false,
     cid = '',
+    port = 80,
   ): Promise<boolean> => {
     const application = {
       services,
-      entrance: { port: 80, health: '' },
+      entrance: { port, health: '' },
       serviceKeys: {},
     } as unknown as Application
     const deployment = { name: 'app', tenure: 'app', root: cid, application }
     const [before, pod] = [running, `app-${randomBytes(4).toString('hex')}`]
     const places = { pod, folder: root, stateFolder: root }
     const launch = { ...reports, ...places, deployment, services, before, mustReplace, async makeRoom() {} }
-    const instance = await engine.start(launch)
+    const instance = await engine.start({ ...launch, spareBytes: 2 ** 26 })
     const isInPlace = instance === before?.instance
     running = { ...deployment, instance, pod: isInPlace ? before.pod : pod }
     await supervise(running)
@@ -165,10 +167,47 @@ describe('an application in a pod', { skip }, () => {
     }
   })
 
-  test('returns from a failed update in the same way', async () => {
-    assert.ok(await deploy([db, service('web', 'exit 3', { isEntrance: true })]))
+  const inside = async (name: string, script: string): Promise<string> =>
+    (await engine.execute(running!, name, ['/bin/sh', '-c', script])).stdout
+  const askWeb = (from: string) => inside(from, 'nc web 80 -e /bin/sh -c "cat >&3" 3>&1')
+
+  test('serves the old version throughout a failed update with another port, and the return from it', async () => {
+    await inside('web', 'echo old > /mark')
+    const seen = new Set<string>()
+    let isOver = false
+    const visits = until(async () => seen.add(running!.instance.state()).add(await visit()) && isOver)
+    assert.ok(await deploy([db, service('web', 'sleep 3; exit 3', { isEntrance: true })], true, '', 8080))
     assert.match(running!.instance.supervisor!.startFailure(), /web exited with code 3/)
-    assert.ok(await deploy([db, web('1')], true))
+    seen.add(await askWeb('db'))
+    assert.ok(await deploy([db, web('2')], true))
+    isOver = true
+    await visits
+    assert.deepEqual([...seen], ['running', firstAnswer.replace('1', '2')])
+    assert.equal(await inside('web', 'cat /mark'), 'old\n')
+  })
+
+  test('is adopted after such an update without a restart', async () => {
+    await supervise((running = (await restartEdge())[0]!))
+    assert.equal(await inside('web', 'cat /mark'), 'old\n')
+  })
+
+  test('hands the address to a version that listens only there, and keeps its connections', async () => {
+    const script = `echo bound > /index.html; : > /sent; busybox tail -f /sent | nc echo 7 > /received &
+      exec busybox httpd -f -p 172.17.255.3:80 -h /`
+    const waitsFor = [{ service: 'echo', until: 'service_started' }] as FullService['waitsFor']
+    await deploy([db, echo, service('web', script, { isEntrance: true, waitsFor })])
+    assert.equal(await inside('db', 'busybox wget -qO- http://172.17.255.3/'), 'bound\n')
+    await inside('web', 'echo open >> /sent')
+    await until(async () => (await inside('web', 'cat /received')) === 'open\n')
+  })
+
+  test('completes an update that the last edge left with both versions', async () => {
+    const health = { command: ['/bin/cat', '/none'], intervalMs: 1000, timeoutMs: 0, retries: 1, startMs: 0 }
+    await deploy([db, echo, { ...web('1'), health }])
+    assert.equal(await inside('db', 'busybox wget -qO- http://web/'), 'bound\n')
+    await supervise((running = (await restartEdge())[0]!))
+    assert.equal(await askWeb('db'), firstAnswer)
+    await deploy([db, web('1')])
     assert.equal(await visit(), firstAnswer)
   })
 

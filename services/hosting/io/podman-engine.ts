@@ -122,7 +122,7 @@ export class PodmanEngine implements Engine {
       if (await updatesInPlace(present, next, launch.mustReplace)) {
         await addCopies(before!.pod)
         await launch.makeRoom(true)
-        await present.update(next)
+        await present.update(next, launch.spareBytes)
         return present
       }
     }
@@ -146,12 +146,14 @@ export class PodmanEngine implements Engine {
     }
   }
 
-  execute({ pod }: Running, service: string, command: readonly string[]): Promise<CommandResponse> {
+  execute({ pod }: Running, name: string, command: readonly string[]): Promise<CommandResponse> {
+    const service = this.#instances.get(pod)?.containerOf(name) ?? name
     return this.#runtime.call(operations.execute, { pod, service, command, timeoutMs: executeMs })
   }
 
   attach({ pod }: Running, command: Command, { input, signal, send }: Session): Promise<number> {
-    const { service, hasTerminal, size } = command
+    const { hasTerminal, size } = command
+    const service = this.#instances.get(pod)?.containerOf(command.service) ?? command.service
     return this.#runtime.call(
       operations.attach,
       { pod, service, command: command.command, hasTerminal, size },

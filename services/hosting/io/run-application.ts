@@ -11,15 +11,22 @@ import { needsOf, volumesOf } from '../application.ts'
 import type { Deployment, Instance } from '../deployment.ts'
 import type { Reports, ServiceUsage } from '../engine.ts'
 import { ingressSocket } from '../ingress-socket.ts'
+import { chooseOverlapping } from '../overlapping-services.ts'
 import { type Container, containerOperations as operations } from '../privileged/container-operations.ts'
 import { volumeOperations } from '../privileged/volume-operations.ts'
 import { type Definition, Supervisor } from '../supervisor.ts'
-import { Forwarder } from './forwarder-control.ts'
+import { Forwarder, type Forwarding } from './forwarder-control.ts'
 import { type Holding, holdResponses } from './hold-responses.ts'
 import { probeIngress, slowMs } from './ingress-check.ts'
 import { type Ask, PodContainers } from './pod-containers.ts'
-import { mainSocket, type NetworkOptions, planNetwork } from './pod-network.ts'
-import { containersOf, formatNote, type PodVersion } from './pod-version.ts'
+import {
+  checkSocket,
+  entrancesDuringUpdate,
+  mainSocket,
+  type NetworkOptions,
+  planNetwork,
+} from './pod-network.ts'
+import { containersOf, formatNote, type PodVersion, sharesLoopback } from './pod-version.ts'
 
 export interface InstanceOptions extends Reports, NetworkOptions {
   readonly ask: Ask
@@ -48,6 +55,7 @@ export class PodInstance implements Instance {
   #version: PodVersion
   #failure = ''
   #forwarder: Forwarder | undefined
+  #entrances: Forwarding['entrances'] = []
   #held = new DisposableStack()
   #opening: Promise<void> | undefined
   /** No program starts before the pod has its containers and its network. */
@@ -73,10 +81,17 @@ export class PodInstance implements Instance {
           options.onStopping?.()
           return containers.stop(service)
         },
-        exitOf: service => containers.exitOf(service),
+        retire: async service => {
+          options.onStopping?.()
+          await containers.retire(service)
+          await this.#connect()
+          await options.onContainers()
+        },
+        revert: service => containers.revert(service),
+        exitOf: (service, isPredecessor) => containers.exitOf(service, isPredecessor),
         passes: (service, check) => containers.passes(service, check),
         probe: async path => {
-          if (path !== '') return probeIngress(this.#direct, path)
+          if (path !== '') return probeIngress(join(this.#direct, '..', checkSocket), path)
           return (await this.#forwarder?.isIngressOpen()) ? 'well' : 'closed'
         },
       },
@@ -93,13 +108,14 @@ export class PodInstance implements Instance {
     return holdingOf(this.#version.deployment) === 'never' ? this.#direct : join(stateFolder, `${pod}.held`)
   }
 
-  /** Health checks use this socket, at which responses do not wait for a copy. */
+  /** Socket at which responses do not wait for a copy. */
   get #direct(): string {
     return join(this.#forwarder?.folder ?? this.#options.stateFolder, mainSocket)
   }
 
   /** Tells the supervisor what runs and what has ended. Nothing changes until `resume`. */
   async adopt(): Promise<void> {
+    await this.#containers.adopt(this.#containersOf(this.#version))
     const changed = await this.changedBy(this.#version)
     for (const { name } of this.#version.services) {
       const found = changed.includes(name) ? undefined : await this.#containers.find(name)
@@ -135,10 +151,21 @@ export class PodInstance implements Instance {
     return this.#containers.changed(this.#containersOf(version))
   }
 
-  /** Restarts the services that have changed, and leaves the others running. */
-  async update(next: PodVersion): Promise<void> {
+  /** Replaces the services that have changed. Their old versions may use `spareBytes` of memory meanwhile. */
+  async update(next: PodVersion, spareBytes: number): Promise<void> {
     await this.open()
-    await this.supervisor.update(supervisedOf(next), await this.changedBy(next), () => this.#apply(next))
+    const canOverlap =
+      !sharesLoopback(next.deployment) &&
+      (await this.#options.ask(operations.hasSpareAddresses, {}).catch(withoutFault))
+    await this.supervisor.revert()
+    const changed = await this.changedBy(next)
+    const running = this.#version.services.filter(({ name }) => this.supervisor.isServing(name))
+    const beside = canOverlap ? chooseOverlapping(running, next.services, changed, spareBytes) : []
+    await this.supervisor.update(supervisedOf(next), changed, () => this.#apply(next, beside), beside)
+  }
+
+  containerOf(service: string): string {
+    return this.#containers.serving(service)
   }
 
   state(): ReturnType<Instance['state']> {
@@ -193,14 +220,14 @@ export class PodInstance implements Instance {
     return containersOf(version, planNetwork(version, this.#options).variables)
   }
 
-  async #apply(version: PodVersion): Promise<void> {
+  async #apply(version: PodVersion, beside: readonly string[] = []): Promise<void> {
     const { ask, pod, onContainers } = this.#options
     await ask(operations.writeNote, { pod, note: formatNote(version) })
     // Open connections would go on waiting, or not waiting, for copies.
     if (holdingOf(version.deployment) !== holdingOf(this.#version.deployment))
       this.#forwarder?.[Symbol.dispose]()
     this.#version = version
-    await this.#containers.become(this.#containersOf(version))
+    await this.#containers.become(this.#containersOf(version), beside)
     await onContainers()
     await this.#connect()
   }
@@ -214,7 +241,9 @@ export class PodInstance implements Instance {
       if (!this.#forwarder?.isOpen && !this.#detached.signal.aborted)
         this.#forwarder = await Forwarder.open(await ask(operations.startForwarder, { pod }))
       try {
-        await this.#forwarder?.follow(forwarding)
+        const spareOf = (service: string) => this.#containers.spareOf(service)
+        this.#entrances = entrancesDuringUpdate(this.#version, forwarding.entrances, this.#entrances, spareOf)
+        await this.#forwarder?.follow({ ...forwarding, entrances: this.#entrances })
         this.#held.dispose()
         const held = (this.#held = new DisposableStack())
         const when = holdingOf(deployment)

@@ -95,11 +95,11 @@ export class Runner {
       ...options,
       copies: engine.copies,
       containers: {
-        start: async (deployment, makeRoom, before, mustReplace = false) => {
+        start: async (deployment, makeRoom, before, mustReplace, spareBytes) => {
           this.#starts++
           try {
             await this.#pruning
-            return await this.#start({ deployment, makeRoom, before, mustReplace })
+            return await this.#start({ deployment, makeRoom, before, mustReplace, spareBytes })
           } finally {
             this.#starts--
           }
@@ -189,7 +189,9 @@ export class Runner {
     }
   }
 
-  async #start(wanted: Pick<Launch, 'deployment' | 'makeRoom' | 'before' | 'mustReplace'>): Promise<Running> {
+  async #start(
+    wanted: Pick<Launch, 'deployment' | 'makeRoom' | 'before' | 'mustReplace' | 'spareBytes'>,
+  ): Promise<Running> {
     const { settings, sites } = this.#host
     const { deployment, before } = wanted
     const { folder } = this.#options

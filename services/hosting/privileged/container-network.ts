@@ -60,26 +60,47 @@ export async function writeNetworkFiles(
   }
 }
 
-/** Connects a container whose program has not started yet. Fault app/failed. */
+/**
+ * Connects a container whose program has not started yet. With `spare`, others reach it only at that address. It still
+ * has the service's address for itself, because programs such as Next.js listen at their host name. Fault app/failed.
+ */
 export async function connectService(
   podPid: number,
   pid: number,
   slot: number,
-  { bridge, service }: PodAddresses,
+  addresses: PodAddresses,
+  spare?: number,
 ): Promise<void> {
-  // The others remember this address, so it must be the same after a restart.
-  const hardware = `02:00:00:00:01:${slot.toString(16).padStart(2, '0')}`
+  const service = addresses.service(slot)
+  const own = spare === undefined ? service : addresses.spare(spare)
   await configure(podPid, [
-    `link add to${pid} type veth peer name eth0 address ${hardware} netns ${pid}`,
+    `link add to${pid} type veth peer name eth0 address ${macOf(own)} netns ${pid}`,
     `link set to${pid} master services up`,
   ])
   await configure(pid, [
-    `address add ${service(slot)}/24 dev eth0`,
+    `address add ${own}/24 dev eth0`,
     'link set eth0 up',
-    `route add default via ${bridge}`,
+    `route add default via ${addresses.bridge}`,
+    ...(own === service ? [] : [`address add ${service}/32 dev lo`]),
   ])
-  if (isInstalled('nft'))
-    await configure(pid, [dockerResolverRules(service(slot), bridge)], ['nft', '-f', '-'])
+  const rules = [dockerResolverRules(own, addresses.bridge)]
+  if (own !== service)
+    rules.push(
+      'add table ip spare',
+      'add chain ip spare arrive { type nat hook prerouting priority -100; }',
+      `add rule ip spare arrive ip daddr ${own} dnat to ${service}`,
+    )
+  if (isInstalled('nft')) await configure(pid, rules, ['nft', '-f', '-'])
+}
+
+/** Makes a container reachable at `address`. Connections from its spare address stay open. Fault app/failed. */
+export function takeAddress(pid: number, address: string): Promise<void> {
+  return configure(pid, [`address replace ${address}/24 dev eth0`, `link set eth0 address ${macOf(address)}`])
+}
+
+/** Other containers cache the MAC address, so it must be the same after a restart, and in every release. */
+function macOf(address: string): string {
+  return `02:00:00:00:01:${(Number(address.split('.')[3]) - 2).toString(16).padStart(2, '0')}`
 }
 
 /**

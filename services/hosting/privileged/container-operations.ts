@@ -96,6 +96,8 @@ export type ContainerUsage = v.InferOutput<typeof usage>
 const cursor = v.strictObject({ file: v.number(), offset: whole(0, 2 ** 50) })
 export type LogCursor = v.InferOutput<typeof cursor>
 
+/** Index of a spare address (pod-addresses.ts). */
+const spare = v.optional(whole(0, 127))
 const ofPod = v.strictObject({ pod })
 const ofService = v.strictObject({ pod, service })
 
@@ -148,7 +150,11 @@ export const containerOperations = defineOperations('containers', {
   create: { request: v.strictObject({ pod, service, ...container }) },
   remove: { request: ofService },
   /** Does nothing if the program runs, or if `attempt` is that of the last start. */
-  start: { request: v.strictObject({ pod, service, attempt: v.pipe(v.string(), v.uuid()) }) },
+  start: { request: v.strictObject({ pod, service, attempt: v.pipe(v.string(), v.uuid()), spare }) },
+  /** Whether `start` accepts `spare`. A runtime of release 0.6.0 lacks this operation. */
+  hasSpareAddresses: { request: v.strictObject({}), response: v.boolean() },
+  /** Gives the address of its slot to a container that was started with `spare`. */
+  takeAddress: { request: ofService },
   stop: { request: ofService },
   state: { request: ofService, response: containerState },
   /** Returns the whole lines after `cursor`, or the last ones without it, in the format of Kubernetes. */

@@ -26,6 +26,8 @@ export interface Placement {
 export const lowPortsOption = '--sysctl=net.ipv4.ip_unprivileged_port_start=0'
 /** Lets queries for 127.0.0.11 leave the loopback interface (outgoing-rules.ts). */
 const resolverOption = '--sysctl=net.ipv4.conf.all.route_localnet=1'
+/** A container answers ARP only for the addresses of eth0, and announces a new MAC address (container-network.ts). */
+const arpOptions = ['ignore=1', 'announce=2', 'notify=1'].map(one => `--sysctl=net.ipv4.conf.all.arp_${one}`)
 const switchOptions = { read_only: '--read-only', init: '--init', tty: '--tty', stdin_open: '--interactive' }
 /** Podman reads files of variables with Go's bufio.Scanner, which refuses lines of 64 KiB. */
 const lineBytesMax = 60_000
@@ -44,7 +46,9 @@ export function createOptions(definition: ContainerDefinition, place: Placement)
     `--pod=${place.pod}`,
     `--name=${place.container}`,
     `--hostname=${definition.hostName}`,
-    ...(place.sharesLoopback ? [] : ['--network=none', '--no-hosts', lowPortsOption, resolverOption]),
+    ...(place.sharesLoopback
+      ? []
+      : ['--network=none', '--no-hosts', lowPortsOption, resolverOption, ...arpOptions]),
     '--pull=never',
     // Podman gives what --cap-add names to every user. Its defaults (container-podman.ts) go to root only.
     ...grantedCapabilities

@@ -24,6 +24,7 @@ import {
   connectService,
   createBridge,
   startForwarder,
+  takeAddress,
   writeNetworkFiles,
 } from './container-network.ts'
 import type {
@@ -282,7 +283,7 @@ export class Pod {
       await rm(path, { force: true })
   }
 
-  async start(service: string, attempt: string): Promise<void> {
+  async start(service: string, attempt: string, spare?: number): Promise<void> {
     const pod = await this.#live()
     const record = await this.#settled(service)
     if (record.hash === '') throw new Fault('app/failed', `the container of ${service} is incomplete`)
@@ -297,7 +298,8 @@ export class Pod {
     const process = await this.#processOf(container)
     await handOverPipes(process)
     await prepareTmpfs(process.pid, record.tmpfsOptions ?? [])
-    if (!pod.sharesLoopback) await connectService(pod.holder.pid, process.pid, record.slot, podAddresses(pod))
+    if (!pod.sharesLoopback)
+      await connectService(pod.holder.pid, process.pid, record.slot, podAddresses(pod), spare)
     const kills = { count: await countMemoryKills(), seenAt: 0 }
     const run = { attempt, process, startedAt: Date.now(), hasBegun: false, kills }
     await this.#keep(service, { ...record, run })
@@ -306,6 +308,12 @@ export class Pod {
       throw error
     })
     await this.#keep(service, { ...record, run: { ...run, hasBegun: true } })
+  }
+
+  async takeAddress(service: string): Promise<void> {
+    const { run, slot } = await this.#settled(service)
+    const address = podAddresses(await this.#live()).service(slot)
+    if (isRunning(run?.process)) await takeAddress(run!.process.pid, address)
   }
 
   /** May overlap with other calls, because the program decides how long it takes. */

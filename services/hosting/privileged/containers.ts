@@ -8,6 +8,7 @@ import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../../base/fault.ts'
 import { unlessMissing } from '../../../base/io/file.ts'
 import type { Command } from '../engine.ts'
+import { isInstalled } from '../io/run-tool.ts'
 import { limitMemory, removeGroup } from './container-groups.ts'
 import { removeLayers } from './container-layers.ts'
 import { readLog } from './container-log.ts'
@@ -78,7 +79,9 @@ export async function openContainers(context: PodContext): Promise<RuntimeParts>
     usage: ({ pod }) => podOf(pod).usage(),
     create: ({ pod, service, ...request }) => alone(pod, one => one.createService(service, request)),
     remove: ({ pod, service }) => alone(pod, one => one.removeService(service)),
-    start: ({ pod, service, attempt }) => alone(pod, one => one.start(service, attempt)),
+    start: ({ pod, service, attempt, spare }) => alone(pod, one => one.start(service, attempt, spare)),
+    hasSpareAddresses: async () => isInstalled('nft'),
+    takeAddress: ({ pod, service }) => alone(pod, one => one.takeAddress(service)),
     async stop({ pod, service }) {
       await podOf(pod).stop(service)
       await alone(pod, one => one.forgetRun(service))
