@@ -8,6 +8,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>
+#include <linux/sockios.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <node_api.h>
@@ -15,6 +16,7 @@
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
@@ -344,6 +346,18 @@ napi_value LimitUnsent(napi_env env, napi_callback_info info) {
   return result;
 }
 
+/** unsentBytes(socket) returns 0 if the kernel cannot tell. */
+napi_value UnsentBytes(napi_env env, napi_callback_info info) {
+  size_t count = 1;
+  napi_value argument, result;
+  int32_t socket = -1, bytes = 0;
+  napi_get_cb_info(env, info, &count, &argument, nullptr, nullptr);
+  napi_get_value_int32(env, argument, &socket);
+  ioctl(socket, SIOCOUTQNSD, &bytes);
+  napi_create_int32(env, bytes, &result);
+  return result;
+}
+
 }  // namespace
 
 NAPI_MODULE_INIT() {
@@ -352,6 +366,7 @@ NAPI_MODULE_INIT() {
                  {"readFiles", ReadFiles},
                  {"readCached", ReadCached},
                  {"limitUnsent", LimitUnsent},
+                 {"unsentBytes", UnsentBytes},
                  {"describeListener", DescribeListener},
                  {"sendDescriptor", SendDescriptor}});
 }

@@ -8,7 +8,7 @@ import { headBytes } from '../../http2/frames.ts'
 import { isLong, type Scheduler, type Sender } from '../../http2/scheduler.ts'
 import type { Session } from '../../http2/session.ts'
 import { StreamTable } from '../../http2/stream-table.ts'
-import { limitUnsent } from './unsent-limit.ts'
+import { UnsentLimit } from './unsent-limit.ts'
 import { partBytes, writeParts } from './write-buffer.ts'
 
 /** Maximum size of a turn while other responses wait. */
@@ -30,17 +30,17 @@ export class SendQueue {
   readonly #chunks = new StreamTable<Chunk>()
   /** Bodies whose last frame is in the next write. */
   readonly #framedBodies: Uint8Array[] = []
-  #writeBytes: number
+  readonly #limit: UnsentLimit
 
   /** `onRoom` must schedule `fill` and `write`. */
   constructor(socket: Socket, session: Session, scheduler: Scheduler, onRoom: () => void) {
     this.#socket = socket
     this.#session = session
     this.#scheduler = scheduler
-    this.#writeBytes = limitUnsent(socket, 'page')
     this.#onWritten = () => {
       if (!this.isEmpty) onRoom()
     }
+    this.#limit = new UnsentLimit(socket, this.#onWritten)
   }
 
   get isEmpty(): boolean {
@@ -81,10 +81,9 @@ export class SendQueue {
 
   /** Makes the frames for one write. */
   fill(): void {
-    if (this.isEmpty || this.#room() <= 0) return
+    if (this.isEmpty || this.#socketRoom() <= 0) return
     const ready = this.#ready()
-    if (ready.length > 0)
-      this.#writeBytes = limitUnsent(this.#socket, ready.every(isLong) ? 'download' : 'page')
+    if (ready.length > 0) this.#limit.renew(ready.every(isLong) ? 'download' : 'page')
     while (ready.length > 0 && this.#room() > 0 && this.#session.untakenBytes < partBytes) {
       const sender = this.#scheduler.next(ready)!
       const chunk = this.#chunks.get(sender.stream)!
@@ -96,6 +95,7 @@ export class SendQueue {
   }
 
   write(): void {
+    this.#limit.allowedBytes -= this.#session.untakenBytes
     const frames = this.#session.takeFrames()
     if (this.#socket.destroyed || frames.length === 0) return
     const isCopied = writeParts(this.#socket, frames, this.#onWritten)
@@ -104,8 +104,12 @@ export class SendQueue {
   }
 
   #room(): number {
+    return Math.min(this.#socketRoom(), this.#limit.allowedBytes - this.#session.untakenBytes)
+  }
+
+  #socketRoom(): number {
     if (this.#socket.writableNeedDrain || this.#socket.writableEnded) return 0
-    const limit = Math.min(this.#writeBytes - headBytes, 2 * partBytes)
+    const limit = Math.min(this.#limit.writeBytes - headBytes, 2 * partBytes)
     return limit - this.#socket.writableLength - this.#session.untakenBytes
   }
 
