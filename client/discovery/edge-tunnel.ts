@@ -2,14 +2,16 @@
 // visitors (services/discovery/io/tunnels.ts).
 
 import { connect, type Socket } from 'node:net'
+import { addAbortSignal } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import { targetOf } from '../../base/api/route.ts'
-import { delay } from '../../base/io/clock.ts'
+import { delay, realClock } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { Identity } from '../../overlay/io/identity.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { discoveryApi } from '../../services/discovery/api.ts'
+import { exchangeHeartbeats, heartbeatProtocol } from '../../services/discovery/tunnel-heartbeat.ts'
 import { requestChannel } from '../../services/io/secure-channel.ts'
 import { connectChannel } from '../../services/io/secure-socket.ts'
 
@@ -22,6 +24,11 @@ export interface CarriedOptions {
   readonly isTcp: boolean
   /** Where the service listens. */
   readonly target: { readonly host: string; readonly port: number }
+  /** Returns the next heartbeat. */
+  readonly beat: () => number
+  /** Called at the start, and after each interruption. */
+  readonly onOpen: () => void
+  readonly onInterrupted: () => void
 }
 
 /** Connections that wait for a request. Each that gets one is replaced at once. */
@@ -33,13 +40,11 @@ const retryMs = 500
 /** After this time without any connection, another edge has to carry the requests. */
 const lostMs = 5000
 
-/** Resolves when `signal` aborts, or with the reason when the edge is lost. `onOpen` is called once. */
+/** Resolves when `signal` aborts, or with the reason when the edge is lost. Used connections may outlast a loss. */
 export async function carryRequests(
-  { identity, edge, host, target, isTcp }: CarriedOptions,
+  { identity, edge, host, target, isTcp, beat, onOpen, onInterrupted }: CarriedOptions,
   signal: AbortSignal,
-  onOpen: () => void = () => {},
 ): Promise<string> {
-  const all = new Set<TLSSocket>()
   const waiting = new Set<TLSSocket>()
   const channelKeys = {
     self: identity.id,
@@ -47,24 +52,44 @@ export async function carryRequests(
     now: Date.now,
     seal: (to: string, text: Uint8Array, purpose: string) => sealBox(text, publicKeyOf(to), purpose),
   }
-  const open = async (): Promise<void> => {
+  /** Stays undefined at an edge of 0.6.0. */
+  let heartbeat: TLSSocket | undefined
+  let needsHeartbeat = true
+  let isOpen = false
+  const watch = (socket: TLSSocket): void => {
+    heartbeat = socket
+    exchangeHeartbeats(socket, realClock.after, beat)
+    socket.once('close', () => {
+      if (isOpen && !signal.aborted) onInterrupted()
+      isOpen = false
+      needsHeartbeat = true
+      for (const unused of waiting) unused.destroy()
+      waiting.clear()
+      pause.abort()
+    })
+  }
+  const open = async (ALPNProtocols: string[] = []): Promise<void> => {
     const { authorization, key } = requestChannel(channelKeys, edge.peer, host)
     const path = targetOf(discoveryApi.tunnel, { params: { host } })
-    const socket = await connectChannel({ edge, path, authorization, key, timeoutMs: connectMs })
+    const socket = await connectChannel({
+      edge,
+      path,
+      authorization,
+      key,
+      ALPNProtocols,
+      timeoutMs: connectMs,
+    })
+    addAbortSignal(signal, socket).on('error', () => {})
+    if (ALPNProtocols.length > 0) needsHeartbeat = false
+    if (socket.alpnProtocol) return watch(socket)
     const timer = setTimeout(() => socket.destroy(), unusedMs)
     socket.allowHalfOpen = isTcp
-    all.add(socket)
     waiting.add(socket)
     const used = (): void => {
       clearTimeout(timer)
       if (waiting.delete(socket)) pause.abort()
     }
-    socket
-      .on('error', () => {})
-      .on('close', () => {
-        all.delete(socket)
-        used()
-      })
+    socket.once('close', used)
     socket.once('end', () => waiting.has(socket) && socket.destroy())
     socket.once('data', first => {
       used()
@@ -76,20 +101,27 @@ export async function carryRequests(
   let failure: { readonly since: number; readonly why: string } | undefined
   while (!signal.aborted && (failure === undefined || performance.now() - failure.since < lostMs)) {
     pause = new AbortController()
-    const missing = Array.from({ length: waitingMax - waiting.size }, open)
+    // The heartbeat comes first, because the edge ties later connections to it.
+    const missing: Promise<void>[] = needsHeartbeat
+      ? [open([heartbeatProtocol])]
+      : Array.from({ length: waitingMax - waiting.size }, () => open())
     const results = await Promise.allSettled(missing)
-    if (waiting.size > 0) {
+    if (waiting.size > 0 && !needsHeartbeat && !isOpen) {
+      isOpen = true
       onOpen()
-      onOpen = () => {}
     }
     const failed = results.find(result => result.status === 'rejected')
-    const isCut =
+    const isCut: boolean =
       failed !== undefined && results.every(({ status }) => status === 'rejected') && waiting.size === 0
     failure = isCut ? { since: failure?.since ?? performance.now(), why: failed.reason.message } : undefined
+    // An edge that restarts may have been upgraded.
+    needsHeartbeat ||= isCut && heartbeat === undefined
     if (failed !== undefined) await delay(retryMs, signal)
-    else if (waiting.size >= waitingMax) await delay(unusedMs, AbortSignal.any([signal, pause.signal]))
+    else if (waiting.size >= waitingMax && !needsHeartbeat)
+      await delay(unusedMs, AbortSignal.any([signal, pause.signal]))
   }
-  for (const socket of all) socket.destroy()
+  isOpen = false
+  heartbeat?.destroy()
   return failure?.why ?? 'the command has ended'
 }
 

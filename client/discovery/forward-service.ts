@@ -4,9 +4,11 @@ import { createHash } from 'node:crypto'
 import { targetOf } from '../../base/api/route.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
+import { probeServer } from '../../base/io/probe-server.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
 import { discoveryApi, originTunnelName, originType, tcpTunnelName } from '../../services/discovery/api.ts'
 import { heartbeatMs } from '../../services/discovery/instance-targets.ts'
+import { beats } from '../../services/discovery/tunnel-heartbeat.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { withRegisteredEdges } from '../registry-from-edges.ts'
 import { type NearestEdge, nearestEdge } from './edge-requests.ts'
@@ -31,7 +33,7 @@ export interface ForwardRequest extends OfferRequest {
   /** Port at the edges, for a service that is not a web server. By default derived from the name. */
   readonly edgePort?: number | undefined
   readonly signal: AbortSignal
-  /** Receives the address of each edge that begins to forward. */
+  /** Receives the address of each edge that begins or resumes forwarding. */
   readonly onEdge?: (address: string) => void
   /** Called once, when the first edge starts forwarding. */
   readonly onOpen?: (service: ForwardedService) => void
@@ -51,6 +53,9 @@ const retryMs = 2000
 const searchMs = 30_000
 /** Delay before a lost edge is retried; shorter if there is no other edge. */
 const avoidMs = 60_000
+/** Each check of an open port reaches the service as an empty connection. */
+const portCheckMs = 30_000
+const portCheck = { protocol: 'tcp', timeoutS: 2 } as const
 /** Edges open these ports by default (`discovery.tcpPorts`). */
 const ports = { first: 21_000, count: 1000 }
 
@@ -83,6 +88,8 @@ class Tunnel {
   /** Each promise resolves when its edge is lost. */
   readonly #carrying = new Map<string, Promise<void>>()
   readonly #lostAt = new Map<string, number>()
+  /** Edges whose public port does not answer. */
+  readonly #blocked = new Set<string>()
   readonly #onFailing: Keeping['onFailing']
   #network: Network
   #isInMaintenance: boolean
@@ -162,18 +169,27 @@ class Tunnel {
     const record = await registrar.register(this.#kind, offer, leaseMs)
     this.#hasRegistered = true
     const lost = new AbortController()
+    const until = AbortSignal.any([this.#ended, lost.signal])
+    let hasOpened = false
     const carried = {
       identity: await openMachineKey(),
       host,
       target,
       isTcp,
       edge: { ...edge, peer: answer.edge },
+      beat: () => (this.#blocked.has(edge.address) ? beats.portBlocked : beats.alive),
+      onOpen: () => {
+        if (isTcp && check && !hasOpened) void this.#watchPort(edge, offer.port, until)
+        hasOpened = true
+        void this.#report(edge, works)
+      },
+      onInterrupted: () =>
+        request.onWarning?.(`lost the connection to the edge ${edge.address}; reconnecting`),
     }
     const onState = (state: Offer['state']): void => {
       this.#isInMaintenance = state === 'maintenance'
     }
     const carry = async (): Promise<void> => {
-      const until = AbortSignal.any([this.#ended, lost.signal])
       const keeping = keepRegistered(
         registrar,
         this.#kind,
@@ -181,11 +197,8 @@ class Tunnel {
         { leaseMs, check, record, onFailing: this.#onFailing, onState },
         until,
       )
-      let loss = 'does not forward the service'
-      this.#failure = await carryRequests(carried, this.#ended, () => {
-        loss = 'is lost'
-        void this.#report(edge, works)
-      })
+      this.#failure = await carryRequests(carried, this.#ended)
+      const loss = hasOpened ? 'is lost' : 'does not forward the service'
       lost.abort()
       this.#lostAt.set(edge.address, performance.now())
       if (!this.#ended.aborted)
@@ -195,6 +208,25 @@ class Tunnel {
       this.#carrying.delete(edge.address)
     }
     this.#carrying.set(edge.address, carry())
+  }
+
+  /** Connects to the public port from here, because an edge's own connections pass its firewall. */
+  async #watchPort(edge: NetworkEdge, port: number, until: AbortSignal): Promise<void> {
+    const { address } = edge
+    const answers = async () => (await probeServer({ address, port }, portCheck)).state !== 'failing'
+    const isEdgeUp = () => nearestEdge([edge], this.#kind.domain).catch(withoutFault)
+    while (!until.aborted) {
+      if (await answers()) {
+        if (this.#blocked.delete(address))
+          this.#request.onWarning?.(`port ${port} of the edge ${address} answers now`)
+      } else if (!this.#blocked.has(address) && (await isEdgeUp()) && !(await answers())) {
+        this.#blocked.add(address)
+        this.#request.onWarning?.(
+          `port ${port} of the edge ${address} does not answer this machine: open it in the edge's firewall`,
+        )
+      }
+      await delay(this.#blocked.has(address) ? retryMs : portCheckMs, until)
+    }
   }
 
   async #report(edge: NetworkEdge, works: boolean): Promise<void> {
@@ -212,7 +244,7 @@ class Tunnel {
     this.#request.onOpen?.({ ...this.#kind, name, url, secureUrl, edge: edge.address })
     if (!works)
       this.#request.onWarning?.(
-        `port ${this.#request.port} fails its health check, so the name is not in DNS yet`,
+        `port ${this.#request.port} fails its health check, so this machine gets no clients yet`,
       )
   }
 }

@@ -60,7 +60,7 @@ export function warnOfHealth({
     if (isFailing === wasFailing) return
     wasFailing = isFailing
     onWarning?.(
-      `${name} ${isFailing ? 'fails its health check, and is out of DNS' : 'passes its health check now'}`,
+      `${name} ${isFailing ? 'fails its health check, and gets no clients here' : 'passes its health check now'}`,
     )
   }
 }

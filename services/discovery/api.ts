@@ -22,7 +22,8 @@ const serviceEntry = v.object({
   check: v.string(),
   state: about(
     knownWord(['passing', 'failing', 'critical', 'maintenance', 'unreachable', 'unchecked'], 'failing'),
-    'DNS returns `passing` services, and `unchecked` ones, whose check nobody runs. `failing`: edges ' +
+    'DNS returns `passing` services, and `unchecked` ones, whose check nobody runs or whose tunnel port ' +
+      'does not answer their machine. `failing`: edges ' +
       'cannot reach the service. `critical`: the service reports a failure. `unreachable`: edges cannot ' +
       'reach its local network.',
   ),
@@ -96,6 +97,10 @@ export const discoveryApi = defineRoutes({
       'With `Upgrade`, the machine that registered the service proves its key and opens a tunnel.',
     caller: 'anybody',
     upgrade: 'inxt-app',
+    query: v.object({
+      machine: about(optionalText, 'The `publisher` of the service. By default, any machine counts.'),
+      port: about(optionalText, '`open` excludes a machine that cannot connect to the public TCP port.'),
+    }),
     response: v.object({ host: v.string() }),
   },
 })

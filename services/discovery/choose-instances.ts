@@ -11,7 +11,7 @@ import { healthiest } from '../health/target.ts'
 import { discoveryApi, type ServiceEntry, type ServiceState } from './api.ts'
 import { serviceOf, siteOf } from './instance.ts'
 import type { ServiceTable } from './instance-table.ts'
-import { checkIdOf, heartbeatMs } from './instance-targets.ts'
+import { checkIdOf, endpointOf, heartbeatMs, isTunnelled, machineOf } from './instance-targets.ts'
 import type { RegisteredInstance } from './read-registration.ts'
 import { withoutRemoved } from './removals.ts'
 
@@ -49,12 +49,15 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
   const registered = (site: string): readonly RegisteredInstance[] =>
     withoutRemoved(table.ofSite(site).filter(({ signer }) => mayRegister(signer, site)))
   const isReachable = ({ isTied, edge }: RegisteredInstance): boolean => !isTied || livePeers().includes(edge)
-  const available = (site: string): readonly RegisteredInstance[] => {
-    const offered = uniqueInstances(
-      registered(site).filter(one => one.state === 'passing' && isReachable(one)),
-    )
-    return [...Map.groupBy(offered, serviceOf).values()].flatMap(same =>
-      healthiest(same, instance => checks.standingOf(checkIdOf(instance))),
+  const healthOf = (instance: RegisteredInstance) => checks.healthOf(checkIdOf(instance))
+  const isUnconfirmed = (instance: RegisteredInstance): boolean => {
+    const health = isTunnelled(instance) ? healthOf(instance) : undefined
+    return health?.state === 'not-checked' && !health.isPending
+  }
+  const serving = (site: string): RegisteredInstance[] => {
+    const offered = registered(site).filter(one => one.state === 'passing' && isReachable(one))
+    return [...Map.groupBy(uniqueInstances(offered), serviceOf).values()].flatMap(same =>
+      healthiest(same, one => (isUnconfirmed(one) ? 'doubted' : checks.standingOf(checkIdOf(one)))),
     )
   }
   const isUnchecked = ({ check, hosts, isTied, sequence, expiresAt }: RegisteredInstance): boolean =>
@@ -66,9 +69,9 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
   const bandsFor = <T extends RegisteredInstance>(instances: readonly T[], client?: ClientPrefix) =>
     bandsOf(instances, instance => distanceOf(instance, client))
   return {
-    available,
+    available: site => uniqueInstances(serving(site), endpointOf),
     registered,
-    healthOf: instance => checks.healthOf(checkIdOf(instance)),
+    healthOf,
     tunnelled: host =>
       registered(siteOf(host)).filter(
         ({ check }) => check === `http:${targetOf(discoveryApi.tunnel, { params: { host } })}`,
@@ -79,23 +82,25 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
         Math.max(weight, 0.01),
       ),
     entries(site) {
-      const answered = new Set(available(site).map(identityOf))
+      const answered = new Set(serving(site).map(machineOf))
       return registered(site).map(instance => {
         if (instance.state !== 'passing') return { instance, state: instance.state }
-        if (answered.has(identityOf(instance)))
-          return { instance, state: isUnchecked(instance) ? 'unchecked' : 'passing' }
+        if (answered.has(machineOf(instance)))
+          return {
+            instance,
+            state: isUnchecked(instance) || isUnconfirmed(instance) ? 'unchecked' : 'passing',
+          }
         return { instance, state: isReachable(instance) ? 'failing' : 'unreachable' }
       })
     },
   }
 }
 
-function identityOf({ domain, type, id }: RegisteredInstance): string {
-  return `${domain} ${type} ${id}`
-}
-
 /** Removes duplicates, because two discovery proxies in one network find the same devices. */
-export function uniqueInstances(instances: readonly RegisteredInstance[]): RegisteredInstance[] {
+export function uniqueInstances(
+  instances: readonly RegisteredInstance[],
+  identityOf = machineOf,
+): RegisteredInstance[] {
   return [...new Map(instances.map(instance => [identityOf(instance), instance])).values()]
 }
 

@@ -97,6 +97,28 @@ test('a check that neither edges nor the machine run does not show as passing', 
   assert.deepEqual(states, ['unchecked', 'passing'])
 })
 
+test('machines behind one tunnel have their own states, and a blocked port keeps the last one in DNS', async () => {
+  const { network, blocked, first, namesAt, expiresAt } = await setUp()
+  const check = 'http:/inxt/carried/_21000.demo.lab.mysite'
+  const tunnel = { check, port: 21_000, isTied: true, edge: TestNetwork.peerOf(1) }
+  const checks: string[] = []
+  for (const from of [0, 1] as const) {
+    const record = await signedRegistration(tunnel, { from, expiresAt })
+    first.acceptance.accept(record, false)
+    checks.push(`${check}?machine=${record.publisher}`)
+  }
+  const afterFailureOf = async (failed: string) => {
+    blocked.add(failed)
+    await network.pass(10_000)
+    const machines = first.catalogue.entries('mysite').filter(({ instance }) => instance.isTied)
+    return [...machines.map(({ state }) => state).sort(), namesAt(2).filter(name => name === 'demo').length]
+  }
+  assert.deepEqual(await afterFailureOf('nothing'), ['passing', 'passing', 1])
+  assert.deepEqual(await afterFailureOf(checks[0]!), ['failing', 'passing', 1])
+  assert.deepEqual(await afterFailureOf(`${checks[1]}&port=open`), ['failing', 'unchecked', 1])
+  assert.deepEqual(await afterFailureOf(checks[1]!), ['failing', 'failing', 0])
+})
+
 test('only a fresh record of an admitted key lists private services', async () => {
   const { network, first, expiresAt } = await setUp()
   const valid = { type: readerType, sequence: network.clock.now(), expiresAt }

@@ -20,6 +20,16 @@ export interface ServiceSurroundings extends ServerAccess {
 /** A machine that checks its service itself renews the lease at least this often. */
 export const heartbeatMs = 30_000
 
+export const isTunnelled = ({ isTied, check }: Instance): boolean =>
+  isTied && /^http:\/inxt\/carried\/[\w-][\w.-]*$/.test(check)
+
+/** Equal for instances that clients cannot tell apart. */
+export const endpointOf = ({ domain, type, id }: Instance): string => `${domain} ${type} ${id}`
+
+/** Machines behind a tunnel all have the address of its edge, so only their keys differ. */
+export const machineOf = (instance: Instance): string =>
+  isTunnelled(instance) ? `${endpointOf(instance)} ${instance.publisher}` : endpointOf(instance)
+
 const checkIds = new WeakMap<Instance, string>()
 
 /**
@@ -27,9 +37,9 @@ const checkIds = new WeakMap<Instance, string>()
  * may share it.
  */
 export function checkIdOf(instance: Instance): string {
-  const { id, domain, type, check } = instance
+  const { id, check } = instance
   const checkId =
-    checkIds.get(instance) ?? hash('sha256', `${domain} ${type} ${id} ${check}`).slice(0, id.length)
+    checkIds.get(instance) ?? hash('sha256', `${machineOf(instance)} ${check}`).slice(0, id.length)
   checkIds.set(instance, checkId)
   return checkId
 }
@@ -69,6 +79,7 @@ function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedS
   const carrier = isTied ? around.members.find(({ peer }) => peer === instance.edge) : undefined
   // A tunnel is checked at the HTTP port of its edge, which knows it by the path.
   const server = { addresses: hosts, port: carrier?.httpPort ?? port, host: isTied ? undefined : host }
+  const access = isTunnelled(instance) ? tunnelAccess(instance, carrier, around) : around
   return {
     key,
     about: {
@@ -82,9 +93,29 @@ function targetOf(instance: Instance, around: ServiceSurroundings, hasUncheckedS
     },
     group: serviceOf(instance),
     hasUncheckedSpare,
-    given: isTied && !carrier ? notChecked('its edge is offline') : verdictOfMachine(instance, around),
+    given: isTied && !carrier ? notChecked('its edge is offline') : verdictOfMachine(instance, access),
     observerKey: earlierServiceCheckPattern.test(instance.check) ? id : undefined,
-    ...checkOfServer(server, readCheck(instance.check) ?? { protocol: 'tcp' }, around),
+    ...checkOfServer(server, readCheck(instance.check) ?? { protocol: 'tcp' }, access),
+  }
+}
+
+/** Asks the edge of a tunnel about one machine. An edge of 0.6.0 ignores the query, and answers for all. */
+function tunnelAccess(
+  { publisher, port }: Instance,
+  carrier: Peer | undefined,
+  { permits, probe }: ServerAccess,
+): ServerAccess {
+  return {
+    permits: address => address === carrier?.address || permits(address),
+    async probe(server, check) {
+      const path = `${check.path}?machine=${publisher}`
+      const result = await probe(server, { ...check, path })
+      if (result.state !== 'healthy' || port === server.port) return result
+      const ofPort = await probe(server, { ...check, path: `${path}&port=open` })
+      if (ofPort.state !== 'failing' || ofPort.isTimeout) return ofPort
+      // A firewall may admit the clients and not the machine, so this is no reason to end the service.
+      return notChecked(`port ${port} does not answer its machine: open it in the firewall of the edge`)
+    },
   }
 }
 

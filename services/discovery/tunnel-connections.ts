@@ -54,13 +54,14 @@ export class TunnelConnections<Connection extends Waiting> {
     }
   }
 
-  /** Does nothing if the connection was taken or removed before. */
-  remove(name: string, connection: Connection): void {
+  /** Returns false if the connection was taken or removed before. */
+  remove(name: string, connection: Connection): boolean {
     const entries = this.#names.get(name) ?? []
     const at = entries.findIndex(entry => entry.connection === connection)
-    if (at === -1) return
+    if (at === -1) return false
     entries.splice(at, 1)[0]!.cancel()
     if (entries.length === 0) this.#names.delete(name)
+    return true
   }
 
   /** Waits for one if there is none now; undefined after `waitMs`. */

@@ -8,6 +8,7 @@ import { after, before, describe, test } from 'node:test'
 import { isAlive } from '../../base/io/file.ts'
 import type { Network } from '../../client/network-profile.ts'
 import { createSrpClient } from '../../resolver/update/testing-srp-client.ts'
+import type { ServicesResponse } from '../../services/discovery/api.ts'
 import { type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
 import { atStandardPorts, startDevnet } from '../harness/launcher.ts'
@@ -152,6 +153,66 @@ describe('services', { skip }, () => {
         return (await office.run('bash', ['-c', talk])).stdout === 'hello you\n' || undefined
       })
     await until('both edges in DNS', deadlineMs, async () => (await ask('A', 'db')).length === 2 || undefined)
+  })
+
+  const awaitStates = (name: string, expected: string): Promise<true> =>
+    until(`${name} is ${expected}`, deadlineMs, async () => {
+      const { stdout } = await office.run('curl', ['-sS', 'http://127.0.1.2/v1/services/mysite?state=any'])
+      const named = (JSON.parse(stdout) as ServicesResponse).services.filter(one => one.name === name)
+      assert.equal(
+        named
+          .map(({ state }) => state)
+          .sort()
+          .join(' '),
+        expected,
+      )
+      return true
+    })
+  const awaitLog = (label: string, pattern: RegExp, place = office): Promise<true> =>
+    until(`${pattern}`, deadlineMs, async () => pattern.test(await place.logOf(label)) || undefined)
+
+  test('two machines share the requests of a name, and one gets all when the other fails', async () => {
+    const server = "require('http').createServer((_, response) => response.end('second')).listen(8002)"
+    const web = await office.start('second web', process.execPath, ['-e', server])
+    const words = 'service register home --type http --port 8002 --under lab.mysite --through-edge --yes'
+    const [env, [, ...rest]] = command(...words.split(' '), '--data', data)
+    // A new machine needs the chain for its admission, and only the office reaches that.
+    const second = await office.start('second', env, [`XDG_CONFIG_HOME=${elsewhere.folder}`, ...rest])
+    const pages = async (): Promise<string[]> => {
+      const args = ['-sS', '-w', '\\n', '-H', 'Host: home.lab.mysite.inxt', 'http://127.0.1.2/?[1-10]']
+      return [...new Set((await office.run('curl', args)).stdout.trim().split('\n'))].sort()
+    }
+    const first = 'hello from behind a router'
+    await awaitLog('second', /127.0.1.2 forwards/)
+    await awaitStates('home', 'passing passing passing passing')
+    assert.deepEqual(await pages(), [first, 'second'])
+    // Like a machine without power, a stopped process closes no connection.
+    second.kill('SIGSTOP')
+    await awaitStates('home', 'failing failing passing passing')
+    assert.deepEqual(await pages(), [first])
+    second.kill('SIGCONT')
+    await awaitLog('second', /lost the connection to the edge 127.0.1.2.*127.0.1.2 forwards/s)
+    assert.deepEqual(await pages(), [first, 'second'])
+    web.kill('SIGKILL')
+    await awaitStates('home', 'critical critical passing passing')
+    assert.deepEqual([await pages(), (await ask('A', 'home')).length], [[first], 2])
+    second.kill('SIGTERM')
+    await awaitStates('home', 'passing passing')
+    assert.doesNotMatch(await elsewhere.logOf('home'), /lost/)
+  })
+
+  test('a TCP tunnel does not pass at an edge whose public port is blocked', async () => {
+    const rule = async (verb: string) =>
+      outputOf(await office.run('ip', `rule ${verb} from 127.0.1.1 sport 21008 blackhole`.split(' ')))
+    await rule('add')
+    const words = 'service register ssh --type ssh --port 7000 --under lab.mysite --through-edge --yes'
+    await elsewhere.start('ssh', ...command(...words.split(' '), '--edge-port', '21008', '--data', data))
+    await awaitStates('ssh', 'failing passing')
+    await awaitLog('ssh', /port 21008 of the edge 127.0.1.1 does not answer/, elsewhere)
+    await until('one edge', deadlineMs, async () => `${await ask('A', 'ssh')}` === '127.0.1.2' || undefined)
+    await rule('del')
+    await awaitStates('ssh', 'passing passing')
+    assert.doesNotMatch(await elsewhere.logOf('db'), /does not answer|lost/)
   })
 
   test('its machine checks a private address, maintenance outlasts renewals, and others remove entries', async () => {

@@ -3,6 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
 import { isIPv4 } from 'node:net'
 import { basename, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
@@ -146,5 +147,23 @@ describe('under systemd', () => {
     assert.equal((await machine.run(`${laptop} kv get key first`)).trim(), 'kept')
     await machine.run(`${laptop} publish site second`)
     assert.match(await machine.run('inxt doctor'), /✔ endpoint/)
+  })
+
+  test('the unit of the manual keeps a tunnel running', async () => {
+    const page = await readFile(join(projectRoot, 'docs/publishing/discovery.md'), 'utf8')
+    await writeFile(shared('inxt-tunnel.service'), /^```ini\n(.*?)^```/ms.exec(page)![1]!)
+    await using _server = createServer((_, response) => response.end('tunnelled')).listen(8000, '127.0.0.1')
+    await machine.run(`export XDG_CONFIG_HOME=/shared/laptop; inxt name register mysite --yes
+      token=$(${/^inxt key new .*/m.exec(page)![0]} | grep -o 'inxtk1_[^ ]*' | head -1)
+      cp inxt-tunnel.service /etc/systemd/system
+      umask 077; echo INXT_KEY=$token > /etc/inxt-tunnel.env`)
+    for (const action of ['enable --now', 'kill -s KILL']) {
+      await machine.run(`systemctl ${action} inxt-tunnel`)
+      await until(`the tunnel answers after ${action}`, 60_000, async () => {
+        const { stdout } = await ran('curl', ['-sH', 'Host: demo.lab.mysite.cdn.example.org', '127.0.0.4'])
+        return stdout === 'tunnelled' || undefined
+      }).catch(() => machine.run('false'))
+    }
+    assert.equal((await machine.run('systemctl show --value -p NRestarts inxt-tunnel')).trim(), '1')
   })
 })

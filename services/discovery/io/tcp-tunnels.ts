@@ -6,14 +6,13 @@ import { Fault } from '../../../base/fault.ts'
 import { listenTcp } from '../../../base/io/listen.ts'
 import { listenOnAll } from '../../../base/io/wildcard-listeners.ts'
 import type { BaseHost } from '../../host.ts'
-import { isAllowed } from '../access-lists.ts'
 import type { Instance } from '../instance.ts'
 
 export interface TcpTunnelOptions {
-  /** Returns the service that a tunnel leads to, while clients may use it. */
-  readonly serviceOf: (host: string) => Instance | undefined
+  /** Chooses among the machines of a tunnel that this client may use. */
+  readonly serviceOf: (host: string, client: string) => Instance | undefined
   /** Returns a connection to its machine, or undefined if there is none. */
-  readonly take: (host: string) => Promise<Duplex | undefined>
+  readonly take: (service: Instance) => Promise<Duplex | undefined>
 }
 
 const connectionsMax = 256
@@ -85,9 +84,8 @@ export class TcpTunnels {
     const { serviceOf, take } = this.#options
     this.#sockets.add(client)
     client.on('error', () => {}).once('close', () => this.#sockets.delete(client))
-    const service = serviceOf(host)
-    const machine =
-      service && isAllowed(service.allow, client.remoteAddress ?? '') ? await take(host) : undefined
+    const service = serviceOf(host, client.remoteAddress ?? '')
+    const machine = service && (await take(service))
     if (service === undefined || machine === undefined || client.destroyed) {
       client.destroy()
       machine?.destroy()

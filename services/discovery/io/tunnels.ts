@@ -20,7 +20,8 @@ import { isAllowed } from '../access-lists.ts'
 import { discoveryApi, tcpTunnelName } from '../api.ts'
 import type { Catalogue } from '../choose-instances.ts'
 import type { RegisteredInstance } from '../read-registration.ts'
-import { TunnelConnections } from '../tunnel-connections.ts'
+import { heartbeatProtocol } from '../tunnel-heartbeat.ts'
+import { poolOf, TunnelMachines } from '../tunnel-machines.ts'
 import { TcpTunnels } from './tcp-tunnels.ts'
 import type { Carriers } from './tunnel-origins.ts'
 
@@ -41,80 +42,75 @@ export function openTunnels(
 ): Required<Pick<Service, 'routes' | 'tunnels'>> & { readonly carriers: Carriers } {
   const { settings, stack, meter, clock } = edge
   const suffix = `.${settings['edge.suffix']}`
-  const waiting = new TunnelConnections<Connection>(clock.after)
-  const clients = new Map<string, Client>()
-  const clientOf = (host: string): Client => {
-    const client = clients.get(host) ?? openClient(host, settings, waiting)
-    clients.set(host, client)
+  const machines = new TunnelMachines<Connection>(clock.after)
+  const webHosts = new Set<string>()
+  const clients = new Map<string, { host: string; client: Client }>()
+  const take = async (service: RegisteredInstance | undefined): Promise<Connection> =>
+    (service && (await machines.take(service, waitMs))) ?? Promise.reject(notConnected())
+  const clientOf = (host: string, service: RegisteredInstance): Client => {
+    const client = clients.get(poolOf(service))?.client ?? openClient(host, settings, () => take(service))
+    clients.set(poolOf(service), { host, client })
     return client
   }
   const accept = acceptConnections(edge.peers, registered)
-  const serviceOf = (host: string) => registered(host).find(({ state }) => state === 'passing')
-  const paidServiceOf = (host: string) => [serviceOf(host)].find(one => one && !isUnpaid(one.site))
-  const tcp = stack.use(
-    new TcpTunnels(edge, { serviceOf: paidServiceOf, take: host => waiting.take(host, waitMs) }),
-  )
-  /** Counts the connections of each tunnel, used or not. */
-  const counts = new Map<string, number>()
-  const count = (host: string, change: number): void => {
-    counts.set(host, (counts.get(host) ?? 0) + change)
-    if (counts.get(host) === 0) counts.delete(host)
-  }
+  const passing = (host: string) =>
+    registered(host).filter(one => one.state === 'passing' && one.edge === edge.peers.self)
+  const serviceOf = (host: string, client: string) =>
+    machines.choose(passing(host).filter(({ allow, site }) => isAllowed(allow, client) && !isUnpaid(site)))
+  const tcp = stack.use(new TcpTunnels(edge, { serviceOf, take: service => machines.take(service, waitMs) }))
   edge.limits.watch(() => [
     {
       name: 'discovery.carriedMax',
-      used: clients.size + [...tcp.hosts].length,
+      used: webHosts.size + [...tcp.hosts].length,
       max: settings['discovery.carriedMax'],
     },
   ])
   const open = async (host: string, authorization: string) => {
-    const carried = [...clients.keys(), ...tcp.hosts]
+    const carried = [...webHosts, ...tcp.hosts]
     if (!carried.includes(host) && carried.length >= settings['discovery.carriedMax'])
       throw new Fault('net/limited', 'this edge has reached its limit of forwarded services')
     const { key, service } = accept(host, authorization)
     const isValid = await edge.access.require(service.signer, 'services', service.site)
     const port = registered(host).find(({ port }) => host.startsWith(tcpTunnelName('', port)))?.port
-    if (port === undefined) clientOf(host)
+    if (port === undefined) webHosts.add(host)
     else await tcp.open(host, port)
-    const { outside, secure } = acceptConnection(key)
+    const { outside, secure } = acceptConnection(key, [heartbeatProtocol])
     closeWithoutRight(clock, isValid, secure)
     secure.once('secure', () => {
-      count(host, 1)
-      secure.once('close', () => count(host, -1))
-      waiting.add(host, secure)
+      if (secure.alpnProtocol) machines.addHeartbeat(service, secure, port !== undefined)
+      else machines.add(service, secure)
     })
-    secure.once('close', () => waiting.remove(host, secure))
     return tunnelOver(outside, port === undefined ? idleMs : tcpIdleMs)
   }
   const removeUnused = async (): Promise<void> => {
     for (const host of tcp.hosts) if (registered(host).length === 0) await tcp.close(host)
-    for (const [host, client] of clients) {
-      if (registered(host).length > 0) continue
-      clients.delete(host)
+    for (const host of webHosts) if (registered(host).length === 0) webHosts.delete(host)
+    for (const [pool, { host, client }] of clients) {
+      if (registered(host).some(one => poolOf(one) === pool)) continue
+      clients.delete(pool)
       await client.close()
     }
   }
   edge.every(cleanIntervalMs, 'closing connections to services', removeUnused)
   stack.defer(async () => {
-    await Promise.all([...clients.values()].map(client => client.close()))
+    await Promise.all([...clients.values()].map(({ client }) => client.close()))
   })
   const nameOf = (host: string): string => (host.endsWith(suffix) ? host.slice(0, -suffix.length) : '')
   return {
     carriers: {
       edgesOf: host => registered(host).flatMap(({ state, edge }) => (state === 'passing' ? edge : [])),
-      has: host => counts.has(host),
-      take: host => takeConnection(waiting, host),
+      has: host => passing(host).some(one => machines.sessionOf(one)),
+      take: host => take(machines.choose(passing(host))),
     },
     tunnels: {
-      hosts: () => Array.from(clients.keys(), name => name + suffix),
-      siteOf: host => (clients.has(nameOf(host)) ? nameOf(host).split('.').at(-1) : undefined),
+      hosts: () => Array.from(webHosts, name => name + suffix),
+      siteOf: host => (webHosts.has(nameOf(host)) ? nameOf(host).split('.').at(-1) : undefined),
       addressesOf: host =>
         registered(nameOf(host)).flatMap(({ type, hosts }) => (type === '_http._tcp' ? hosts : [])),
       find(host, client) {
         const name = nameOf(host)
-        const origin = clients.get(name)
-        const service = origin && (serviceOf(name) ?? registered(name)[0])
-        if (origin === undefined || service === undefined) return undefined
+        const service = webHosts.has(name) ? (serviceOf(name, client) ?? registered(name)[0]) : undefined
+        if (service === undefined) return undefined
         if (!isAllowed(service.allow, client)) return refuse('it is for clients in other networks')
         if (isUnpaid(service.site)) return refuse('its owner has no funds for this edge')
         if (service.state !== 'passing') {
@@ -122,18 +118,22 @@ export function openTunnels(
             service.state === 'critical' ? 'it does not pass its health check' : 'it is in maintenance'
           return async () => originFailed({ failure: 'busy', what })
         }
+        const origin = clientOf(name, service)
         // Each failed attempt has waited for a connection already.
         const noBackoff = { backoffMs: 0, backoffMaxMs: 0, now: clock.now }
         const answer = forwardToOrigin({ origin, name: 'inxt', passesHost: true, meter, ...noBackoff })
         return async context => withoutEdgeFields(await answer(context), host, [settings['edge.suffix']])
       },
     },
-    routes: serve(discoveryApi.tunnel, async ({ params: { host }, fields }) => {
+    routes: serve(discoveryApi.tunnel, async ({ params: { host }, query, fields }) => {
       if (fieldValue(fields, 'upgrade')?.toLowerCase() === channelProtocol)
         return open(host, fieldValue(fields, 'authorization') ?? '')
       // The machine checks the service itself, so a slow page does not end its tunnel.
-      if (counts.has(host)) return { host }
-      throw new Fault('net/unreachable', 'the machine of the service has no connection to this edge')
+      for (const one of registered(host)) {
+        const session = (query.machine ?? one.publisher) === one.publisher && machines.sessionOf(one)
+        if (session && !(query.port === 'open' && session.isPortBlocked)) return { host }
+      }
+      throw notConnected()
     }),
   }
 }
@@ -162,19 +162,16 @@ function acceptConnections(
 function openClient(
   host: string,
   settings: BaseHost['settings'],
-  waiting: TunnelConnections<Connection>,
+  connect: () => Promise<Connection>,
 ): Client {
   return createOrigin({
     url: `http://${host}`,
     connectMs: waitMs,
     headMs: settings['origin.headMs'],
     idleMs: settings['origin.idleMs'],
-    connect: () => takeConnection(waiting, host),
+    connect,
   })
 }
 
-async function takeConnection(waiting: TunnelConnections<Connection>, host: string): Promise<Connection> {
-  const connection = await waiting.take(host, waitMs)
-  if (connection !== undefined) return connection
-  throw new Fault('net/unreachable', 'the machine of the service has no connection to this edge')
-}
+const notConnected = (): Fault =>
+  new Fault('net/unreachable', 'the machine of the service has no connection to this edge')

@@ -1,0 +1,29 @@
+// One connection of a tunnel carries only heartbeats, so that both ends notice a dead path. TCP keep-alive would end at
+// a proxy, and would not notice a frozen process.
+
+import type { Duplex } from 'node:stream'
+import type { Clock } from '../../base/io/clock.ts'
+
+/** ALPN name of that connection. An edge of 0.6.0 does not select it, and uses the connection for requests. */
+export const heartbeatProtocol = 'inxt-heartbeat'
+/** Each heartbeat is one byte. `portBlocked`: the machine cannot connect to the public port of its TCP service. */
+export const beats = { alive: 0, portBlocked: 1 }
+
+const intervalMs = 2000
+const missedMax = 4
+
+/** Destroys the stream after 8 to 10 s of silence. */
+export function exchangeHeartbeats(stream: Duplex, after: Clock['after'], beat = () => beats.alive): void {
+  let missed = 0
+  let cancel: () => void
+  const send = (): void => {
+    cancel = after(intervalMs, send)
+    if (missed++ < missedMax) stream.write(Uint8Array.of(beat()))
+    else stream.destroy()
+  }
+  stream.on('data', () => {
+    missed = 0
+  })
+  stream.once('end', () => stream.destroy()).once('close', () => cancel())
+  send()
+}
