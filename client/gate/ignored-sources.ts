@@ -5,7 +5,10 @@
 import { existsSync } from 'node:fs'
 import { lstat, readdir, readFile } from 'node:fs/promises'
 import { join, sep } from 'node:path'
+import { fileText } from '../../base/bytes.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { type FolderScan, requireFolder, textOf } from '../../content/io/scan-folder.ts'
+import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
 import { repositoryOf } from '../project/repository.ts'
 import { type Flaw, hasFile } from './flaw.ts'
 import type { CopyOptions } from './ignored-copies.ts'
@@ -56,11 +59,18 @@ export async function findIgnoredSources(
     paths: [...byEntry.keys()],
     advice: "To keep them private, move them out of the site's sources, and delete their pages.",
     async isIn(live, entry) {
-      for (const [, pages] of byEntry.get(entry)!)
-        if ((await Promise.all(pages.map(page => hasFile(live, page)))).every(Boolean)) return true
+      for (const [source, pages] of byEntry.get(entry)!)
+        if ((await Promise.all(pages.map(page => hasFile(live, page)))).every(Boolean))
+          for (const page of pages) if (await showsPartOf(source, live, page)) return true
       return false
     },
   }
+}
+
+/** A new document may appear on an old page. Returns true for a page that is encrypted, or too large to read. */
+async function showsPartOf({ phrases }: Source, live: VersionFiles, page: string): Promise<boolean> {
+  const bytes = await live.read(page).catch(withoutFault)
+  return bytes === undefined || [...phrasesOf(fileText(bytes))].some(phrase => phrases.has(phrase))
 }
 
 async function* documentsIn(

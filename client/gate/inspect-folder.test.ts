@@ -240,6 +240,14 @@ test('an ignored folder that is live may get new images, but no new data', async
   assert.equal(await isLive(t, folder, live), false)
 })
 
+test('an ignored document is live only if its page shows some of it already', async t => {
+  const text = 'Our plans. We raise all salaries in spring.'
+  const files = { '.gitignore': 'out\na.md', 'news/a.md': text, 'out/index.html': `<h1>News</h1>${text}` }
+  const output = join(folderWith(t, files, commit), 'out')
+  assert.equal(await isLive(t, output, { 'index.html': '<h1>News</h1>' }), false)
+  assert.equal(await isLive(t, output, { 'index.html': '<h1>News</h1>Our plans. None yet.' }), true)
+})
+
 test("a page of another branch's preview is live only if its content is", async t => {
   t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: folderWith(t, {}) })
   const base = folderWith(t, {}, commit)
