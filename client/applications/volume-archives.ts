@@ -63,7 +63,7 @@ export async function importVolume(request: VolumeRequest): Promise<void> {
     const backup = request.skipBackup ? undefined : await backUp(machine, volume)
     if (backup) request.onBackup?.(backup)
     await transfer(machine, { kind: 'import', volume }, { input, output: new PassThrough().resume() })
-    if (backup) await pruneBackups(dirname(backup))
+    if (backup) await pruneBackups(dirname(backup), request.file)
   })
 }
 

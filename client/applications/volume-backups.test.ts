@@ -5,7 +5,7 @@ import { basename, join } from 'node:path'
 import { test } from 'node:test'
 import { nextBackupFile, pruneBackups } from './volume-backups.ts'
 
-test('the last five complete backups stay, and so do files that the user has named', async t => {
+test('the last five complete backups stay, and so do the imported one and files that the user has named', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-volume-backups-'))
   t.after(() => rm(folder, { recursive: true }))
   const write = async (ending = ''): Promise<string> => {
@@ -19,6 +19,10 @@ test('the last five complete backups stay, and so do files that the user has nam
   const complete = []
   for (let i = 0; i < 12; i++) complete.push(await write())
   const unfinished = [await write('.part'), await write('.part')]
-  await pruneBackups(folder)
-  assert.deepEqual(new Set(await readdir(folder)), new Set([...own, ...complete.slice(-5), ...unfinished]))
+  const imported = complete[0]!
+  await pruneBackups(folder, join(folder, imported))
+  assert.deepEqual(
+    new Set(await readdir(folder)),
+    new Set([...own, imported, ...complete.slice(-5), ...unfinished]),
+  )
 })

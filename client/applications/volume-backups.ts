@@ -2,7 +2,7 @@
 
 import { randomBytes } from 'node:crypto'
 import { readdir, rm } from 'node:fs/promises'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { makeFolder } from '../../base/io/file.ts'
 
 const backupsKept = 5
@@ -13,10 +13,11 @@ export async function nextBackupFile(folder: string): Promise<string> {
   return join(folder, `${lastNumber(await readdir(folder)) + 1}-${randomBytes(4).toString('hex')}.tar`)
 }
 
-export async function pruneBackups(folder: string): Promise<void> {
+/** The `imported` file may be one of the old backups, and the only good one. */
+export async function pruneBackups(folder: string, imported: string): Promise<void> {
   const names = await readdir(folder)
   const old = names.filter(name => numberOf(name) <= lastNumber(names) - backupsKept)
-  for (const name of old) await rm(join(folder, name), { force: true })
+  for (const name of old) if (name !== basename(imported)) await rm(join(folder, name), { force: true })
 }
 
 function lastNumber(names: readonly string[]): number {
