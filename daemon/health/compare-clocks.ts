@@ -16,7 +16,8 @@ const timeoutMs = 1500
 /** Returns by how much this clock is ahead of another edge's. Agreement with a steady clock confirms our jumps. */
 export function noteClock(other: { now: number; hasSkippedTime?: boolean | undefined }): number {
   const offsetMs = Date.now() - other.now
-  if (Math.abs(offsetMs) <= clockToleranceMs && !other.hasSkippedTime) realClockHistory.confirm()
+  // An edge of release 0.6.0 does not say whether its clock has made the same jump.
+  if (Math.abs(offsetMs) <= clockToleranceMs && other.hasSkippedTime === false) realClockHistory.confirm()
   return offsetMs
 }
 
