@@ -104,6 +104,7 @@ function ownContent(
         return 'the deny list of this network names it'
       return undefined
     },
+    hasUnknownRules: label => siteRules.of(label) === 'unknown',
     rulesOf: label => siteRules.inForce(label),
     listServers: servers => domainZones.listPartners(servers),
     addressesOf: async name =>

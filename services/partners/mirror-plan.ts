@@ -37,6 +37,8 @@ export interface OwnContent {
   domains(): string[]
   /** A zone is `waiting` while this edge cannot build it, and `generated` until a command starts its record log. */
   zoneOf(domain: string): OwnZone | 'waiting' | 'generated' | 'file' | 'released'
+  /** Whether this edge has closed a site, because it lacks one of its rules or cannot apply it. */
+  hasUnknownRules(label: string): boolean
   /** Returns all published sites. */
   sites(): string[]
   rootOf(label: string): string | undefined

@@ -345,6 +345,7 @@ export class Team {
       sites: () => [...this.roots.keys()],
       rootOf: label => this.roots.get(label),
       obstacleOf: label => (this.withRules.has(label) ? 'it has rules' : undefined),
+      hasUnknownRules: label => this.withRules.has(label),
       rulesOf: label => (label === 'shop' ? this.rules : []),
       listServers: servers => {
         this.listedServers = servers

@@ -33,7 +33,8 @@ export interface ClosedSite {
   readonly dropped: readonly string[]
 }
 
-const tableFile = v.object({ statements: v.array(v.tuple([v.string(), storedChange])) })
+/** The table also keeps statements of later releases. */
+const tableFile = v.object({ statements: v.array(v.tuple([v.string(), v.unknown()])) })
 const isAllowing = (change: StoredChange): boolean =>
   change.rule?.action === 'allow' && isInForce(change, Date.now())
 
@@ -50,12 +51,14 @@ export async function closePrivateSites(data: string, lists: readonly AccessList
   const addresses = (await readNetwork(data)).addresses!
   const closed: ClosedSite[] = []
   for (const { label: site, contenthash } of (await readSavedNames(data, addresses)).registry.names()) {
-    const saved = statements.filter(([label]) => label === site).map(([, change]) => change)
+    const saved = statements.flatMap(([label, one]) =>
+      label === site && v.is(storedChange, one) ? [one] : [],
+    )
     const reason = reasonToClose(site, saved, lists)
     if (contenthash === '0x' || reason === undefined) continue
     const block = await signBlock(data, addresses, site, reason)
     const dropped = saved.filter(isAllowing)
-    statements = [...statements.filter(([, change]) => !dropped.includes(change)), [site, block]]
+    statements = [...statements.filter(([, change]) => !dropped.some(one => one === change)), [site, block]]
     closed.push({ site, reason, rule: block.id, dropped: dropped.map(({ summary }) => summary) })
   }
   await writeWhole(file, withChecksum(JSON.stringify({ version: 1, statements })), { file: 0o600 })

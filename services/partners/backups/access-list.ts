@@ -16,6 +16,8 @@ export function sealAccessList(key: PartnerKey, own: OwnContent): string | undef
     const rules = own.rulesOf(site)
     const closing = rules.filter(({ rule }) => keepsOut(rule) && !isMirrorable(rule)).map(({ id }) => id)
     const allowing = rules.filter(({ rule }) => rule.action === 'allow').map(({ id }) => id)
+    // No backup has this id, so a restore blocks the site.
+    if (own.hasUnknownRules(site)) closing.push('unknown')
     return [site, { closing, allowing }]
   })
   const sealed = key.seal(subject, JSON.stringify(entries))

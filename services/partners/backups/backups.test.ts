@@ -110,6 +110,9 @@ test('the host keeps a current list of all sites and their access rules, which i
   for (const site of ['shop', 'next-prices']) await owner.publish(site, { 'index.html': 'a page' })
   await world.pass(2)
   assert.deepEqual([...openAccessList(key, await sealed())!.keys()], ['shop', 'next-prices'])
+  owner.withRules.add('next-prices')
+  await world.pass(2)
+  assert.deepEqual(openAccessList(key, await sealed())!.get('next-prices')!.closing, ['unknown'])
   owner.roots.delete('next-prices')
   owner.rules.push(
     { id: 'password', rule: { action: 'password', secret: 'PASSWORD' } },
