@@ -110,6 +110,12 @@ export async function checkState<T>(
   }
 }
 
+/** Like `checkState`, but reads the mirror of a file that is missing or damaged. */
+export const checkMirrored: typeof checkState = async (file, parse) => {
+  const first = await checkState(file, parse)
+  return first === undefined || isFault(first) ? ((await checkState(mirrorOf(file), parse)) ?? first) : first
+}
+
 /**
  * Returns undefined for a missing file, and for a damaged one, which is set aside. `parse` refuses a format with
  * undefined or a Fault. Faults: config/unreadable, and those of `DamagedFiles.setAside`.

@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
-import { reasonToClose } from './close-private-sites.ts'
+import { mirrorOf } from '../../../base/io/state-file.ts'
+import { readSavedRules, reasonToClose } from './close-private-sites.ts'
 
 const signed = { at: 1, summary: '', by: '', signature: '', owner: '' }
 const saved = [
@@ -21,4 +25,14 @@ test('a site is closed if any edge of the partner knows it as more private, or n
   assert.match(reasonToClose('shop', saved, [listWith(['password', 'admin'], ['office'])])!, /access rule/)
   assert.match(reasonToClose('shop', saved, [listWith(['password'], [])])!, /lost an allow rule/)
   assert.match(reasonToClose('shop', saved, [])!, /cannot tell/)
+})
+
+test('the mirror replaces a missing or damaged file of rules, and unknown statements stay', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-saved-rules-'))
+  const file = join(folder.path, 'rules.json')
+  const statements = [...saved, { later: true }].map(one => ['shop', one])
+  await writeFile(mirrorOf(file), JSON.stringify({ version: 1, statements }))
+  assert.deepEqual(await readSavedRules(file), statements)
+  await writeFile(file, '{"vers')
+  assert.deepEqual(await readSavedRules(file), statements)
 })

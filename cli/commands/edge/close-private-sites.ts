@@ -9,7 +9,7 @@ import { withChecksum } from '../../../base/checksummed-json.ts'
 import { isFault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { keyAt } from '../../../base/io/pinned/dial.ts'
-import { checkState } from '../../../base/io/state-file.ts'
+import { checkMirrored } from '../../../base/io/state-file.ts'
 import { readNetwork } from '../../../client/network-profile.ts'
 import { ruleSummary } from '../../../client/rules/describe-rule.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
@@ -45,9 +45,7 @@ export async function closePrivateSites(data: string, lists: readonly AccessList
   if ((await Promise.all(peers.map(async peer => (await keyAt(peer)) === peer.peerKey))).includes(true))
     return []
   const file = join(data, 'statements', 'rules.json')
-  const table = await checkState(file, json => (v.is(tableFile, json) ? json.statements : undefined))
-  if (isFault(table)) throw table
-  let statements = table?.state ?? []
+  let statements = await readSavedRules(file)
   const addresses = (await readNetwork(data)).addresses!
   const closed: ClosedSite[] = []
   for (const { label: site, contenthash } of (await readSavedNames(data, addresses)).registry.names()) {
@@ -63,6 +61,12 @@ export async function closePrivateSites(data: string, lists: readonly AccessList
   }
   await writeWhole(file, withChecksum(JSON.stringify({ version: 1, statements })), { file: 0o600 })
   return closed
+}
+
+export async function readSavedRules(file: string): Promise<[label: string, statement: unknown][]> {
+  const table = await checkMirrored(file, json => (v.is(tableFile, json) ? json.statements : undefined))
+  if (isFault(table)) throw table
+  return table?.state ?? []
 }
 
 export function reasonToClose(

@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { withChecksum } from '../../../base/checksummed-json.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
-import { checkState, mirrorOf } from '../../../base/io/state-file.ts'
+import { checkMirrored, mirrorOf } from '../../../base/io/state-file.ts'
 import { hex, type Infer, parse, wholeNumber } from '../../../base/schema.ts'
 import { termSchema } from '../blocks.ts'
 
@@ -28,9 +28,7 @@ export type SavedRole = Omit<Infer<typeof schema>, 'version'>
 
 /** Faults: state/broken, config/unreadable. */
 export async function readRole(file: string): Promise<SavedRole> {
-  const read = (path: string) => checkState(path, json => parse(schema, json, 'state/broken', 'the role'))
-  const first = await read(file)
-  const found = first === undefined || isFault(first) ? ((await read(mirrorOf(file))) ?? first) : first
+  const found = await checkMirrored(file, json => parse(schema, json, 'state/broken', 'the role'))
   if (isFault(found))
     throw new Fault('state/broken', `${file} is damaged: ${found.message}`, {
       hint: 'Move the data folder away. Then restore a backup, or join the network again.',
