@@ -19,3 +19,12 @@ test('files are compressed on other threads, which are not those that read files
   // node:zlib uses the thread pool that reads files.
   assert.deepEqual([resources.has('WORKER'), resources.has('ZLIB')], [true, false])
 })
+
+test('only the first page does not wait for the thread, which makes the same bytes', async () => {
+  const compress = createCompressor()
+  const page = utf8('to be or not to be '.repeat(1000))
+  const [first, second] = [1, 2].map(() => compress(page, 'br', 'quick'))
+  assert.notEqual(await Promise.race([first, 'pending']), 'pending')
+  assert.equal(await Promise.race([second, 'pending']), 'pending')
+  assert.equal(Buffer.compare(await first!, await second!), 0)
+})

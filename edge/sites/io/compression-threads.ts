@@ -8,7 +8,7 @@ import { Worker } from 'node:worker_threads'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { Coding } from '../accept-encoding.ts'
-import type { Compress, Effort } from '../compress.ts'
+import { type Compress, compressSync, type Effort } from '../compress.ts'
 
 export interface Job {
   readonly bytes: Uint8Array
@@ -17,11 +17,23 @@ export interface Job {
 }
 
 const idleMs = 10_000
+/** A quick compression of this size is far shorter than the start of a thread. */
+const inlineBytesMax = 128 * 1024
 
 export function createCompressor(): Compress {
   const threads = { quick: createThread(), best: createThread() }
   const inTurn = createKeyedMutex()
-  return (bytes, coding, effort) => inTurn(effort, () => threads[effort]({ bytes, coding, effort }))
+  const run = (job: Job) => inTurn(job.effort, () => threads[job.effort](job))
+  let quickAt = Number.NEGATIVE_INFINITY
+  return async (bytes, coding, effort) => {
+    if (effort === 'best') return run({ bytes, coding, effort })
+    const wasIdle = realClock.now() - quickAt > idleMs
+    quickAt = realClock.now()
+    if (!wasIdle || bytes.length > inlineBytesMax) return run({ bytes, coding, effort })
+    // The thread starts for the scripts that follow a page. Their jobs report a failure.
+    run({ bytes: new Uint8Array(), coding, effort }).catch(() => {})
+    return compressSync(bytes, coding, effort)
+  }
 }
 
 /** The thread takes one job at a time. */
