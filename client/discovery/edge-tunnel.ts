@@ -113,7 +113,7 @@ export async function carryRequests(
     const failed = results.find(result => result.status === 'rejected')
     const isCut: boolean =
       failed !== undefined && results.every(({ status }) => status === 'rejected') && waiting.size === 0
-    failure = isCut ? { since: failure?.since ?? performance.now(), why: failed.reason.message } : undefined
+    failure = isCut ? { since: failure?.since ?? performance.now(), why: failed!.reason.message } : undefined
     // An edge that restarts may have been upgraded.
     needsHeartbeat ||= isCut && heartbeat === undefined
     if (failed !== undefined) await delay(retryMs, signal)
