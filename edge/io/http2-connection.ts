@@ -317,12 +317,12 @@ export class Http2Connection implements HttpConnection {
    * Resolves when all bytes are in frames, with false if the response is no longer needed. `heldBytes` stay in memory
    * while it waits: of a body that is shared, only one part.
    */
-  async #sendData(
+  #sendData(
     sender: Sender,
     bytes: Uint8Array,
     isEnd: boolean,
     heldBytes = bytes.length,
-  ): Promise<boolean> {
+  ): boolean | Promise<boolean> {
     const sent = this.#queue.send(sender, bytes, isEnd)
     this.#flush()
     if (typeof sent === 'boolean') return sent
@@ -342,8 +342,10 @@ export class Http2Connection implements HttpConnection {
     this.#isFlushing = true
     setImmediate(() => {
       this.#isFlushing = false
+      if (this.#queue.isEmpty) return this.#write()
       this.#queue.fill()
-      this.#write()
+      // Waits for all microtasks, in which a source may add more chunks to this write.
+      queueMicrotask(() => process.nextTick(() => this.#write()))
     })
   }
 

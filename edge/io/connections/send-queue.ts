@@ -60,6 +60,10 @@ export class SendQueue {
   /** Resolves when all bytes are in frames, or with false if the stream or the connection ends first. */
   send(sender: Sender, bytes: Uint8Array, isEnd: boolean): boolean | Promise<boolean> {
     if (this.#socket.destroyed || !this.#session.isOpen(sender.stream)) return false
+    if (isEnd && this.hasRoomFor(sender.stream, bytes.length)) {
+      this.sendWhole(sender.stream, bytes)
+      return true
+    }
     const chunk: Chunk = { sender, bytes, isEnd, at: 0, resolve: undefined }
     this.#chunks.add(sender.stream, chunk)
     const isDue =
