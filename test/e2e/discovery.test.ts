@@ -155,7 +155,7 @@ describe('services', { skip }, () => {
     await until('both edges in DNS', deadlineMs, async () => (await ask('A', 'db')).length === 2 || undefined)
   })
 
-  const awaitStates = (name: string, expected: string): Promise<true> =>
+  const awaitStates = (name: string, expected: string): Promise<boolean> =>
     until(`${name} is ${expected}`, deadlineMs, async () => {
       const { stdout } = await office.run('curl', ['-sS', 'http://127.0.1.2/v1/services/mysite?state=any'])
       const named = (JSON.parse(stdout) as ServicesResponse).services.filter(one => one.name === name)
