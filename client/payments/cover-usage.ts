@@ -1,7 +1,13 @@
 // `inxt account allow --cover`: terms under which edges serve an owner's sites again.
 
 import { Fault } from '../../base/fault.ts'
-import { costOfUse, isAcceptedAt, total, weekPeriods } from '../../registry-contract/payments/bills.ts'
+import {
+  costOfUse,
+  greatest,
+  isAcceptedAt,
+  total,
+  weekPeriods,
+} from '../../registry-contract/payments/bills.ts'
 import { overviewOf } from './account-overview.ts'
 import { type AccountChange, type OwnerAccount, requireEdge } from './owner-account.ts'
 import { inBatches, paidEdges } from './paid-edges.ts'
@@ -31,7 +37,7 @@ export async function coverUsage(account: OwnerAccount, named?: readonly string[
       .map(({ uses, prices }) =>
         total(uses, use => (isAcceptedAt(Number.MAX_VALUE, use, standing) ? costOfUse(use, prices) : 0n)),
       )
-    return [edge.entry, headroom * costs.reduce((most, cost) => (cost > most ? cost : most), 0n)] as const
+    return [edge.entry, headroom * costs.reduce(greatest, 0n)] as const
   })
   return await account.raiseCaps(new Map(caps.filter(([, cap]) => cap > 0n)))
 }

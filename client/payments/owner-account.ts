@@ -8,7 +8,7 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { Spender } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
-import { least, total } from '../../registry-contract/payments/bills.ts'
+import { greatest, least, total } from '../../registry-contract/payments/bills.ts'
 import {
   type Candidate,
   chooseEdges,
@@ -222,7 +222,7 @@ export class OwnerAccount {
       periodsPerDay * total([...caps.values()], cap => cap),
       funds.dailyMax + periodsPerDay * added,
     )
-    const dailyMax = needed > funds.dailyMax ? needed : funds.dailyMax
+    const dailyMax = greatest(needed, funds.dailyMax)
     const named = [...wanted.keys()].map(String)
     const changes = await this.#allow(await this.#choose({ named }), { named }, dailyMax, caps)
     return dailyMax === funds.dailyMax ? changes : [this.#dailyMax(dailyMax), ...changes]
@@ -427,6 +427,6 @@ export function requireEdge(all: readonly PaidEdge[], text: string): PaidEdge {
 
 function highest(lists: readonly Prices[]): Prices {
   const most = (name: keyof Prices): bigint =>
-    lists.reduce((max, prices) => ((prices[name] ?? 0n) > max ? prices[name]! : max), 0n)
+    lists.reduce((max, prices) => greatest(max, prices[name] ?? 0n), 0n)
   return Object.fromEntries(priceNames.map(name => [name, most(name)]))
 }

@@ -84,6 +84,7 @@ export interface Bill {
 }
 
 export const least = (a: bigint, b: bigint): bigint => (a < b ? a : b)
+export const greatest = (a: bigint, b: bigint): bigint => (a > b ? a : b)
 export const total = <T>(items: readonly T[], read: (item: T) => bigint): bigint =>
   items.reduce((sum, item) => sum + read(item), 0n)
 
