@@ -152,10 +152,11 @@ test('it follows addresses that come later', async () => {
   )
 })
 
-test('commands of root reach the service, and a repair gives it a file that root has replaced', async () => {
+test('commands of root reach the service, and a restart gives it a file that root has replaced', async () => {
   assert.match(await follow('The settings'), /old\.txt/)
   await blocks('ads.example')
-  await guest.run(`cp ${configuration} copy; mv copy ${configuration}; chown 0:0 ${state}/inxt; ${install}`)
+  await guest.run(`cp ${configuration} copy; mv copy ${configuration}; chown 0:0 ${state}/inxt
+    systemctl restart inxt-resolver`)
   await blocks('ads.example')
   await guest.run('sudo inxt resolver block more.example')
   await blocks('more.example')

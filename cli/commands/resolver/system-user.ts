@@ -14,8 +14,6 @@ const folders = [servicePaths.state, servicePaths.cache]
 export async function prepareServiceUser(): Promise<void> {
   const args = newUserArgs(servicePaths.state, succeeds('getent', 'group', serviceUser), serviceUser)
   if (!succeeds('id', serviceUser)) await runProgram(['useradd', ...args])
-  // systemd looks at the files only if the folder itself has the wrong user or group.
-  for (const folder of folders.filter(existsSync)) chownSync(folder, -1, 0)
 }
 
 /** Whether the folders exist, and their owner can read and write all their files. */
@@ -33,6 +31,8 @@ export function hasUsableFolders(): boolean {
 export async function repairFolders(): Promise<boolean> {
   await prepareServiceUser()
   if (hasUsableFolders()) return false
+  // systemd looks at the files only if the folder itself has the wrong user or group.
+  for (const folder of folders.filter(existsSync)) chownSync(folder, -1, 0)
   const ofFolders = ['State', 'Cache'].flatMap(kind => [
     `${kind}Directory=${resolverUnit}`,
     `${kind}DirectoryMode=0700`,

@@ -31,7 +31,7 @@ test('an installed unit has a fixed user and closed folders, and runs nothing as
     ['User', 'StateDirectoryMode', 'CacheDirectoryMode'].map(name => lineOf(text, name)),
     ['inxt-dns', '0700', '0700'],
   )
-  assert.doesNotMatch(text, /DynamicUser|ExecStartPre/)
+  assert.doesNotMatch(text, /DynamicUser|^Exec\w+=-?[+!]/m)
   // Release 0.6.0 installs the shipped unit at an upgrade, and creates no user.
   assert.deepEqual([lineOf(shipped, 'DynamicUser'), lineOf(shipped, 'User')], ['yes', undefined])
 })
