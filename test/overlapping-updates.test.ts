@@ -111,12 +111,14 @@ test('the owner stops both versions', async () => {
   )
 })
 
-test('a service stops first if it has a volume, is a job, loses a dependency or lacks memory', () => {
+test('a service stops first if it has a volume, is a job or a worker, loses a dependency or lacks memory', () => {
   const chosen = (file: Record<string, string>, spareBytes = Infinity): string[] =>
-    chooseOverlapping(servicesOf(file), servicesOf(file), Object.keys(file), spareBytes)
-  assert.deepEqual(chosen({ worker: '', web, db }), ['web', 'worker'])
+    chooseOverlapping(servicesOf(file), servicesOf(file), Object.keys(file), spareBytes, [
+      { service: 'admin' },
+    ])
+  assert.deepEqual(chosen({ worker: '', admin: '', web, db }), ['web', 'admin'])
   assert.deepEqual(chosen(migrated), [])
   assert.deepEqual(chosen({ web: `${web}, depends_on: [api]`, api: 'depends_on: [db]', db }), [])
-  assert.deepEqual(chosen({ worker: '', web }, 2 ** 26), ['web'])
+  assert.deepEqual(chosen({ admin: '', web }, 2 ** 26), ['web'])
   assert.deepEqual(chosen({ web }, 2 ** 26 - 1), [])
 })

@@ -9,10 +9,17 @@ export function chooseOverlapping(
   next: readonly FullService[],
   changed: readonly string[],
   spareBytes: number,
+  furtherIngresses: readonly { readonly service: string }[] = [],
 ): string[] {
   // Without a single ingress, it is unknown which service has to open the port.
   if (next.filter(one => one.isEntrance).length !== 1) return []
   const jobs = next.flatMap(one => one.waitsFor).filter(one => one.until === 'service_completed_successfully')
+  // Workers and schedulers may rely on running alone, and visitors do not wait for them.
+  const visited = new Set(
+    next.filter(one => one.isEntrance || furtherIngresses.some(({ service }) => service === one.name)),
+  )
+  for (const { waitsFor } of visited)
+    for (const one of next) if (waitsFor.some(({ service }) => service === one.name)) visited.add(one)
   const chosen: FullService[] = []
   const stopped = new Set<string>()
   for (const old of running.toSorted((a, b) => Number(b.isEntrance) - Number(a.isEntrance))) {
@@ -20,6 +27,7 @@ export function chooseOverlapping(
     if (successor !== undefined && !changed.includes(old.name)) continue
     const canOverlap =
       successor?.isEntrance === old.isEntrance &&
+      visited.has(successor) &&
       volumesOf({ services: [old, successor] }).length === 0 &&
       !jobs.some(({ service }) => service === old.name) &&
       needsOf({ services: [...chosen, old] }).memoryBytes <= spareBytes

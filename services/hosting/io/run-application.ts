@@ -160,7 +160,10 @@ export class PodInstance implements Instance {
     await this.supervisor.revert()
     const changed = await this.changedBy(next)
     const running = this.#version.services.filter(({ name }) => this.supervisor.isServing(name))
-    const beside = canOverlap ? chooseOverlapping(running, next.services, changed, spareBytes) : []
+    const { furtherEntrances } = next.deployment.application
+    const beside = canOverlap
+      ? chooseOverlapping(running, next.services, changed, spareBytes, furtherEntrances)
+      : []
     await this.supervisor.update(supervisedOf(next), changed, () => this.#apply(next, beside), beside)
   }
 
