@@ -49,7 +49,10 @@ export async function findRefusals(
   })
 }
 
-/** An owner pays only some edges of a large network, so it is normal that the others refuse. */
-export function needsAttention({ cause, isTotal }: Refusal): boolean {
+/**
+ * An owner pays only some edges of a large network, so it is normal that the others refuse. An edge of release 0.6.0
+ * states no cause, and may be one of those.
+ */
+export function needsAttention({ cause = 'edge', isTotal }: Pick<Refusal, 'cause' | 'isTotal'>): boolean {
   return isTotal || cause !== 'edge'
 }
