@@ -138,8 +138,9 @@ class Tunnel {
     const fresh = free.filter(
       ({ address }) => performance.now() > (this.#lostAt.get(address) ?? -avoidMs) + avoidMs,
     )
-    const asked = fresh.length > 0 || this.#carrying.size > 0 ? fresh : free
-    return nearestEdge(asked, this.#kind.domain).catch(withoutFault)
+    const nearestOf = (asked: NetworkEdge[]) => nearestEdge(asked, this.#kind.domain).catch(withoutFault)
+    // The edges that were never lost may all be down.
+    return (await nearestOf(fresh)) ?? (this.#carrying.size === 0 ? nearestOf(free) : undefined)
   }
 
   /** Registers the service at the address of an edge, and starts its tunnel. */
