@@ -6,6 +6,7 @@ import { isDeepStrictEqual } from 'node:util'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { type Client, entriesMax } from '../../base/resolver-api/settings.ts'
 import { forwardersForAll, forwardRules } from '../../resolver/recursive/parse-forwarders.ts'
+import { namesWithPublicRecords, publicMark } from '../../resolver/recursive/public-records.ts'
 import { type Converted, contains, type ImportedSettings } from './conversion.ts'
 import { withoutAccount } from './imported-forwarders.ts'
 import type { Omission } from './omissions.ts'
@@ -312,8 +313,15 @@ class Merge {
   }
 
   #records(): Pick<Settings, 'localRecords' | 'hosts'> {
-    const before = this.#before.localRecords ?? []
-    const imported = this.#imported.localRecords ?? []
+    const marked = new Map(
+      this.#imported.localRecords?.map(line => [
+        line,
+        namesWithPublicRecords([line + publicMark]).size > 0 ? line + publicMark : line,
+      ]),
+    )
+    // An import by release 0.6.0 wrote the same lines without the mark.
+    const before = (this.#before.localRecords ?? []).map(line => marked.get(line) ?? line)
+    const imported = [...marked.values()]
     const isHostsLine = (line: string): boolean => isIpAddress(line.trim().split(/\s/)[0]!)
     const namesOf = (line: string): string[] => {
       const words = line
@@ -337,6 +345,12 @@ class Merge {
       return false
     })
     const isMoved = this.#fits(before, lines) ? () => false : isHostsLine
+    if (lines.some(line => isMoved(line) && line.endsWith(publicMark)))
+      this.#omissions.push({
+        place: 'localRecords',
+        what: 'There are so many addresses that they are in a file, where they hide public MX and TXT records.',
+        hint: 'Move the lines of names with such records to `localRecords`.',
+      })
     return {
       localRecords: this.#joined(
         'localRecords',
@@ -388,26 +402,34 @@ class Merge {
     }
   }
 
-  /** Returns the filter of a client without the common lists. What the configuration blocked for it stays blocked. */
-  #detach(before: Partial<Client> & Pick<Client, 'name'>, imported: Client): Filter {
+  /**
+   * Returns the filter of a client without the common lists. What the configuration blocked for it stays blocked,
+   * unless the client is new here and the other program exempted it from all its lists and rules.
+   */
+  #detach(before: Partial<Client> & Pick<Client, 'name' | 'addresses'>, imported: Client): Filter {
+    const isBlock = (rule: string): boolean =>
+      rankOf(rule) === ranks.block || rankOf(rule) === ranks.importantBlock
+    const hadLists = this.#imported.block?.some(list => !this.#imported.disabledLists?.includes(list))
+    const isExempt = hadLists && imported.block.length === 0 && !imported.rules.some(isBlock)
+    const getsCopies = before.usesCommonLists !== false && !(isExempt && before.addresses.length === 0)
     this.#omissions.push({
       place: 'clients',
       entry: before.name,
-      what: 'The client lacked a common list or rule, so it has copies of the others and misses later ones.',
+      what: getsCopies
+        ? 'The client lacked a common list or rule, so it has copies of the others and misses later ones.'
+        : 'The client is exempt from the common lists and rules, also from later ones.',
       hint: 'Add new lists, rules and schedules to the client too, or remove its `usesCommonLists: false`.',
       isImportant: true,
     })
-    if (before.usesCommonLists === false) return imported
+    if (!getsCopies) return imported
     const existing = (setting: 'block' | 'rules'): string[] => [
       ...new Set(this.#before[setting]).difference(new Set(this.#imported[setting])),
     ]
-    // A copy of a common exception would win against the client's own blocks.
-    const isBlock = (rule: string): boolean =>
-      rankOf(rule) === ranks.block || rankOf(rule) === ranks.importantBlock
     const schedules = this.#before.schedules?.filter(({ blockAll, rules }) => blockAll || rules?.length)
     return {
       ...imported,
       block: union(imported.block, existing('block')),
+      // A copy of a common exception would win against the client's own blocks.
       rules: union(imported.rules, existing('rules').filter(isBlock)),
       schedules: union(imported.schedules, schedules),
     }

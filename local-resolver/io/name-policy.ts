@@ -13,6 +13,7 @@ import {
   type ListSource,
 } from '../../resolver/recursive/io/block-list-files.ts'
 import { forwardRules, isLocalAddress, parseForwarder } from '../../resolver/recursive/parse-forwarders.ts'
+import { namesWithPublicRecords } from '../../resolver/recursive/public-records.ts'
 import { isWithin, type Name } from '../../resolver/wire/name.ts'
 import { type Rrset, setsByOwner } from '../../resolver/zone/rrset.ts'
 import type { RuleSet } from '../compose-filter.ts'
@@ -35,6 +36,7 @@ export class NamePolicy implements Disposable {
   /** Set only if there is a schedule, because its data take memory. */
   readonly timeZone: TimeZone | undefined
   hosts: BlockedNames['hosts'] = new Map()
+  readonly publicHosts: ReadonlySet<Name>
   records: ReadonlyMap<Name, readonly Rrset[]> = new Map()
   /** Set only if a client has a hardware address. */
   readonly neighbours: Neighbours | undefined
@@ -89,6 +91,7 @@ export class NamePolicy implements Disposable {
     const timeZone = hasSchedules || settings.timeZone !== '' ? new TimeZone(settings.timeZone) : undefined
     this.timeZone = hasSchedules ? timeZone : undefined
     this.#settings = settings
+    this.publicHosts = namesWithPublicRecords(settings.localRecords)
     this.#privateDomains = [...settings.privateDomain.map(domainOf), ...forwardedDomains(settings)]
     this.#homeDomains = forwardRules(settings.forward)
       .filter(({ domain, forwarders }) => domain !== '' && forwarders.some(isHomeServer))

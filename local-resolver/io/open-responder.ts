@@ -50,6 +50,7 @@ export function openResponder(
     blockedAnswer: () => parts.settings.blockedAnswer,
     now: Date.now,
     hosts: () => parts.policy.hosts,
+    hasPublicRecords: owner => parts.policy.publicHosts.has(owner),
     records: () => parts.policy.records,
     isPrivate: (name, client) => parts.policy.isPrivate(name) || parts.recursor.isLocal(name, client),
     isAtHome: (name, client) => parts.policy.isAtHome(name) || parts.recursor.belongsToNetwork(name, client),

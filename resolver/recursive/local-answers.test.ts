@@ -10,6 +10,7 @@ import { createBlockedNames, decide } from './blocked-names.ts'
 import { followAliases } from './local-aliases.ts'
 import { createLocalAnswers } from './local-answers.ts'
 import { readBlockList, readHosts } from './parse-block-lists.ts'
+import { namesWithPublicRecords, publicMark } from './public-records.ts'
 import type { Resolution } from './recursor.ts'
 import { createMatcher } from './regular-expressions.ts'
 import { localResolution } from './responder.ts'
@@ -165,13 +166,18 @@ describe('local answers', () => {
   const rules = createBlockedNames('a list')
   runToEnd(readBlockList('ads.example', rules))
   runToEnd(readHosts('192.168.1.9 nas.home nas\nfd00::9 nas.home\n', rules))
-  runToEnd(readHosts('192.168.1.8 family.example *.family.example tv.local', rules))
+  const lines = [
+    `192.168.1.8 family.example *.family.example tv.local tv.home tv${publicMark}`,
+    '10.0.0.8 vault.example',
+  ]
+  runToEnd(readHosts(lines.join('\n'), rules))
   const zone =
     'web.lan. A 192.168.1.7\n*.dev.lan. A 127.0.0.1\na.dev.lan. A 127.0.0.2\nwww.lan. CNAME web.lan.\n' +
     'alias.family.example. CNAME web.lan.\n'
   const { records } = readMaster(zone, { origin: rootName, file: 'records', defaultTtlS: 60 })
   const own = setsByOwner(records)
   const local = createLocalAnswers({
+    hasPublicRecords: owner => namesWithPublicRecords(lines).has(owner),
     filterOf: () => ({ own: [], lists: [rules] }),
     hosts: () => rules.hosts,
     records: () => own,
@@ -184,8 +190,9 @@ describe('local answers', () => {
     ['nas.home', types.A, '0 192.168.1.9'],
     ['nas.home', types.AAAA, '0 fd00::9'],
     ['nas', types.AAAA, '0'],
-    ['nas', types.TXT, '0'],
-    ['nas.home', types.TXT, '0'],
+    ['vault.example', types.MX, '0'],
+    ['tv', types.TXT, '0'],
+    ['tv.home', types.TXT, '0'],
     ['tv.local', types.TXT, '0'],
     ['family.example', types.AAAA, '0'],
     ['family.example', types.HTTPS, '0'],

@@ -16,7 +16,7 @@ import type { Rrset } from '../zone/rrset.ts'
 import { type BlockedNames, blocksAnything, type Decision } from './blocked-names.ts'
 import { blockAllRule, type ClientFilter, isUnblocked, ruleFor } from './client-filter.ts'
 import { reasons } from './extended-dns-error.ts'
-import { privateReverseZones, routerDomains } from './local-domains.ts'
+import { privateReverseZones } from './local-domains.ts'
 import { mayBePrivate } from './private-address-users.ts'
 import { targetOf } from './read-zone-answer.ts'
 import type { Resolution } from './recursor.ts'
@@ -36,6 +36,8 @@ export interface LocalAnswersOptions {
   /** Returns the system clock in ms. Without it, TTLs ignore the end of a filter. */
   readonly now?: () => number
   readonly hosts: () => BlockedNames['hosts']
+  /** Returns whether this name of `hosts` keeps its public records of other types. */
+  readonly hasPublicRecords?: (owner: Name) => boolean
   /** Returns the user's own records, by name in lower case. */
   readonly records: () => ReadonlyMap<Name, readonly Rrset[]>
   /** Returns whether the user or the local network answers for the name, which may then be a special name. */
@@ -154,12 +156,10 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
     return alias && rewritten(name, type, { alias, addresses: [] }, safeSearchSource)
   }
 
-  /** Returns whether a name with a line of a hosts file keeps its public records of this type, as in dnsmasq. */
-  const staysPublic = (name: Name, type: number, client: string): boolean => {
-    if (replacedTypes.includes(type) || !hosts().has(ownerOf(name, hosts(), records()))) return false
-    const isLocalOnly = parentOf(name) === '' || routerDomains.some(domain => isWithin(name, domain))
-    return !isLocalOnly && answerByRules(name, type, client) === undefined
-  }
+  const staysPublic = (name: Name, type: number, client: string): boolean =>
+    !replacedTypes.includes(type) &&
+    options.hasPublicRecords?.(ownerOf(name, hosts(), records())) === true &&
+    answerByRules(name, type, client) === undefined
 
   /** Removes NXDOMAIN and aliases from a name with a local address, because caches apply both to all its types. */
   const besideLocalAddress = (name: Name, resolution: Resolution): Resolution => {

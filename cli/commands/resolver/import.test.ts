@@ -336,6 +336,34 @@ clients:
     assert.partialDeepStrictEqual(resolver.policy.clientAt('Kid')!.schedules, [bedtime])
   })
 
+  test('a device without filtering gets no lists, unless the configuration has an entry for it', async t => {
+    const exported = `filters: [{ enabled: true, url: "${listOf(['ads.example'])}" }]
+clients:
+  - { name: Work, ids: [192.168.1.2], use_global_settings: false, filtering_enabled: false }
+  - { name: Kid, ids: [192.168.1.3], use_global_settings: false, filtering_enabled: false }
+user_rules: []`
+    const own = { block: listOf(['adult.example']), clients: [{ name: 'Kid', addresses: ['192.168.1.3'] }] }
+    const { run, start } = await household(t, exported, JSON.stringify(own))
+    await run()
+    assert.deepEqual((await run()).changes, [])
+    const resolver = await start()
+    const answers = [2, 3].map(host => answerOf(resolver, 'adult.example', `192.168.1.${host}`))
+    assert.deepEqual(await Promise.all(answers), ['public', '0.0.0.0'])
+  })
+
+  test('only imported addresses keep their public records, also those of an earlier import', async t => {
+    const own = 'localRecords: [10.0.0.1 own.example, 10.0.0.2 old.example]'
+    const { run, start } = await household(t, 'user_rules: [10.0.0.2 old.example new.example]', own)
+    assert.deepEqual([(await run()).omissions, (await run()).changes], [[], []])
+    const resolver = await start()
+    const areLocal = ['own', 'old', 'new'].map(async label => {
+      const { source } = await resolver.resolve(parseName(`${label}.example`), types.MX, '127.0.0.1')
+      return source === 'local records'
+    })
+    assert.deepEqual(await Promise.all(areLocal), [true, false, false])
+    assert.equal(await answerOf(resolver, 'old.example', '127.0.0.1'), '10.0.0.2')
+  })
+
   test('names the clients and lists that the file keeps from applying', async t => {
     const own = `allow: 192.168.1.0/24
 disabledLists: [https://lists.example/adult]
@@ -390,7 +418,10 @@ clients:
     assert.equal(await readFile(first.copy!, 'utf8'), '# first\n')
     assert.deepEqual((await readConfiguration(second.copy!))!.rules, ['a.example'])
   })
+})
 
+// The tests above would keep this process, and so the resolver, too busy to answer the command in time.
+describe('the command', () => {
   test('says whether the running resolver applies or refuses the file', async t => {
     const { start, folder, source, file } = await household(
       t,
@@ -413,7 +444,7 @@ clients:
     const { stdout } = await command()
     assert.match(
       stdout,
-      /! Parental control.*\n +filtering.parental_enabled\n.*resolver has applied the file.*To go back: cp /s,
+      /! Parental control.*\n +filtering.parental_enabled\n.*The running resolver has applied.*To go back: cp /s,
     )
     assert.match(stdout, /two\\nlines/)
     assert.equal(await answerOf(resolver, 'ads.example', '127.0.0.1'), '0.0.0.0')
