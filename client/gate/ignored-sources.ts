@@ -25,6 +25,9 @@ const documentFile = /\.(mdx?|markdown|mdoc|[qr]md|rst|adoc|asciidoc|org|textile
 const toolFolder = /(^|\/)(\.[^/]+|node_modules|vendor|site-packages|target|themes)\//
 /** Front matter and comments are not shown, and highlighting cuts code into pieces. */
 const notProse = /^(---|\+\+\+)\r?\n.*?\n\1|```.*?```|<!--.*?(-->|$)/gs
+const frontMatter = /^(---|\+\+\+)\r?\n/
+const markup = /<[^<>]*>|\{[^{}]*\}/g
+const pathsPerFolderMax = 5000
 const textBytesMax = 4 * 2 ** 20
 
 export async function findIgnoredSources(
@@ -40,7 +43,9 @@ export async function findIgnoredSources(
   for (const entry of (await listIgnored(repository)) ?? [])
     for await (const path of documentsIn(repository, entry, isInput)) {
       const text = await readText(join(repository, path), options.buildStartedAt)
-      sources.push({ path, entry, phrases: phrasesOf(text.replace(notProse, '\n\n')) })
+      if (isPage(path) && !frontMatter.test(text)) continue
+      const prose = text.replace(notProse, '\n\n')
+      sources.push({ path, entry, phrases: phrasesOf(isPage(path) ? prose.replace(markup, '.') : prose) })
     }
   const suspects = [...(await pagesOf(sources, scan)).keys()]
   if (suspects.length === 0) return undefined
@@ -75,15 +80,21 @@ async function showsPartOf({ phrases }: Source, live: VersionFiles, page: string
 
 async function* documentsIn(
   repository: string,
-  path: string,
+  entry: string,
   isInput: (path: string) => boolean,
 ): AsyncGenerator<string> {
-  if (toolFolder.test(path) || !isInput(path)) return
-  if (documentFile.test(path)) yield path
-  // A folder with a start page is another output.
-  if (!path.endsWith('/') || existsSync(join(repository, path, 'index.html'))) return
-  for (const child of await readdir(join(repository, path), { withFileTypes: true }).catch(() => []))
-    yield* documentsIn(repository, path + child.name + (child.isDirectory() ? '/' : ''), isInput)
+  const paths = [entry]
+  for (const path of paths) {
+    if (toolFolder.test(path) || !isInput(path)) continue
+    if (documentFile.test(path) || isPage(path)) yield path
+    if (!path.endsWith('/') || paths.length >= pathsPerFolderMax) continue
+    // A folder with a finished start page is another output.
+    const startPage = join(repository, path, 'index.html')
+    if (existsSync(startPage) && !frontMatter.test(await readText(startPage))) continue
+    const children = await readdir(join(repository, path), { withFileTypes: true }).catch(() => [])
+    for (const child of children.slice(0, pathsPerFolderMax - paths.length))
+      paths.push(path + child.name + (child.isDirectory() ? '/' : ''))
+  }
 }
 
 /** Returns for each source the pages that show more than half of its text. */

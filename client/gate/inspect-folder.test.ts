@@ -102,6 +102,7 @@ test('a copied file of any type is found, unless the pages use it or the build w
 test('an ignored document is found by its text, whatever the address of its page', async t => {
   const text = "---\ntitle: Pay\n---\n# Next year\nThe board's plan is to *raise* all\nsalaries in spring.\n"
   const page = '<h1>Next year</h1><p>The board&rsquo;s plan is to <em>raise</em> all salaries in spring.</p>'
+  const many = Object.fromEntries(Array.from({ length: 5000 }, (_, i) => [`big/${i}`, '']))
   const rows: [ignored: string, files: Files, expected: string][] = [
     ['a.md', { 'content/a.md': text, 'content/b.md': '# Next year' }, 'content/a.md'],
     ['drafts', { 'drafts/2027/a.md': text.replaceAll('\n', '\r\n') }, 'drafts/'],
@@ -110,6 +111,11 @@ test('an ignored document is found by its text, whatever the address of its page
     ['a.md', { 'a.md': text, 'src/page.tsx': page }, ''],
     ['a.md', { 'a.md': '', 'out/a.md': text }, ''],
     ['node_modules', { 'node_modules/theme/a.md': text }, ''],
+    ['a.html', { 'a.html': `---\nlayout: page\n---\n${page}{% include footer.html %}` }, 'a.html'],
+    ['pay', { 'pay/index.html': `---\n---\n${page}` }, 'pay/'],
+    ['a.html', { 'a.html': '---\n---\n<h1><p><em>Hi</em></p></h1>' }, ''],
+    ['old', { 'old/a.html': `<main>${page}</main>` }, ''],
+    ['big\nz.md', { ...many, 'big/deep/a.md': text, 'z.md': text }, 'z.md'],
   ]
   for (const [ignored, files, expected] of rows) {
     const site = { '.gitignore': `out\n${ignored}`, 'out/index.html': '', 'out/pay/index.html': page }
