@@ -15,7 +15,7 @@ const jump = v.object({
   isDowntime: v.boolean(),
   /** The part of `byMs` that no jump in the other direction has cancelled. */
   openMs: v.number(),
-  /** The date after a large jump ahead, until another machine confirms it. */
+  /** The date after a large jump ahead or a long downtime, until another machine confirms it. */
   skippedTo: v.optional(v.number()),
 })
 
@@ -124,7 +124,16 @@ export class ClockHistory {
 
   /** Returns the dates that doubtful jumps of the last day have skipped, oldest first. */
   skipped(): SkippedDates[] {
-    return this.#within(dayMs).flatMap(({ skippedTo: to, byMs, openMs }) =>
+    return this.#skippedBy(this.#within(dayMs).filter(({ isDowntime }) => !isDowntime))
+  }
+
+  /** Whether this clock may confirm the jump of another. A long downtime can hide the same jump. */
+  isSteady(): boolean {
+    return this.#skippedBy(this.#within(dayMs)).length === 0
+  }
+
+  #skippedBy(jumps: readonly Jump[]): SkippedDates[] {
+    return jumps.flatMap(({ skippedTo: to, byMs, openMs }) =>
       to !== undefined && to <= this.#date + jumpMsMin && openMs === byMs ? { from: to - byMs, to } : [],
     )
   }
@@ -174,7 +183,7 @@ export class ClockHistory {
     )
     const earlier = this.#jumps.map(one => (one === corrected ? { ...one, openMs: 0 } : one))
     const openMs = byMs + (corrected?.openMs ?? 0)
-    const skip = !isDowntime && byMs >= largeMsMin && { skippedTo: this.#date }
+    const skip = byMs >= largeMsMin && { skippedTo: this.#date }
     this.#jumps = [...earlier, { at, byMs, isDowntime, openMs, ...skip }].slice(-jumpsMax)
     this.#count++
   }

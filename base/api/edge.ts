@@ -381,7 +381,7 @@ export const edgeApi = defineRoutes({
       now: about(nonNegative, 'The system time in ms since the epoch.'),
       hasSkippedTime: about(
         v.optional(v.boolean()),
-        'Whether its clock has jumped ahead in the last day, and no steady clock has confirmed that.',
+        'Whether it had a jump ahead or a long downtime in the last day, which no steady clock has confirmed.',
       ),
       unpaidCauses: about(
         v.optional(withdrawn),

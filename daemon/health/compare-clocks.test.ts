@@ -14,3 +14,15 @@ test('a jump is confirmed only by an edge with the same date that reports no jum
   noteClock({ now, hasSkippedTime: false })
   assert.deepEqual(realClockHistory.skipped(), [])
 })
+
+test('after a long downtime, a clock confirms no jump until a steady one agrees with it', () => {
+  const startAfter = (ms: number) =>
+    realClockHistory.restore({ version: 1, date: Date.now() - ms, runningMs: 0, jumps: [] })
+  startAfter(300_000)
+  assert.ok(realClockHistory.isSteady())
+  startAfter(86_400_000)
+  noteClock({ now: Date.now(), hasSkippedTime: true })
+  assert.deepEqual([realClockHistory.isSteady(), realClockHistory.skipped()], [false, []])
+  noteClock({ now: Date.now(), hasSkippedTime: false })
+  assert.ok(realClockHistory.isSteady())
+})

@@ -138,7 +138,7 @@ export class Health {
         withdrawal,
         unpaidCauses: withdrawal.unpaidSites?.map(site => this.#unpaidCauses.get(site) ?? ''),
         now: Date.now(),
-        hasSkippedTime: realClockHistory.skipped().length > 0,
+        hasSkippedTime: !realClockHistory.isSteady(),
       }
     })
   }
