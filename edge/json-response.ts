@@ -49,6 +49,7 @@ export function faultJson(fault: Fault): IngressResponse {
 export const statusOfFault: Record<FaultCode, number> = {
   ...(Object.fromEntries(Object.keys(faultCodes).map(code => [code, 500])) as Record<FaultCode, number>),
   'input/invalid': 400,
+  'input/declined': 409,
   'bytes/malformed': 400,
   'bytes/too-large': 413,
   'net/unreachable': 504,

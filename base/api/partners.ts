@@ -279,7 +279,14 @@ export const partnerApi = defineRoutes({
     path: '/inxt/partners/key',
     summary: 'Returns the recovery key, and begins the daily backups. Only administrators may call it.',
     bytesMax: 1024,
-    body: v.object({ partner: partnerName, replace: about(v.optional(v.boolean()), 'Makes a new key.') }),
+    body: v.object({
+      partner: partnerName,
+      replace: about(v.optional(v.boolean()), 'Makes a new key.'),
+      discard: about(
+        v.optional(v.boolean()),
+        'Permits that if the partner has backups newer than this network.',
+      ),
+    }),
     response: v.object({ partner: v.string(), recoveryKey: v.string() }),
   },
   prepare: {

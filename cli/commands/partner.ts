@@ -22,8 +22,9 @@ import {
 } from '../../client/team/partners.ts'
 import { parseQuantity } from '../../config/units.ts'
 import { isInvitation } from '../../services/partners/partner-key.ts'
-import { askerFor } from '../cost-confirmation.ts'
-import { createTerminal, printJson } from '../terminal.ts'
+import { askerFor, requireConsent } from '../cost-confirmation.ts'
+import { isAttended } from '../standard-streams.ts'
+import { createTerminal, printJson, printWarning } from '../terminal.ts'
 import { type AdministrationOptions, administrator } from './network/administration.ts'
 import { invitationText } from './network/read-invitation.ts'
 
@@ -95,7 +96,15 @@ export async function partnerKey(
   partner: string,
   options: Options & { readonly replace?: boolean },
 ): Promise<void> {
-  const key = await readRecoveryKey({ ...(await requestOf(options)), partner, replace: options.replace })
+  const request = await requestOf(options)
+  if (options.replace) {
+    printWarning(
+      'a new key cannot fetch the earlier backups, and its first backup lacks the volumes of applications. ' +
+        `To include them, run this on the server afterwards: sudo inxt edge backup --partner ${partner}`,
+    )
+    await requireConsent(options.yes || !isAttended())
+  }
+  const key = await readRecoveryKey({ ...request, partner, replace: options.replace })
   if (options.json) return printJson(key)
   printKey(key)
   if (options.replace)

@@ -40,6 +40,7 @@ export function addPartners(program: Command): void {
     .description('print the recovery key for the backups at a partner, which begin once you have it')
     .argument(...name)
     .option('--replace', 'make a new key; after its first backup, the earlier backups cannot be fetched')
+    .option(...yes)
     .action(async (typed, options) => (await commands()).partnerKey(typed, options))
 
   example(administering(partner.command('quota')), 'inxt partner quota cdn.example.org --traffic 200GiB')

@@ -83,7 +83,7 @@ export interface AddPartnerRequest extends SignedRequest {
 }
 
 export interface RecoveryKeyRequest extends PartnerRequest {
-  /** Makes a new key. The partner revokes the old one when it has a backup for the new one. */
+  /** Makes a new key, whose first backup revokes the old one. `ask` must agree to give up newer backups. */
   readonly replace?: boolean | undefined
 }
 
@@ -193,9 +193,17 @@ export async function listPartners(request: SignedRequest): Promise<readonly Par
 /** Returns the key of the backups at a partner. The first call begins the daily backups. Faults as `invitePartner`. */
 export function readRecoveryKey(request: RecoveryKeyRequest): Promise<RecoveryKey> {
   const body = { partner: request.partner, replace: request.replace }
-  return withEdges(request, false, ask =>
-    ask((edge, signed) => callEdge(edge, partnerApi.recoveryKey, { ...signed, body })),
-  )
+  const read = (discard: boolean) =>
+    withEdges(request, false, ask =>
+      ask((edge, signed) =>
+        callEdge(edge, partnerApi.recoveryKey, { ...signed, body: { ...body, discard } }),
+      ),
+    )
+  return read(false).catch(async error => {
+    if (!isFault(error, 'input/declined')) throw error
+    await requireConsent(request, [error.message], 'Give up these backups for good?')
+    return await read(true)
+  })
 }
 
 /** Changes the given parts of the quota of a team that has copies here. Faults as `invitePartner`. */

@@ -95,7 +95,12 @@ function ownContent(
       !host.mayBeTestRestore(),
     domains: () => [...new Set(host.registry.claims().map(({ name }) => name))],
     zoneOf,
-    sites: () => [...host.registry.names()].filter(name => name.contenthash !== '0x').map(name => name.label),
+    sites: () =>
+      [...host.registry.names()].map(({ label, contenthash }) => {
+        if (content.denied.sites().has(label) || content.denied.hasName(label))
+          return { label, state: 'denied' }
+        return { label, state: contenthash === '0x' ? 'unpublished' : 'live' }
+      }),
     rootOf: host.sites.rootOf,
     obstacleOf(label) {
       const { denied } = content

@@ -39,8 +39,8 @@ export interface OwnContent {
   zoneOf(domain: string): OwnZone | 'waiting' | 'generated' | 'file' | 'released'
   /** Whether this edge has closed a site, because it lacks one of its rules or cannot apply it. */
   hasUnknownRules(label: string): boolean
-  /** Returns all published sites. */
-  sites(): string[]
+  /** Includes those without a live version, which may have previews. */
+  sites(): { readonly label: string; readonly state: 'live' | 'unpublished' | 'denied' }[]
   rootOf(label: string): string | undefined
   /** Returns what keeps any version of a site from partners, such as the deny list. */
   obstacleOf(label: string): string | undefined

@@ -76,12 +76,20 @@ type ListName =
   | 'last backup'
   | `rules ${string}`
 
+const keysItem = 'keys of the '
+
 /** No name can have these labels. */
 const labelOf = ({ type, id }: Pick<Statement, 'type' | 'id'>): string =>
   type === 'host' || type === 'owner' ? '*' : `*${type} ${id}`
 const subjectOf = (one: Draft<Statement>): string => ('item' in one ? one.item : `${one.type} ${one.id}`)
 const hasEnded = (one: Statement): boolean => 'endedBy' in one && one.endedBy !== undefined
 const isInForce = (one: Hosted, date: number): boolean => one.ownerKey !== undefined || date < one.expiresAt
+
+/** Replaced keys also have a row of their own, so a change by an edge that missed them does not undo them. */
+export function withLatestKeys<One extends Hosted | Owned>(one: One, rowOf: Partnerships['sent']): One {
+  const row = rowOf(one.id, keysItem + one.type)
+  return row === undefined ? one : { ...one, ...JSON.parse(row.content) }
+}
 
 function replaces(one: Statement, known: Statement): boolean {
   if (hasEnded(one) !== hasEnded(known)) return hasEnded(one)
@@ -131,6 +139,7 @@ export class Partnerships {
     return this.#table
       .of('*')
       .filter((one): one is Hosted => one.type === 'host' && isInForce(one, this.#host.date()))
+      .map(one => withLatestKeys(one, this.sent.bind(this)))
   }
 
   hostedById(id: string): Hosted | undefined {
@@ -138,7 +147,10 @@ export class Partnerships {
   }
 
   owned(): Owned[] {
-    return this.#table.of('*').filter((one): one is Owned => one.type === 'owner')
+    return this.#table
+      .of('*')
+      .filter((one): one is Owned => one.type === 'owner')
+      .map(one => withLatestKeys(one, this.sent.bind(this)))
   }
 
   /** Takes a name or an id. Fault input/invalid. */
@@ -162,6 +174,11 @@ export class Partnerships {
 
   keyOf({ id, seed }: Owned): PartnerKey {
     return new PartnerKey(seed, this.sent(id, 'first seed')?.content)
+  }
+
+  setKeys(one: Hosted | Owned, keys: Pick<Owned, 'seed'> | Pick<Hosted, 'ownerKey' | 'replacedKeys'>) {
+    const row = { id: one.id, item: keysItem + one.type, content: JSON.stringify(keys) }
+    return this.put({ ...one, ...keys }, { type: 'sent', ...row })
   }
 
   isIntact(): boolean {
@@ -202,7 +219,7 @@ export class Partnerships {
 
   #isNeeded(one: Statement): boolean {
     if (one.type === 'host') return isInForce(one, this.#host.clockHistory.dates(invitationMs).earliest)
-    if (one.type === 'owner') return true
+    if (one.type === 'owner' || one.item.startsWith(keysItem)) return true
     const parent = this.#table.get('*', `${one.type === 'sent' ? 'owner' : 'host'} ${one.id}`)
     return parent === undefined || !hasEnded(parent)
   }

@@ -49,7 +49,7 @@ export function routesForOwners(sources: Sources): Routes {
         .map(one => ({ ...one, isRevoked: one.isRevoked || revokesOthers }))
       if (replacedKeys.length > partnerLimits.replacedKeysMax)
         throw new Fault('input/invalid', 'the key was replaced too often, so a new partnership is needed')
-      await partnerships.put({ ...hosted, replacedKeys, ownerKey: key })
+      await partnerships.setKeys(hosted, { replacedKeys, ownerKey: key })
       return {}
     }),
     ...serve(partnerApi.sync, owners, async ({ caller, body: { offer, ends } }) => {

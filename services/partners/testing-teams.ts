@@ -342,7 +342,11 @@ export class Team {
       zoneOf: name =>
         this.otherZones.get(name) ??
         (this.hasZone ? (name === domain && this.#zoneOf()) || 'released' : 'waiting'),
-      sites: () => [...this.roots.keys()],
+      sites: () =>
+        [...this.roots.keys()].map(label => ({
+          label,
+          state: this.store.denied.has(label) ? 'denied' : 'live',
+        })),
       rootOf: label => this.roots.get(label),
       obstacleOf: label => (this.withRules.has(label) ? 'it has rules' : undefined),
       hasUnknownRules: label => this.withRules.has(label),

@@ -12,7 +12,8 @@ const saved = [
   { ...signed, id: 'office', rule: { action: 'allow' } },
   { ...signed, id: 'expired', rule: { action: 'allow', expiresAt: 2 } },
 ]
-const listWith = (closing: string[], allowing: string[]) => new Map([['shop', { closing, allowing }]])
+const listWith = (closing: string[], allowing: string[], state = 'live') =>
+  new Map([['shop', { state, closing, allowing }]])
 const unchanged = listWith(['password'], ['office'])
 
 test('a site stays open if its rules are unchanged, or have become weaker', () => {
@@ -25,6 +26,14 @@ test('a site is closed if any edge of the partner knows it as more private, or n
   assert.match(reasonToClose('shop', saved, [listWith(['password', 'admin'], ['office'])])!, /access rule/)
   assert.match(reasonToClose('shop', saved, [listWith(['password'], [])])!, /lost an allow rule/)
   assert.match(reasonToClose('shop', saved, [])!, /cannot tell/)
+})
+
+test('a denied site is closed, and one with only previews if it got a password', () => {
+  assert.match(reasonToClose('shop', saved, [listWith([], [], 'denied')])!, /deny list/)
+  const lists = [listWith(['password'], ['office'], 'unpublished')]
+  assert.match(reasonToClose('shop', [], lists, false)!, /got a password/)
+  assert.equal(reasonToClose('shop', saved, lists, false), undefined)
+  assert.match(reasonToClose('shop', saved, lists, true)!, /unpublished/)
 })
 
 test('the mirror replaces a missing or damaged file of rules, and unknown statements stay', async () => {

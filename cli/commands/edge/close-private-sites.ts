@@ -52,8 +52,8 @@ export async function closePrivateSites(data: string, lists: readonly AccessList
     const saved = statements.flatMap(([label, one]) =>
       label === site && v.is(storedChange, one) ? [one] : [],
     )
-    const reason = reasonToClose(site, saved, lists)
-    if (contenthash === '0x' || reason === undefined) continue
+    const reason = reasonToClose(site, saved, lists, contenthash !== '0x')
+    if (reason === undefined) continue
     const block = await signBlock(data, addresses, site, reason)
     const dropped = saved.filter(isAllowing)
     statements = [...statements.filter(([, change]) => !dropped.some(one => one === change)), [site, block]]
@@ -73,9 +73,12 @@ export function reasonToClose(
   site: string,
   saved: readonly StoredChange[],
   lists: readonly AccessList[],
+  wasLive = true,
 ): string | undefined {
   for (const last of lists.map(list => list.get(site))) {
-    if (last === undefined) return 'it was unpublished after the backup'
+    if (last === undefined || (wasLive && last.state === 'unpublished'))
+      return 'it was unpublished after the backup'
+    if (last.state === 'denied') return 'it was on the deny list'
     if (last.closing.some(id => !saved.some(change => change.id === id)))
       return 'it got a password or an access rule after the backup'
     if (last.closing.length > 0 && saved.some(one => isAllowing(one) && !last.allowing.includes(one.id)))

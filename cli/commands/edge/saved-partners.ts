@@ -6,7 +6,7 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { checkState } from '../../../base/io/state-file.ts'
 import { lastBackupItem } from '../../../services/partners/backups/backup-label.ts'
 import { formerHoldersItem, holdersItem } from '../../../services/partners/backups/recovery-key.ts'
-import { partnerStatement } from '../../../services/partners/partnerships.ts'
+import { partnerStatement, withLatestKeys } from '../../../services/partners/partnerships.ts'
 
 const tableFile = v.object({ statements: v.array(v.tuple([v.string(), partnerStatement])) })
 
@@ -17,14 +17,14 @@ export async function savedPartners(data: string) {
   if (isFault(table)) throw table
   const statements = table?.state.map(([, one]) => one) ?? []
   const active = statements.filter(one => one.type === 'owner').filter(one => one.endedBy === undefined)
-  return { statements, active }
+  const sent = statements.filter(one => one.type === 'sent')
+  const rowOf = (id: string, item: string) => sent.find(one => one.id === id && one.item === item)
+  return { statements, rowOf, active: active.map(one => withLatestKeys(one, rowOf)) }
 }
 
 /** Returns the partnerships whose recovery key was shown, or the one with a name or id. Fault input/invalid. */
 export async function partnersWithKey(data: string, typed?: string) {
-  const { statements, active } = await savedPartners(data)
-  const sent = statements.filter(one => one.type === 'sent')
-  const rowOf = (id: string, item: string) => sent.find(one => one.id === id && one.item === item)
+  const { rowOf, active } = await savedPartners(data)
   const found = active
     .filter(({ id, name }) => typed === undefined || typed === id || typed === name)
     .filter(({ id, seed }) => rowOf(id, holdersItem(seed)))

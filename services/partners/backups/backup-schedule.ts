@@ -71,7 +71,7 @@ export class BackupSchedule {
   async round(owned: Owned): Promise<void> {
     const { host, partnerships, backUp, isReady } = this.#options
     if (this.#askAt <= host.clock.now()) await this.refresh(owned)
-    if (!isReady() || !partnerships.sent(owned.id, holdersItem(owned.seed)) || this.#isBehindHost(owned))
+    if (!isReady() || !partnerships.sent(owned.id, holdersItem(owned.seed)) || this.isBehindHost(owned))
       return
     await this.storeNumber(owned).catch(withoutFault)
     if (partnerships.list(owned.id, formerHoldersItem).length > 0) return
@@ -107,7 +107,7 @@ export class BackupSchedule {
   }
 
   /** Each backup contains the number of the one before it, so a larger gap reveals a restore from an older archive. */
-  #isBehindHost(owned: Owned): boolean {
+  isBehindHost(owned: Owned): boolean {
     const [newest] = this.#labels() ?? []
     return (
       newest !== undefined &&
@@ -122,7 +122,7 @@ export class BackupSchedule {
       return `${name} lists no backups: ${printableText(this.#refusal.message)}`
     if (!this.#options.partnerships.sent(id, holdersItem(owned.seed)))
       return `${name} gets no daily backup until you have the recovery key: run \`inxt partner key ${name}\``
-    if (this.#isBehindHost(owned) && this.#isOlderThan(periodMs))
+    if (this.isBehindHost(owned) && this.#isOlderThan(periodMs))
       return (
         `the daily backups have stopped, because ${name} has newer ones than this network was restored from: ` +
         `\`sudo inxt edge backup --partner ${name}\` resumes them, and may replace those`

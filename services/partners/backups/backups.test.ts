@@ -10,6 +10,7 @@ import { backupsFolder, StoredBackups } from '../io/stored-backups.ts'
 import { uploadBackup } from '../io/upload-backup.ts'
 import { PartnerKey, parseInvitation } from '../partner-key.ts'
 import { callPartner } from '../partner-wire.ts'
+import { Partnerships } from '../partnerships.ts'
 import { World } from '../testing-teams.ts'
 import { openAccessList } from './access-list.ts'
 import { genuineLabels, labelFor } from './backup-label.ts'
@@ -21,13 +22,15 @@ const newSeed = () => randomBytes(32).toString('hex')
 async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 } = {}) {
   const folder = await fs.mkdtemp(join(tmpdir(), 'inxt-partner-backups-'))
   t.after(() => fs.rm(folder, { recursive: true, force: true }))
+  const opened = t.mock.method(Partnerships, 'open')
   const world = new World()
   const [owner, host] = [await world.add(), await world.add()]
   const second = hostEdges > 1 ? await world.add(host) : undefined
   const made = { count: 0, bytes: 1000, restores: [] as (() => void)[] }
-  const showKey = async (replace = false) =>
+  const showKey = async (replace = false, discard = false) =>
     seedIn(
-      (await owner.call(partnerApi.recoveryKey, { body: { partner: host.suffix, replace } })).recoveryKey,
+      (await owner.call(partnerApi.recoveryKey, { body: { partner: host.suffix, replace, discard } }))
+        .recoveryKey,
     )
   const upload = async (lastNumber = 0): Promise<void> => {
     await fs.writeFile(join(folder, 'archive'), randomBytes(made.bytes))
@@ -72,7 +75,21 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
     const key = new PartnerKey(seed)
     return genuineLabels(key, callPartner(owner.wire, edges[0]!, partnerApi.backups, { key }))
   }
-  return { listWith, world, owner, host, second, edge: edges[0]!, id, made, stored, showKey, upload, pass }
+  return {
+    opened,
+    listWith,
+    world,
+    owner,
+    host,
+    second,
+    edge: edges[0]!,
+    id,
+    made,
+    stored,
+    showKey,
+    upload,
+    pass,
+  }
 }
 
 test('a recovery key is found in any text, and a typing error is not quoted', () => {
@@ -114,6 +131,7 @@ test('the host keeps a current list of all sites and their access rules, which i
   await world.pass(2)
   assert.deepEqual(openAccessList(key, await sealed())!.get('next-prices')!.closing, ['unknown'])
   owner.roots.delete('next-prices')
+  owner.store.denied.add('shop')
   owner.rules.push(
     { id: 'password', rule: { action: 'password', secret: 'PASSWORD' } },
     { id: 'office', rule: { action: 'block', unless: { addresses: ['192.0.2.0/24'] } } },
@@ -125,7 +143,7 @@ test('the host keeps a current list of all sites and their access rules, which i
   await owner.stop()
   await host.stop()
   await host.start()
-  const shop = { closing: ['password', 'office'], allowing: ['health'] }
+  const shop = { state: 'denied', closing: ['password', 'office'], allowing: ['health'] }
   assert.deepEqual(openAccessList(key, await sealed()), new Map([['shop', shop]]))
   assert.equal(openAccessList(key, `AAAA${await sealed()}`), undefined)
   assert.doesNotMatch(host.received.join(), /next-prices/)
@@ -265,6 +283,34 @@ test('a network that was restored from an older archive replaces no backup until
   assert.equal((await pass(10)).problem, undefined)
   world.skip(dayMs)
   assert.deepEqual([(await pass(10)).problem, made.count], [undefined, 4])
+})
+
+test('a new key gives up newer backups only with consent', async t => {
+  const { opened, id, made, listWith, showKey, upload, pass } = await restoredFrom(t, 2)
+  const old = await showKey()
+  await assert.rejects(showKey(true), { code: 'input/declined', message: /has newer backups/ })
+  await pass(10)
+  assert.deepEqual([await showKey(), made.count], [old, 3])
+  const seed = await showKey(true, true)
+  await pass(10)
+  const partnerships = await opened.mock.calls.at(-1)!.result!
+  await upload(Number(partnerships.list(id, 'last backup')))
+  assert.equal((await listWith(seed))[0]!.number, 4)
+})
+
+test('a change by an edge that missed the new key applies, and brings back no revoked key', async t => {
+  const { opened, owner, host, listWith, showKey, pass } = await partners(t)
+  const [ofOwner, ofHost] = await Promise.all(opened.mock.calls.slice(-2).map(({ result }) => result))
+  const [owned, hosted] = [ofOwner!.owned()[0]!, ofHost!.hosted()[0]!]
+  const seed = await showKey(true)
+  await pass(10)
+  const quota = { ...hosted.quota, trafficBytes: 2_000_000 }
+  await Promise.all([ofOwner!.put(owned), ofHost!.put({ ...hosted, quota }), pass(5)])
+  assert.deepEqual([await showKey(), ofHost!.hosted()[0]!.quota], [seed, quota])
+  await assert.rejects(listWith(owned.seed), /was replaced/)
+  assert.equal((await owner.listed('owner'))!.state, 'current')
+  await Promise.all([ofOwner!.put({ ...owned, endedBy: 'owner' }), pass(70)])
+  assert.equal((await host.listed('host'))!.state, 'ended')
 })
 
 test('a network that was restored from the newest backup goes on making them', async t => {

@@ -82,7 +82,7 @@ export class Backups {
     return {
       ...serve(partnerApi.recoveryKey, administrators, async ({ caller, body }) => {
         const find = () => partnerships.find(body.partner, partnerships.owned())
-        if (body.replace) await this.#replaceKey(find())
+        if (body.replace) await this.#replaceKey(find(), body.discard)
         const owned = find()
         const { id, name, seed } = owned
         if (owned.endedBy === undefined) {
@@ -108,9 +108,11 @@ export class Backups {
     }
   }
 
-  async #replaceKey(owned: Owned): Promise<void> {
+  async #replaceKey(owned: Owned, discardsNewer = false): Promise<void> {
     // The host keeps the highest numbers, and only the old key verifies the present ones.
     await this.#scheduleOf(owned).refresh(owned)
+    if (!discardsNewer && this.#scheduleOf(owned).isBehindHost(owned))
+      throw new Fault('input/declined', `${owned.name} has newer backups than this network was restored from`)
     await this.#replacement.begin(owned.id, this.#options.newSeed())
     await this.#scheduleOf(owned).storeNumber(owned)
   }

@@ -53,7 +53,7 @@ export class KeyReplacement {
       await this.#tellHost(owned, seed, false)
       if (!partnerships.sent(id, 'first seed')) await partnerships.setList(id, 'first seed', [owned.seed])
       await partnerships.setList(id, 'new key', ['pending'])
-      await partnerships.put({ ...this.#present(id), seed })
+      await partnerships.setKeys(this.#present(id), { seed })
     })
   }
 
