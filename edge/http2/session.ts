@@ -152,8 +152,13 @@ export class Session {
     return at
   }
 
+  /** Sets `error` if the reset exceeds the flood limit. */
   reset(id: number, code: number = codes.cancel): void {
-    if (this.#streams.has(id)) this.#reset(id, code)
+    try {
+      if (this.#streams.has(id)) this.#reset(id, code)
+    } catch (error) {
+      this.#fail(error)
+    }
   }
 
   /** The handler of a request has finished, whatever happened to the stream. */

@@ -242,3 +242,16 @@ test('a waiting HTTP/2 response ends with its stream or its connection', async (
   await read()
   assert.deepEqual(ended, ['b', 'a'])
 })
+
+test('resets of the server that exceed the flood limit close only their connection', async () => {
+  async function* body(): AsyncGenerator<Uint8Array> {
+    yield* chunks(1, 1)
+    throw new Error('the origin has gone')
+  }
+  const { request, read, send, socket } = visit()
+  socket.destroySoon = () => void socket.destroy()
+  send(...Array.from({ length: 2000 }, () => update(1, 'u=1')))
+  for (let i = 0; i < 100; i++) request('a', { body: body() })
+  await read()
+  assert.ok(socket.destroyed)
+})
