@@ -128,6 +128,13 @@ test('a client gets the uncompressed file if compression is late', async () => {
   assert.deepEqual(Buffer.from(await bytesOf(await send())), script)
 })
 
+test('a client gets the uncompressed file if compression fails', async () => {
+  const { script, send } = edgeWithScript(() => Promise.reject(new Error('no thread can start')))
+  const response = await send()
+  assert.equal(response.status, 200)
+  assert.deepEqual(Buffer.from(await bytesOf(response)), script)
+})
+
 test('compression while a client waits counts for this client', async () => {
   const clients: string[] = []
   const variants: Variants = {

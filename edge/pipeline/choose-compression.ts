@@ -47,7 +47,10 @@ export function chooseCompression(
       one => (source ??= one),
     )
     await collect(first, 1)
-    const made = await variants!.compressNow(original(file), coding, client, savedMs(file.sizeBytes))
+    // The scheduled compression reports failures. This client can do without one.
+    const made = await variants!
+      .compressNow(original(file), coding, client, savedMs(file.sizeBytes))
+      .catch(() => undefined)
     const response = await (made && made.bytes.length < file.sizeBytes
       ? send(file.negotiated(coding, { tag: made.tag, sizeBytes: made.bytes.length }), made.bytes)
       : send(file.negotiated('identity')))
