@@ -8,6 +8,7 @@
 // certificate, answer challenges and get the key: each of them could pass the challenge and get a certificate of its
 // own (docs/operating/certificates.md).
 
+import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { openOnce } from '../../base/concurrency/open-once.ts'
@@ -116,8 +117,11 @@ function openLocal(
   serves: (host: string) => boolean,
 ): CertificatePart {
   const rootFolder = settings['certificates.localFolder'] || join(folder, 'authority')
+  const load = () => import('../../edge/io/tls/local-authority.ts')
+  // An edge that has created a root has visitors, who should not wait for the library. A handshake reports failures.
+  if (existsSync(join(folder, 'authority', 'local-authority.pem'))) load().catch(() => {})
   const open = openOnce(async (): Promise<Certificates> => {
-    const { openLocalAuthority } = await import('../../edge/io/tls/local-authority.ts')
+    const { openLocalAuthority } = await load()
     return openLocalAuthority({
       folder: rootFolder,
       log,
