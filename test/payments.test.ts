@@ -14,6 +14,7 @@ import { callEdge } from '../base/io/edge-client.ts'
 import { seededRandom } from '../base/random.ts'
 import { MachineCheck } from '../cli/commands/edge/check-machine.ts'
 import { openChainFor } from '../cli/open-chain.ts'
+import { checkPayments } from '../client/checks/check-payments.ts'
 import type { Network } from '../client/network-profile.ts'
 import { paidEdges } from '../client/payments/paid-edges.ts'
 import { Statements } from '../client/payments/statements.ts'
@@ -324,7 +325,10 @@ describe('payments', () => {
     assert.deepEqual(await refused(), ['dust: balance', 'gift: name'], 'a restart gives no new credit')
     const { warnings } = await inxt('account', 'show', ...(await as(dust.account)))
     assert.match(warnings.join(), /owes edges 0\.2\d* INXT more/)
-    await deposit(dust, 10n * one)
+    const afterDeposit = async (amount: string): Promise<string> =>
+      (await inxt('account', 'deposit', amount, ...(await as(dust.account)), '--yes')).warnings.join()
+    assert.match(await afterDeposit('0.1'), /owes edges 0\.1\d* INXT more/)
+    assert.doesNotMatch(await afterDeposit('10'), /owes/)
     await accept(funded, 'gift')
     assert.deepEqual(await refused(), [])
     await allow(funded, 0n)
@@ -345,6 +349,15 @@ describe('payments', () => {
       uses.map(use => use.service),
     )
     assert.deepEqual(services, ['traffic'])
+  })
+
+  test('doctor fails for an account that runs out within a week, and passes after a deposit', async () => {
+    const owner = await customer('timer', 60n * one)
+    await using chain = await openChainFor(await network.optionsOf(owner.account))
+    const states = async () => (await checkPayments(chain, undefined)).map(({ state }) => state)
+    assert.deepEqual(await states(), ['failed'])
+    await deposit(owner, 20n * one)
+    assert.deepEqual(await states(), ['ok'])
   })
 
   test('commands and the dashboard choose edges, show the use to its owner alone, and drop an outlier', async () => {

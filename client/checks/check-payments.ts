@@ -17,7 +17,7 @@ export async function checkPayments(chain: OpenChain, site: string | undefined):
   try {
     const payer = site
       ? (await readName(chain.reader, chain.addresses, site)).owner
-      : await readWalletAddress(chain.walletFile).catch(withoutFault)
+      : await ownAddress(chain).catch(withoutFault)
     if (!payer) return []
     const account = await OwnerAccount.read(chain, payer.toLowerCase())
     const { names, edges, takesVouchers, funds } = await overviewOf(account)
@@ -31,6 +31,11 @@ export async function checkPayments(chain: OpenChain, site: string | undefined):
     if (!isFault(error)) throw error
     return [warning('deposit', `could not be read: ${error.message}`, error.hint)]
   }
+}
+
+/** Only an unencrypted wallet states no address, and it opens without a passphrase. */
+async function ownAddress(chain: OpenChain): Promise<string> {
+  return (await readWalletAddress(chain.walletFile)) ?? (await chain.openWallet()).address
 }
 
 async function checkBalance({ chain, state }: OwnerAccount): Promise<CheckResult> {

@@ -141,9 +141,12 @@ function change(request: AccountRequest, plan: AccountPlan, ends?: UnpaidCause):
     const account = await OwnerAccount.read(chain, payer)
     const send = payer === wallet.address ? sendAsOwner : sendAsTeam
     const transaction = await send(account, wallet, [await plan(account)].flat(), request)
-    const state = await overviewOf(await OwnerAccount.read(chain, payer))
+    const changed = await OwnerAccount.read(chain, payer)
+    const state = await overviewOf(changed)
+    // An external wallet would ask for another signature.
+    const debts = ends === 'balance' && !request.openWallet ? await debtWarnings(changed, wallet) : []
     const remaining = ends ? await refusalWarnings(chain, state, ends) : []
-    return { ...state, warnings: [...state.warnings, ...remaining], transaction }
+    return { ...state, warnings: [...state.warnings, ...debts, ...remaining], transaction }
   })
 }
 

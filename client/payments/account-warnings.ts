@@ -2,6 +2,7 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { total } from '../../registry-contract/payments/bills.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
 import { isLow } from '../../registry-contract/payments/funds.ts'
@@ -25,11 +26,11 @@ export async function refusalWarnings(
 }
 
 /** Edges do not bill an empty account, so the chain knows only a part of its debt. The rest needs a signature. */
-export async function debtWarnings(account: OwnerAccount): Promise<string[]> {
+export async function debtWarnings(account: OwnerAccount, unlocked?: Wallet): Promise<string[]> {
   const { chain } = account
   const { payer, funds, terms, contracts } = account.state
   if (terms === undefined || !isLow(funds)) return []
-  const wallet = (await signsSilently(chain)) ? await chain.usedWallet() : undefined
+  const wallet = unlocked ?? ((await signsSilently(chain)) ? await chain.usedWallet() : undefined)
   const { reviewEdges } = await import('./review-edges.ts')
   const review =
     wallet?.address === payer
