@@ -15,5 +15,5 @@ export function namesWithPublicRecords(lines: readonly string[]): Set<Name> {
   runToEnd(readHosts(lines.filter(line => line.endsWith(publicMark)).join('\n'), rules))
   const mayBePublic = (name: Name): boolean =>
     parentOf(name) !== '' && !routerDomains.some(domain => isWithin(name, domain))
-  return new Set(rules.hosts.keys().filter(mayBePublic))
+  return new Set([...rules.hosts.keys()].filter(mayBePublic))
 }
