@@ -10,6 +10,8 @@ export interface Priority {
 }
 
 export const neutralPriority: Priority = { urgency: 3, isIncremental: true }
+/** Overrides the client: Firefox ranks server-sent events like `fetch`, so they would wait behind its data. */
+export const eventPriority: Priority = { urgency: 0, isIncremental: true }
 
 /** Parses a Priority field or the value of PRIORITY_UPDATE. Unknown and invalid members are ignored (§4). */
 export const parsePriority = memoized((text): Priority => {
@@ -29,6 +31,7 @@ export function priorityOfDependency(payload: Uint8Array): Priority | undefined 
 }
 
 export const priorityOfType = memoized((type): Priority => {
+  if (/^text\/event-stream/i.test(type)) return eventPriority
   if (/^text\/html/i.test(type)) return { urgency: 0, isIncremental: true }
   if (/^(text\/css|font\/)/i.test(type)) return { urgency: 1, isIncremental: false }
   if (/^(text|application)\/javascript/i.test(type)) return { urgency: 2, isIncremental: false }

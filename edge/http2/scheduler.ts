@@ -3,7 +3,7 @@
 // The most urgent response goes first, and among equals the earliest. Browsers request a download as urgently as a
 // page, so long responses get at most every second turn while others wait.
 
-import { neutralPriority, type Priority } from './priority.ts'
+import { eventPriority, neutralPriority, type Priority } from './priority.ts'
 
 /** Sent bytes after which a response is long. Few scripts or pictures of a page are larger. */
 const longAfterBytes = 1024 * 1024
@@ -43,6 +43,7 @@ export class Scheduler {
   }
 
   reprioritize(sender: Sender, priority: Priority): void {
+    if (sender.priority === eventPriority) return
     // When Chromium moves a stream, it repeats the priority of the next one in its chain.
     if (priority.urgency !== urgencyOf(sender)) sender.order = this.#order++
     sender.priority = priority

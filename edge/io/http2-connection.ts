@@ -7,7 +7,13 @@ import type { Socket } from 'node:net'
 import type { FileRun } from '../../base/file-part.ts'
 import { ordinaryHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { codes } from '../http2/frames.ts'
-import { neutralPriority, type Priority, parsePriority, priorityOfType } from '../http2/priority.ts'
+import {
+  eventPriority,
+  neutralPriority,
+  type Priority,
+  parsePriority,
+  priorityOfType,
+} from '../http2/priority.ts'
 import { Scheduler, type Sender } from '../http2/scheduler.ts'
 import { Session } from '../http2/session.ts'
 import type { SessionEvent } from '../http2/session-interface.ts'
@@ -267,7 +273,9 @@ export class Http2Connection implements HttpConnection {
   async #send(stream: number, response: IngressResponse, request?: Request): Promise<void> {
     const { body, sizeBytes, trailers } = response
     const sender = request?.sender ?? this.#scheduler.createSender(stream, undefined)
-    sender.priority ??= priorityOfType(fieldValue(response.fields, 'content-type') ?? '')
+    const ofType = priorityOfType(fieldValue(response.fields, 'content-type') ?? '')
+    if (sender.priority === undefined || (ofType === eventPriority && !this.#client.isForwarder))
+      sender.priority = ofType
     sender.sizeBytes = sizeBytes ?? 0
     const bytes = body ?? new Uint8Array(0)
     const isComplete = bytes instanceof Uint8Array && trailers === undefined

@@ -174,6 +174,17 @@ describe('the order of HTTP/2 responses', () => {
     assert.equal((await read()).order, 'd c b a')
   })
 
+  test('puts server-sent events first, until they are long', async () => {
+    const { request, read, send } = visit()
+    request('data', { priority: 'u=4', sizeBytes: mib })
+    const body = chunks(200, 16 * kib)
+    const events = request('events', { priority: 'u=4', type: 'text/event-stream', body })
+    await read(1)
+    send(update(events, 'u=4'))
+    assert.equal((await read(mib / 2)).order, 'events')
+    assert.match((await read(mib)).order, /^events data events data/)
+  })
+
   test('is fair among the visitors of a load balancer', async () => {
     const { request, read, send } = visit({ isForwarder: true })
     request('a', { priority: 'u=7' })
