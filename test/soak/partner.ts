@@ -160,11 +160,13 @@ export class PartnerTeam {
   }
 
   async #checkBackup(soak: Soak): Promise<void> {
-    this.#backupAt = await until('the partner has the last backup', catchUpMs, async () => {
+    const createdAt = await until('the partner has the last backup', catchUpMs, async () => {
       const { backup } = (await this.#partner(soak))!
       if ((backup?.createdAt ?? -1) >= this.#backupAt) return backup?.createdAt
       throw new Error(JSON.stringify(backup))
     }).catch(({ message }: Error) => Promise.reject(new Violation(34, message)))
+    // A backup from a clock that was ahead is followed by one with the true date.
+    if (createdAt <= Date.now()) this.#backupAt = createdAt
   }
 
   async #add(soak: Soak, partner: string): Promise<void> {

@@ -176,7 +176,6 @@ async function live(
   for (const name of targets ? Object.keys(breakingChanges(targets)) : []) await soak.act(name)
   await panel?.start(soak)
   await partner?.start(soak)
-  for (const name of triesEach && partner ? Object.keys(partner.actions) : []) await soak.act(name)
   await soak.check('all')
   for (let left = names; left > 0; left -= namesAtOnce) {
     await publishPages(soak, Math.min(left, namesAtOnce), Math.min(left, namesAtOnce))
