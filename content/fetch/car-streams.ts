@@ -93,8 +93,8 @@ export class CarStreams {
       onOutcome?.(provider.id, 'delivered')
     } catch (error) {
       this.#failed(error, provider, 'fetch.prefetches.failed')
-      // A stream proves no lie. One of few providers therefore keeps its rank, and is asked for the single block.
-      if (!isCommon && isFault(error, 'content/mismatch')) return
+      // A wrong stream proves no lie. Its provider keeps its rank, so that it is asked for the single block.
+      if (isFault(error, 'content/mismatch')) return
       if (!isFault(error, 'content/missing')) stats.interrupted(provider.id, clock.now())
     }
   }

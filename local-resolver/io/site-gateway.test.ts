@@ -12,11 +12,13 @@ import { toHex } from '../../base/bytes.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import { encodeContenthash, formatCid } from '../../content/dag/cid.ts'
+import { writeCar } from '../../content/dag/car.ts'
+import { encodeContenthash, formatCid, parseCid } from '../../content/dag/cid.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import { importFolder } from '../../content/io/import-folder.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { storedContent } from '../../daemon/content/stored-content.ts'
+import { dagsOver } from '../../daemon/http/gateway-dags.ts'
 import type { SiteFunctions } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { serveHttp } from '../../edge/io/server.ts'
@@ -52,7 +54,11 @@ const functions: SiteFunctions = {
 /** An edge that has the site. Every edge names the liar as a holder, nearest first. */
 async function startEdge(address: string, isLiar: boolean) {
   const { content } = storedContent(store, 1 << 20)
+  const dags = dagsOver(async cid => store.get(cid))
+  const wrongCar = (root: string) =>
+    writeCar([parseCid(root)], [{ cid: parseCid(root), bytes: Buffer.from('wrong') }])
   const ingress = createIngress({
+    gateway: { dags: isLiar ? { ...dags, car: wrongCar } : dags },
     suffixes: ['inxt'],
     ownHosts: [address],
     meter,
