@@ -58,7 +58,8 @@ export function runAsOwner(
   const { path, ...owner } = ownerOf(file) ?? { path: file }
   // The user can trace the child, which therefore gets neither root's terminal nor root's variables.
   const isolation = { ...owner, detached: true, env: { PATH: process.env['PATH'] } }
-  const limits = { maxBuffer: bytesMax, timeout: 120_000, killSignal: 'SIGKILL' } as const
+  // The buffer also takes the text of an error.
+  const limits = { maxBuffer: bytesMax + 8192, timeout: 120_000, killSignal: 'SIGKILL' } as const
   const child = spawnSync('sh', ['-ec', script, 'sh', path, ...args], { ...isolation, ...limits, input })
   if (child.stdout?.length > bytesMax) throw new Error(`is larger than the limit of ${sizeText(bytesMax)}`)
   if (child.status === 0) return child.stdout
