@@ -67,7 +67,13 @@ function dataFolder(t: TestContext): string {
 async function start(
   data: string,
   answer: Answer,
-  { terms = '', verdict = 'trusted', recordBytesMax = 2 ** 24, clock = { now: 0 } } = {},
+  {
+    terms = '',
+    verdict = 'trusted',
+    recordBytesMax = 2 ** 24,
+    clock = { now: 0 },
+    after = realClock.after,
+  } = {},
 ) {
   const folder = await CacheFolder.open(data, terms, silentLog)
   const bodies = { bytesMax: 2 ** 27, folder: data, savedIn: folder.bodies, spareShare: 0 }
@@ -82,7 +88,7 @@ async function start(
   const log = { error: (error: unknown) => void errors.push(error) }
   const saved = new SavedCache({ folder, state, recordBytesMax, bodies, stopMs: 600_000, log })
   if (verdict !== 'open') saved.decide(verdict === 'trusted')
-  const options = { ...realClock, ...testOptions, meter: createMeter(), onBug: assert.ifError }
+  const options = { ...realClock, ...testOptions, after, meter: createMeter(), onBug: assert.ifError }
   const client = clientOf(proxyCache({ ...options, ...state.of('shop', '') }), realClock.now, answer)
   const records = () => namesIn(folder.records).map(name => join(folder.records, name))
   return {
@@ -174,10 +180,12 @@ test('a record that is not loaded yet is removed by an unsafe request, a purge, 
 })
 
 test('the record of a page is gone before a visitor gets its 404, loaded or not', async t => {
+  // A response waits only a second for the saver, which may need longer on a busy machine.
+  const after = () => () => {}
   for (const verdict of ['trusted', 'open']) {
     const data = dataFolder(t)
     await fill(data, '/a', '/b')
-    await using edge = await start(data, () => ({ ...respond('gone'), status: 404 }), { verdict })
+    await using edge = await start(data, () => ({ ...respond('gone'), status: 404 }), { verdict, after })
     if (verdict === 'trusted') await edge.untilRestored()
     assert.equal((await edge.get('/a', ['If-Match', '"1"'])).status, 404)
     assert.equal(edge.records().length, 1, verdict)
