@@ -153,6 +153,8 @@ describe('under systemd', () => {
     const page = await readFile(join(projectRoot, 'docs/publishing/discovery.md'), 'utf8')
     await writeFile(shared('inxt-tunnel.service'), /^```ini\n(.*?)^```/ms.exec(page)![1]!)
     await using _server = createServer((_, response) => response.end('tunnelled')).listen(8000, '127.0.0.1')
+    // Debian's installer writes this line, and the empty system lacks it.
+    await machine.run('echo 127.0.0.1 localhost >> /etc/hosts')
     await machine.run(`export XDG_CONFIG_HOME=/shared/laptop; inxt name register mysite --yes
       token=$(${/^inxt key new .*/m.exec(page)![0]} | grep -o 'inxtk1_[^ ]*' | head -1)
       cp inxt-tunnel.service /etc/systemd/system
