@@ -364,6 +364,7 @@ export class Team {
 
 export class World {
   readonly teams: Team[] = []
+  readonly #realWork = new Set<Promise<unknown>>()
   #passedMs = 0
 
   date(): number {
@@ -382,8 +383,15 @@ export class World {
     this.#passedMs += ms
   }
 
+  /** Stops the virtual clock during work on the real disk, whose speed would otherwise decide the order of events. */
+  standStillFor<T>(work: Promise<T>): Promise<T> {
+    this.#realWork.add(work)
+    return work.finally(() => this.#realWork.delete(work))
+  }
+
   async pass(seconds: number): Promise<void> {
     for (let step = 0; step < 2 * seconds; step++) {
+      while (this.#realWork.size > 0) await Promise.allSettled(this.#realWork)
       this.#passedMs += 500
       for (const network of new Set(this.teams.map(team => team.network))) await network.pass(500, 250)
     }

@@ -41,17 +41,20 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
       world.date(),
     )
   }
-  let running: Promise<string | undefined> | undefined
   const backUp = () => {
     made.count++
     made.restores.push(owner.network.snapshotOfFiles())
-    return (running = upload().then(
+    return world.standStillFor(upload()).then(
       () => undefined,
       error => error.message,
-    ))
+    )
+  }
+  class Stored extends StoredBackups {
+    override list = () => world.standStillFor(super.list())
+    override remove = () => world.standStillFor(super.remove())
   }
   for (const team of world.teams) {
-    team.backups = { storedFor: id => new StoredBackups(join(folder, team.address), id), backUp, newSeed }
+    team.backups = { storedFor: id => new Stored(join(folder, team.address), id), backUp, newSeed }
     await team.stop()
     await team.start()
   }
@@ -61,12 +64,10 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
   const [{ id, invitation }] = await Promise.all([Promise.any(invitations), world.pass(2)])
   const { edges } = parseInvitation(invitation)
   await Promise.all([owner.call(partnerApi.add, { body: { partner: invitation } }), world.pass(5)])
-  /** The disk is real, and a listing waits for all earlier requests to it. */
   const pass = async (seconds: number) => {
     for (let passed = 0; passed < seconds; passed += 5) {
       await world.pass(5)
       await owner.listed('owner')
-      await running
     }
     return (await owner.listed('owner'))!.backup!
   }
