@@ -1,9 +1,7 @@
 // A clock that tests move.
 
 import type { Clock } from '../base/io/clock.ts'
-import { createYield } from '../base/io/yield.ts'
-
-const nextTurn = createYield(-1, 1)
+import { untilIdle } from '../base/io/testing-idle.ts'
 
 export class TestClock implements Clock {
   #now = 1_000_000
@@ -26,7 +24,7 @@ export class TestClock implements Clock {
         this.#timers.delete(timer)
         timer.action()
       }
-      await nextTurn()
+      await untilIdle()
     }
   }
 }
