@@ -1,7 +1,14 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { after, beforeEach, test } from 'node:test'
 import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { noteClock } from './compare-clocks.ts'
+
+const startAfter = (ms: number) =>
+  realClockHistory.restore({ version: 1, date: Date.now() - ms, runningMs: 0, jumps: [] })
+
+// The other test files of this process share the history.
+beforeEach(() => startAfter(0))
+after(() => startAfter(0))
 
 test('a jump is confirmed only by an edge with the same date that reports no jump of its own', t => {
   const before = Date.now()
@@ -16,8 +23,6 @@ test('a jump is confirmed only by an edge with the same date that reports no jum
 })
 
 test('after a long downtime, a clock confirms no jump until a steady one agrees with it', () => {
-  const startAfter = (ms: number) =>
-    realClockHistory.restore({ version: 1, date: Date.now() - ms, runningMs: 0, jumps: [] })
   startAfter(300_000)
   assert.ok(realClockHistory.isSteady())
   startAfter(86_400_000)

@@ -55,7 +55,8 @@ function visit({ windowBytes = 1024 * mib, isForwarder = false } = {}) {
     log: silentLog,
     meter: createMeter(),
     limits: defaultLimits,
-    clock: realClock,
+    // Passing time would refill the flood budget.
+    clock: { ...realClock, now: () => 0 },
   })
   const writes: [bytes: Buffer, done: () => void][] = []
   const socket = new Duplex({ read() {}, write: (bytes, _, done) => writes.push([bytes, done]) }) as Socket

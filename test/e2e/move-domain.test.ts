@@ -258,11 +258,11 @@ describe('moving a signed domain to the edges', { skip }, () => {
 
   test('the signatures are valid two months later', async () => {
     await watcher.stop()
-    await lab.namespace.file('clock', `${twoMonthsMs}`)
-    await lab.startResolver(laterResolver, twoMonthsMs)
     const dayOf = (ms: number) => new Date(Date.now() + ms).toISOString().replace(/\D/g, '').slice(0, 8)
     // Signatures last 21 days and the TTL.
     const ends = [21, 22].map(days => dayOf(twoMonthsMs + days * 86_400_000)).join('|')
+    await lab.namespace.file('clock', `${twoMonthsMs}`)
+    await lab.startResolver(laterResolver, twoMonthsMs)
     await lab.atEdges('+dnssec example.com SOA', new RegExp(`RRSIG\\sSOA( \\d+){3} (${ends})`))
     watcher.start(laterResolver)
     await watcher.passed()
