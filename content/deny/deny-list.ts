@@ -19,6 +19,15 @@ export const ownDenyFile = 'own.deny'
 /** The version of that file that the edge last applied. */
 export const appliedDenyFile = 'deny-lists/own.deny'
 
+export interface DenySources {
+  /** Text of `ownDenyFile`. */
+  readonly own: string
+  /** `sourceDigest` of each URL in `content.denyLists`, and of the text of each file. */
+  readonly others: readonly string[]
+}
+
+export const sourceDigest = (text: string): string => hash('sha256', text)
+
 const rulesMax = 2_000_000
 const ruleLengthMax = 2048
 /** Wildcard rules per name or CID, which are searched linearly. */

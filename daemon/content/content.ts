@@ -12,6 +12,7 @@ import { Shell } from '../../base/io/shell.ts'
 import { inSlice, runInSlices } from '../../base/io/yield.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { DeniedContent } from '../../content/deny/denied-content.ts'
+import type { DenySources } from '../../content/deny/deny-list.ts'
 import { deniedFault, guardBlocks, guardStore } from '../../content/deny/guard-blocks.ts'
 import type { Gateway } from '../../content/fetch/gateway-interface.ts'
 import type { Provider } from '../../content/fetch/provider-lookup.ts'
@@ -78,6 +79,7 @@ export interface ContentPart {
   readonly replication: ReplicationController
   readonly versions: ServedVersions
   readonly denied: DeniedContent
+  readonly denySources: () => DenySources
   /** Calls `action` when another deny list is in force, and awaits it. */
   readonly onDenyListChange: (action: () => unknown) => void
   /** Makes the deny list apply to the sites of partners. */
@@ -103,7 +105,7 @@ export async function openContent(
   const { settings, folder, meter, stack, log } = context
   const enforcer = new DenyListEnforcer(context, network)
   const { denied } = enforcer
-  await loadDenyList(context, list => enforcer.apply(list))
+  const denySources = await loadDenyList(context, list => enforcer.apply(list))
   const damaged = new DamagedBlocks(context)
   const disk = await openDiskStore({
     shell: startShell(context),
@@ -185,6 +187,7 @@ export async function openContent(
     replication,
     versions,
     denied,
+    denySources,
     onDenyListChange,
     setMirroredSites: sites => enforcer.setMirrored(sites),
     isResponsible,

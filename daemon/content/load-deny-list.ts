@@ -14,7 +14,13 @@ import { readTextFile, writeWhole } from '../../base/io/file.ts'
 import { isLost } from '../../base/io/file-inventory.ts'
 import { watchFiles } from '../../base/io/file-watcher.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import { appliedDenyFile, DenyList, ownDenyFile } from '../../content/deny/deny-list.ts'
+import {
+  appliedDenyFile,
+  DenyList,
+  type DenySources,
+  ownDenyFile,
+  sourceDigest,
+} from '../../content/deny/deny-list.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 const bytesMax = 64 * 1024 * 1024
@@ -42,7 +48,7 @@ export async function loadDenyList(
     reportDenyCopies,
   }: Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'stack' | 'onReload' | 'reportDenyCopies'>,
   apply: (list: DenyList) => Promise<void>,
-): Promise<void> {
+): Promise<() => DenySources> {
   const copies = join(folder, 'deny-lists')
   const own = join(folder, ownDenyFile)
   const applied = join(folder, appliedDenyFile)
@@ -51,6 +57,7 @@ export async function loadDenyList(
   const serialise = createKeyedMutex()
   let downloads: ListDownloads | undefined
   let sources: readonly string[] | undefined
+  let inEffect: DenySources
   let hasOwn = existsSync(own)
   let isOwnLost = false
   let watcher: Disposable | undefined
@@ -104,6 +111,8 @@ export async function loadDenyList(
     // The rules must also apply on a full disk.
     await keepCopies(copies, texts).catch(withoutFault)
     reportDenyCopies?.(unusable)
+    const others = wanted.map(source => sourceDigest(isUrl(source) ? source : texts.get(copyOf(source))!))
+    inEffect = { own: texts.get(applied) ?? '', others }
     await apply(list)
     if (all.length > 0) log.info({ rules: list.size }, 'the deny list is in effect')
   }
@@ -114,6 +123,7 @@ export async function loadDenyList(
   }
   await serialise('', load)
   onReload(reload)
+  return () => inEffect
 }
 
 /** Takes the texts by the paths of their copies, and deletes all other copies. */

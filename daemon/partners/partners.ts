@@ -101,6 +101,7 @@ function ownContent(
           return { label, state: 'denied' }
         return { label, state: contenthash === '0x' ? 'unpublished' : 'live' }
       }),
+    denySources: content.denySources,
     rootOf: host.sites.rootOf,
     obstacleOf(label) {
       const { denied } = content

@@ -8,6 +8,7 @@ import type { SiteRule } from '../../base/api/rules.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
+import type { DenySources } from '../../content/deny/deny-list.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { addressesInUse, checkedHosts, type Healthy } from '../../resolver/changes/copy-zone.ts'
 import type { LogSource } from '../../resolver/replica/zone-sources.ts'
@@ -41,6 +42,7 @@ export interface OwnContent {
   hasUnknownRules(label: string): boolean
   /** Includes those without a live version, which may have previews. */
   sites(): { readonly label: string; readonly state: 'live' | 'unpublished' | 'denied' }[]
+  denySources(): DenySources
   rootOf(label: string): string | undefined
   /** Returns what keeps any version of a site from partners, such as the deny list. */
   obstacleOf(label: string): string | undefined

@@ -43,14 +43,19 @@ const page = ({ address }: Server): string => `curl -s -H 'Host: shop.example.or
 
 const networks = [lost, host, empty].map(({ address }) => `${address}/32`)
 const options = `--authority local --set domains.roots=${world.root} --set origin.privateNetworks=${networks}`
-await run(lost, `inxt network create --domain cdn.example.org ${options}`)
+await run(lost, 'echo badsite >/etc/company.deny')
+await run(
+  lost,
+  `inxt network create --domain cdn.example.org ${options} --set content.denyLists=/etc/company.deny`,
+)
 await run(host, `inxt network create --domain ${partner} ${options}`)
 await publish('first')
 await run(lost, "echo 'note 300 TXT first' >zone && inxt domain add shop.example.org zone --unsigned --yes")
 await run(lost, 'inxt domain dns set shop.example.org @ SITE shop')
 await run(lost, 'inxt publish site staff --yes && inxt domain dns set shop.example.org staff SITE staff')
+await run(lost, 'echo private >site/leak.txt')
 // These have no domain, so the partner never mirrors them.
-for (const site of ['blog', 'draft', 'wiki']) await run(lost, `inxt publish site ${site} --yes`)
+for (const site of ['blog', 'draft', 'news', 'wiki']) await run(lost, `inxt publish site ${site} --yes`)
 await run(lost, "inxt rule add draft allow --path '/*' --yes")
 const { invitation } = JSON.parse(await run(host, 'inxt partner invite --json'))
 const added = await run(lost, `script -qec 'inxt partner add ${invitation} --yes' /dev/null`)
@@ -81,6 +86,8 @@ await run(host, `${decrypt(key)} >/dev/null`)
 await run(lost, 'echo a-long-password | inxt rule add staff password')
 await run(lost, 'inxt unpublish draft --yes')
 await run(lost, "inxt rule add wiki block --path '/*' --yes")
+await run(lost, 'inxt deny add /ipns/blog/leak.txt')
+await run(lost, 'rm site/leak.txt && inxt publish site news --yes')
 await publish('second')
 await run(lost, 'inxt domain dns set shop.example.org note TXT second')
 await prints(host, `dig +short @${host.address} note.shop.example.org TXT`, /second/)
@@ -91,12 +98,16 @@ await run(lost, 'kill -9 $(cat /run/edge.pid) && rm -rf /var/lib/inxt')
 await run(empty, `echo ${key} >recovery.key`)
 const restored = await run(empty, `inxt edge restore --partner a.ns.${partner} --key recovery.key`)
 assert.match(restored, /site shop: taken\n +zone shop.example.org: taken/)
-const statusOf = (site: string): string =>
-  `curl -sI -H 'Host: ${site}.cdn.example.org' http://${empty.address}/`
-assert.deepEqual(restored.match(/\w+(?= is blocked)/g)?.sort(), ['draft', 'staff', 'wiki'])
+const statusOf = (site: string, path = ''): string =>
+  `curl -sI -H 'Host: ${site}.cdn.example.org' http://${empty.address}/${path}`
+assert.deepEqual(restored.match(/\w+(?= is blocked)/g)?.sort(), ['draft', 'news', 'staff', 'wiki'])
 assert.match(restored, /this rule of draft was not restored: allow/)
 for (const site of ['draft', 'staff', 'wiki']) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 403/)
-assert.match(await run(empty, statusOf('blog')), /^HTTP\S+ 200/)
+for (const site of ['blog', 'shop']) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 200/)
+assert.match(await run(empty, statusOf('blog', 'leak.txt')), /^HTTP\S+ 451/)
+assert.match(restored, /news is blocked, because the backup lacks its version/)
+assert.match(await run(empty, statusOf('news', 'leak.txt')), /^HTTP\S+ 403/)
+await run(empty, 'mkdir -p news && echo again >news/index.html && inxt publish news news --yes')
 await run(empty, 'echo a-long-password | inxt rule add staff password')
 await run(empty, 'inxt unpublish draft --yes')
 for (const [command] of restored.matchAll(/inxt rule remove \w+ \w+/g)) await run(empty, `${command} --yes`)
@@ -104,6 +115,7 @@ for (const [command] of restored.matchAll(/inxt rule remove \w+ \w+/g)) await ru
 await prints(empty, statusOf('staff'), /^HTTP\S+ 30[178]/)
 await prints(empty, statusOf('draft'), /^HTTP\S+ 404/)
 await prints(empty, statusOf('wiki'), /^HTTP\S+ 200/)
+await prints(empty, statusOf('news', 'leak.txt'), /^HTTP\S+ 404/)
 await prints(empty, 'inxt doctor', /a backup has left this disk/)
 assert.ok(restored.includes(`IN A ${empty.address}`))
 await prints(empty, page(empty), /second/)

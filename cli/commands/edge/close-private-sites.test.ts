@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { mirrorOf } from '../../../base/io/state-file.ts'
-import { readSavedRules, reasonToClose } from './close-private-sites.ts'
+import { readSavedRules, reasonToClose, waitsFor } from './close-private-sites.ts'
 
 const signed = { at: 1, summary: '', by: '', signature: '', owner: '' }
 const saved = [
@@ -12,28 +12,51 @@ const saved = [
   { ...signed, id: 'office', rule: { action: 'allow' } },
   { ...signed, id: 'expired', rule: { action: 'allow', expiresAt: 2 } },
 ]
-const listWith = (closing: string[], allowing: string[], state = 'live') =>
-  new Map([['shop', { state, closing, allowing }]])
+const shop = { site: 'shop', saved, root: 'first', wasLive: true, denyLists: ['company'] }
+const listWith = (closing: string[], allowing: string[], state = 'live', root = 'first') => ({
+  sites: new Map([['shop', { state, root, closing, allowing }]]),
+  deny: { own: '', others: ['company'] },
+})
 const unchanged = listWith(['password'], ['office'])
 
 test('a site stays open if its rules are unchanged, or have become weaker', () => {
   for (const list of [unchanged, listWith([], []), listWith(['password'], ['office', 'home'])])
-    assert.equal(reasonToClose('shop', saved, [list]), undefined)
+    assert.equal(reasonToClose(shop, [list]), undefined)
 })
 
 test('a site is closed if any edge of the partner knows it as more private, or none knows', () => {
-  assert.match(reasonToClose('shop', saved, [unchanged, new Map()])!, /unpublished/)
-  assert.match(reasonToClose('shop', saved, [listWith(['password', 'admin'], ['office'])])!, /access rule/)
-  assert.match(reasonToClose('shop', saved, [listWith(['password'], [])])!, /lost an allow rule/)
-  assert.match(reasonToClose('shop', saved, [])!, /cannot tell/)
+  assert.match(reasonToClose(shop, [unchanged, { ...unchanged, sites: new Map() }])!, /unpublished/)
+  assert.match(reasonToClose(shop, [listWith(['password', 'admin'], ['office'])])!, /access rule/)
+  assert.match(reasonToClose(shop, [listWith(['password'], [])])!, /lost an allow rule/)
+  assert.match(reasonToClose(shop, [])!, /cannot tell/)
 })
 
 test('a denied site is closed, and one with only previews if it got a password', () => {
-  assert.match(reasonToClose('shop', saved, [listWith([], [], 'denied')])!, /deny list/)
+  assert.match(reasonToClose(shop, [listWith([], [], 'denied')])!, /deny list/)
   const lists = [listWith(['password'], ['office'], 'unpublished')]
-  assert.match(reasonToClose('shop', [], lists, false)!, /got a password/)
-  assert.equal(reasonToClose('shop', saved, lists, false), undefined)
-  assert.match(reasonToClose('shop', saved, lists, true)!, /unpublished/)
+  assert.match(reasonToClose({ ...shop, saved: [], wasLive: false }, lists)!, /got a password/)
+  assert.equal(reasonToClose({ ...shop, wasLive: false }, lists), undefined)
+  assert.match(reasonToClose(shop, lists)!, /unpublished/)
+})
+
+test('an older version is closed, and the newest one opens it only if nothing else was lost', () => {
+  const blockFor = (...lists: (typeof unchanged)[]) => {
+    const note = `added by a restore: ${reasonToClose(shop, lists)}`
+    const signer = { by: `0x${'a'.repeat(40)}`, signature: `0x${'a'.repeat(130)}` }
+    return { ...signed, ...signer, id: '5c1e07ab', summary: 'block', rule: { action: 'block', note } }
+  }
+  const second = listWith([], [], 'live', 'second')
+  assert.ok(waitsFor(blockFor(unchanged, second, second), 'second'))
+  assert.ok(!waitsFor(blockFor(second), 'first'))
+  assert.ok(!waitsFor(blockFor(second, listWith([], [], 'live', 'third')), 'second'))
+  const both = blockFor(listWith(['admin'], [], 'live', 'second'))
+  assert.match(both.rule.note, /access rule.*lacks its version second/)
+  assert.ok(!waitsFor(both, 'second'))
+})
+
+test('a site is closed if the backup lacks a deny list, and not if it has one more', () => {
+  assert.match(reasonToClose({ ...shop, denyLists: ['older'] }, [unchanged])!, /content.denyLists/)
+  assert.equal(reasonToClose({ ...shop, denyLists: ['removed', 'company'] }, [unchanged]), undefined)
 })
 
 test('the mirror replaces a missing or damaged file of rules, and unknown statements stay', async () => {

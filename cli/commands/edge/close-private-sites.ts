@@ -1,4 +1,4 @@
-// Adds a `block` rule to each site of an unpacked backup that has become private since (docs/decisions/0117).
+// Blocks each site of an unpacked backup that has changed or become private since (docs/decisions/0117).
 
 import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
@@ -12,6 +12,8 @@ import { keyAt } from '../../../base/io/pinned/dial.ts'
 import { checkMirrored } from '../../../base/io/state-file.ts'
 import { readNetwork } from '../../../client/network-profile.ts'
 import { ruleSummary } from '../../../client/rules/describe-rule.ts'
+import { readSavedVersions } from '../../../daemon/content/follow-versions.ts'
+import { decodeRoot } from '../../../daemon/live-network.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { type Addresses, networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { privateKeySigner } from '../../../registry-contract/io/wallet/key-signer.ts'
@@ -38,8 +40,19 @@ const tableFile = v.object({ statements: v.array(v.tuple([v.string(), v.unknown(
 const isAllowing = (change: StoredChange): boolean =>
   change.rule?.action === 'allow' && isInForce(change, Date.now())
 
-/** `lists` has one list for each edge of the partner. */
-export async function closePrivateSites(data: string, lists: readonly AccessList[]): Promise<ClosedSite[]> {
+const noteOf = (reason: string): string => `added by a restore: ${reason}`
+const lacksVersion = (root: string): string => `the backup lacks its version ${root}`
+
+/** Whether `change` is a block whose only reason ends when the site has the version `root`. */
+export const waitsFor = (change: unknown, root: string): change is StoredChange =>
+  v.is(storedChange, change) && v.is(v.object({ note: v.literal(noteOf(lacksVersion(root))) }), change.rule)
+
+/** `lists` has one list for each edge of the partner. `denyLists` has the digests of those in the backup. */
+export async function closePrivateSites(
+  data: string,
+  lists: readonly AccessList[],
+  denyLists: readonly string[],
+): Promise<ClosedSite[]> {
   // A surviving edge has the later changes, and a block would spread to it.
   const { peers } = await readRole(join(data, 'chain', 'role.json'))
   if ((await Promise.all(peers.map(async peer => (await keyAt(peer)) === peer.peerKey))).includes(true))
@@ -47,12 +60,14 @@ export async function closePrivateSites(data: string, lists: readonly AccessList
   const file = join(data, 'statements', 'rules.json')
   let statements = await readSavedRules(file)
   const addresses = (await readNetwork(data)).addresses!
+  const served = new Map(await readSavedVersions(data))
   const closed: ClosedSite[] = []
   for (const { label: site, contenthash } of (await readSavedNames(data, addresses)).registry.names()) {
     const saved = statements.flatMap(([label, one]) =>
       label === site && v.is(storedChange, one) ? [one] : [],
     )
-    const reason = reasonToClose(site, saved, lists, contenthash !== '0x')
+    const root = contenthash === '0x' ? undefined : (decodeRoot(contenthash) ?? served.get(site)?.root)
+    const reason = reasonToClose({ site, saved, root, wasLive: contenthash !== '0x', denyLists }, lists)
     if (reason === undefined) continue
     const block = await signBlock(data, addresses, site, reason)
     const dropped = saved.filter(isAllowing)
@@ -69,13 +84,25 @@ export async function readSavedRules(file: string): Promise<[label: string, stat
   return table?.state ?? []
 }
 
-export function reasonToClose(
-  site: string,
-  saved: readonly StoredChange[],
+interface SavedSite {
+  readonly site: string
+  readonly saved: readonly StoredChange[]
+  readonly root: string | undefined
+  readonly wasLive: boolean
+  readonly denyLists: readonly string[]
+}
+
+export function reasonToClose(backup: SavedSite, lists: readonly AccessList[]): string | undefined {
+  const roots = new Set(lists.flatMap(({ sites }) => sites.get(backup.site)?.root ?? []))
+  const lacking = [...roots].filter(root => root !== backup.root).map(lacksVersion)
+  return [lostProtection(backup, lists), ...lacking].filter(Boolean).join(', and ') || undefined
+}
+
+function lostProtection(
+  { site, saved, wasLive, denyLists }: SavedSite,
   lists: readonly AccessList[],
-  wasLive = true,
 ): string | undefined {
-  for (const last of lists.map(list => list.get(site))) {
+  for (const last of lists.map(({ sites }) => sites.get(site))) {
     if (last === undefined || (wasLive && last.state === 'unpublished'))
       return 'it was unpublished after the backup'
     if (last.state === 'denied') return 'it was on the deny list'
@@ -84,6 +111,8 @@ export function reasonToClose(
     if (last.closing.length > 0 && saved.some(one => isAllowing(one) && !last.allowing.includes(one.id)))
       return 'it lost an allow rule after the backup'
   }
+  if (lists.some(({ deny }) => deny.others.some(digest => !denyLists.includes(digest))))
+    return 'a list of content.denyLists was added or changed after the backup'
   return lists.length === 0 ? 'the partner cannot tell whether it has stayed public' : undefined
 }
 
@@ -96,7 +125,7 @@ async function signBlock(
   const file = keyFileIn(data)
   const key = await readWalletKey(file, { ...addresses, passphrase: () => readPassphrase({}, file) })
   const signer = privateKeySigner(`0x${toHex(await privateKeyOf(key))}`)
-  const rule = { action: 'block', note: `added by a restore: ${reason}` } as const
+  const rule = { action: 'block', note: noteOf(reason).slice(0, 200) } as const
   const terms = { id: toHex(randomBytes(4)), at: Date.now(), summary: ruleSummary(rule), rule }
   const signature = await signer.signMessage(ruleChangeText(networkIdOf(addresses), site, terms))
   return { ...terms, by: signer.address.toLowerCase(), signature, owner: '' }

@@ -58,6 +58,7 @@ import {
 import { installSandbox } from './install-engine.ts'
 import { newerAtPartners } from './newer-at-partners.ts'
 import { disableUnits } from './remove-service.ts'
+import { denyListDigests, restoreDenyRules } from './restore-deny-rules.ts'
 import { confirmMissingEngine, findMissingEngine, installedFormat } from './restored-stores.ts'
 import { savedPartners } from './saved-partners.ts'
 import { rememberNetwork, writeServerFiles } from './server-files.ts'
@@ -149,24 +150,29 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
   printWarning(
     'members, tokens and passwords that were removed after the backup are back. Remove them again.',
   )
-  for (const { site, reason, rule, dropped } of restored.closed ?? []) {
-    printWarning(
-      `${site} is blocked, because ${reason}. Add its missing rules or unpublish it, and then run: ` +
-        `sudo inxt rule remove ${site} ${rule}`,
-    )
-    for (const summary of dropped)
-      printWarning(`this rule of ${site} was not restored: ${printableText(summary)}`)
+  let lifted: readonly string[] | undefined
+  try {
+    // Whoever asks for an older backup may not want the newer copies.
+    lifted = await startAndReport(restored, options, skip === 0 ? await findId() : undefined)
+  } finally {
+    for (const { site, reason, rule, dropped } of restored.closed ?? []) {
+      if (!lifted?.includes(rule))
+        printWarning(
+          `${site} is blocked, because ${reason}. Publish, protect or unpublish it again, and then run: ` +
+            `sudo inxt rule remove ${site} ${rule}`,
+        )
+      for (const summary of dropped)
+        printWarning(`this rule of ${site} was not restored: ${printableText(summary)}`)
+    }
   }
-  // Whoever asks for an older backup may not want the newer copies.
-  await startAndReport(restored, options, skip === 0 ? await findId() : undefined)
 }
 
-/** With the id of a `partnership`, it takes the copies that are newer there. */
+/** With the id of a `partnership`, it takes the copies that are newer there, and returns the ids of lifted blocks. */
 async function startAndReport(
   restored: Restored,
   options: CommandOptions,
   partnership?: string,
-): Promise<void> {
+): Promise<readonly string[] | undefined> {
   const { data, config, createdAt, changes } = restored
   const isService = isServiceFolder(data)
   if (isService) {
@@ -189,10 +195,12 @@ async function startAndReport(
   const recovery = partnership && isStarted ? await finishRecovery(restored, partnership) : undefined
   const partnerNotes =
     partnership && !isStarted
-      ? ['Repeat this command when the edge runs. It then takes newer zones and sites from the partner.']
+      ? ['Repeat this command when the edge runs. It then takes and serves what is newer at the partner.']
       : await newerAtPartners(restored, isStarted)
-  if (options.json)
-    return printJson({ ...restored, scheduleCommand: command, schedule, isStarted, partnerNotes, recovery })
+  if (options.json) {
+    printJson({ ...restored, scheduleCommand: command, schedule, isStarted, partnerNotes, recovery })
+    return recovery?.lifted
+  }
   const { line, paint } = createTerminal()
   line(
     `\n  The backup of ${printableText(createdAt.slice(0, 16)).replace('T', ' ')} UTC is restored in ${data}.`,
@@ -226,6 +234,7 @@ async function startAndReport(
   const doctor = isUsual ? 'sudo inxt doctor' : `inxt doctor --data ${data} --config ${config}`
   line(`  Check it, and the records of the parent zone: ${paint('cyan', doctor)}\n`)
   for (const text of otherEdgesLines(restored, isUsual)) line(text && `  ${printableText(text)}`)
+  return recovery?.lifted
 }
 
 /** The edge may learn from others that its original runs. systemd would then keep starting it. */
@@ -350,7 +359,14 @@ async function unpack(
   const text = server?.derived.text ?? withSettings(placed, addresses)
   await fs.rm(join(stage, 'data', 'edge.json'), { force: true })
   await writeRestoreMark(join(stage, 'data'), options.originalIsGone ? undefined : original)
-  const closed = accessLists && (await closePrivateSites(join(stage, 'data'), accessLists))
+  let closed: ClosedSite[] | undefined
+  if (accessLists !== undefined) {
+    const unpacked = join(stage, 'data')
+    const sources = changes['content.denyLists'] ?? settings['content.denyLists']
+    const ownRules = accessLists.map(({ deny }) => deny.own)
+    closed = await closePrivateSites(unpacked, accessLists, await denyListDigests(sources, data, unpacked))
+    await restoreDenyRules(unpacked, ownRules)
+  }
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
   const scheduleCommand = await suspendSchedule(join(stage, 'data'), { data, config })
   await flushTree(stage)

@@ -127,10 +127,10 @@ test('the host keeps a current list of all sites and their access rules, which i
   const sealed = async () => (await callPartner(owner.wire, edge, partnerApi.backups, { key })).accessList
   for (const site of ['shop', 'next-prices']) await owner.publish(site, { 'index.html': 'a page' })
   await world.pass(2)
-  assert.deepEqual([...openAccessList(key, await sealed())!.keys()], ['shop', 'next-prices'])
+  assert.deepEqual([...openAccessList(key, await sealed())!.sites.keys()], ['shop', 'next-prices'])
   owner.withRules.add('next-prices')
   await world.pass(2)
-  assert.deepEqual(openAccessList(key, await sealed())!.get('next-prices')!.closing, ['unknown'])
+  assert.deepEqual(openAccessList(key, await sealed())!.sites.get('next-prices')!.closing, ['unknown'])
   owner.roots.delete('next-prices')
   owner.store.denied.add('shop')
   owner.rules.push(
@@ -144,10 +144,23 @@ test('the host keeps a current list of all sites and their access rules, which i
   await owner.stop()
   await host.stop()
   await host.start()
-  const shop = { state: 'denied', closing: ['password', 'office'], allowing: ['health'] }
-  assert.deepEqual(openAccessList(key, await sealed()), new Map([['shop', shop]]))
+  const shop = {
+    state: 'denied',
+    root: owner.roots.get('shop'),
+    closing: ['password', 'office'],
+    allowing: ['health'],
+  }
+  assert.deepEqual(openAccessList(key, await sealed()), {
+    sites: new Map([['shop', shop]]),
+    deny: { own: 'shop', others: [] },
+  })
   assert.equal(openAccessList(key, `AAAA${await sealed()}`), undefined)
   assert.doesNotMatch(host.received.join(), /next-prices/)
+  // A list that is too long must not leave an outdated one in its place.
+  owner.store.denied.add('a'.repeat(300_000))
+  await owner.start()
+  await world.pass(10)
+  assert.equal(await sealed(), undefined)
 })
 
 test('repeated backups of one day displace no earlier day', async t => {
