@@ -148,7 +148,7 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
   await fs.rm(file)
   await recordDestination(data, undefined, restored.without.length === 0, Date.parse(restored.createdAt))
   printWarning(
-    'members, tokens and passwords that were removed after the backup are back. Remove them again.',
+    'members, tokens, passwords, previews and versions that were removed after the backup are back. Remove them again.',
   )
   let lifted: readonly string[] | undefined
   try {
