@@ -127,9 +127,14 @@ export class ClockHistory {
     return this.#skippedBy(this.#within(dayMs).filter(({ isDowntime }) => !isDowntime))
   }
 
+  /** Works like `skipped`, but includes long downtime. */
+  gaps(): SkippedDates[] {
+    return this.#skippedBy(this.#within(dayMs))
+  }
+
   /** Whether this clock may confirm the jump of another. A long downtime can hide the same jump. */
   isSteady(): boolean {
-    return this.#skippedBy(this.#within(dayMs)).length === 0
+    return this.gaps().length === 0
   }
 
   #skippedBy(jumps: readonly Jump[]): SkippedDates[] {

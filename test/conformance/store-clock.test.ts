@@ -2,10 +2,11 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import { test } from 'node:test'
+import { type TestContext, test } from 'node:test'
 import { ClockHistory } from '../../base/clock-history.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
@@ -68,6 +69,7 @@ async function shiftableEngine(folder: string) {
   const settings = { label: 'shop', account: fixedAccount(1e7), evictionPolicy: 'volatile-lru', clockHistory }
   return {
     date,
+    clockHistory,
     open: (content: Uint8Array[]) =>
       RedisEngine.open(program, settings, { content, onChange() {}, onEnd() {} }),
     shift(ms: number): void {
@@ -80,7 +82,8 @@ async function shiftableEngine(folder: string) {
 function send(engine: Engine, ...args: string[]): Promise<string> {
   const socket = engine.connect().on('error', () => {})
   socket.write(bytesOf(args))
-  return new Promise(resolve => socket.once('data', reply => resolve(`${reply}`.trim())))
+  const reply = new Promise<string>(resolve => socket.once('data', bytes => resolve(`${bytes}`.trim())))
+  return reply.finally(() => socket.destroy())
 }
 
 for (const days of [1, 365])
@@ -127,6 +130,126 @@ for (const days of [1, 365])
       ])
       assert.equal(await send(engine, 'INCR', 'counter'), ':3')
     }
+  })
+
+/** Returns a store with a log, on a server that can start with a wrong date. */
+async function restartableStore(t: TestContext) {
+  const folder = mkdtempDisposableSync(join(tmpdir(), 'inxt-clock-'))
+  const { date, clockHistory, open, shift } = await shiftableEngine(folder.path)
+  let log: Uint8Array[] = []
+  const store = {
+    clockHistory,
+    expiresAt: date() + hourMs,
+    engine: await open([]),
+    async send(...args: string[]): Promise<string> {
+      const reply = await send(store.engine, ...args)
+      log.push(await store.engine.changes())
+      return reply
+    },
+    async compact(): Promise<void> {
+      log = []
+      for await (const part of await (await store.engine.snapshot()).parts) log.push(part)
+    },
+    async restart(errorMs: number): Promise<void> {
+      log.push(await store.engine.changes())
+      store.engine.close()
+      const saved = clockHistory.saved()
+      shift(errorMs)
+      clockHistory.restore(saved)
+      store.engine = await open(log)
+    },
+  }
+  t.after(() => {
+    store.engine.close()
+    folder.remove()
+  })
+  return store
+}
+
+const shiftable = { skip: noRedis || toolsMissing('g++') }
+const yearMs = 365 * dayMs
+const inDatabase1 = ['EVAL', "redis.call('SELECT', 1) return redis.call(unpack(ARGV))", '0']
+
+for (const source of ['log', 'snapshot'])
+  test(
+    `keys that a wrong start hid return from the ${source}, unless they were written`,
+    shiftable,
+    async t => {
+      const store = await restartableStore(t)
+      const { send, restart, expiresAt } = store
+      const odd = 'é\0\n\\" '
+      for (const key of ['session', 'deleted', odd, 'scripted', 'replaced', 'brief', 'by function'])
+        await store.engine.run({ kind: 'put', key, value, metadata: '"kept"', expiresAt })
+      await send('RPUSH', `list${odd}`, 'a', 'b')
+      await send('PEXPIREAT', `list${odd}`, `${expiresAt}`)
+      await send(...inDatabase1, 'SET', 'session', '1', 'EX', '3600')
+
+      await restart(yearMs)
+      assert.equal(await send('GET', 'session'), '$-1')
+      assert.equal(await send('KEYS', '*'), '*0')
+      assert.equal(await send('del', 'deleted', odd), ':0')
+      await restart(yearMs)
+      await send('EVAL', "redis.call('UNLINK', 'script' .. 'ed')", '0')
+      assert.equal(await send('SET', 'replaced', 'session', 'NX'), '+OK')
+      await send('SET', 'brief', '2', 'PX', '1')
+      await eventually('the new value expires', async () => (await send('EXISTS', 'brief')) === ':0')
+      await send(...inDatabase1, 'FLUSHDB')
+      await store.engine.run({ kind: 'delete', key: 'by function' })
+      if (source === 'snapshot') await store.compact()
+
+      await restart(0)
+      assert.deepEqual((await store.engine.run({ kind: 'list', ...everything })).keys, [
+        { key: 'replaced', metadata: undefined, expiresAt: undefined },
+        { key: 'session', metadata: '"kept"', expiresAt },
+      ])
+      assert.equal(await send(...inDatabase1, 'DBSIZE'), ':0')
+      assert.equal(await send('DEL', 'session'), ':1')
+      await restart(0)
+      assert.equal(await send('EXISTS', 'session'), ':0')
+      assert.equal(await send('LLEN', `list${odd}`), ':2')
+    },
+  )
+
+for (const source of ['log', 'snapshot'])
+  test(`fields of hashes in a ${source} return after a wrong start`, shiftable, async t => {
+    const { send, restart, compact, expiresAt } = await restartableStore(t)
+    for (const key of ['mixed', 'whole', 'deleted']) {
+      await send('HSET', key, 'token', '1', ...(key === 'whole' ? [] : ['name', '2']))
+      const reply = await send('HPEXPIREAT', key, `${expiresAt}`, 'FIELDS', '1', 'token')
+      if (reply.includes('unknown command')) return t.skip('fields do not expire in this engine')
+    }
+    if (source === 'snapshot') await compact()
+    await restart(yearMs)
+    assert.equal(await send('HGET', 'mixed', 'token'), '$-1')
+    await eventually(
+      'the engine deletes the fields',
+      async () => (await send('HLEN', 'mixed')) === ':1' && (await send('EXISTS', 'whole')) === ':0',
+    )
+    await send('HDEL', 'deleted', 'token')
+    await restart(0)
+    await restart(0)
+    for (const [key, at] of Object.entries({ mixed: expiresAt, whole: expiresAt, deleted: -2 }))
+      assert.equal(await send('HPEXPIRETIME', key, 'FIELDS', '1', 'token'), `*1\r\n:${at}`, key)
+    assert.equal(await send('DBSIZE'), ':3')
+  })
+
+for (const reason of ['the date is confirmed', 'space is short', 'a command is too large to follow'])
+  test(`hidden keys are discarded when ${reason}`, shiftable, async t => {
+    const store = await restartableStore(t)
+    const { send, restart, expiresAt } = store
+    const put = (key: string, bytes: number, expiresAt?: number) =>
+      store.engine.run({ kind: 'put', key, value: randomBytes(bytes), metadata: undefined, expiresAt })
+    await put('old', 4e6, expiresAt)
+    await restart(yearMs)
+    await restart(0)
+    assert.equal(await send('EXISTS', 'old'), ':1')
+    await restart(yearMs)
+    if (reason === 'the date is confirmed') store.clockHistory.confirm()
+    else if (reason === 'space is short')
+      for (let i = 0; i < 70; i++) await put(`${i}`, 1e5).then(() => send('PING'))
+    else await put('large', 2e6)
+    await restart(0)
+    assert.equal(await send('EXISTS', 'old'), ':0')
   })
 
 for (const engine of ['off', redis])

@@ -52,6 +52,12 @@ for _, key in ipairs(keys) do
 end
 return page`
 
+export const inMetadataDatabase = (...commands: Args[]): Args[] => [
+  ['SELECT', `${metadataDatabase}`],
+  ...commands,
+  ['SELECT', '0'],
+]
+
 /** `where` is a URL, or the path of a socket. Fault net/unreachable. */
 export async function connectEngine(where: string): Promise<EngineClient> {
   const client = createClient({

@@ -7,6 +7,7 @@ import { isFault, withoutFault } from '../../../base/fault.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import type { StoreAccount } from '../store-accounts.ts'
 import { type EngineClient, runInEngine } from './engine-keys.ts'
+import { discardHiddenKeys } from './hidden-keys.ts'
 import { KeptKeys } from './kept-keys.ts'
 
 /** Interval between measurements of the engine. Changes of `checkShare` of its limit trigger one sooner. */
@@ -17,6 +18,8 @@ const slackBytes = 1024 * 1024
 const evictionSlackShare = 1 / 8
 /** An eviction frees this part of the limit beyond what is needed. */
 const evictedShare = 1 / 32
+/** Hidden keys are discarded when less than this part of the store is free. */
+const hiddenFreeShare = 1 / 8
 /** Pause after an eviction that found nothing. */
 const fruitlessMs = 1000
 
@@ -35,6 +38,7 @@ export class EngineLimit {
   /** Databases that had keys which the policy covers, at the last measurement. */
   #evictable: string[] = []
   #hasWrittenEvictable = false
+  #mayHaveHidden = true
   #oomErrors = 0
   #configuration = ''
   #checkAt = 0
@@ -100,7 +104,7 @@ export class EngineLimit {
     if (!fits()) {
       const oldBytes = (await this.#client.send<number>(['STRLEN', key]).catch(withoutFault)) ?? 0
       const growth = oldBytes > 0 ? value.length - oldBytes : bytes
-      await this.#measure()
+      await this.#measure(growth)
       await this.#evictFor(growth)
       if (growth > 0 && this.#usedBytes + this.#pendingBytes + growth > this.#account.allowedBytes())
         throw this.#account.refuse()
@@ -163,7 +167,7 @@ export class EngineLimit {
     })
   }
 
-  async #measure(): Promise<void> {
+  async #measure(growth = 0): Promise<void> {
     const info = `${await this.#client.send<Buffer>(['INFO', 'memory', 'keyspace', 'errorstats'])}`
     const field = (name: string): number =>
       Number(new RegExp(`^${name}:\\D*(\\d+)`, 'm').exec(info)?.[1] ?? 0)
@@ -171,6 +175,12 @@ export class EngineLimit {
     this.#baseBytes = field('used_memory_startup')
     this.#usedBytes = Math.max(0, field('used_memory') - this.#baseBytes - bufferBytes)
     this.#changedBytes = 0
+    const freeBytes = this.#account.allowedBytes() - this.#usedBytes - this.#pendingBytes - growth
+    if (this.#mayHaveHidden && freeBytes < hiddenFreeShare * this.#account.allowedBytes()) {
+      this.#mayHaveHidden = false
+      await discardHiddenKeys(this.#client)
+      return this.#measure()
+    }
     const lines = this.#evictsAll ? /^db(\d+):/gm : /^db(\d+):keys=\d+,expires=[1-9]/gm
     this.#evictable = [...info.matchAll(lines)].map(([, database]) => database!)
     this.#account.setUsed(this.#usedBytes)

@@ -5,8 +5,8 @@
 // Values without an expiry are listed only once a leader has had an `allkeys-*` policy.
 
 import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
-import type { EngineClient } from './engine-keys.ts'
-import { originalsKey } from './postponed-expiry.ts'
+import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
+import { hiddenKey, originalsKey } from './postponed-expiry.ts'
 
 const listKey = 'inxt:kept'
 /** Scores of the member "", by the values that the list covers. Both are later than any expiry. */
@@ -33,6 +33,7 @@ return {page[1], count}`
 /** Takes a mark, and sets it. Drops expired members, and a sample of those that Redis clients have deleted. */
 const tidyScript = `${head}redis.call('SELECT', ${metadataDatabase})
 redis.call('ZADD', '${listKey}', ARGV[1], '')
+if redis.call('EXISTS', '${hiddenKey}') == 1 then return 0 end
 for _, key in ipairs(redis.call('ZRANDMEMBER', '${listKey}', 100)) do
   redis.call('SELECT', 0)
   local isGone = key ~= '' and redis.call('EXISTS', key) == 0
@@ -72,12 +73,6 @@ return {page[1], freed}`
 /** Bounds the pause that one eviction causes. The next one continues at its cursors. */
 const pagesMax = 200
 
-const inListDatabase = (...commands: Args[]): Args[] => [
-  ['SELECT', `${metadataDatabase}`],
-  ...commands,
-  ['SELECT', '0'],
-]
-
 export class KeptKeys {
   /** Whether every KV value that the policy could evict is listed. Nothing may be evicted before. */
   isComplete = false
@@ -97,9 +92,9 @@ export class KeptKeys {
   }
 
   async load(): Promise<void> {
-    const [, type] = await Promise.all(inListDatabase(['TYPE', listKey]).map(this.#send))
+    const [, type] = await Promise.all(inMetadataDatabase(['TYPE', listKey]).map(this.#send))
     if (`${type}` !== 'zset') return
-    const commands = inListDatabase(['ZSCORE', listKey, ''], ['ZCARD', listKey])
+    const commands = inMetadataDatabase(['ZSCORE', listKey, ''], ['ZCARD', listKey])
     const [, mark, count] = await Promise.all(commands.map(this.#send))
     const coversAll = Number(`${mark}`) === Number(marks.all)
     // The next leader may have another policy, and trusts the mark.
@@ -126,7 +121,7 @@ export class KeptKeys {
   commandsFor(key: string, expiresAt: number | undefined): Args[] {
     if (!this.#isListing || (expiresAt === undefined && !this.#listsAll)) return []
     this.hasKeys = true
-    return inListDatabase([
+    return inMetadataDatabase([
       'ZADD',
       listKey,
       expiresAt === undefined ? '+inf' : `${Math.ceil(expiresAt)}`,
@@ -135,7 +130,8 @@ export class KeptKeys {
   }
 
   async forget(key: string): Promise<void> {
-    if (this.hasKeys && key !== '') await Promise.all(inListDatabase(['ZREM', listKey, key]).map(this.#send))
+    if (this.hasKeys && key !== '')
+      await Promise.all(inMetadataDatabase(['ZREM', listKey, key]).map(this.#send))
   }
 
   async tidy(): Promise<void> {

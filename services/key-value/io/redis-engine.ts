@@ -3,7 +3,7 @@
 import { lstat, readdir, rename, rm } from 'node:fs/promises'
 import { connect, type Socket } from 'node:net'
 import { join } from 'node:path'
-import type { ClockHistory } from '../../../base/clock-history.ts'
+import type { ClockHistory, SkippedDates } from '../../../base/clock-history.ts'
 import { Fault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { makeProcessFolder } from '../../io/process-folder.ts'
@@ -14,6 +14,7 @@ import { connectEngine, type EngineClient } from './engine-keys.ts'
 import { EngineLimit } from './engine-limit.ts'
 import { EngineOffsets } from './engine-offsets.ts'
 import { type EngineProcess, type EngineProgram, startEngine } from './engine-process.ts'
+import { openHiddenKeys } from './hidden-keys.ts'
 import { withPostponedExpiry } from './postponed-expiry.ts'
 import { ReplicationStream } from './replication-stream.ts'
 
@@ -30,6 +31,7 @@ interface Parts {
   readonly offsets: EngineOffsets
   readonly control: EngineClient
   readonly stream: ReplicationStream
+  readonly updateHidden: () => Promise<void>
   /** Version of the RDB files that the engine writes. */
   readonly format: number
 }
@@ -59,6 +61,7 @@ export class RedisEngine implements Engine {
   ): Promise<RedisEngine> {
     const jumpCount = clockHistory?.jumpCount()
     const skipped = clockHistory?.skipped() ?? []
+    const gaps = (): SkippedDates[] => clockHistory?.gaps() ?? []
     const hasClockChanged = (): boolean =>
       clockHistory !== undefined &&
       (clockHistory.jumpCount() !== jumpCount || clockHistory.skipped().length !== skipped.length)
@@ -77,11 +80,11 @@ export class RedisEngine implements Engine {
         program,
         { label, bytesMax: account.bytesMax },
         join(folder, 'data'),
-        withPostponedExpiry(content, skipped),
+        withPostponedExpiry(content, skipped, gaps()),
       )
       void process.ended.then(end)
       const timer = setTimeout(process.kill, startMsMax)
-      const parts = await takeOver(process, folder, onChange).finally(() => clearTimeout(timer))
+      const parts = await takeOver(process, folder, onChange, gaps).finally(() => clearTimeout(timer))
       const limit = new EngineLimit(parts.control, account, evictionPolicy)
       await limit.start()
       return new RedisEngine(parts, limit, hasClockChanged)
@@ -113,14 +116,22 @@ export class RedisEngine implements Engine {
 
   /** A script that runs for five seconds makes this fail, which ends the engine with all that is not committed. */
   async changes(): Promise<Uint8Array> {
+    await this.#parts.updateHidden()
     const changes = await this.#changesUpTo(await this.#parts.offsets.next())
     await this.#limit.afterChanges(changes.length)
     return changes
   }
 
   async snapshot(): ReturnType<Engine['snapshot']> {
-    const { socket, process } = this.#parts
-    const copy = new ReplicationStream(socket, process.password)
+    const { socket, process, control, updateHidden } = this.#parts
+    await updateHidden()
+    // By default, Valkey 9 writes the format that older engines read, and fails at a field with an expiry.
+    const hasExpiringFields = /keys_with_volatile_items=[1-9]/.test(
+      `${await control.send(['INFO', 'keyspace'])}`,
+    )
+    const copy = new ReplicationStream(socket, process.password, {
+      version: hasExpiringFields ? '9.0.0' : undefined,
+    })
     const parts = copy.snapshot.finally(() => copy.close())
     parts.catch(() => {})
     return { changes: await this.#changesUpTo(await copy.offset), parts }
@@ -140,7 +151,12 @@ export class RedisEngine implements Engine {
 }
 
 /** Waits until the engine has loaded its values, and makes it a primary whose changes this edge follows. */
-async function takeOver(process: EngineProcess, folder: string, onChange: () => void): Promise<Parts> {
+async function takeOver(
+  process: EngineProcess,
+  folder: string,
+  onChange: () => void,
+  gaps: () => SkippedDates[],
+): Promise<Parts> {
   const data = join(folder, 'data')
   const socket = join(folder, 'socket')
   let hasEnded = false
@@ -168,15 +184,16 @@ async function takeOver(process: EngineProcess, folder: string, onChange: () => 
   // A pause also stops expiry and eviction.
   await control.send(['CLIENT', 'PAUSE', `${startMsMax}`, 'WRITE'])
   await control.send(['REPLICAOF', 'NO', 'ONE'])
-  const stream = new ReplicationStream(socket, process.password, onChange)
+  const stream = new ReplicationStream(socket, process.password, { onChange })
   const [head] = await stream.snapshot
   await control.send(['CLIENT', 'UNPAUSE'])
   for (const name of await readdir(data)) await rm(join(data, name), { recursive: true, force: true })
   const format = Number(/^[A-Z]+(\d{3,4})/.exec(`${head?.subarray(0, 9)}`)?.[1])
   if (!(format > 0)) throw new Error('its snapshot has an unknown format')
   await control.send(['CLIENT', 'NO-EVICT', 'on'])
+  const updateHidden = await openHiddenKeys(control, { socket, password: process.password }, gaps)
   const offsets = new EngineOffsets(socket, process.password)
-  return { socket, process, offsets, stream, format, control }
+  return { socket, process, offsets, stream, format, control, updateHidden }
 }
 
 /** Returns true for an error of an engine that is still starting, and throws all others. */

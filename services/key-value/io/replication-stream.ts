@@ -11,6 +11,13 @@ const markBytes = 40
 /** The engine sends commands only after an acknowledgement that arrives when it has noticed the snapshot's end. */
 const acknowledgeMs = 20
 
+interface StreamOptions {
+  /** With it, the stream carries changes and a snapshot without keys. Otherwise it ends after a snapshot. */
+  readonly onChange?: () => void
+  /** The version of Valkey that the replica claims to be. */
+  readonly version?: string | undefined
+}
+
 export class ReplicationStream {
   /** Resolves with the offset at which the snapshot was taken. */
   readonly offset: Promise<number>
@@ -30,8 +37,7 @@ export class ReplicationStream {
   readonly #onChange: () => void
   readonly #greetings: string[][]
 
-  /** With `onChange`, the stream carries changes and a snapshot without keys. Otherwise it ends after a snapshot. */
-  constructor(path: string, password: string, onChange?: () => void) {
+  constructor(path: string, password: string, { onChange, version }: StreamOptions) {
     this.offset = this.#offset.promise
     this.snapshot = this.#snapshot.promise
     for (const promise of [this.offset, this.snapshot]) promise.catch(() => {})
@@ -42,7 +48,7 @@ export class ReplicationStream {
     this.#socket.write(bytesOf(['AUTH', '_edge', password]))
     this.#greetings = [
       ['CLIENT', 'NO-EVICT', 'on'],
-      ['REPLCONF', 'capa', 'eof', ...only],
+      ['REPLCONF', 'capa', 'eof', ...only, ...(version === undefined ? [] : ['version', version])],
       ['PSYNC', '?', '-1'],
     ]
     this.#socket.on('data', (chunk: Buffer) => this.#take(chunk)).on('error', () => {})
