@@ -50,6 +50,8 @@ export async function openHiddenKeys(
   gaps: () => SkippedDates[],
 ): Promise<() => Promise<void>> {
   const { send } = control
+  const [, count] = await Promise.all(inMetadataDatabase(['EXISTS', hiddenKey, unloggedKey]).map(send))
+  if (count === 0) return async () => {}
   // A client may have overwritten the copies. That must not keep the store from starting.
   const found = await send<Buffer[]>(['EVAL', script, '0', JSON.stringify(gaps())]).catch(withoutFault)
   if (found === undefined) await discardHiddenKeys(control)
