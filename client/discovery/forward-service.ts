@@ -172,13 +172,14 @@ class Tunnel {
     const lost = new AbortController()
     const until = AbortSignal.any([this.#ended, lost.signal])
     let hasOpened = false
+    const usualBeat = isTcp && !check ? beats.portUnchecked : beats.alive
     const carried = {
       identity: await openMachineKey(),
       host,
       target,
       isTcp,
       edge: { ...edge, peer: answer.edge },
-      beat: () => (this.#blocked.has(edge.address) ? beats.portBlocked : beats.alive),
+      beat: () => (this.#blocked.has(edge.address) ? beats.portBlocked : usualBeat),
       onOpen: () => {
         if (isTcp && check && !hasOpened) void this.#watchPort(edge, offer.port, until)
         hasOpened = true

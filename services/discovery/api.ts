@@ -99,7 +99,10 @@ export const discoveryApi = defineRoutes({
     upgrade: 'inxt-app',
     query: v.object({
       machine: about(optionalText, 'The `publisher` of the service. By default, any machine counts.'),
-      port: about(optionalText, '`open` excludes a machine that cannot connect to the public TCP port.'),
+      port: about(
+        optionalText,
+        'Only a machine that finds the public TCP port `open`, or `blocked`, counts.',
+      ),
     }),
     response: v.object({ host: v.string() }),
   },

@@ -11,7 +11,14 @@ import { healthiest } from '../health/target.ts'
 import { discoveryApi, type ServiceEntry, type ServiceState } from './api.ts'
 import { serviceOf, siteOf } from './instance.ts'
 import type { ServiceTable } from './instance-table.ts'
-import { checkIdOf, endpointOf, heartbeatMs, isTunnelled, machineOf } from './instance-targets.ts'
+import {
+  checkIdOf,
+  endpointOf,
+  heartbeatMs,
+  isTunnelled,
+  machineOf,
+  portUnchecked,
+} from './instance-targets.ts'
 import type { RegisteredInstance } from './read-registration.ts'
 import { withoutRemoved } from './removals.ts'
 
@@ -54,10 +61,12 @@ export function createCatalogue(options: CatalogueOptions): Catalogue {
     const health = isTunnelled(instance) ? healthOf(instance) : undefined
     return health?.state === 'not-checked' && !health.isPending
   }
+  const isDoubted = (one: RegisteredInstance): boolean =>
+    isUnconfirmed(one) && healthOf(one)?.reason !== portUnchecked.reason
   const serving = (site: string): RegisteredInstance[] => {
     const offered = registered(site).filter(one => one.state === 'passing' && isReachable(one))
     return [...Map.groupBy(uniqueInstances(offered), serviceOf).values()].flatMap(same =>
-      healthiest(same, one => (isUnconfirmed(one) ? 'doubted' : checks.standingOf(checkIdOf(one)))),
+      healthiest(same, one => (isDoubted(one) ? 'doubted' : checks.standingOf(checkIdOf(one)))),
     )
   }
   const isUnchecked = ({ check, hosts, isTied, sequence, expiresAt }: RegisteredInstance): boolean =>

@@ -11,6 +11,7 @@ import { Discovery, openRegistrations } from './discovery.ts'
 import { heartbeatMs } from './instance-targets.ts'
 import { placeholder, readerType, removalName, removalType } from './removals.ts'
 import { owner, signedRegistration, stranger } from './testing-registrations.ts'
+import { beats, isPortAsAsked } from './tunnel-heartbeat.ts'
 
 /** Three edges that check two instances of a service, whose leases last five minutes. */
 async function setUp() {
@@ -114,9 +115,19 @@ test('machines behind one tunnel have their own states, and a blocked port keeps
     return [...machines.map(({ state }) => state).sort(), namesAt(2).filter(name => name === 'demo').length]
   }
   assert.deepEqual(await afterFailureOf('nothing'), ['passing', 'passing', 1])
+  // With --check none, a port is neither open nor blocked.
+  blocked.add(`${checks[0]}&port=blocked`)
+  assert.deepEqual(await afterFailureOf(`${checks[0]}&port=open`), ['passing', 'unchecked', 1])
   assert.deepEqual(await afterFailureOf(checks[0]!), ['failing', 'passing', 1])
   assert.deepEqual(await afterFailureOf(`${checks[1]}&port=open`), ['failing', 'unchecked', 1])
   assert.deepEqual(await afterFailureOf(checks[1]!), ['failing', 'failing', 0])
+})
+
+test('a port that its machine does not check is neither open nor blocked', () => {
+  const answers = (beat?: number) => [undefined, 'open', 'blocked'].map(asked => isPortAsAsked(asked, beat))
+  assert.deepEqual(answers(beats.portUnchecked), [true, false, false])
+  assert.deepEqual(answers(beats.portBlocked), [true, false, true])
+  for (const beat of [beats.alive, undefined]) assert.deepEqual(answers(beat), [true, true, false])
 })
 
 test('only a fresh record of an admitted key lists private services', async () => {

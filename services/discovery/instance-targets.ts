@@ -8,7 +8,7 @@ import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
 import { checkOfServer, type ServerAccess } from '../health/server-target.ts'
 import type { Target, Verdict } from '../health/target.ts'
 import type { Peer } from '../host.ts'
-import { type Instance, serviceOf } from './instance.ts'
+import { type Instance, isTunnelCheck, serviceOf } from './instance.ts'
 
 export interface ServiceSurroundings extends ServerAccess {
   readonly suffix: string
@@ -20,8 +20,9 @@ export interface ServiceSurroundings extends ServerAccess {
 /** A machine that checks its service itself renews the lease at least this often. */
 export const heartbeatMs = 30_000
 
-export const isTunnelled = ({ isTied, check }: Instance): boolean =>
-  isTied && /^http:\/inxt\/carried\/[\w-][\w.-]*$/.test(check)
+export const portUnchecked = notChecked('its public port is not checked, because of --check none')
+
+export const isTunnelled = ({ isTied, check }: Instance): boolean => isTied && isTunnelCheck(check)
 
 /** Equal for instances that clients cannot tell apart. */
 export const endpointOf = ({ domain, type, id }: Instance): string => `${domain} ${type} ${id}`
@@ -113,6 +114,8 @@ function tunnelAccess(
       if (result.state !== 'healthy' || port === server.port) return result
       const ofPort = await probe(server, { ...check, path: `${path}&port=open` })
       if (ofPort.state !== 'failing' || ofPort.isTimeout) return ofPort
+      const ofBlock = await probe(server, { ...check, path: `${path}&port=blocked` })
+      if (ofBlock.state === 'failing' && !ofBlock.isTimeout) return portUnchecked
       // A firewall may admit the clients and not the machine, so this is no reason to end the service.
       return notChecked(`port ${port} does not answer its machine: open it in the firewall of the edge`)
     },

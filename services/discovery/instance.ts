@@ -39,6 +39,8 @@ export function serviceOf({ domain, type, name }: Pick<Instance, 'domain' | 'typ
   return `${domain}\0${type}\0${name.replace(/[A-Z]/g, letter => letter.toLowerCase())}`
 }
 
+export const isTunnelCheck = (check: string): boolean => /^http:\/inxt\/carried\/[\w-][\w.-]*$/.test(check)
+
 /** Returns the last label of a domain such as `lab.mysite`. */
 export const siteOf = (domain: string): string => domain.slice(domain.lastIndexOf('.') + 1)
 

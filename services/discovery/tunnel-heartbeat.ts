@@ -6,8 +6,12 @@ import type { Clock } from '../../base/io/clock.ts'
 
 /** ALPN name of that connection. An edge of 0.6.0 does not select it, and uses the connection for requests. */
 export const heartbeatProtocol = 'inxt-heartbeat'
-/** Each heartbeat is one byte. `portBlocked`: the machine cannot connect to the public port of its TCP service. */
-export const beats = { alive: 0, portBlocked: 1 }
+/** Each heartbeat is one byte. It says whether the machine can connect to the public port of its TCP service. */
+export const beats = { alive: 0, portBlocked: 1, portUnchecked: 2 }
+
+/** `asked` is the parameter `port` of the tunnel's route (api.ts). */
+export const isPortAsAsked = (asked: string | undefined, beat = beats.alive): boolean =>
+  asked === undefined || beat === (asked === 'blocked' ? beats.portBlocked : beats.alive)
 
 const intervalMs = 2000
 const missedMax = 4

@@ -5,14 +5,14 @@ import type { Clock } from '../../base/io/clock.ts'
 import { inProportion } from '../../resolver/selection/distance-bands.ts'
 import type { Instance } from './instance.ts'
 import { TunnelConnections } from './tunnel-connections.ts'
-import { beats, exchangeHeartbeats } from './tunnel-heartbeat.ts'
+import { exchangeHeartbeats } from './tunnel-heartbeat.ts'
 
 type Machine = Pick<Instance, 'check' | 'publisher' | 'weight'>
 
 /** The connections since the start of a heartbeat, used or not. Commands of 0.6.0 have no heartbeat. */
 interface Session<Connection> {
   readonly connections: Set<Connection>
-  isPortBlocked?: boolean
+  lastBeat?: number | undefined
 }
 
 /** The check contains the name of the tunnel. */
@@ -55,7 +55,7 @@ export class TunnelMachines<Connection extends Duplex> {
     const pool = poolOf(machine)
     const session: Session<Connection> = { connections: new Set() }
     heartbeat.on('data', (bytes: Uint8Array) => {
-      session.isPortBlocked = bytes.at(-1) === beats.portBlocked
+      session.lastBeat = bytes.at(-1)
     })
     heartbeat.once('close', () => {
       for (const one of session.connections) if (this.#waiting.remove(pool, one) || !keepsUsed) one.destroy()

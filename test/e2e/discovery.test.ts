@@ -212,6 +212,11 @@ describe('services', { skip }, () => {
     await until('one edge', deadlineMs, async () => `${await ask('A', 'ssh')}` === '127.0.1.2' || undefined)
     await rule('del')
     await awaitStates('ssh', 'passing passing')
+    const quiet = words.replace('register ssh', 'register quiet --check none --edge-port 21009')
+    const unchecked = await elsewhere.start('quiet', ...command(...quiet.split(' '), '--data', data))
+    await awaitStates('quiet', 'unchecked unchecked')
+    await until('both edges', deadlineMs, async () => (await ask('A', 'quiet')).length === 2 || undefined)
+    unchecked.kill('SIGTERM')
     assert.doesNotMatch(await elsewhere.logOf('db'), /does not answer|lost/)
   })
 

@@ -19,7 +19,7 @@ import type { Network } from '../../../client/network-profile.ts'
 import { omitEmpty } from '../../../client/optional-lists.ts'
 import { shutdownSignal } from '../../../daemon/io/shutdown-signal.ts'
 import type { ServiceEntry } from '../../../services/discovery/api.ts'
-import { domainBelow } from '../../../services/discovery/instance.ts'
+import { domainBelow, isTunnelCheck } from '../../../services/discovery/instance.ts'
 import { isEventful, printHealth } from '../../print-health.ts'
 import { requestFor } from '../../request-for.ts'
 import {
@@ -119,6 +119,12 @@ export async function serviceList(typed: string, options: ListOptions): Promise<
   terminal.line()
 }
 
+/** A tunnel has the address of its edge, so only the key identifies its machine. */
+export function machineText(service: Pick<ServiceEntry, 'addresses' | 'check' | 'publisher'>): string {
+  const { addresses, check, publisher } = service
+  return isTunnelCheck(check) ? `${publisher.slice(-8)} via ${addresses[0]}` : addresses.join(', ')
+}
+
 function printServices(terminal: Terminal, services: readonly ServiceEntry[], network: Network): void {
   const colours = {
     passing: 'green',
@@ -134,7 +140,7 @@ function printServices(terminal: Terminal, services: readonly ServiceEntry[], ne
       service.name,
       service.type,
       addressOf(service, network),
-      service.addresses.join(', '),
+      machineText(service),
       terminal.paint(colours[service.state] ?? 'dim', service.state),
       timeText(service.expiresAt),
     ]),

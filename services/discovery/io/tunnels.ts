@@ -20,7 +20,7 @@ import { isAllowed } from '../access-lists.ts'
 import { discoveryApi, tcpTunnelName } from '../api.ts'
 import type { Catalogue } from '../choose-instances.ts'
 import type { RegisteredInstance } from '../read-registration.ts'
-import { heartbeatProtocol } from '../tunnel-heartbeat.ts'
+import { heartbeatProtocol, isPortAsAsked } from '../tunnel-heartbeat.ts'
 import { poolOf, TunnelMachines } from '../tunnel-machines.ts'
 import { TcpTunnels } from './tcp-tunnels.ts'
 import type { Carriers } from './tunnel-origins.ts'
@@ -131,7 +131,7 @@ export function openTunnels(
       // The machine checks the service itself, so a slow page does not end its tunnel.
       for (const one of registered(host)) {
         const session = (query.machine ?? one.publisher) === one.publisher && machines.sessionOf(one)
-        if (session && !(query.port === 'open' && session.isPortBlocked)) return { host }
+        if (session && isPortAsAsked(query.port, session.lastBeat)) return { host }
       }
       throw notConnected()
     }),
