@@ -9,7 +9,7 @@ import { callEdge } from '../../../base/io/edge-client.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { resolverApi } from '../../../base/resolver-api/routes.ts'
 import { pauseText, scheduleText } from '../../../base/resolver-api/rule-text.ts'
-import type { Pause } from '../../../base/resolver-api/rules.ts'
+import type { Explanation, Pause } from '../../../base/resolver-api/rules.ts'
 import type { ResolverStatus } from '../../../base/resolver-api/status.ts'
 import { durationText } from '../../../client/duration-text.ts'
 import { parseForwarder } from '../../../resolver/recursive/parse-forwarders.ts'
@@ -283,9 +283,7 @@ export async function resolverWhy(name: string, type: string, options: ClientOpt
   line('question', `${answer.name} ${answer.type}`)
   line('answer', answer.rcode)
   for (const record of answer.answers) line('', record)
-  if (answer.isFromPrivateNetwork && answer.security === 'insecure')
-    line('validation', 'private network: the resolver trusts its edges')
-  else line('validation', terminal.paint(colour, answer.security))
+  line('validation', trustText(answer) ?? terminal.paint(colour, answer.security))
   if (answer.reason !== '') line('reason', answer.reason)
   if (answer.rule) line('rule', `${answer.rule.text} (${answer.rule.list}, line ${answer.rule.line})`)
   const { schedule, pauses = [] } = answer
@@ -295,4 +293,12 @@ export async function resolverWhy(name: string, type: string, options: ClientOpt
     line('source', `${answer.source}${answer.isCached ? ', cached' : ''}${answer.isStale ? ', expired' : ''}`)
   line('valid for', `${answer.ttlS} s`)
   terminal.line()
+}
+
+/** DNSSEC calls every unsigned answer insecure, even one that needs no signature. */
+export function trustText(answer: Pick<Explanation, 'security' | 'source' | 'isFromPrivateNetwork'>) {
+  if (answer.security !== 'insecure') return undefined
+  if (answer.isFromPrivateNetwork) return 'private network: the resolver trusts its edges'
+  const isLocal = /^(local records|special names|rewritten by )/.test(answer.source)
+  return isLocal ? 'not needed for a local record' : undefined
 }
