@@ -11,10 +11,11 @@ const texts = {
 
 export type UnpaidCause = keyof typeof texts
 
-/** Edges of release 0.6.0 state no cause. */
-export function unpaidText(cause: string | undefined, site: string, edge = 'EDGE') {
+/** Edges of release 0.6.0 state no cause. Without `edge`, the command is one that names the edge. */
+export function unpaidText(cause: string | undefined, site: string, edge?: string) {
   const [reason, command] = Object.hasOwn(texts, cause ?? '')
     ? texts[cause as UnpaidCause]
     : ['the account does not cover the usage', 'inxt account review']
-  return { reason, command: command.replace(/SITE|EDGE/, word => (word === 'SITE' ? site : edge)) }
+  if (cause !== 'edge') return { reason, command: command.replace('SITE', site) }
+  return { reason, command: edge ? command.replace('EDGE', edge) : 'inxt account show' }
 }

@@ -6,6 +6,8 @@ import { printableLines } from '../../base/text/printable-text.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { frontFaultText } from '../../client/checks/front-fault.ts'
 import { durationText } from '../../client/duration-text.ts'
+import { addressesOf } from '../../client/network-profile.ts'
+import { unpaidWarnings } from '../../client/payments/refused-sites.ts'
 import {
   type PreparedSite,
   planPrepared,
@@ -17,7 +19,7 @@ import { type RequestedPages, requestPages, watchFronts } from '../../client/pub
 import { browserUrl } from '../../client/publish/site-urls.ts'
 import { canBeIncluded, skipText } from '../../content/io/scan-folder.ts'
 import { markFailed } from '../standard-streams.ts'
-import { printJson, printNote, type Terminal, warnOn } from '../terminal.ts'
+import { printJson, printNote, printWarning, type Terminal, warnOn } from '../terminal.ts'
 import { printChangedFiles, printChanges } from './print-file-changes.ts'
 import { changesText, commandText, printLiveOutcome, printOutcome } from './print-outcome.ts'
 import { type PublishingOptions, printAddresses, timeText } from './publication-options.ts'
@@ -64,6 +66,8 @@ export class PublishCommand {
     const faultyFronts = await findFaultyFronts(done)
     const unnamedEdges = [...done.unnamedEdges, ...faultyFronts.map(({ address }) => address)]
     const pages = await requestPages(this.#request, { ...done, unnamedEdges })
+    if ((await addressesOf(network)).contracts.EdgePayments !== undefined)
+      for (const text of await unpaidWarnings(network.edges, done)) printWarning(text)
     if (this.#options.json) return printJson({ ...done, receiptFile, ...pages, faultyFronts })
     const terminal = this.#terminal
     this.#printNotes(done)

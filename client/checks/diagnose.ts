@@ -59,11 +59,15 @@ async function checksFor(
   if (domain.endsWith(`.${network.suffix}`))
     return checksFor(options, await labelOf(domain.slice(0, -network.suffix.length - 1)))
   if (isFault(chain)) throw chain
-  if ((await listClaims(chain, domain)).length === 0)
+  const claims = await listClaims(chain, domain)
+  if (claims.length === 0)
     throw new Fault('input/invalid', `nobody has claimed the domain ${domain}`, {
       hint: 'Specify a site, or a domain that `inxt sites` shows.',
     })
-  return (await checkNetwork({ ...options, domain })).checks
+  // Anybody can add a claim, and a stranger's empty account must raise no alarm.
+  const [site, ...rivals] = new Set(claims.map(({ label }) => label))
+  const payments = site && rivals.length === 0 ? await paymentChecks(options, site) : []
+  return [...payments, ...(await checkNetwork({ ...options, domain })).checks]
 }
 
 async function paymentChecks(

@@ -2,7 +2,7 @@
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { unpaidText } from '../../base/text/unpaid-text.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -30,6 +30,20 @@ export async function findRefusals(
   const first = new Set(allowed.map(({ address }) => address))
   const all = (await edgesInRegistry(chain).catch(withoutFault)) ?? []
   all.sort((a, b) => Number(first.has(b.address)) - Number(first.has(a.address)))
+  return askForRefusals(all, sites)
+}
+
+/** Only the edges that have just confirmed the version are asked, so that a dead one delays no publication. */
+export async function unpaidWarnings(
+  all: readonly EdgeEndpoint[],
+  { name, edges }: { readonly name: string; readonly edges: readonly { readonly address: string }[] },
+): Promise<string[]> {
+  const asked = all.filter(edge => edges.some(({ address }) => address === edge.address))
+  const refusals = await askForRefusals(asked, [name])
+  return refusals.filter(needsAttention).map(({ what, hint }) => `Edge ${what}. ${hint}`)
+}
+
+async function askForRefusals(all: readonly EdgeEndpoint[], sites: readonly string[]): Promise<Refusal[]> {
   const asking = all.slice(0, askedMax).map(async edge => {
     const answer = await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault)
     const causes = new Map(answer?.withdrawal.unpaidSites?.map((site, i) => [site, answer.unpaidCauses?.[i]]))
