@@ -5,7 +5,7 @@ import { test } from 'node:test'
 import type { ServiceOrder } from '../base/api/hosting.ts'
 import { healthOf, unpackedService } from '../client/applications/pack-services.ts'
 import { readCompose } from '../services/hosting/compose/compose-file.ts'
-import { chooseOverlapping } from '../services/hosting/overlapping-services.ts'
+import { chooseOverlapping, overlapsAfter } from '../services/hosting/overlapping-services.ts'
 import { Supervisor } from '../services/hosting/supervisor.ts'
 import { type Script, TestContainers } from '../services/hosting/testing-containers.ts'
 import { TestClock } from '../services/testing-clock.ts'
@@ -82,6 +82,16 @@ test('visitors wait only while the old version stops, and dependents restart aft
   assert.deepEqual(containers.events, ['start web', 'retire web', 'stop worker', 'start worker'])
 })
 
+for (const changed of [{}, { web: {} }] as Record<string, Script>[])
+  test(`visitors wait while the old version stops behind ${changed.web ? 'a new' : 'the same'} proxy`, async () => {
+    const file = { web: `${web}, depends_on: [api]`, api: '', db }
+    const { supervisor, pass } = await updating(file, { ...changed, api: { stopS: 20 } })
+    assert.deepEqual(await pass(8), ['running', 'starting'])
+    assert.deepEqual(await pass(10), ['starting'])
+    await pass(30)
+    assert.deepEqual([supervisor.state(), supervisor.isReady], ['running', true])
+  })
+
 test('services are replaced in the order of their dependencies', async () => {
   const { containers, pass } = await updating(
     { web: `${web}, depends_on: [api]`, api: '' },
@@ -95,6 +105,19 @@ test('an old version that has crashed gets no visitors', async () => {
   const { containers, pass } = await updating({ web }, { web: { answers: () => 'closed' } })
   containers.predecessorExits.set('web', { code: 1, isOutOfMemory: false })
   assert.deepEqual(await pass(3), ['starting'])
+})
+
+test('an application of 0.6.0 overlaps only once its Compose file asks for it', () => {
+  const chosen = (options: string): boolean[] => {
+    const { overlaps } = readCompose(`services: { web: { image: x, ${web} } }\nx-inxt: { ${options} }`, {})
+    return [undefined, {}, { overlaps: false }, { overlaps: true }].map(before =>
+      overlapsAfter(before, overlaps),
+    )
+  }
+  assert.deepEqual(chosen(''), [true, false, false, true])
+  assert.deepEqual(chosen('overlap: true'), [true, true, true, true])
+  assert.deepEqual(chosen('overlap: false'), [false, false, false, false])
+  assert.throws(() => chosen('overlap: maybe'), /x-inxt.overlap: it must be true or false/)
 })
 
 test('the owner stops both versions', async () => {

@@ -27,6 +27,7 @@ import { EngineChoice, isCluster } from '../../services/hosting/engine-choice.ts
 import { readCopies } from '../../services/hosting/io/read-copies.ts'
 import { sealFiles } from '../../services/hosting/io/sealed-files.ts'
 import { checkPlan } from '../../services/hosting/kubernetes/cluster-plan.ts'
+import { overlapsAfter } from '../../services/hosting/overlapping-services.ts'
 import { imageArchitecture, type Machine, type Needs } from '../../services/hosting/placement.ts'
 import {
   type FullService,
@@ -305,6 +306,7 @@ class Deployment {
     await sealFiles(folder, key, hasPrivateImages)
     return {
       ...described,
+      overlaps: overlapsAfter(before, project.compose.overlaps),
       machines,
       ...(isInCluster && { volumeEngine: 'kubernetes' as const }),
       serviceKeys: sealKey(key, machines, sealingPurpose(name)),

@@ -32,6 +32,8 @@ export interface Application {
   readonly volumeEpoch?: number
   /** Says which responses wait until a second machine has the volumes. The default is `always`. */
   readonly waitForCopy?: WaitForCopy
+  /** Whether single services may start beside their old versions (overlapping-services.ts). */
+  readonly overlaps?: boolean
   /** Holds the key of the archives of volumes (earlier-releases/), encrypted for each machine, by peer id. */
   readonly volumeKeys?: Readonly<Record<string, string>>
   /** If set, the volumes are claims in a cluster, which is the only machine (engine-choice.ts). */

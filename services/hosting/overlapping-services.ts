@@ -1,7 +1,12 @@
 // Chooses the services whose old version keeps running during an update, until the new one is healthy.
 
-import { needsOf, volumesOf } from './application.ts'
+import { type Application, needsOf, volumesOf } from './application.ts'
 import type { FullService } from './sealed-services.ts'
+
+/** An application of 0.6.0 may rely on its services never running twice, so only new ones overlap by default. */
+export function overlapsAfter(before: Pick<Application, 'overlaps'> | undefined, wanted?: boolean): boolean {
+  return wanted ?? (before === undefined || before.overlaps === true)
+}
 
 /** If `spareBytes` of memory are not enough for all of them, the ingress comes first. */
 export function chooseOverlapping(

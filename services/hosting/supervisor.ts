@@ -188,9 +188,10 @@ export class Supervisor {
     this.#isPaused = true
   }
 
-  /** The state is that of the ingress alone. Visitors wait while it is `starting`. */
+  /** Except during a handover, the state is that of the ingress alone. Visitors wait while it is `starting`. */
   state(): 'starting' | 'running' | 'failing' | 'stopped' {
     const ingresses = this.#ingresses
+    if (this.#all.some(this.#isHandingOver, this)) return 'starting'
     const predecessor = ingresses[0]?.predecessor
     if (predecessor !== undefined) return predecessor.isRunning ? 'running' : 'starting'
     if (this.#isOpen && this.#ingress.isAnswering) return 'running'
@@ -235,6 +236,12 @@ export class Supervisor {
     const isOver =
       this.#ingress.silentAt !== undefined || this.#ingresses.every(one => one.phase === 'exited')
     return isOver ? this.problem() || 'the service for visitors has exited' : ''
+  }
+
+  /** An ingress such as nginx would answer 502 while the old version of a service behind it stops. */
+  #isHandingOver(program: Program): boolean {
+    if (program.predecessor?.mustEnd === undefined) return false
+    return this.#ingresses.some(one => !one.isStopped && this.#dependentsOf(program).has(one))
   }
 
   #hasStarted(program: Program): boolean {

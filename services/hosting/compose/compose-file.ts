@@ -13,7 +13,7 @@ import { type ComposeService, replicasOf, ServiceReader } from './compose-servic
 import { entriesOf, isObject, tableOf, textOf } from './compose-values.ts'
 
 export interface ComposeApplication
-  extends Pick<Application, 'count' | 'waitForCopy' | 'countMax' | 'entrance' | 'callers'> {
+  extends Pick<Application, 'count' | 'waitForCopy' | 'countMax' | 'entrance' | 'callers' | 'overlaps'> {
   readonly services: readonly ComposeService[]
   readonly furtherEntrances: readonly FurtherIngress[]
   /** Says what becomes of writable folders, by their paths as the file has them. */
@@ -88,6 +88,7 @@ export function readCompose(
     bytesPerS,
     architecture,
     hasPrivateImages,
+    ...(options.overlaps !== undefined && { overlaps: options.overlaps }),
     ...(waitForCopy && { waitForCopy }),
     entrance,
     furtherEntrances,

@@ -29,6 +29,7 @@ const optionNames = [
   'folders',
   'private-images',
   'wait-for-copy',
+  'overlap',
 ]
 
 /** Also accepts numeric strings, which interpolation produces, but not an empty one. */
@@ -61,11 +62,8 @@ export function readOptions(value: unknown, problems: string[]) {
   check('wait-for-copy', waitForCopy !== undefined, `one of ${waitsForCopy.join(', ')}`)
   // Checked strictly, because a typo that counted as `false` would publish the images.
   const hasPrivateImages = isOn(options['private-images'])
-  check(
-    'private-images',
-    hasPrivateImages || /^(false|no|off|n)$/i.test(`${options['private-images']}`),
-    'true or false',
-  )
+  for (const key of ['private-images', 'overlap'])
+    check(key, isOn(options[key]) || /^(false|no|off|n)$/i.test(`${options[key]}`), 'true or false')
   const entrances = Object.entries(tableOf(options['entrances'])).map(([name, target]) => {
     const [, service = '', port] = /^([^:]+)(?::(\d{1,5}))?$/.exec(textOf(target) ?? '') ?? []
     return { name, service, port: numberOf(port) }
@@ -94,6 +92,7 @@ export function readOptions(value: unknown, problems: string[]) {
     callers,
     folders: folders as ReadonlyMap<string, FolderUse>,
     waitForCopy,
+    overlaps: options['overlap'] === undefined ? undefined : isOn(options['overlap']),
     countries: countries ?? [],
     bytesPerS: bandwidth && 125_000 * bandwidth,
     count,

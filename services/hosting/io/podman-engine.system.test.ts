@@ -97,6 +97,7 @@ describe('an application in a pod', { skip }, () => {
     const application = {
       services,
       entrance: { port, health: '' },
+      overlaps: true,
       serviceKeys: {},
     } as unknown as Application
     const deployment = { name: 'app', tenure: 'app', root: cid, application }

@@ -155,6 +155,7 @@ export class PodInstance implements Instance {
   async update(next: PodVersion, spareBytes: number): Promise<void> {
     await this.open()
     const canOverlap =
+      next.deployment.application.overlaps === true &&
       !sharesLoopback(next.deployment) &&
       (await this.#options.ask(operations.hasSpareAddresses, {}).catch(withoutFault))
     await this.supervisor.revert()
