@@ -10,7 +10,7 @@ import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
 import { parseArgs } from 'node:util'
 import { useTemporaryHome } from './temporary-home.ts'
-import { condaFolder, hasProgram, missingPackages, type Tool } from './tools.ts'
+import { condaFolder, condaPackages, hasProgram, missingPackages, type Tool, valkeyFolder } from './tools.ts'
 
 /** The scripts of a package start its server with one of these. */
 const starters = ['invoke-rc.d', 'deb-systemd-invoke', 'service', 'systemctl']
@@ -21,7 +21,9 @@ const { values: further } = parseArgs({ options: { debian: names, conda: names, 
 const missing = missingPackages(further.only.length > 0 ? (further.only as Tool[]) : undefined)
 const wanted = [...new Set([...missing.debian, ...further.debian.filter(name => !isInDebian(name))])]
 const conda = [...new Set([...missing.conda, ...further.conda.filter(name => !isInConda(name))])]
-if (conda.length > 0) installFromConda()
+const folderOf = (name: string): string => (name === condaPackages.valkey ? valkeyFolder : condaFolder)
+if (conda.length > 0) useTemporaryHome()
+for (const [folder, packages] of Map.groupBy(conda, folderOf)) installFromConda(folder, packages)
 if (wanted.length > 0 && (process.getuid?.() !== 0 || !hasProgram('apt-get'))) {
   console.log(`Some tests need these Debian packages, which only root can install: ${wanted.join(' ')}\n`)
   process.exitCode = 1
@@ -47,11 +49,10 @@ function isInConda(name: string): boolean {
   return globSync(`${name}-[0-9]*.json`, { cwd: join(condaFolder, 'conda-meta') }).length > 0
 }
 
-function installFromConda(): void {
-  console.log(`Installing packages of conda-forge for the tests: ${conda.join(' ')}`)
-  useTemporaryHome()
-  const verb = existsSync(join(condaFolder, 'conda-meta')) ? 'install' : 'create'
-  const words = [verb, '-qy', '-p', condaFolder, '--override-channels', '-c', 'conda-forge', ...conda]
+function installFromConda(folder: string, packages: string[]): void {
+  console.log(`Installing packages of conda-forge for the tests: ${packages.join(' ')}`)
+  const verb = existsSync(join(folder, 'conda-meta')) ? 'install' : 'create'
+  const words = [verb, '-qy', '-p', folder, '--override-channels', '-c', 'conda-forge', ...packages]
   const { error, status } = spawnSync('micromamba', words, { stdio: ['ignore', 'ignore', 'inherit'] })
   if (error !== undefined) console.log('They need micromamba: https://mamba.readthedocs.io\n')
   if (status !== 0) process.exitCode = 1

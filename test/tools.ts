@@ -60,10 +60,13 @@ const packages = {
 } as const
 
 /** conda-forge's package for each program that Debian lacks. */
-const condaPackages = { ipfs: 'kubo' } as const
+export const condaPackages = { ipfs: 'kubo', valkey: 'valkey-server=9' } as const
 /** Folder of everything that tests keep from one run to the next. */
 export const testCache = join(import.meta.dirname, '..', 'node_modules', '.cache', 'inxt')
 export const condaFolder = join(testCache, 'conda')
+/** Valkey stays out of the search path, where every edge would prefer it to Debian's Redis. */
+export const valkeyFolder = join(testCache, 'valkey')
+export const valkeyProgram = join(valkeyFolder, 'bin', 'valkey-server')
 
 export type Tool = keyof typeof packages | keyof typeof condaPackages
 
@@ -71,6 +74,7 @@ export type Tool = keyof typeof packages | keyof typeof condaPackages
 export const searchPath = [process.env['PATH'], '/usr/sbin', join(condaFolder, 'bin')].join(delimiter)
 
 export function hasProgram(program: string): boolean {
+  if (program === 'valkey') return existsSync(valkeyProgram)
   if (program.startsWith('/')) return existsSync(program)
   return searchPath.split(delimiter).some(folder => existsSync(join(folder, program)))
 }

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
+import { once } from 'node:events'
 import { mkdtempDisposableSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -16,7 +17,7 @@ import { openTestStores } from '../../services/key-value/io/testing-stores.ts'
 import type { Engine } from '../../services/key-value/leader/engine.ts'
 import { bytesOf } from '../../services/key-value/redis-protocol.ts'
 import { fixedAccount } from '../../services/key-value/store-accounts.ts'
-import { toolsMissing } from '../tools.ts'
+import { toolsMissing, valkeyProgram } from '../tools.ts'
 
 const redis = process.env['INXT_TEST_ENGINE'] ?? 'auto'
 const noRedis = toolsMissing('redis-check-rdb', 'bwrap')
@@ -54,14 +55,14 @@ function createClock() {
 }
 
 /** Returns an engine whose clock the test sets. */
-async function shiftableEngine(folder: string) {
+async function shiftableEngine(folder: string, engine = redis) {
   const { error, date, clockHistory } = createClock()
   execFileSync('g++', ['-w', '-shared', '-fPIC', '-xc', '-o', join(folder, 'shift.so'), '-'], {
     input: shiftingLibrary,
   })
   writeFileSync(join(folder, 'ld.so.preload'), '/shift.so')
   writeFileSync(join(folder, 'shift'), '0')
-  const { path, libraries } = (await findEngine(redis))!
+  const { path, libraries } = (await findEngine(engine))!
   const mounts = ['/shift.so', '/shift', '/etc/ld.so.preload'].map(
     to => ({ access: 'read', from: join(folder, to.replace('/etc', '')), to }) as const,
   )
@@ -133,9 +134,9 @@ for (const days of [1, 365])
   })
 
 /** Returns a store with a log, on a server that can start with a wrong date. */
-async function restartableStore(t: TestContext) {
+async function restartableStore(t: TestContext, engine = redis) {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'inxt-clock-'))
-  const { date, clockHistory, open, shift } = await shiftableEngine(folder.path)
+  const { date, clockHistory, open, shift } = await shiftableEngine(folder.path, engine)
   let log: Uint8Array[] = []
   const store = {
     clockHistory,
@@ -211,12 +212,13 @@ for (const source of ['log', 'snapshot'])
   )
 
 for (const source of ['log', 'snapshot'])
-  test(`fields of hashes in a ${source} return after a wrong start`, shiftable, async t => {
-    const { send, restart, compact, expiresAt } = await restartableStore(t)
+  test(`fields of hashes in a ${source} return after a wrong start`, {
+    skip: toolsMissing('valkey', 'bwrap', 'g++'),
+  }, async t => {
+    const { send, restart, compact, expiresAt } = await restartableStore(t, valkeyProgram)
     for (const key of ['mixed', 'whole', 'deleted']) {
       await send('HSET', key, 'token', '1', ...(key === 'whole' ? [] : ['name', '2']))
-      const reply = await send('HPEXPIREAT', key, `${expiresAt}`, 'FIELDS', '1', 'token')
-      if (reply.includes('unknown command')) return t.skip('fields do not expire in this engine')
+      await send('HPEXPIREAT', key, `${expiresAt}`, 'FIELDS', '1', 'token')
     }
     if (source === 'snapshot') await compact()
     await restart(yearMs)
@@ -232,6 +234,24 @@ for (const source of ['log', 'snapshot'])
       assert.equal(await send('HPEXPIRETIME', key, 'FIELDS', '1', 'token'), `*1\r\n:${at}`, key)
     assert.equal(await send('DBSIZE'), ':3')
   })
+
+test('a burst of reads after downtime evicts nothing, and the limit still holds', shiftable, async t => {
+  const store = await restartableStore(t)
+  const { send, restart } = store
+  await send('SET', 'expired', '1', 'EX', '600')
+  await restart(hourMs)
+  await send('SET', 'session', '1', 'EX', '600')
+  for (let i = 0; i < 12; i++) await send('SETRANGE', `lasting ${i}`, '500000', 'v')
+  const reads = ['EVAL', "for i = 1, 5000 do redis.call('GET', ARGV[1]) end", '0', 'k'.repeat(1000)]
+  const socket = store.engine.connect().on('error', () => {})
+  socket.write(Buffer.concat([reads, ['PING']].map(bytesOf)))
+  await once(socket, 'data')
+  socket.destroy()
+  assert.equal(await send('EXISTS', 'session'), ':1')
+  let reply = ''
+  for (let i = 0; i < 14; i++) reply = await send('SET', `${i}`, 'v'.repeat(5e5))
+  assert.match(reply, /^-OOM/)
+})
 
 for (const reason of ['the date is confirmed', 'space is short', 'a command is too large to follow'])
   test(`hidden keys are discarded when ${reason}`, shiftable, async t => {

@@ -154,13 +154,26 @@ describe('eviction', { skip: noRedis }, () => {
     await cache(clientOf(stack, edges[0]!), 5)
     await edges[0]!.keysOf('shop').put('kept before', value, lasting)
     for (const edge of edges) Object.assign(edge.settings, { 'redis.evictionPolicy': 'allkeys-lru' })
-    const survivor = await failOver(edges, 2 * mib)
+    // The new leader also keeps the five cached keys. Ten values and the engine's own data would fill 2 MiB.
+    const survivor = await failOver(edges, 3 * mib)
     const client = clientOf(stack, survivor)
     for (let i = 0; i < 80; i++) {
       await client.set(`lasting ${i}`, value)
       if (i % 20 === 0) await survivor.keysOf('shop').put(`kept ${i}`, value, lasting)
     }
     assert.equal(await countKept(survivor.keysOf('shop')), 5)
+  })
+
+  test('an eviction that found nothing does not delay that of newer keys', async () => {
+    await using stack = new AsyncDisposableStack()
+    const [edge] = await openTestStores(stack, {
+      settings: { ...settings, 'functions.storeBytesMax': 2 * mib },
+    })
+    const client = clientOf(stack, edge!)
+    await client.ping()
+    const count = await fill(edge!.keysOf('shop'), 'a')
+    await cache(client, 40)
+    assert.equal(await countKept(edge!.keysOf('shop')), count)
   })
 
   test('a site that fills the edge evicts no key of another', async () => {

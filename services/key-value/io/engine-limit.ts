@@ -7,7 +7,8 @@ import { isFault, withoutFault } from '../../../base/fault.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import type { StoreAccount } from '../store-accounts.ts'
 import { type EngineClient, runInEngine } from './engine-keys.ts'
-import { discardHiddenKeys } from './hidden-keys.ts'
+import { bufferBytes } from './engine-process.ts'
+import { discardHiddenKeys, hasHiddenKeys } from './hidden-keys.ts'
 import { KeptKeys } from './kept-keys.ts'
 
 /** Interval between measurements of the engine. Changes of `checkShare` of its limit trigger one sooner. */
@@ -20,7 +21,7 @@ const evictionSlackShare = 1 / 8
 const evictedShare = 1 / 32
 /** Hidden keys are discarded when less than this part of the store is free. */
 const hiddenFreeShare = 1 / 8
-/** Pause after an eviction that found nothing. */
+/** Pause after an eviction that found nothing. It ends early if the store grows, because new keys may be evictable. */
 const fruitlessMs = 1000
 
 export class EngineLimit {
@@ -42,7 +43,7 @@ export class EngineLimit {
   #oomErrors = 0
   #configuration = ''
   #checkAt = 0
-  #evictAt = 0
+  #pause = { until: 0, usedBytesMax: 0 }
   /** Measures the effect of the last commands before a pause. */
   #timer: NodeJS.Timeout | undefined
 
@@ -137,12 +138,17 @@ export class EngineLimit {
   async #evictFor(growth: number): Promise<void> {
     const { bytesMax } = this.#account
     const excess = this.#usedBytes + growth - bytesMax
-    if (excess <= 0 || growth > bytesMax || !this.#mayEvict || performance.now() < this.#evictAt) return
+    const isPaused = performance.now() < this.#pause.until && this.#usedBytes <= this.#pause.usedBytesMax
+    if (excess <= 0 || growth > bytesMax || !this.#mayEvict || isPaused) return
     // The script needs the idle times of keys, which an LFU policy does not keep.
     if (this.#evictsItself) await this.#configure('noeviction')
     const evicting = this.#kept.evictOthers(this.#evictable, Math.ceil(excess + evictedShare * bytesMax))
     if (await evicting.catch(withoutFault)) await this.#measure()
-    else this.#evictAt = performance.now() + fruitlessMs
+    else
+      this.#pause = {
+        until: performance.now() + fruitlessMs,
+        usedBytesMax: this.#usedBytes + checkShare * bytesMax,
+      }
   }
 
   /** Sends its command at once, so a write that follows on the connection finds the new settings. */
@@ -152,12 +158,9 @@ export class EngineLimit {
     // The edge has admitted the pending values. The engine counts them beside those that they replace.
     const pendingBytes = 2 * slackBytes * Math.round(this.#pendingBytes / slackBytes)
     const slack = slackBytes + pendingBytes + (isEvictedHere ? evictionSlackShare * allowedBytes : 0)
-    const args = [
-      'maxmemory-policy',
-      policy,
-      'maxmemory',
-      `${Math.ceil(this.#baseBytes + allowedBytes + slack)}`,
-    ]
+    // The engine also counts the unread output of the MONITOR that guards hidden keys.
+    const bytes = this.#baseBytes + allowedBytes + slack + (this.#mayHaveHidden ? bufferBytes : 0)
+    const args = ['maxmemory-policy', policy, 'maxmemory', `${Math.ceil(bytes)}`]
     if (this.#configuration === `${args}`) return
     this.#configuration = `${args}`
     await this.#client.send(['CONFIG', 'SET', ...args]).catch(error => {
@@ -168,12 +171,13 @@ export class EngineLimit {
   }
 
   async #measure(growth = 0): Promise<void> {
+    this.#mayHaveHidden &&= await hasHiddenKeys(this.#client)
     const info = `${await this.#client.send<Buffer>(['INFO', 'memory', 'keyspace', 'errorstats'])}`
     const field = (name: string): number =>
       Number(new RegExp(`^${name}:\\D*(\\d+)`, 'm').exec(info)?.[1] ?? 0)
-    const bufferBytes = field('mem_clients_normal') + field('mem_total_replication_buffers')
+    const bufferedBytes = field('mem_clients_normal') + field('mem_total_replication_buffers')
     this.#baseBytes = field('used_memory_startup')
-    this.#usedBytes = Math.max(0, field('used_memory') - this.#baseBytes - bufferBytes)
+    this.#usedBytes = Math.max(0, field('used_memory') - this.#baseBytes - bufferedBytes)
     this.#changedBytes = 0
     const freeBytes = this.#account.allowedBytes() - this.#usedBytes - this.#pendingBytes - growth
     if (this.#mayHaveHidden && freeBytes < hiddenFreeShare * this.#account.allowedBytes()) {

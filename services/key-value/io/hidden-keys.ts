@@ -39,8 +39,13 @@ for _, name in ipairs(redis.call('HKEYS', '${hiddenKey}')) do
 end
 return redis.call('HKEYS', '${hiddenKey}')`
 
+export async function hasHiddenKeys({ send }: EngineClient): Promise<boolean> {
+  const [, count] = await Promise.all(inMetadataDatabase(['EXISTS', hiddenKey, unloggedKey]).map(send))
+  return count !== 0
+}
+
 export async function discardHiddenKeys({ send }: EngineClient): Promise<void> {
-  await Promise.all(inMetadataDatabase(['DEL', hiddenKey]).map(send))
+  await Promise.all(inMetadataDatabase(['DEL', hiddenKey, unloggedKey]).map(send))
 }
 
 /** Returns a function that discards outdated copies. It must run before each group of replies. */
@@ -50,8 +55,7 @@ export async function openHiddenKeys(
   gaps: () => SkippedDates[],
 ): Promise<() => Promise<void>> {
   const { send } = control
-  const [, count] = await Promise.all(inMetadataDatabase(['EXISTS', hiddenKey, unloggedKey]).map(send))
-  if (count === 0) return async () => {}
+  if (!(await hasHiddenKeys(control))) return async () => {}
   // A client may have overwritten the copies. That must not keep the store from starting.
   const found = await send<Buffer[]>(['EVAL', script, '0', JSON.stringify(gaps())]).catch(withoutFault)
   if (found === undefined) await discardHiddenKeys(control)
