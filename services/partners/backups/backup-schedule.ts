@@ -77,12 +77,16 @@ export class BackupSchedule {
     if (partnerships.list(owned.id, formerHoldersItem).length > 0) return
     if (!this.#isOlderThan(periodMs) || this.#retryAt > host.clock.now()) return
     this.#isRunning = true
+    const startedAt = host.date()
     const failure = await backUp(owned.id, this.#stopped.signal)
-    this.#retryAt = host.clock.now() + this.#pauseMs
-    this.#pauseMs = Math.min(2 * this.#pauseMs, pauseMs.max)
     await this.refresh(owned)
-    this.#failure = this.#isOlderThan(periodMs) ? (failure ?? 'the partner has not kept it') : undefined
     this.#isRunning = false
+    // If the clock was set meanwhile, the backup has a wrong date, and the next round makes another.
+    if (Math.abs(host.date() - startedAt) > periodMs) return
+    this.#retryAt = host.clock.now() + this.#pauseMs
+    if (this.#stored.length > 0 && !this.#isOlderThan(periodMs)) return
+    this.#pauseMs = Math.min(2 * this.#pauseMs, pauseMs.max)
+    this.#failure = this.#isOlderThan(periodMs) ? (failure ?? 'the partner has not kept it') : undefined
   }
 
   storeNumber(owned: Owned): Promise<void> {

@@ -163,6 +163,19 @@ test('the host keeps a current list of all sites and their access rules, which i
   assert.equal(await sealed(), undefined)
 })
 
+test('a backup during which the clock is set is no failure, and is made again at once', async t => {
+  const { world, made, showKey, pass } = await partners(t)
+  const write = t.mock.method(StoredBackups.prototype, 'write')
+  write.mock.mockImplementationOnce(function (this: StoredBackups, ...part) {
+    world.skip(365 * dayMs)
+    return this.write(...part)
+  })
+  await showKey()
+  const { createdAt, problem } = await pass(10)
+  assert.deepEqual([problem, made.count], [undefined, 2])
+  assert.ok(world.date() - createdAt! <= 10_000)
+})
+
 test('repeated backups of one day displace no earlier day', async t => {
   const { world, stored, upload } = await partners(t)
   world.teams[0]!.isReady = false
