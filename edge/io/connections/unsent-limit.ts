@@ -46,8 +46,9 @@ export class UnsentLimit {
     const descriptor = descriptorOf(this.#socket) ?? -1
     const measured = this.#native?.limitUnsent(descriptor, reserveMs[use])
     const bytes = measured ?? assumedBytesPerMs * reserveMs[use]
-    this.writeBytes =
-      bytes < smallRecordBytes ? smallRecordBytes : Math.max(recordBytes, 2 ** Math.floor(Math.log2(bytes)))
+    const isNew = this.#socket.bytesWritten < recordBytes
+    const isSlow = bytes < (isNew ? recordBytes : smallRecordBytes)
+    this.writeBytes = isSlow ? smallRecordBytes : Math.max(recordBytes, 2 ** Math.floor(Math.log2(bytes)))
     this.allowedBytes = measured === undefined ? Number.POSITIVE_INFINITY : this.writeBytes
     if (measured === undefined || use === 'download' || bytes >= kernelBufferBytes) return
     if (this.#native!.unsentBytes(descriptor) <= Math.max(recordBytes, bytes) / 2) this.#polls = 0
