@@ -4,9 +4,9 @@ import { unlessFault } from '../../base/fault.ts'
 import { topic } from '../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { OriginPull } from '../../edge/proxy/origin-pull.ts'
-import { type RequestContext, required } from '../../edge/request-context.ts'
+import { required } from '../../edge/request-context.ts'
 import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
-import type { IngressResponse } from '../../edge/semantics/message.ts'
+import type { IngressResponse, RequestTrace } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import type { FailedSite, OriginEvent, RealAnswers } from '../../overlay/health/real-answers.ts'
 import { MirrorTable } from '../../services/partners/mirror-table.ts'
@@ -45,16 +45,19 @@ export function watchAnswers(
     const site = resolveHost(host, [suffix], hosts.labelOfDomain)
     return site.kind === 'site' && hosts.mayExist(site.label) ? site.label : undefined
   }
-  const add = (context: RequestContext, origin: string, event: OriginEvent): void => {
-    const label = liveLabelOf(required(context, 'authority').host)
-    if (label !== undefined) events.set(`${label} ${origin} ${event}`, [label, origin, event])
+  const add = (label: string, origin: string, event: OriginEvent): void => {
+    events.set(`${label} ${origin} ${event}`, [label, origin, event])
   }
-  const addResponse = (context: RequestContext, origin: string, response: IngressResponse): void => {
+  const addResponse = (
+    label: string,
+    origin: string,
+    response: IngressResponse,
+    trace?: RequestTrace,
+  ): void => {
     const { status, isOriginUnreachable } = response
-    const { trace } = context.request
-    if (isOriginUnreachable) add(context, origin, 'unreachable')
-    else if (status >= 502) add(context, origin, 'asked')
-    else if (trace?.origin !== undefined && trace.failure === undefined) add(context, origin, 'answered')
+    if (isOriginUnreachable) add(label, origin, 'unreachable')
+    else if (status >= 502) add(label, origin, 'asked')
+    else if (trace?.origin !== undefined && trace.failure === undefined) add(label, origin, 'answered')
   }
   return {
     onFailure(field: string): void {
@@ -66,14 +69,16 @@ export function watchAnswers(
       (pull: OriginPull): OriginPull =>
       (context, target) => {
         const answer = pull(context, target)
-        if (context.request.check !== undefined) return answer
+        const { check, trace } = context.request
+        const label = check === undefined ? liveLabelOf(required(context, 'authority').host) : undefined
+        if (label === undefined) return answer
         if (!(answer instanceof Promise)) {
-          addResponse(context, target.origin, answer)
+          addResponse(label, target.origin, answer, trace)
           return answer
         }
-        add(context, target.origin, 'asked')
+        add(label, target.origin, 'asked')
         return answer.then(response => {
-          addResponse(context, target.origin, response)
+          addResponse(label, target.origin, response, trace)
           return response
         })
       },

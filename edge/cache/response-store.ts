@@ -83,6 +83,17 @@ export class Store {
     return this.#parts.saved.flush()
   }
 
+  /** How often a page of any site has been withdrawn. */
+  get withdrawals(): number {
+    return this.#parts.entries.table.get(variable.withdrawals)
+  }
+
+  /** Returns the new count. */
+  countWithdrawal(): number {
+    const { table } = this.#parts.entries
+    return table.transact(() => table.add(variable.withdrawals, 1))
+  }
+
   hasSlices(): boolean {
     return this.#parts.entries.table.get(variable.slices) > 0
   }

@@ -158,6 +158,31 @@ test('a visitor who keeps getting 403 costs the others one fetch a minute', asyn
   assert.equal(misses, 2)
 })
 
+test('a slow response is stored unless its own page was withdrawn after the request', async () => {
+  for (const [path, isStored] of [
+    ['/', false],
+    ['/other', true],
+  ] as const) {
+    const asked = Promise.withResolvers<void>()
+    const late = Promise.withResolvers<IngressResponse>()
+    const cache = createTestCache(request => {
+      if (request.method === 'HEAD') return status(404)(request)
+      asked.resolve()
+      return late.promise
+    })
+    const other = cache.addThread()
+    await other.send('/', { method: 'HEAD' })
+    const slow = cache.get('/')
+    await asked.promise
+    await other.send(path, { method: 'HEAD' })
+    late.resolve(cacheable('page'))
+    await slow
+    await nextTurn()
+    const cached = await cache.get('/', ['Cache-Control', 'only-if-cached'])
+    assert.equal(cached.status, isStored ? 200 : 504, path)
+  }
+})
+
 test('PURGE over HTTP also ends the copy for HTTPS', async () => {
   const { visit, survivors } = await storedPage()
   await visit(status(200), { method: 'PURGE' })

@@ -42,11 +42,11 @@ export class WithdrawnPages {
 
   /** Returns when the page was last withdrawn, or 0. */
   withdrawnAt(key: string): number {
-    return this.#options.hints.get(this.#noteName(key))
+    return this.#options.hints.get(this.#noteName(key, 'time'))
   }
 
   /**
-   * Call it before the response is stored. `before` is the result of `withdrawnAt` when the request was sent. Returns a
+   * Call it before the response is stored. `before` is the store's `withdrawals` when the request was sent. Returns a
    * promise if a copy has ended, which resolves when a crash can no longer bring it back.
    */
   examine(
@@ -58,12 +58,17 @@ export class WithdrawnPages {
     const { store } = this.#options
     const { status, fields } = response
     if (!isSuccess(status) && !isRefusal(status) && !isRemoval(status)) return undefined
-    // This response was overtaken by the one that withdrew the page.
-    if (isSuccess(status) && this.withdrawnAt(key) > before) store.invalidate(key)
+    if (isSuccess(status) && this.#isWithdrawnSince(key, before)) store.invalidate(key)
     const isToHttps =
       !request.secure && isRedirect(status) && /^https:/i.test(fieldValue(fields, 'location') ?? '')
     const ended = (isToHttps ? [key] : [key, otherKey]).filter(one => this.#withdraw(one, request, response))
     return ended.length > 0 ? within(this.#options, flushMs, store.flush()) : undefined
+  }
+
+  /** Whether a response was overtaken by one that withdrew the page. The count usually saves the look-up. */
+  #isWithdrawnSince(key: string, before: number): boolean {
+    const { store, hints } = this.#options
+    return store.withdrawals > before && hints.get(this.#noteName(key, 'count')) > before
   }
 
   /** Returns whether a copy has ended. */
@@ -85,7 +90,10 @@ export class WithdrawnPages {
       return matches(copy, request.fields) || !(isPersonal || isForOtherVariant(copy, request, response))
     }
     const hasEnded = (isSaved && endsFresh) || copies.some(isEnded)
-    if (hasEnded || endsFresh) hints.set(this.#noteName(key), now())
+    if (hasEnded || endsFresh) {
+      hints.set(this.#noteName(key, 'time'), now())
+      hints.set(this.#noteName(key, 'count'), store.countWithdrawal())
+    }
     if (hasEnded) store.invalidate(key)
     return hasEnded
   }
@@ -100,8 +108,8 @@ export class WithdrawnPages {
     return !storable({ request: { method, fields: [] }, response, freshness, sharesCookies })
   }
 
-  #noteName(key: string): string {
-    return `withdrawn ${this.#options.store.hashOf(key)}`
+  #noteName(key: string, kind: 'time' | 'count'): string {
+    return `withdrawn ${kind} ${this.#options.store.hashOf(key)}`
   }
 }
 

@@ -119,9 +119,10 @@ class CacheRequest {
     const { store, withdrawn } = this.#cache
     const { otherOrigins, path } = this.#address
     const keys: PageKeys = [this.#key, `${otherOrigins} ${path}`]
-    const before = withdrawn.withdrawnAt(this.#key)
+    const before = store.withdrawals
     // The shield may not know of the withdrawal, and would hand back its own copy.
-    const avoidsShield = before > 0 && store.copiesOf(this.#key).length === 0
+    const avoidsShield =
+      context.isShared && withdrawn.withdrawnAt(this.#key) > 0 && store.copiesOf(this.#key).length === 0
     return andThen(
       this.#nextStep(avoidsShield ? { ...context, isShared: false } : context),
       response =>

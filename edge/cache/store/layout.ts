@@ -83,6 +83,7 @@ export const variable = numbered(firstVariable, [
   'descriptors',
   'createdFiles',
   'changes', // of the stored responses
+  'withdrawals',
   'usedPages',
   'freePage',
   'oldestSite',
