@@ -8,10 +8,10 @@ import { realRandom } from '../base/io/secure-random.ts'
 import { openStateFile, readState } from '../base/io/state-file.ts'
 import { runInSlices } from '../base/io/yield.ts'
 import { openJsonRequests } from '../overlay/io/json-requests.ts'
+import type { Network } from '../services/live-network.ts'
 import { StatementExchange, statementMessages, tickMs } from '../services/statement-exchange.ts'
 import { StatementTable, type TableFiles } from '../services/statement-table.ts'
 import type { StorageContext } from './edge-context.ts'
-import type { Network } from './live-network.ts'
 
 export interface StatementPart extends Pick<StatementExchange, 'open' | 'compareSoon'> {
   /** Call it when all kinds are open. Statements also end by dates, so none is deleted while the clock is wrong. */

@@ -11,9 +11,9 @@ import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { activityRoot } from '../../registry-contract/signed/upload-grant.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { SharedStatements, StatementExchange } from '../../services/statement-exchange.ts'
 import { checkMember, type MemberCheckOptions } from '../http/check-member.ts'
-import type { Network } from '../live-network.ts'
 
 const whatLengthMax = 250
 const entrySchema = v.object({

@@ -2,10 +2,10 @@
 
 import { isFault } from '../../base/fault.ts'
 import { startInterval } from '../../base/io/interval.ts'
-import type { ChainPart } from '../chain/chain.ts'
+import type { ChainPart } from '../../services/chain/chain-part.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { entryElsewhere, findRunning, isKnownGone } from '../health/duplicate-identity.ts'
-import type { Network } from '../live-network.ts'
 import { confirmationHint, testRestoreEffect } from './restore-mark.ts'
 import type { RestoredCopy, Standing } from './restored-copy.ts'
 

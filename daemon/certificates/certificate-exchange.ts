@@ -3,9 +3,9 @@
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import type { Log } from '../../base/io/log.ts'
 import { PeerRequests } from '../../overlay/io/peer-requests.ts'
+import type { Overlay } from '../../overlay/overlay.ts'
 import { EarlierCertificateRoute } from '../earlier-releases/certificate-route.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import type { Overlay } from '../overlay/overlay.ts'
 import { CertificateSharing, type SharingOptions } from './certificate-sharing.ts'
 
 /** The other edge waits 25 s for its own order (`shareWaitMs` in certificates.ts). */

@@ -6,8 +6,8 @@ import type { Log } from '../../base/io/log.ts'
 import type { Adoption, StoredCertificate } from '../../edge/acme/certificate-manager.ts'
 import { CertificateOffers } from '../../edge/acme/certificate-offers.ts'
 import { PeerRequests } from '../../overlay/io/peer-requests.ts'
+import type { Overlay } from '../../overlay/overlay.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import type { Overlay } from '../overlay/overlay.ts'
 
 interface OfferSources {
   /** Returns the live edges that DNS may name for `host`. */

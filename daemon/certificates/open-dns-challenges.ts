@@ -9,8 +9,8 @@ import { queryDns } from '../../resolver/io/dns-client.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { rcodeOf } from '../../resolver/wire/message.ts'
 import type { Domains } from '../../services/domains/domains.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { Network } from '../live-network.ts'
 import { DnsChallenges, type DnsChallengesOptions, type NameServer } from './dns-challenges.ts'
 
 /** The suffix names its first 13 serving edges. Its parent zone may name some that have been displaced since. */

@@ -14,7 +14,7 @@ import { createEndpointQuorum } from '../../registry-contract/sync/endpoint-quor
 import type { Header } from '../../registry-contract/sync/parse-answers.ts'
 import { Voting } from '../../registry-contract/sync/vote-on-answer.ts'
 import type { ContentChange } from '../../services/host.ts'
-import { decodeRoot } from '../live-network.ts'
+import { decodeRoot } from '../../services/live-network.ts'
 
 /** Votes without logging warnings, because the chain follower already warns about the same endpoints. */
 const votingOf = (endpoints: readonly Rpc[]) =>

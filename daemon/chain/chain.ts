@@ -5,40 +5,20 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { knownChain, undoBlocksOn } from '../../registry-contract/deployment/known-chains.ts'
-import { type ChangeBlocks, openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
+import { openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { type Follower, followChain } from '../../registry-contract/io/follow-chain.ts'
-import { createRpcs, type Rpc } from '../../registry-contract/io/json-rpc.ts'
-import type { TextRecords } from '../../registry-contract/io/text-records.ts'
+import { createRpcs } from '../../registry-contract/io/json-rpc.ts'
 import type { Changes } from '../../registry-contract/names/registry.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
+import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { EdgeContext, StorageContext } from '../edge-context.ts'
-import type { Standing } from '../names/lag-watch.ts'
 import { agreedRpc, recordsByBlock } from './agreed-calls.ts'
-import type { BuiltIn } from './built-in-chain.ts'
 import { createFaultLog } from './fault-log.ts'
 import { OpenTeamFollower } from './follow-open-teams.ts'
 import { TeamFollower } from './follow-team.ts'
 import { ChainTurns } from './take-turns.ts'
-
-export interface ChainPart {
-  readonly follower: Follower
-  /** State of the endpoints, which `daemon/names/` keeps up to date on an open network. */
-  readonly standing: Standing
-  readonly endpoints: readonly Rpc[]
-  readonly addresses: Addresses
-  readonly changeBlocks: ChangeBlocks
-  /** Only a private network has it. It is the one endpoint there. */
-  readonly builtIn?: BuiltIn | undefined
-  /** Returns the team at the block of the registry. That of an open network has a roster for each team. */
-  readonly team: () => Team
-  /** Every change of a team up to this block is in force. */
-  readonly teamHeight: () => number
-  readonly records: TextRecords
-  /** Undefined if this edge polls on its own. */
-  readonly turns: ChainTurns | undefined
-}
 
 /** Throws Fault config/unreadable or state/broken without the contracts' addresses; a silent chain is no Fault here. */
 export async function openChain(

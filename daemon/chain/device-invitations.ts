@@ -4,8 +4,8 @@
 
 import { isFault } from '../../base/fault.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { ChainPart } from './chain.ts'
 
 const checkMs = 1000
 const retryMs = 30_000

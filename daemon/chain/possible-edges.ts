@@ -3,11 +3,11 @@
 
 import { delay, realClock } from '../../base/io/clock.ts'
 import { publicPorts } from '../../config/public-ports.ts'
+import type { Overlay } from '../../overlay/overlay.ts'
 import type { ServerAddress } from '../../registry-contract/built-in/whereabouts.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { Overlay } from '../overlay/overlay.ts'
 
 /** After a start, other edges have this long to get in touch. */
 const contactMs = 2000

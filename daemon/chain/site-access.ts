@@ -5,17 +5,11 @@
 // the chain is unreachable, known rules stay in force, also after a restart, and an unknown rule permits nothing.
 
 import { hash } from 'node:crypto'
-import { join } from 'node:path'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
-import { Fault, isFault, unknownNameMeaning, withoutFault } from '../../base/fault.ts'
-import { realClock } from '../../base/io/clock.ts'
-import { startInterval } from '../../base/io/interval.ts'
-import { poll } from '../../base/io/poll.ts'
-import { openStateFile } from '../../base/io/state-file.ts'
-import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { Fault, isFault, unknownNameMeaning } from '../../base/fault.ts'
 import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import {
   type Action,
@@ -32,16 +26,12 @@ import {
   type Scope,
   scopesKey,
 } from '../../registry-contract/signed/access-rules.ts'
-import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
+import type { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { keyTokenPrefix, readKeyToken } from '../../registry-contract/signed/key-token.ts'
 import type { ShownCredential } from '../../services/host.ts'
-import type { EdgeContext } from '../edge-context.ts'
 import { ExpiringCredentials } from '../health/expiring-credentials.ts'
-import type { Network } from '../live-network.ts'
-import { agreedViews } from './agreed-calls.ts'
-import type { ChainPart } from './chain.ts'
-import { CurrentRights, isAbsent } from './current-rights.ts'
-import { KeyUses, keysOfOtherSites, savedUse } from './key-uses.ts'
+import type { CurrentRights } from './current-rights.ts'
+import { type KeyUses, keysOfOtherSites, savedUse } from './key-uses.ts'
 
 export interface SiteAccessOptions {
   readonly network: string
@@ -67,7 +57,7 @@ export interface SiteAccessOptions {
 
 type KnownRule = readonly [id: string, text: string]
 
-const rulesFile = v.object({
+export const rulesFile = v.object({
   version: v.literal(1),
   rules: v.array(v.tuple([v.string(), v.string()])),
   uses: v.optional(v.array(savedUse)),
@@ -82,10 +72,6 @@ interface Rule {
 
 const rulesMax = 5000
 const tokensMax = 1000
-/** A request to the endpoint of an open network costs money. */
-const refreshMs = { builtIn: 1000, open: 5000 }
-const saveUsesMs = 60_000
-
 export class SiteAccess {
   readonly network: string
   /** If absent, only keys can sign for a name. */
@@ -292,70 +278,4 @@ function unknownName(label: string): Fault {
     meaning: unknownNameMeaning,
     hint: 'If it was registered just now, the edge sees it with the next block: try again.',
   })
-}
-
-/** Reads the rules from the majority of the edge's endpoints. */
-export async function openSiteAccess(
-  { log, stack, folder }: EdgeContext,
-  chain: ChainPart,
-  network: Pick<Network, 'name'>,
-): Promise<SiteAccess> {
-  const { endpoints, records, addresses, follower, builtIn } = chain
-  const file = await openStateFile(
-    join(folder, 'access-rules.json'),
-    {
-      parse: json => (v.is(rulesFile, json) ? [json] : undefined),
-      text: () => JSON.stringify({ version: 1, rules: access.known(), uses: uses.save() }),
-    },
-    log,
-  )
-  const onBug = (err: unknown): void => {
-    if (!isFault(err)) log.error({ err }, 'reading the access rules failed because of a bug')
-  }
-  const uses: KeyUses = new KeyUses(Date.now, file.restored[0]?.uses)
-  const access: SiteAccess = new SiteAccess({
-    network: networkIdOf(addresses),
-    records,
-    nameOf: network.name,
-    team: chain.team,
-    date: Date.now,
-    isPrivate: builtIn !== undefined,
-    height: () => follower.status().height,
-    contractOwners: new ContractOwners(agreedViews(endpoints), realClock.now),
-    current: new CurrentRights({
-      compare: patienceMs => compareChain(chain, access, patienceMs),
-      isOutrun: () => builtIn?.isOutrun() ?? chain.standing.isBehind,
-      // A private network has one team, whatever the owner.
-      isStrict: () => builtIn !== undefined && chain.team().rosterOf('') !== undefined,
-      clock: realClock,
-      date: Date.now,
-      onBug,
-    }),
-    uses,
-    restored: file.restored[0]?.rules ?? [],
-    onChange: file.write,
-  })
-  const saveUses = async (): Promise<void> => {
-    if (uses.isChanged) file.write()
-  }
-  stack.defer(() => (uses.isChanged ? file.close() : undefined))
-  stack.defer(startInterval(saveUsesMs, saveUses, onBug))
-  stack.defer(startInterval(builtIn ? refreshMs.builtIn : refreshMs.open, () => access.refresh(), onBug))
-  return access
-}
-
-const pollMs = 10
-
-/** Resolves when the registry and the rules have what the other edges, or the endpoints of an open network, know. */
-async function compareChain(
-  { builtIn, follower, standing }: ChainPart,
-  access: SiteAccess,
-  patienceMs: number,
-) {
-  if (standing.isBehind) return { isBehind: true, unheard: [] }
-  const { isBehind = false, unheard = [], height = -1 } = (await builtIn?.compare(patienceMs)) ?? {}
-  const isRead = (): boolean => (builtIn ? follower.status().height >= height : !isAbsent(follower.status()))
-  if (!isBehind) await poll({ withinMs: patienceMs, pauseMs: pollMs }, isRead)
-  if (access.height < height) await access.refresh().catch(withoutFault)
-  return { isBehind: isBehind || !isRead(), unheard }
 }

@@ -7,8 +7,8 @@ import { PeerRequests } from '../../overlay/io/peer-requests.ts'
 import type { FollowStatus, PollSchedule } from '../../registry-contract/io/follow-chain.ts'
 import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import { PollTurns, type TurnReport, turnsMax } from '../../registry-contract/sync/poll-turns.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { Network } from '../live-network.ts'
 import { ReportRecipients } from './report-recipients.ts'
 
 /** A report can move the next read, so the time is checked at this interval. */

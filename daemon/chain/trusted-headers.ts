@@ -15,8 +15,8 @@ import type { BeaconNetwork, NetworkName } from '../../registry-contract/beacon/
 import { isPrivateNetwork, knownChain } from '../../registry-contract/deployment/known-chains.ts'
 import { createHeaderChain } from '../../registry-contract/sync/header-chain.ts'
 import { createQuorumHeaders, type HeaderSource } from '../../registry-contract/sync/header-sources.ts'
+import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { ChainPart } from './chain.ts'
 
 /** Networks by chain id (EIP-155). */
 const networks: Readonly<Record<number, NetworkName>> = { 1: 'mainnet', 11155111: 'sepolia', 560048: 'hoodi' }

@@ -16,7 +16,7 @@ import { blockPathOf } from '../../content/io/block-files.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import { type BlocksOptions, createBlocks } from '../../content/store/get-block.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { contentFor } from './content.ts'
+import { contentFor } from './content-for.ts'
 
 const files = { small: noise(1, 2000), remembered: noise(2, 40_000) }
 const cidOfFile = (bytes: Uint8Array): string => formatCid(cidOf(rawCodec, bytes))

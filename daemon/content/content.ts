@@ -12,43 +12,34 @@ import { Shell } from '../../base/io/shell.ts'
 import { inSlice, runInSlices } from '../../base/io/yield.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { DeniedContent } from '../../content/deny/denied-content.ts'
-import type { DenySources } from '../../content/deny/deny-list.ts'
 import { deniedFault, guardBlocks, guardStore } from '../../content/deny/guard-blocks.ts'
-import type { Gateway } from '../../content/fetch/gateway-interface.ts'
 import type { Provider } from '../../content/fetch/provider-lookup.ts'
-import {
-  createReverseConnections,
-  hasReverseConnection,
-  type ReverseConnections,
-} from '../../content/fetch/reverse-connections.ts'
-import { createPeerFetch } from '../../content/fetch/serve-peers.ts'
+import { createReverseConnections, hasReverseConnection } from '../../content/fetch/reverse-connections.ts'
 import { isDiskFull } from '../../content/io/disk-space.ts'
-import { type DiskStore, openDiskStore } from '../../content/io/disk-store.ts'
+import { openDiskStore } from '../../content/io/disk-store.ts'
 import { createGateway } from '../../content/io/edge-gateway-client.ts'
 import { ObjectLists } from '../../content/io/object-lists.ts'
 import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
 import { startScrubbing } from '../../content/io/run-scrub.ts'
 import { AssignedRoots } from '../../content/replication/assigned-roots.ts'
-import { createPinnedSites, type PinnedSites, siteBlocksMax } from '../../content/replication/pinned-sites.ts'
+import { createPinnedSites, siteBlocksMax } from '../../content/replication/pinned-sites.ts'
 import {
   createReplicationController,
   type ReplicationController,
 } from '../../content/replication/replication-controller.ts'
-import type { ServedVersions } from '../../content/replication/served-versions.ts'
 import { type Blocks, createBlocks } from '../../content/store/get-block.ts'
-import type { Content } from '../../edge/dependencies.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
+import type { ContentPart } from '../../services/content/content-part.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext, StorageContext } from '../edge-context.ts'
 import { type LiveEdge, nearestStable } from '../live-edges.ts'
-import type { Network } from '../live-network.ts'
 import { evidenceOf, type Reputation } from '../reputation/reputation.ts'
 import { DamagedBlocks } from './damaged-blocks.ts'
-import { DenyListEnforcer, type MirroredSites } from './enforce-deny-list.ts'
+import { DenyListEnforcer } from './enforce-deny-list.ts'
 import { createAnnouncer, createProviders, providerOf } from './find-providers.ts'
 import { followVersions } from './follow-versions.ts'
 import { loadDenyList } from './load-deny-list.ts'
 import { hasEnoughOtherCopies } from './other-copies.ts'
-import { type FileSource, filesOver } from './served-content.ts'
 
 /** With this many complete providers, the nearest one is queried. With fewer, responsible edges are queried first. */
 const coldBelow = 2
@@ -66,27 +57,6 @@ const listsOfVersions = [
   'kept-versions.json',
   'pins.json',
 ]
-
-export interface ContentPart {
-  readonly store: DiskStore
-  readonly blocks: Blocks
-  /** Returns the stored versions that contain a block. */
-  readonly rootsWith: (cid: CID) => readonly CID[]
-  readonly gateway: Gateway
-  readonly suppliers: ReverseConnections
-  readonly pinnedSites: PinnedSites
-  readonly objects: ObjectLists
-  readonly replication: ReplicationController
-  readonly versions: ServedVersions
-  readonly denied: DeniedContent
-  readonly denySources: () => DenySources
-  /** Calls `action` when another deny list is in force, and awaits it. */
-  readonly onDenyListChange: (action: () => unknown) => void
-  /** Makes the deny list apply to the sites of partners. */
-  readonly setMirroredSites: (sites: MirroredSites) => void
-  /** Whether this edge is responsible for a root that a name refers to, and fetches its blocks for other edges. */
-  readonly isResponsible: (root: string) => boolean
-}
 
 /** Starts the shell at startup, so that spawning it delays no visitor. */
 function startShell({ stack }: EdgeContext): Shell {
@@ -404,37 +374,4 @@ function startReplication(
   reconcile()
   stack.defer(async () => cancel())
   return replication
-}
-
-/** Other edges may have a higher limit, and several may share an address. */
-const peerRequestsFactor = 4
-
-type ContentSource = FileSource & {
-  readonly blocks: Pick<Blocks, 'local'>
-  readonly isResponsible: (root: string) => boolean
-}
-
-/** Returns the content that the HTTP pipeline serves. */
-export function contentFor(
-  { meter, settings }: Pick<EdgeContext, 'meter' | 'settings'>,
-  source: ContentSource,
-): Content {
-  const { blocks, isResponsible } = source
-  const fetchForPeer = createPeerFetch({
-    blocks,
-    requestsPerPeerMax: peerRequestsFactor * settings['content.requestsPerProviderMax'],
-    meter,
-  })
-  return {
-    ...filesOver(source),
-    async block(cid, site, asker) {
-      const wanted = parseCid(cid)
-      const isOurs = site !== undefined && asker !== undefined && isResponsible(site)
-      const bytes = await (isOurs ? fetchForPeer(wanted, parseCid(site), asker) : blocks.local(wanted))
-      if (bytes !== undefined) meter.count('blocks.served')
-      // Other edges ask for many blocks at once, and each answer is encrypted.
-      await inSlice()
-      return bytes
-    },
-  }
 }

@@ -4,9 +4,9 @@ import { peerApi } from '../../base/api/peers.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import type { Network } from '../live-network.ts'
+import type { ContentPart } from '../../services/content/content-part.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { StatementPart } from '../open-statements.ts'
-import type { ContentPart } from './content.ts'
 import type { KeptVersions } from './kept-versions.ts'
 
 interface Parts extends Pick<ContentPart, 'pinnedSites' | 'replication'> {

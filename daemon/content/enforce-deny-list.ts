@@ -11,11 +11,9 @@ import { erase, type Storage } from '../../content/deny/guard-blocks.ts'
 import type { ServedVersions } from '../../content/replication/served-versions.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
+import type { MirroredSites } from '../../services/content/content-part.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { Network } from '../live-network.ts'
-
-/** The sites of partners, by labels that the registry cannot have. */
-export type MirroredSites = ReadonlyMap<string, { readonly root: string; readonly hosts: readonly string[] }>
 
 export class DenyListEnforcer {
   readonly denied: DeniedContent

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { ProviderStats } from '../../content/fetch/provider-stats.ts'
 import { encodeProvider } from '../../overlay/records/value-formats.ts'
 import { testKey } from '../../overlay/testing-peers.ts'
-import type { Network } from '../live-network.ts'
+import type { Network } from '../../services/live-network.ts'
 import { createProviders } from './find-providers.ts'
 
 const [self, near, next, bad] = [0, 1, 2, 3].map(i => testKey(i).id)

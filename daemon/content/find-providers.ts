@@ -15,9 +15,9 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import { decodeProvider, encodeProvider } from '../../overlay/records/value-formats.ts'
 import { neutralScore } from '../../overlay/reputation/combine-reports.ts'
 import { spareShare } from '../../resolver/selection/edge-capacity.ts'
+import { type Network, providerKey } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import { type Network, providerKey } from '../live-network.ts'
 import type { Reputation } from '../reputation/reputation.ts'
 
 /** The record of an incomplete provider expires soon, because a failed fetch is not announced. */

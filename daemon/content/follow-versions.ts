@@ -10,8 +10,8 @@ import { openStateFile } from '../../base/io/state-file.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { ServedVersions, type VersionHistory } from '../../content/replication/served-versions.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { Network } from '../live-network.ts'
 
 const version = { root: v.pipe(v.string(), v.regex(/^b[a-z2-7]{7,200}$/)), sequence: v.number() }
 const history = v.object({

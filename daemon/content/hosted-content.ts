@@ -8,14 +8,14 @@ import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
 import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
+import type { ContentPart } from '../../services/content/content-part.ts'
 import type { HostedContent } from '../../services/host.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
 import { createUploadQuota } from '../http/upload-quota.ts'
-import type { Network } from '../live-network.ts'
 import { followerOf } from '../privacy/content-rights.ts'
 import type { TeamPrivacy } from '../privacy/team-privacy.ts'
-import type { ContentPart } from './content.ts'
 
 export function hostedContent(
   { settings }: EdgeContext,

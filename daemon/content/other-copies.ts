@@ -2,7 +2,7 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import { rendezvousWeight } from '../../base/rendezvous-hash.ts'
-import type { Network } from '../live-network.ts'
+import type { Network } from '../../services/live-network.ts'
 
 /**
  * Only complete copies count, at edges that come before this one in the order of responsibility. That order is the same

@@ -11,8 +11,8 @@ import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { Network } from '../live-network.ts'
 
 export interface Preview {
   /** Label without the suffix. */

@@ -7,10 +7,10 @@ import { LRUCache } from 'lru-cache'
 import { utf8 } from '../../base/bytes.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
+import type { Overlay } from '../../overlay/overlay.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
 import { createVerify } from '../../overlay/signature.ts'
 import { refusal } from '../certificates/certificate-sharing.ts'
-import type { Overlay } from '../overlay/overlay.ts'
 
 /** Both fields are in base64url. */
 export interface SealedCertificate {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Network } from '../live-network.ts'
+import type { Network } from '../../services/live-network.ts'
 import { OutdatedSites } from './outdated-sites.ts'
 
 test('a stale edge leaves a site only while another one has the current version', async () => {

@@ -2,8 +2,8 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import type { ServedVersions } from '../../content/replication/served-versions.ts'
+import type { Network } from '../../services/live-network.ts'
 import { holdersOutside } from '../content/find-providers.ts'
-import type { Network } from '../live-network.ts'
 
 type Versions = Pick<ServedVersions, 'unreachableSites' | 'undecidedSites' | 'find'>
 

@@ -3,8 +3,8 @@
 import { Fault } from '../../base/fault.ts'
 import type { CallerCheck } from '../../edge/serve-route.ts'
 import { refusalOf } from '../../registry-contract/names/rights.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { SiteAccess } from '../chain/site-access.ts'
-import type { Network } from '../live-network.ts'
 import { checkMember } from './check-member.ts'
 
 /** Returns the account of the administrator. */

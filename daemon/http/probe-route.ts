@@ -8,7 +8,7 @@ import { isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { Content, Routes, Sites } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import type { ContentPart } from '../content/content.ts'
+import type { ContentPart } from '../../services/content/content-part.ts'
 
 /** Half of a prober's time limit, so that one site does not make the whole edge look silent. */
 const readMs = 2000

@@ -4,7 +4,7 @@ import { chainApi } from '../../base/api/chain.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import type { ChainPart } from '../chain/chain.ts'
+import type { ChainPart } from '../../services/chain/chain-part.ts'
 
 /** A profile needs only a few edges, because they know the others. */
 const edgesMax = 16

@@ -9,9 +9,9 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import type { ContentPart } from '../content/content.ts'
+import type { ContentPart } from '../../services/content/content-part.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { Network } from '../live-network.ts'
 
 export function receiptRoute(
   { settings }: EdgeContext,

@@ -10,9 +10,9 @@ import type { Settings } from '../../config/all-settings.ts'
 import { canonicalCid, labelOf } from '../../edge/gateway/cid-host-names.ts'
 import { labelIn } from '../../edge/gateway/cid-subdomains.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { KeptVersions } from '../content/kept-versions.ts'
 import type { Previews } from '../content/previews.ts'
-import type { Network } from '../live-network.ts'
 
 export interface CidSubdomains {
   /** `root` is a canonical CID. Fault net/unreachable for an unknown one while the list of versions is damaged. */

@@ -16,29 +16,12 @@ import {
 } from '../../overlay/membership/frame-format.ts'
 import { Membership } from '../../overlay/membership/membership.ts'
 import type { MembershipEvent } from '../../overlay/membership/membership-event.ts'
+import type { Gossip } from '../../overlay/overlay.ts'
 import { type Address, parseAddress } from '../../overlay/peer-address.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { coordinatesTuning, membershipTuning } from '../../overlay/protocol-options.ts'
 import type { Verify } from '../../overlay/signature.ts'
 import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
-
-export interface Gossip {
-  readonly membership: Pick<
-    Membership,
-    'self' | 'members' | 'live' | 'routable' | 'routableMember' | 'awareness'
-  >
-  readonly coordinates: Pick<Coordinates, 'between' | 'stats' | 'measuredMs' | 'of'>
-  /** Returns the measured or predicted round trip from here: 0 for this peer, and undefined if it is unknown. */
-  rttMs(peer: PeerId): number | undefined
-  /** Reports a failed request to this peer, which is then probed soon. */
-  blame(peer: PeerId): void
-  /** Makes all members read the condition of this edge again. */
-  refresh(): void
-  /** Announces that this peer leaves. No edge names it any more, itself included; its records and connections stay. */
-  leave(): void
-  /** Joins through these edges and those of `overlay.bootstrap`, whenever no member is alive. */
-  join(addresses: readonly Address[]): void
-}
 
 /** Throws `net/port-taken`. `onMembers` is called for every change of membership. */
 export async function openGossip(

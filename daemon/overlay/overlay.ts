@@ -1,58 +1,28 @@
 // The overlay of an edge: its identity, gossip over UDP, and the P-Grid over libp2p, in which all edges store
 // records.
 
-import type { KeyObject } from 'node:crypto'
 import { join } from 'node:path'
 import type { OverlayStatus } from '../../base/api/edge.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { askOpenEdgesWith, plainQuestion } from '../../base/io/pinned/plain-consent.ts'
 import { memoize } from '../../base/memoize.ts'
-import { type Coordinate, noLabel } from '../../overlay/coordinates/coordinate.ts'
+import { noLabel } from '../../overlay/coordinates/coordinate.ts'
 import { allowsPlain } from '../../overlay/io/allows-plain.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
 import { openHost } from '../../overlay/io/libp2p-host.ts'
 import { PeerChannel } from '../../overlay/io/peer-channel.ts'
 import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
 import type { Member } from '../../overlay/membership/member.ts'
+import type { Overlay } from '../../overlay/overlay.ts'
 import { type PeerId, publicKeyOf } from '../../overlay/peer-id.ts'
-import type { Records } from '../../overlay/records/records.ts'
 import type { ValidationOptions } from '../../overlay/records/validate-record.ts'
-import { createVerify, type Sign } from '../../overlay/signature.ts'
+import { createVerify } from '../../overlay/signature.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
 import { needsPlainCalls } from '../http/plain-calls.ts'
 import { withPeer } from '../live-edges.ts'
-import { type Gossip, openGossip } from './gossip.ts'
+import { openGossip } from './gossip.ts'
 import { type Grid, openGrid } from './pgrid.ts'
-
-export interface Overlay extends Omit<Gossip, 'membership' | 'coordinates'> {
-  readonly peer: PeerId
-  readonly publicKey: Uint8Array
-  /** The private key, for pinned TLS. */
-  readonly key: KeyObject
-  self(): Member
-  /**
-   * Members that routes can be built on: alive and not flapping, without this peer. Returns the same array
-   * until something changes.
-   */
-  routable(): readonly Member[]
-  /** Returns the coordinate of any peer, this one included, or undefined if no recent one is known. */
-  coordinateOf(peer: PeerId): Coordinate | undefined
-  readonly records: Records
-  readonly channel: PeerChannel
-  /**
-   * Encrypts a message that only `to` can open, and only for the same `purpose`. Throws `bytes/malformed` for
-   * an invalid peer id.
-   */
-  seal(to: PeerId, plaintext: Uint8Array, purpose: string): Uint8Array
-  /** Signs with this peer's key. The signed data must begin with a label that states its purpose. */
-  readonly sign: Sign
-  /** Throws `bytes/malformed` if the message is not for this peer and `purpose`. */
-  openSealed(box: Uint8Array, purpose: string): Uint8Array
-  /** Call this when the registered edges or `requiresKeys` may have changed. */
-  registryChanged(): void
-  status(): OverlayStatus
-}
 
 /**
  * Throws `net/port-taken`, `state/broken` for the identity, `state/locked` for the records. `onChange` is

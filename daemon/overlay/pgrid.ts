@@ -16,6 +16,7 @@ import { createPgridRecords } from '../../overlay/io/pgrid-records.ts'
 import { openRecordFile, type RecordFile } from '../../overlay/io/record-store.ts'
 import { countRoundTrips } from '../../overlay/io/round-trips.ts'
 import { openStreamDriver } from '../../overlay/io/stream-driver.ts'
+import type { Gossip } from '../../overlay/overlay.ts'
 import type { Address } from '../../overlay/peer-address.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { gridKeyOf, gridRangeOf } from '../../overlay/pgrid/key.ts'
@@ -43,7 +44,6 @@ import {
 } from '../../overlay/records/validate-record.ts'
 import { encodePeer } from '../../overlay/records/value-formats.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { Gossip } from './gossip.ts'
 
 export interface Grid {
   readonly records: Records

@@ -4,9 +4,9 @@ import { realClock } from '../../base/io/clock.ts'
 import { inSlice } from '../../base/io/yield.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { erase } from '../../content/deny/guard-blocks.ts'
+import type { ContentPart } from '../../services/content/content-part.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { CopyStore } from '../../services/partners/copy-store.ts'
-import type { ContentPart } from '../content/content.ts'
-import type { Network } from '../live-network.ts'
 
 export function storeForCopies({ named }: Network, content: ContentPart): CopyStore {
   const { store, blocks, pinnedSites, replication, denied, versions } = content

@@ -5,8 +5,8 @@ import * as v from 'valibot'
 import { withoutFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { openJsonRequests } from '../../overlay/io/json-requests.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import type { Network } from '../live-network.ts'
 import type { ContentRights, ContentRightsOptions } from './content-rights.ts'
 
 const timeoutMs = 5000

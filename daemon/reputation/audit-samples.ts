@@ -5,8 +5,8 @@ import { realRandom } from '../../base/io/secure-random.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { integerBelow, shuffle } from '../../base/random.ts'
 import { parseCid } from '../../content/dag/cid.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import type { Network } from '../live-network.ts'
 
 /** A turn reads this many roots, and looks up the providers of some of them. */
 const rootsTriedMax = 200

@@ -12,9 +12,9 @@ import { integerBelow } from '../../base/random.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import type { Network } from '../live-network.ts'
 
 export interface AnswerCheck {
   /** Whether the answer is proved to be wrong. */

@@ -9,7 +9,7 @@ import { peerIdOf } from '../../overlay/peer-id.ts'
 import { createChain } from '../../registry-contract/io/chain-endpoint.ts'
 import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
 import { type Chain, createEndpointQuorum } from '../../registry-contract/sync/endpoint-quorum.ts'
-import type { ChainPart } from '../chain/chain.ts'
+import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { EdgeContext } from '../edge-context.ts'
 
 /** The present draw, followed by the one before if this edge knows it. */

@@ -2,11 +2,11 @@
 
 import { realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import type { Overlay } from '../../overlay/overlay.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { decodePeer } from '../../overlay/records/value-formats.ts'
 import { plausibleCountries } from '../../resolver/selection/edge-policy.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import type { Overlay } from '../overlay/overlay.ts'
 import { betweenMs } from './client-locations.ts'
 
 const readMs = 60_000

@@ -10,8 +10,8 @@ import { LRUCache } from 'lru-cache'
 import { memoize, memoizePair } from '../../base/memoize.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { EdgePolicy } from '../../resolver/selection/edge-policy.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import type { Network } from '../live-network.ts'
 import type { PolicyFilter } from './policy-filter.ts'
 
 type Edges = readonly LiveEdge[]

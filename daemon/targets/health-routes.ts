@@ -7,9 +7,9 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { type Action, actions, may, type Rights } from '../../registry-contract/names/rights.ts'
 import { healthRoot } from '../../registry-contract/signed/upload-grant.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { Problems } from '../health/problems.ts'
 import { checkMember, type MemberCheckOptions } from '../http/check-member.ts'
-import type { Network } from '../live-network.ts'
 import type { Targets } from './targets.ts'
 
 interface RouteParts {

@@ -6,8 +6,8 @@ import { runInSlices } from '../../base/io/yield.ts'
 import type { UsageMeter } from '../../base/usage.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { PinnedSites } from '../../content/replication/pinned-sites.ts'
+import type { Network } from '../../services/live-network.ts'
 import type { ServiceContext } from '../edge-context.ts'
-import type { Network } from '../live-network.ts'
 
 const lookMs = 60_000
 /** Reading a million names takes seconds of CPU time, so it is done once an hour. */

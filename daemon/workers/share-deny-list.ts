@@ -2,7 +2,7 @@
 
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
-import type { ContentPart } from '../content/content.ts'
+import type { ContentPart } from '../../services/content/content-part.ts'
 import { contentTopics as topics } from './content-topics.ts'
 
 /** A root becomes denied without an event when the last other name that points to it expires. */

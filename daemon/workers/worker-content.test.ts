@@ -25,7 +25,7 @@ import { blocksFrom, closeProviders, listenAsProvider } from '../../content/io/t
 import { bodyOf, get, ingressOf, last, raw, start, stopAll } from '../../edge/io/testing-server.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import { VariantStore } from '../../edge/sites/variant-store.ts'
-import { contentFor } from '../content/content.ts'
+import { contentFor } from '../content/content-for.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { variantsFrom } from '../http/open-compressed-variants.ts'
 import { shareContent } from './share-content.ts'

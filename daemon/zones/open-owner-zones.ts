@@ -27,12 +27,12 @@ import { OwnerZones, packedPerByte } from '../../resolver/owner-zones/owner-zone
 import type { ZoneClaim } from '../../resolver/owner-zones/zone-entry.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
+import type { ContentPart } from '../../services/content/content-part.ts'
 import { type Claimant, logKey } from '../../services/domains/change-logs.ts'
 import type { Domains } from '../../services/domains/domains.ts'
-import type { ContentPart } from '../content/content.ts'
+import { decodeRoot, type Network } from '../../services/live-network.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import type { EdgeEvents } from '../edge-events.ts'
-import { decodeRoot, type Network } from '../live-network.ts'
 
 type ZoneDomains = Pick<Domains, 'serves' | 'withSite' | 'logs' | 'confirmedOf' | 'onChange'>
 

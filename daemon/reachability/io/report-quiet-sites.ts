@@ -8,8 +8,8 @@ import { RateLimiter } from '../../../base/limits/rate-limiter.ts'
 import type { FaultReports } from '../../../overlay/health/fault-reports.ts'
 import { QuietSites } from '../../../overlay/health/quiet-sites.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
+import type { Network } from '../../../services/live-network.ts'
 import type { EdgeContext } from '../../edge-context.ts'
-import type { Network } from '../../live-network.ts'
 
 const turnMs = 3000
 

@@ -1,84 +1,23 @@
-// An edge's view of the network for all other folders: names and edges from the chain, live members from
-// gossip, content providers from the records. Derived lists are cached until something changes. Names expire by
-// the system clock, so an edge that started with a wrong clock recovers as soon as the clock is set.
+// Builds an edge's view of the network. Derived lists are cached until something changes. Names expire by the system
+// clock, so an edge that started with a wrong clock recovers as soon as the clock is set.
 
-import { fromHex } from '../base/bytes.ts'
-import { unlessFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
 import { realRandom } from '../base/io/secure-random.ts'
 import { memoize } from '../base/memoize.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
-import { decodeContenthash, formatCid } from '../content/dag/cid.ts'
 import { followedSource } from '../content/ipfs/content-path.ts'
-import { createNamedRoots, type NamedRoots } from '../content/replication/named-roots.ts'
+import { createNamedRoots } from '../content/replication/named-roots.ts'
 import { Withdrawals } from '../overlay/health/withdrawals.ts'
+import type { Overlay } from '../overlay/overlay.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
-import type { Follower } from '../registry-contract/io/follow-chain.ts'
 import type { NameEntry } from '../registry-contract/names/name-entry.ts'
-import type { Changes } from '../registry-contract/names/registry.ts'
-import { type Action, hasEverActed, may } from '../registry-contract/names/rights.ts'
-import type { Team } from '../registry-contract/names/team.ts'
-import type { KeyScope } from '../registry-contract/names/team-change.ts'
-import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
+import { hasEverActed, may } from '../registry-contract/names/rights.ts'
+import { decodeRoot, type Network, providerKey } from '../services/live-network.ts'
 import type { FollowedRoots } from './content/followed-roots.ts'
 import type { EdgeEvents } from './edge-events.ts'
 import { askServing, Outsiders } from './health/outsiders.ts'
 import { completeProviders, type LiveEdge, liveEdges, nearestFirst, withPeer } from './live-edges.ts'
-import type { Standing } from './names/lag-watch.ts'
-import type { Overlay } from './overlay/overlay.ts'
 import { isListening, StartingEdges } from './starting-edges.ts'
-
-export interface Network {
-  readonly follower: Follower
-  readonly standing: Standing
-  readonly overlay: Overlay
-  /** Returns the edges that serve now. The array is the same until something changes. */
-  liveEdges(): readonly LiveEdge[]
-  /** Returns the live edges that DNS may name: `liveEdges()` itself, unless some have not opened their ports yet. */
-  readyEdges(): readonly LiveEdge[]
-  /**
-   * All registered edges that are alive, also those that fail their probes. Returns the same array until
-   * something changes.
-   */
-  members(): readonly LiveEdge[]
-  /** Returns all edges of the registry, and the same array until something changes. */
-  registered(): readonly LiveEdge[]
-  /** Leaves these edges out of `liveEdges`, unless none would remain. Each reason has its own list. */
-  exclude(reason: 'probes' | 'reputation', peers: ReadonlySet<PeerId>): void
-  /** Records what edges have given up, this one included. Call `changed` after changing it. */
-  readonly withdrawals: Withdrawals
-  /** Tracks the registered edges that answer although gossip does not know them. */
-  readonly outsiders: Outsiders
-  self(): LiveEdge | undefined
-  name(label: string): NameEntry | undefined
-  team(): Team
-  /** Whether a key may do this for a registered name now. It knows no scopes of deploy keys: SiteAccess does. */
-  may(key: string | undefined, action: Action, label: string): boolean
-  /** Whether a statement of this key counts if another edge has stored it. */
-  hasEverActed(key: string | undefined, label: string, scope?: KeyScope): boolean
-  /** Returns the owner of a registered name, after those from whom it inherited the name. */
-  ownersOf(label: string): readonly string[] | undefined
-  /** Returns the canonical CID that a name points to, directly or through a source that it follows. */
-  rootOf(name: NameEntry): string | undefined
-  readonly followed: FollowedRoots
-  /** Tracks the roots that names point to. */
-  readonly named: Omit<NamedRoots, 'refresh'>
-  /** Adds roots that names refer to in other ways, such as their zones. */
-  addReferences(roots: () => Iterable<string>): void
-  /** Returns the edges that should store a root. Edges with a full disk, and those that deny the root, are skipped. */
-  responsibleEdges(root: string, countMax: number): readonly LiveEdge[]
-  /** Sorts by the round trip from this edge. Edges with a similar round trip alternate. */
-  nearest(edges: readonly LiveEdge[], countMax: number): readonly LiveEdge[]
-  onChange(action: () => void): void
-  /** Calls the subscribers of `onChange`. */
-  changed(): void
-  /** Calls `action` with each change of the registry. */
-  onChain(action: (changes: Changes) => void): void
-  /** Loads reported in the last exchange (selection/load-exchange.ts). */
-  readonly loads: Map<PeerId, EdgeLoad>
-  /** Returns the live edges that hold a complete root, this one included, nearest first. */
-  providers(cid: string): Promise<readonly LiveEdge[]>
-}
 
 /** Keeps its lists current by the events of `events`, before later subscribers run. */
 export function createNetwork(
@@ -237,9 +176,6 @@ function createExclusions() {
   }
 }
 
-/** Returns the key of the provider records for a root. */
-export const providerKey = (cid: string): string => `holder/${cid}`
-
 type Target = { readonly root?: string | undefined; readonly source?: string }
 
 /** Cache of decoded roots. Every query and request needs one, and decoding costs as much as the rest of an answer. */
@@ -256,8 +192,4 @@ function targetOf(name: NameEntry): Target {
     targets.set(name, target)
   }
   return target
-}
-
-export function decodeRoot(contenthash: string): string | undefined {
-  return unlessFault(() => formatCid(decodeContenthash(fromHex(contenthash)!)))
 }
