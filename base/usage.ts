@@ -1,5 +1,5 @@
 // What a site used of an edge. Services report it to one meter, which sums it by site, unit and day
-// (`daemon/usage/io/usage-store.ts`); statistics and payments read the sums.
+// (`services/usage/io/usage-store.ts`); statistics and payments read the sums.
 //
 // To report: `context.usage.add({ service: 'functions', site: 'mysite', unit: 'cpu-ms', amount: 12.5 })`, with `usage`
 // of ServiceContext. One call costs some look-ups in memory. Code that serves thousands of requests a second counts by

@@ -124,7 +124,7 @@ function stopWithShell() {
  */
 function endWithLauncher(descriptor) {
   delete process.env.INXT_LAUNCHER_PIPE
-  // For daemon/io/shutdown-signal.ts, and not for the children of this process.
+  // For base/io/shutdown-signal.ts, and not for the children of this process.
   process.env.INXT_LAUNCHED = `${process.pid}`
   const { Socket } = require('node:net')
   const pipe = new Socket({ fd: descriptor })

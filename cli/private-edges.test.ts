@@ -10,9 +10,7 @@ import { askOpenEdgesWith, plainQuestion } from '../base/io/pinned/plain-consent
 import { createMeter } from '../base/meter.ts'
 import { openFunctionLog } from '../client/function-log.ts'
 import { PrivateEdges } from '../client/io/private-edges.ts'
-import { accessFor } from '../daemon/chain/testing-access.ts'
 import { serveApiOverChannel } from '../daemon/http/channel-api.ts'
-import { createGrantCheck } from '../daemon/http/check-grant.ts'
 import { createLogRoute } from '../daemon/http/log-route.ts'
 import type { Content } from '../edge/dependencies.ts'
 import { createIngress } from '../edge/ingress.ts'
@@ -26,6 +24,8 @@ import {
   grantText,
   logsRoot,
 } from '../registry-contract/signed/upload-grant.ts'
+import { createGrantCheck } from '../services/access/check-grant.ts'
+import { accessFor } from '../services/access/io/testing-access.ts'
 
 const [owner, deployKey] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]
 const network = '1:0xaa'

@@ -12,12 +12,18 @@ import type { Overlay } from '../overlay/overlay.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
 import type { NameEntry } from '../registry-contract/names/name-entry.ts'
 import { hasEverActed, may } from '../registry-contract/names/rights.ts'
+import type { FollowedRoots } from '../services/content/io/followed-roots.ts'
+import type { EdgeEvents } from '../services/edge-events.ts'
+import {
+  completeProviders,
+  type LiveEdge,
+  liveEdges,
+  nearestFirst,
+  withPeer,
+} from '../services/live-edges.ts'
 import { decodeRoot, type Network, providerKey } from '../services/live-network.ts'
-import type { FollowedRoots } from './content/followed-roots.ts'
-import type { EdgeEvents } from './edge-events.ts'
-import { askServing, Outsiders } from './health/outsiders.ts'
-import { completeProviders, type LiveEdge, liveEdges, nearestFirst, withPeer } from './live-edges.ts'
-import { isListening, StartingEdges } from './starting-edges.ts'
+import { askServing, Outsiders } from '../services/monitoring/outsiders.ts'
+import { isListening, StartingEdges } from '../services/selection/starting-edges.ts'
 
 /** Keeps its lists current by the events of `events`, before later subscribers run. */
 export function createNetwork(

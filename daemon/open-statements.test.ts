@@ -6,9 +6,9 @@ import { type TestContext, test } from 'node:test'
 import * as v from 'valibot'
 import { parseChecksummed } from '../base/checksummed-json.ts'
 import { silentLog } from '../base/io/log.ts'
+import { openDamagedFiles } from '../services/backups/io/watch-damage.ts'
+import { tableFiles } from '../services/io/open-statements.ts'
 import { type Labelled, StatementTable } from '../services/statement-table.ts'
-import { openDamagedFiles } from './health/watch-damage.ts'
-import { tableFiles } from './open-statements.ts'
 
 /** The first letter of a statement is its subject. */
 async function setUp(t: TestContext) {

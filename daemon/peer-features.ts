@@ -10,9 +10,9 @@ import { realClock } from '../base/io/clock.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { openStateFile } from '../base/io/state-file.ts'
+import type { EdgeContext } from '../services/edge-context.ts'
+import type { LiveEdge } from '../services/live-edges.ts'
 import type { Network } from '../services/live-network.ts'
-import type { EdgeContext } from './edge-context.ts'
-import type { LiveEdge } from './live-edges.ts'
 
 const turnMs = 2000
 /** An edge may restart with another release before gossip misses it. */

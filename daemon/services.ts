@@ -55,11 +55,11 @@ export async function openServices(
 /** ENS needs an EVM, which is loaded when the first site follows an ENS name. */
 function ensResolver(host: Host): ResolveEns {
   const open = openOnce(async (): Promise<Ens> => {
-    const { openEns } = await import('./ens/open-ens.ts')
+    const { openEns } = await import('../services/gateway/io/open-ens.ts')
     return openEns({ ...host, folder: join(host.folder, 'following') })
   }, host.clock.now)
   return async name => {
-    const { contentOf } = await import('./ens/open-ens.ts')
+    const { contentOf } = await import('../services/gateway/io/open-ens.ts')
     const record = await (await open()).lookUp(name).catch(cause => {
       // Publishers read this message, and cannot know which endpoints are meant.
       if (!isFault(cause, 'chain/unreachable')) throw cause

@@ -11,12 +11,12 @@ import { siteBlocksMax } from '../content/replication/pinned-sites.ts'
 import { zoneProblem } from '../resolver/owner-zones/explain-zone-problem.ts'
 import type { ZoneStatus } from '../resolver/owner-zones/zone-entry.ts'
 import type { ContentPart } from '../services/content/content-part.ts'
+import type { EdgeContext } from '../services/edge-context.ts'
 import type { Network } from '../services/live-network.ts'
-import { ExpiringNames, searchEveryMs } from './chain/expiring-names.ts'
+import { ExpiringNames, searchEveryMs } from '../services/names/io/expiring-names.ts'
+import { namesFrom } from '../services/names/standing-text.ts'
 import { linksAllSites } from './dns/dnslink.ts'
 import { withOldNames } from './earlier-releases/renamed-metrics.ts'
-import type { EdgeContext } from './edge-context.ts'
-import { namesFrom } from './names/standing-text.ts'
 
 export interface PartStatus {
   readonly rulesHeight: () => number

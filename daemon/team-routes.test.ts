@@ -29,6 +29,10 @@ import {
   logsRoot,
   valuesRoot,
 } from '../registry-contract/signed/upload-grant.ts'
+import { createGrantCheck } from '../services/access/check-grant.ts'
+import { accessFor } from '../services/access/io/testing-access.ts'
+import { createKeyUseRoute } from '../services/access/key-use-route.ts'
+import { KeyUses } from '../services/access/key-uses.ts'
 import { secretRoutes } from '../services/functions/secret-routes.ts'
 import { createSecretCheck, type SiteSecrets } from '../services/functions/site-secrets.ts'
 import type { Host } from '../services/host.ts'
@@ -39,10 +43,6 @@ import type { FollowedSite } from '../services/ipfs/followed-site.ts'
 import { authenticate } from '../services/key-value/io/open-redis-server.ts'
 import { checkPurgeKey } from '../services/proxy/check-purge-key.ts'
 import { TestClock } from '../services/testing-clock.ts'
-import { KeyUses } from './chain/key-uses.ts'
-import { accessFor } from './chain/testing-access.ts'
-import { createGrantCheck } from './http/check-grant.ts'
-import { createKeyUseRoute } from './http/key-use-route.ts'
 import { createLogRoute } from './http/log-route.ts'
 
 const wallets = ['1', '2', '3', '4', '5'].map(digit => new Wallet(`0x${digit.repeat(64)}`))

@@ -6,12 +6,12 @@
 import { within } from '../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../base/fault.ts'
 import type { Clock } from '../base/io/clock.ts'
-import type { Attest } from '../daemon/names/attesters.ts'
-import { freshBlockMs } from '../daemon/names/lag-watch.ts'
-import { nameKeys, readProof } from '../daemon/names/name-records.ts'
 import type { BlockHeader } from '../registry-contract/proofs/block-header.ts'
 import type { ProofTarget, ProvenName } from '../registry-contract/proofs/name-proof.ts'
 import type { HeaderSource } from '../registry-contract/sync/header-sources.ts'
+import type { Attest } from '../services/names/io/attesters.ts'
+import { freshBlockMs } from '../services/names/lag-watch.ts'
+import { nameKeys, readProof } from '../services/names/name-records.ts'
 
 export interface Proven {
   readonly record: ProvenName

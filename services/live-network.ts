@@ -5,10 +5,6 @@ import { fromHex } from '../base/bytes.ts'
 import { unlessFault } from '../base/fault.ts'
 import { decodeContenthash, formatCid } from '../content/dag/cid.ts'
 import type { NamedRoots } from '../content/replication/named-roots.ts'
-import type { FollowedRoots } from '../daemon/content/followed-roots.ts'
-import type { Outsiders } from '../daemon/health/outsiders.ts'
-import { type LiveEdge, liveEdges } from '../daemon/live-edges.ts'
-import type { Standing } from '../daemon/names/lag-watch.ts'
 import type { Withdrawals } from '../overlay/health/withdrawals.ts'
 import type { Overlay } from '../overlay/overlay.ts'
 import type { PeerId } from '../overlay/peer-id.ts'
@@ -19,6 +15,10 @@ import { type Action, hasEverActed, may } from '../registry-contract/names/right
 import type { Team } from '../registry-contract/names/team.ts'
 import type { KeyScope } from '../registry-contract/names/team-change.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
+import type { FollowedRoots } from './content/io/followed-roots.ts'
+import { type LiveEdge, liveEdges } from './live-edges.ts'
+import type { Outsiders } from './monitoring/outsiders.ts'
+import type { Standing } from './names/lag-watch.ts'
 
 export interface Network {
   readonly follower: Follower

@@ -7,15 +7,15 @@ import { join } from 'node:path'
 
 /** Source file, function, and its replacement, which may call `real`. */
 const replacements = {
-  names: ['daemon/names/fetch-names.ts', 'fetchNames', 'async () => new Map()'],
+  names: ['services/names/fetch-names.ts', 'fetchNames', 'async () => new Map()'],
   coordinates: ['resolver/selection/distance-bands.ts', 'bandOf', '() => 0'],
   'nearest holder': [
-    'daemon/content/find-providers.ts',
+    'services/content/find-providers.ts',
     'providerOf',
     'edge => real(edge, 100 * Math.random())',
   ],
-  reputation: ['daemon/reputation/edge-scores.ts', 'shareOf', '() => 1'],
-  gossip: ['daemon/live-edges.ts', 'liveEdges', 'registered => registered.map(withPeer)'],
+  reputation: ['services/reputation/edge-scores.ts', 'shareOf', '() => 1'],
+  gossip: ['services/live-edges.ts', 'liveEdges', 'registered => registered.map(withPeer)'],
 } as const
 
 export type Mechanism = keyof typeof replacements

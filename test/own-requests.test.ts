@@ -21,7 +21,7 @@ test('only these files call the client for pages', () => {
     // Commands; its callers are below.
     'client/smoke-test/request-page.ts',
     // The comparison of edges: start pages, named paths and checks of origins.
-    'daemon/reachability/io/check-path.ts',
+    'services/reachability/io/check-path.ts',
     // The start page of an origin, or a named path.
     'edge/proxy/check-origin.ts',
     // The pages of a smoke test, in a version that is not live yet.

@@ -19,7 +19,6 @@ import type { Network } from '../client/network-profile.ts'
 import { paidEdges } from '../client/payments/paid-edges.ts'
 import { Statements } from '../client/payments/statements.ts'
 import { readSettings } from '../config/io/read-settings.ts'
-import { requireNotWithdrawn } from '../daemon/chain/withdrawal-mark.ts'
 import type {
   AccountDetails,
   AccountOverview,
@@ -40,6 +39,7 @@ import { billsOn, termsCall } from '../registry-contract/payments/io/payment-con
 import { PaymentContracts } from '../registry-contract/payments/io/read-payments.ts'
 import { pricesToJson } from '../registry-contract/payments/prices.ts'
 import { checkReport } from '../registry-contract/payments/usage-report.ts'
+import { requireNotWithdrawn } from '../services/chain/io/withdrawal-mark.ts'
 import { ledgerFile } from '../services/payments/io/ledger.ts'
 import type { CopyParts } from '../services/payments/io/ledger-copies.ts'
 import { Economy, styles, timings } from '../sim/economy/attacks.ts'

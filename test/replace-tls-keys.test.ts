@@ -6,8 +6,8 @@ import { Fault } from '../base/fault.ts'
 import { createMeter } from '../base/meter.ts'
 import { seededRandom } from '../base/random.ts'
 import { replaceTlsKeys } from '../client/theft/replace-tls-keys.ts'
-import { ExposedKeys } from '../daemon/certificates/exposed-keys.ts'
 import { CertificateManager, type StoredCertificate } from '../edge/acme/certificate-manager.ts'
+import { ExposedKeys } from '../services/certificates/io/exposed-keys.ts'
 
 const hosts = Array.from({ length: 30 }, (_, i) => `site${i}.test`)
 

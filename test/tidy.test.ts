@@ -65,6 +65,16 @@ const mayImport: Record<string, readonly string[]> = {
   'dashboard/page': ['base', 'client', 'dashboard/overviews'],
   'dashboard/server': [...parts, 'daemon', 'client', 'dashboard/overviews'],
 }
+const sharedServices = ['access', 'chain', 'content', 'health', 'io']
+const servicesUsedBy: Record<string, readonly string[]> = {
+  backups: ['domains', 'hosting', 'key-value'],
+  certificates: ['domains'],
+  functions: ['key-value'],
+  monitoring: ['backups', 'domains', 'names', 'usage'],
+  privacy: ['functions', 'hosting'],
+  selection: ['reputation'],
+}
+const typeImports = /^import type \{[^}]*\} from '.*'$/gm
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 /** The page imports types from the table of operations, and no code. */
 const operationTypes = /^import type \{[^}]*\} from '[./]+server\/operations\/all-operations\.ts'$/m
@@ -73,6 +83,10 @@ const coreFolders = ['base', 'resolver', 'edge', 'content', 'overlay', 'registry
 /** Fails with all errors of a rule at once, as `file:line what`. */
 function expectNone(problems: string[]): void {
   assert.equal(problems.length, 0, `\n${problems.join('\n')}`)
+}
+
+function importsOf(path: string, code: string): string[] {
+  return Array.from(code.matchAll(relativeImports), ([, target]) => normalize(join(dirname(path), target!)))
 }
 
 function linesMatching(pattern: RegExp, what: string, files: typeof sources): string[] {
@@ -90,8 +104,7 @@ describe('rules of the source', () => {
       const [folder, allowed] = Object.entries(mayImport).find(([one]) => path.startsWith(`${one}/`)) ?? []
       if (allowed === undefined) continue
       const code = folder === 'dashboard/page' ? text.replace(operationTypes, '') : text
-      for (const [, target] of code.matchAll(relativeImports)) {
-        const other = normalize(join(dirname(path), target!))
+      for (const other of importsOf(path, code)) {
         const isAllowed = [folder, ...allowed].some(start => `${other}/`.startsWith(`${start}/`))
         if (!isAllowed && other !== 'package.json') findings.push(`${path} imports ${other}`)
       }
@@ -99,16 +112,16 @@ describe('rules of the source', () => {
     expectNone(findings)
   })
 
-  test('services do not import each other, but all use health checks, and functions use the key-value store', () => {
-    const serviceOf = (path: string) => /^services\/(?!io\/|health\/)([^/]+)\//.exec(path)?.[1]
-    const findings = sources.flatMap(({ path, text, folder }) =>
-      [...(folder === 'services' ? text.matchAll(relativeImports) : [])].flatMap(([, target]) => {
-        const other = normalize(join(dirname(path), target!))
-        const [from, to] = [serviceOf(path), serviceOf(other)]
-        const isAllowed = to === undefined || to === from || (from === 'functions' && to === 'key-value')
-        return isAllowed ? [] : [`${path} imports ${other}`]
-      }),
-    )
+  test('a service runs only the code of shared services, and of those that the table names', () => {
+    const serviceOf = (path: string) => /^services\/([^/]+)\//.exec(path)?.[1]
+    const findings = sources.flatMap(({ path, text, folder }) => {
+      if (folder !== 'services') return []
+      const own = serviceOf(path)
+      const allowed = [undefined, own, ...sharedServices, ...(servicesUsedBy[own ?? ''] ?? [])]
+      return importsOf(path, text.replace(typeImports, ''))
+        .filter(other => !allowed.includes(serviceOf(other)))
+        .map(other => `${path} imports ${other}`)
+    })
     expectNone(findings)
   })
 

@@ -4,7 +4,6 @@ import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, readWholeFile } from '../../base/io/file.ts'
 import { identityIn } from '../../client/io/edge-identity.ts'
-import { TeamFollower } from '../../daemon/chain/follow-team.ts'
 import { resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { openLedger } from '../../registry-contract/built-in/io/open-ledger.ts'
 import { readRole } from '../../registry-contract/built-in/io/role-file.ts'
@@ -14,6 +13,7 @@ import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { followedContracts } from '../../registry-contract/names/event-signatures.ts'
 import { createRegistry, type Registry } from '../../registry-contract/names/registry.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
+import { TeamFollower } from '../../services/team/follow-team.ts'
 
 const progressMs = 120_000
 

@@ -20,9 +20,9 @@ import {
   privateIndexFile,
   privatePathOf,
 } from '../../content/private-files.ts'
-import { readSavedVersions } from '../../daemon/content/follow-versions.ts'
 import { openSealedBox } from '../../overlay/io/sealed-box.ts'
 import { secretsPurpose } from '../../registry-contract/signed/site-secret.ts'
+import { readSavedVersions } from '../../services/content/follow-versions.ts'
 import { openSqliteStore } from '../../services/key-value/io/sqlite-store.ts'
 import { spaceOf } from '../../services/key-value/value-spaces.ts'
 import { decodeRoot } from '../../services/live-network.ts'

@@ -3,7 +3,7 @@
 import { createWriteStream } from 'node:fs'
 import { join } from 'node:path'
 import { pipeline } from 'node:stream/promises'
-import { restoreVolumes, volumesIn } from '../../daemon/backup/volume-parts.ts'
+import { restoreVolumes, volumesIn } from '../../services/backups/io/volume-parts.ts'
 import { archiveVolume, openUserNamespace } from '../../services/hosting/io/volume-archive.ts'
 import { bytesIn } from '../../services/hosting/privileged/container-layers.ts'
 import { mountReceived, volumeNamesIn } from '../../services/hosting/privileged/volume-backup.ts'

@@ -9,13 +9,13 @@ import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Usage } from '../../base/usage.ts'
 import { siteStatistics } from '../../client/site-statistics.ts'
-import { accessFor } from '../../daemon/chain/testing-access.ts'
-import { createGrantCheck } from '../../daemon/http/check-grant.ts'
-import { createUsageRoute, type UsageRouteOptions } from '../../daemon/http/usage-route.ts'
 import type { Content, Routes } from '../../edge/dependencies.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import { serve } from '../../edge/serve-route.ts'
+import { createGrantCheck } from '../../services/access/check-grant.ts'
+import { accessFor } from '../../services/access/io/testing-access.ts'
+import { createUsageRoute, type UsageRouteOptions } from '../../services/usage/usage-route.ts'
 
 const now = Date.UTC(2026, 11, 23, 12)
 const owner = Wallet.createRandom()

@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { type SiteVisits, testedSitesMax } from '../../base/api/smoke-test.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { fileLimits, readJson } from '../../base/io/file.ts'
-import { readSavedVersions } from '../../daemon/content/follow-versions.ts'
 import { isLabel } from '../../registry-contract/names/label.ts'
 import { parseConfirmed } from '../../resolver/delegation/save-confirmed-domains.ts'
+import { readSavedVersions } from '../../services/content/follow-versions.ts'
 
 const domainsMax = 10
 

@@ -4,9 +4,9 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { openScratchFolder } from '../../daemon/backup/scratch-folder.ts'
-import { copyState } from '../../daemon/backup/write-backup.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
+import { openScratchFolder } from '../../services/backups/io/scratch-folder.ts'
+import { copyState } from '../../services/backups/io/write-backup.ts'
 import { readSavedNames } from '../backups/saved-names.ts'
 
 export interface Unsupported {

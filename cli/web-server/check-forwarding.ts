@@ -6,7 +6,7 @@ import { listenTcp } from '../../base/io/listen.ts'
 import { type CheckResult, failed } from '../../client/check-result.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { behind } from '../../config/web-server.ts'
-import { overlayListenAddress } from '../../daemon/edge-context.ts'
+import { overlayListenAddress } from '../../services/edge-context.ts'
 import { behindCommand } from './taken-port.ts'
 
 const answerMs = 5000

@@ -5,7 +5,7 @@ import { connect } from 'node:net'
 import { withoutFault } from '../../base/fault.ts'
 import { type CheckResult, failed, ok, warning } from '../../client/check-result.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { overlayListenAddress } from '../../daemon/edge-context.ts'
+import { overlayListenAddress } from '../../services/edge-context.ts'
 import { readNginxSetup } from './nginx-sites.ts'
 import { behindCommand } from './taken-port.ts'
 

@@ -31,7 +31,7 @@ import {
   type Handler,
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import type { Lifecycle } from './edge-phase.ts'
 import type { Metrics } from './prometheus-metrics.ts'
 

@@ -6,9 +6,9 @@ import { test } from 'node:test'
 import { parse } from 'yaml'
 import { type EdgeStatus, problemKinds } from '../../base/api/edge.ts'
 import { testTarget } from '../../base/api/testing-targets.ts'
-import { noSums } from '../usage/traffic-counter.ts'
+import { noSums } from '../../services/usage/traffic-counter.ts'
+import { TrafficMetrics } from '../../services/usage/traffic-metrics.ts'
 import { createMetrics } from './prometheus-metrics.ts'
-import { TrafficMetrics } from './traffic-metrics.ts'
 
 interface Rules {
   readonly groups: readonly { readonly rules: readonly { readonly alert: string; readonly expr: string }[] }[]

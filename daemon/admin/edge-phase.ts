@@ -2,7 +2,7 @@
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import type { TargetHealth } from '../../base/api/health.ts'
-import type { TrafficMetrics } from './traffic-metrics.ts'
+import type { TrafficMetrics } from '../../services/usage/traffic-metrics.ts'
 
 export interface Lifecycle {
   phase: 'starting' | 'serving' | 'stopping'

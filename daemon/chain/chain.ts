@@ -12,13 +12,13 @@ import { createRpcs } from '../../registry-contract/io/json-rpc.ts'
 import type { Changes } from '../../registry-contract/names/registry.ts'
 import { Team } from '../../registry-contract/names/team.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
+import { agreedRpc, recordsByBlock } from '../../services/access/agreed-calls.ts'
 import type { ChainPart } from '../../services/chain/chain-part.ts'
-import type { EdgeContext, StorageContext } from '../edge-context.ts'
-import { agreedRpc, recordsByBlock } from './agreed-calls.ts'
-import { createFaultLog } from './fault-log.ts'
-import { OpenTeamFollower } from './follow-open-teams.ts'
-import { TeamFollower } from './follow-team.ts'
-import { ChainTurns } from './take-turns.ts'
+import { createFaultLog } from '../../services/chain/fault-log.ts'
+import { ChainTurns } from '../../services/chain/take-turns.ts'
+import type { EdgeContext, StorageContext } from '../../services/edge-context.ts'
+import { OpenTeamFollower } from '../../services/team/follow-open-teams.ts'
+import { TeamFollower } from '../../services/team/follow-team.ts'
 
 /** Throws Fault config/unreadable or state/broken without the contracts' addresses; a silent chain is no Fault here. */
 export async function openChain(
@@ -41,7 +41,7 @@ export async function openChain(
   const builtIn =
     addresses.builtIn &&
     (await (
-      await import('./built-in-chain.ts')
+      await import('../../services/chain/io/built-in-chain.ts')
     ).BuiltIn.open(context, addresses, addresses.builtIn, {
       wake: () => wake(),
       height: (): number => follower.status().height,

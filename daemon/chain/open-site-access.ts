@@ -9,13 +9,13 @@ import { poll } from '../../base/io/poll.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
+import { agreedViews } from '../../services/access/agreed-calls.ts'
+import { CurrentRights, isAbsent } from '../../services/access/current-rights.ts'
+import { KeyUses } from '../../services/access/key-uses.ts'
+import { rulesFile, SiteAccess } from '../../services/access/site-access.ts'
 import type { ChainPart } from '../../services/chain/chain-part.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import type { Network } from '../../services/live-network.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import { agreedViews } from './agreed-calls.ts'
-import { CurrentRights, isAbsent } from './current-rights.ts'
-import { KeyUses } from './key-uses.ts'
-import { rulesFile, SiteAccess } from './site-access.ts'
 
 /** A request to the endpoint of an open network costs money. */
 const refreshMs = { builtIn: 1000, open: 5000 }

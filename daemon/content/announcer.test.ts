@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { peerIdOf } from '../../overlay/peer-id.ts'
+import { createAnnouncer } from '../../services/content/find-providers.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import type { Network } from '../../services/live-network.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import { createAnnouncer } from './find-providers.ts'
 
 test('an edge with 1,000 sites renews about 20 provider records a minute', async () => {
   await using stack = new AsyncDisposableStack()

@@ -15,8 +15,8 @@ import { guardBlocks } from '../../content/deny/guard-blocks.ts'
 import { blockPathOf } from '../../content/io/block-files.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
 import { type BlocksOptions, createBlocks } from '../../content/store/get-block.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import { contentFor } from './content-for.ts'
+import { contentFor } from '../../services/content/content-for.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 
 const files = { small: noise(1, 2000), remembered: noise(2, 40_000) }
 const cidOfFile = (bytes: Uint8Array): string => formatCid(cidOf(rawCodec, bytes))

@@ -9,13 +9,13 @@ import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import { followedSource } from '../../content/ipfs/content-path.ts'
 import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
+import type { EdgeEvents } from '../../services/edge-events.ts'
 import type { HostedContent } from '../../services/host.ts'
 import type { Network } from '../../services/live-network.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import type { EdgeEvents } from '../edge-events.ts'
-import { createUploadQuota } from '../http/upload-quota.ts'
-import { followerOf } from '../privacy/content-rights.ts'
-import type { TeamPrivacy } from '../privacy/team-privacy.ts'
+import { followerOf } from '../../services/privacy/content-rights.ts'
+import type { TeamPrivacy } from '../../services/privacy/team-privacy.ts'
+import { createUploadQuota } from '../../services/publish/upload-quota.ts'
 
 export function hostedContent(
   { settings }: EdgeContext,

@@ -7,11 +7,11 @@ import { type TestContext, test } from 'node:test'
 import { silentLog as log } from '../../base/io/log.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { appliedDenyFile, ownDenyFile } from '../../content/deny/deny-list.ts'
-import { noticeDeletions, updateInventory } from '../backup/deleted-files.ts'
-import { findDamage } from '../backup/find-damage.ts'
-import { acceptLoss } from '../backup/repair-damage.ts'
-import { openDamagedFiles } from '../health/watch-damage.ts'
-import { loadDenyList } from './load-deny-list.ts'
+import { noticeDeletions, updateInventory } from '../../services/backups/io/deleted-files.ts'
+import { findDamage } from '../../services/backups/io/find-damage.ts'
+import { acceptLoss } from '../../services/backups/io/repair-damage.ts'
+import { openDamagedFiles } from '../../services/backups/io/watch-damage.ts'
+import { loadDenyList } from '../../services/content/io/load-deny-list.ts'
 
 async function folderWithRule(t: TestContext): Promise<string> {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-deny-test-'))

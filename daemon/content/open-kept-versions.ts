@@ -14,20 +14,25 @@ import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
+import { agreedSenders } from '../../services/access/agreed-calls.ts'
+import type { Caller } from '../../services/access/key-check.ts'
+import type { SiteAccess } from '../../services/access/site-access.ts'
 import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
+import type { StatementPart } from '../../services/io/open-statements.ts'
 import { decodeRoot, type Network } from '../../services/live-network.ts'
+import { copyRoutes } from '../../services/publish/copy-routes.ts'
+import { KeptVersions } from '../../services/publish/kept-versions.ts'
+import { historyFile, LiveHistory } from '../../services/publish/live-history.ts'
+import {
+  type NoteRules,
+  noteKind,
+  type StoredNote,
+  trimNotes,
+} from '../../services/publish/note-statements.ts'
 import type { SharedStatements } from '../../services/statement-exchange.ts'
-import type { Activity } from '../activity/activity.ts'
-import { agreedSenders } from '../chain/agreed-calls.ts'
-import type { SiteAccess } from '../chain/site-access.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import type { StatementPart } from '../open-statements.ts'
-import type { Caller } from '../privacy/key-check.ts'
-import { copyRoutes } from './copy-routes.ts'
-import { KeptVersions } from './kept-versions.ts'
-import { historyFile, LiveHistory } from './live-history.ts'
-import { type NoteRules, noteKind, type StoredNote, trimNotes } from './note-statements.ts'
+import type { Activity } from '../../services/team/activity.ts'
 
 export interface VersionsPart {
   readonly kept: KeptVersions

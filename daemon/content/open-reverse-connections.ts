@@ -9,8 +9,8 @@ import { serveOverOwnConnection } from '../../content/io/reverse-connection.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import type { Network } from '../../services/live-network.ts'
-import type { EdgeContext } from '../edge-context.ts'
 
 /** Edges without an open port supply their blocks through this route. */
 export function reverseConnectionRoute(suppliers: Pick<ReverseConnections, 'connect'>): Routes {

@@ -4,7 +4,7 @@ import { MessageChannel } from 'node:worker_threads'
 import { Link } from '../../base/io/threads/link.ts'
 import { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import { countedZones, smallZone } from '../../resolver/authoritative/testing-counted-zones.ts'
-import { keyOfClaim } from '../usage/query-usage.ts'
+import { keyOfClaim } from '../../services/usage/query-usage.ts'
 import { collectQueries } from './query-statistics.ts'
 import { reportQueries } from './thread/query-reports.ts'
 

@@ -8,7 +8,7 @@ import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { ZoneQueryCounter, ZoneReport } from '../../resolver/authoritative/zone-query-counter.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { closestDomain } from '../../services/domains/domain-sites.ts'
-import { keyOfClaim, type QueryUsage, wholeTeam } from '../usage/query-usage.ts'
+import { keyOfClaim, type QueryUsage, wholeTeam } from '../../services/usage/query-usage.ts'
 import { receiveQueries } from './thread/query-reports.ts'
 
 export interface QuerySources {

@@ -3,9 +3,9 @@
 import type { Settings } from '../../config/all-settings.ts'
 import type { NameEntry } from '../../registry-contract/names/name-entry.ts'
 import type { Names, Site } from '../../resolver/zone/registered-names.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import type { Network } from '../../services/live-network.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import type { CidSubdomains } from '../http/roots-with-subdomain.ts'
+import type { CidSubdomains } from '../../services/publish/roots-with-subdomain.ts'
 import { hasDnslink } from './dnslink.ts'
 
 export function createNames(

@@ -7,7 +7,7 @@ import { types } from '../../resolver/wire/codes.ts'
 import { foldCase, isWithin, parseName } from '../../resolver/wire/name.ts'
 import type { Servers } from '../../resolver/zone/edge-name-servers.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 
 export interface OnlineSuffix {
   /** Returns the signed zone of the suffix. Those of `children` that lie below it become delegations. */

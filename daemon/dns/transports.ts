@@ -17,8 +17,8 @@ import {
   type CertificateFiles,
   followCertificate,
   readCertificate,
-} from '../certificates/certificate-files.ts'
-import type { EdgeContext } from '../edge-context.ts'
+} from '../../services/certificates/io/certificate-files.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import { workersFrom } from './responder-options.ts'
 
 type TransportContext = Pick<EdgeContext, 'settings' | 'meter' | 'log' | 'stack' | 'onReload' | 'isProven'>

@@ -5,10 +5,10 @@ import { join } from 'node:path'
 import { test } from 'node:test'
 import { silentLog } from '../../base/io/log.ts'
 import { damageFile, damageKinds } from '../../base/io/testing-damage.ts'
+import { updateInventory } from '../../services/backups/io/deleted-files.ts'
+import { findDamage } from '../../services/backups/io/find-damage.ts'
 import { noteFile, readEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
 import { markFolder } from '../../services/io/folder-format.ts'
-import { updateInventory } from '../backup/deleted-files.ts'
-import { findDamage } from '../backup/find-damage.ts'
 import { noteEarlierRelease } from './note-data-folder.ts'
 
 for (const kind of [...damageKinds, 'a deletion'] as const)

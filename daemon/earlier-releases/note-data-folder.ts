@@ -8,6 +8,8 @@ import { isInInventory } from '../../base/io/file-inventory.ts'
 import type { Log } from '../../base/io/log.ts'
 import { readState } from '../../base/io/state-file.ts'
 import { parseRoots } from '../../content/io/pinned-roots-file.ts'
+import { openDamagedFiles } from '../../services/backups/io/watch-damage.ts'
+import { readSavedVersions } from '../../services/content/follow-versions.ts'
 import { applicationsFileIn, type Kept } from '../../services/hosting/io/applications-file.ts'
 import {
   noteFile,
@@ -15,8 +17,6 @@ import {
   writeEarlierRelease,
 } from '../../services/io/earlier-releases/folder-note.ts'
 import { earlierFormatOf } from '../../services/io/folder-format.ts'
-import { readSavedVersions } from '../content/follow-versions.ts'
-import { openDamagedFiles } from '../health/watch-damage.ts'
 
 /** Call it before the folder gets its new mark. A lost note is marked as damage, and replaced by a guess. */
 export async function noteEarlierRelease(folder: string, log: Pick<Log, 'warn'>): Promise<void> {

@@ -7,11 +7,11 @@ import type { Handler, IngressRequest } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
+import { openOwnCertificates } from '../../services/certificates/io/own-certificates.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
-import { openOwnCertificates } from '../certificates/own-certificates.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import { Gateway } from './gateway.ts'
-import { gatewayHosts } from './gateway-hosts.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
+import { Gateway } from '../../services/gateway/gateway.ts'
+import { gatewayHosts } from '../../services/gateway/gateway-hosts.ts'
 
 export interface EdgeGateway {
   /** DNS answers the challenges for wildcard certificates from these zones. */

@@ -19,8 +19,8 @@ import { DenyList } from '../../content/deny/deny-list.ts'
 import { startSource } from '../../content/ipfs/io/testing-sources.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import { emptyResponse, type Handler } from '../../edge/semantics/message.ts'
+import { Gateway } from '../../services/gateway/gateway.ts'
 import { openEdgeGateway } from './edge-gateway.ts'
-import { Gateway } from './gateway.ts'
 
 const stack = new AsyncDisposableStack()
 const meter = createMeter()

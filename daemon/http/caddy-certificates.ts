@@ -7,7 +7,7 @@ import { listenTcp } from '../../base/io/listen.ts'
 import { throttleReport } from '../../base/io/log-throttle.ts'
 import { behind } from '../../config/web-server.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 
 const connectionsMax = 256
 

@@ -16,10 +16,10 @@ import {
   smokeTestRoot,
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
+import { createGrantCheck } from '../../services/access/check-grant.ts'
+import { accessFor } from '../../services/access/io/testing-access.ts'
 import { commandRoute } from '../../services/hosting/command-route.ts'
-import { accessFor } from '../chain/testing-access.ts'
-import { createGrantCheck } from './check-grant.ts'
-import { createVisitsRoutes } from './visits-routes.ts'
+import { createVisitsRoutes } from '../../services/usage/visits-routes.ts'
 
 const [owner, stranger] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]
 const body = JSON.stringify({ machine: 'self', service: 'db', command: ['ls', '-l'] })

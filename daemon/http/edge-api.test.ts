@@ -20,10 +20,10 @@ import type { TestRequest } from '../../edge/testing-routes.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { Roster } from '../../registry-contract/names/roster.ts'
 import { encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
-import { accessFor } from '../chain/testing-access.ts'
-import { ContentRights, type ContentRightsOptions } from '../privacy/content-rights.ts'
+import { accessFor } from '../../services/access/io/testing-access.ts'
+import { ContentRights, type ContentRightsOptions } from '../../services/privacy/content-rights.ts'
+import type { VisitsOptions } from '../../services/usage/visits-routes.ts'
 import { createRoutes } from './edge-api.ts'
-import type { VisitsOptions } from './visits-routes.ts'
 
 const owner = Wallet.createRandom()
 const delegate = Wallet.createRandom()

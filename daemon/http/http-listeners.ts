@@ -9,7 +9,7 @@ import { defaultLimits, type HttpLimits } from '../../edge/io/http-limits.ts'
 import type { HttpServer } from '../../edge/io/server.ts'
 import type { SecureOptions } from '../../edge/io/tls/accept-tls.ts'
 import type { Serve } from '../../edge/io/workers/http-workers.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 
 type Context = Pick<EdgeContext, 'settings' | 'log' | 'stack'>
 

@@ -6,7 +6,7 @@ import { test } from 'node:test'
 import { processKey } from '../../base/io/pinned/key-certificate.ts'
 import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
-import type { ServiceContext } from '../edge-context.ts'
+import type { ServiceContext } from '../../services/edge-context.ts'
 import { openHttp } from './http.ts'
 import type { HttpSources } from './http-sources.ts'
 

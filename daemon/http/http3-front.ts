@@ -23,7 +23,7 @@ import type { HttpLimits } from '../../edge/io/http-limits.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import { bytesResponse, emptyResponse, type Handler } from '../../edge/semantics/message.ts'
 import type { Certificates } from '../../edge/tls/certificate-source.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import { pemForCaddy } from './caddy-certificates.ts'
 import { faultOfCaddy } from './caddy-version.ts'
 

@@ -10,9 +10,9 @@ import {
   logsRoot,
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
+import { createGrantCheck } from '../../services/access/check-grant.ts'
+import { accessFor } from '../../services/access/io/testing-access.ts'
 import { SiteLogs } from '../../services/site-logs.ts'
-import { accessFor } from '../chain/testing-access.ts'
-import { createGrantCheck } from './check-grant.ts'
 import { createLogRoute } from './log-route.ts'
 
 test('only a grant for the logs of a site shows them, and only lines that are new', async () => {

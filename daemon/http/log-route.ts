@@ -4,7 +4,7 @@ import type { FunctionLogResponse } from '../../base/api/publisher.ts'
 import { publisherApi } from '../../base/api/publisher.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
-import type { GrantCheck } from './check-grant.ts'
+import type { GrantCheck } from '../../services/access/check-grant.ts'
 
 export interface LogRouteOptions {
   readonly functionLog: (site: string, after: number) => FunctionLogResponse['lines']

@@ -1,7 +1,7 @@
 // Opens the HTTP, HTTPS and HTTP/3 ports of an edge, whose connections go to the workers.
 
 import { listenOnAll } from '../../base/io/wildcard-listeners.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import { httpAddresses, webServerLimits } from './behind-web-server.ts'
 import { HttpListeners } from './http-listeners.ts'
 import type { HttpSources } from './http-sources.ts'

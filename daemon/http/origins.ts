@@ -21,9 +21,9 @@ import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
 import { connectionSlots } from '../../edge/proxy/site-slots.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import type { OpenApplication, Service } from '../../services/host.ts'
 import { earlierVersionsIn } from '../../services/io/earlier-releases/folder-note.ts'
-import type { EdgeContext } from '../edge-context.ts'
 
 /** Name of the edge in Via, CDN-Loop and Cache-Status. */
 const proxyName = 'inxt'

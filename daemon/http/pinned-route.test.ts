@@ -31,8 +31,8 @@ import type { Handler } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
 import { rpcText, signText } from '../../registry-contract/built-in/signatures.ts'
+import { needsPlainCalls } from '../../services/access/plain-calls.ts'
 import { pinnedRoute } from './pinned-route.ts'
-import { needsPlainCalls } from './plain-calls.ts'
 
 const [address, distant, secret] = ['127.0.0.1', '192.0.2.1', 'a private text']
 const unreachable = { code: 'net/unreachable' }

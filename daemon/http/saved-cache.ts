@@ -5,8 +5,8 @@ import type { Sites } from '../../edge/dependencies.ts'
 import { CacheFolder } from '../../edge/io/saved-cache/cache-folder.ts'
 import { SavedCache } from '../../edge/io/saved-cache/saved-cache.ts'
 import { allocateOriginMemory, type OriginState } from '../../edge/proxy/origin-state.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import { labelOfTenure, type Tenures } from '../../services/tenures.ts'
-import type { EdgeContext } from '../edge-context.ts'
 import { memoryBytesOf, openOriginState, sliceBytesOf } from './origins.ts'
 
 const sweepMs = 10_000

@@ -4,7 +4,7 @@ import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { ruleApi } from '../../base/api/rules.ts'
 import { startEdge, startOrigin } from '../../edge/io/testing-proxy.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
-import type { GrantCheck } from './check-grant.ts'
+import type { GrantCheck } from '../../services/access/check-grant.ts'
 import { createSignInTestRoute } from './sign-in-test-route.ts'
 
 const granted = { caller: 'publisher', check: () => ({ isValid: () => true }) } as unknown as GrantCheck

@@ -14,7 +14,7 @@ import { validateHead } from '../../edge/semantics/host-and-port.ts'
 import { emptyResponse, type IngressRequest } from '../../edge/semantics/message.ts'
 import { parseTarget } from '../../edge/semantics/request-target.ts'
 import { serve } from '../../edge/serve-route.ts'
-import type { GrantCheck } from './check-grant.ts'
+import type { GrantCheck } from '../../services/access/check-grant.ts'
 
 export interface SignInTestOptions {
   /** Undefined if this edge contacts no origins. */

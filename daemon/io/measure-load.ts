@@ -2,7 +2,7 @@
 // requests is used, whichever is more. Rejected: the utilisation of the event loop, which other programs can raise.
 
 import { performance } from 'node:perf_hooks'
-import type { ServiceContext } from '../edge-context.ts'
+import type { ServiceContext } from '../../services/edge-context.ts'
 
 type Context = Pick<ServiceContext, 'settings' | 'meter'> & Partial<Pick<ServiceContext, 'threadMeters'>>
 

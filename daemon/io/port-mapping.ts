@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises'
 import type { Gateway } from '@achingbrain/nat-port-mapper'
 import { addressTowards } from '../../base/io/source-address.ts'
 import { publicPorts } from '../../config/public-ports.ts'
-import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
+import { type EdgeContext, overlayListenAddress } from '../../services/edge-context.ts'
 import { findUpnpRouter, type UpnpRouter } from './upnp.ts'
 
 const pmpTimeoutMs = 3_000

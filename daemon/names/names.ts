@@ -11,12 +11,13 @@ import { noDraw } from '../../overlay/daily-draw.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { HeaderSource } from '../../registry-contract/sync/header-sources.ts'
 import type { ChainPart } from '../../services/chain/chain-part.ts'
+import type { StorageContext } from '../../services/edge-context.ts'
+import type { EdgeEvents } from '../../services/edge-events.ts'
+import { withPeer } from '../../services/live-edges.ts'
 import type { Network } from '../../services/live-network.ts'
-import type { StorageContext } from '../edge-context.ts'
-import type { EdgeEvents } from '../edge-events.ts'
-import { withPeer } from '../live-edges.ts'
-import type { Draws } from '../reputation/read-draw.ts'
-import { attesterRoutes } from './attester-routes.ts'
+import { attesterRoutes } from '../../services/names/attester-routes.ts'
+import { withDisputed } from '../../services/names/disputed-sites.ts'
+import { differences, fetchNames } from '../../services/names/fetch-names.ts'
 import {
   type AskAttester,
   type Attest,
@@ -25,15 +26,14 @@ import {
   createAttestation,
   createAttesterClient,
   drawAttesters,
-} from './attesters.ts'
-import { withDisputed } from './disputed-sites.ts'
-import { differences, fetchNames } from './fetch-names.ts'
-import { LagWatch, type Standing } from './lag-watch.ts'
-import { claimsDigest, digestOf, NameDigests } from './name-digests.ts'
-import { createProofs, type Proofs } from './name-proofs.ts'
-import { openMissedEvents } from './open-missed-events.ts'
-import { openPublisher } from './open-publisher.ts'
-import { ProvedNames } from './proved-names.ts'
+} from '../../services/names/io/attesters.ts'
+import { claimsDigest, digestOf, NameDigests } from '../../services/names/io/name-digests.ts'
+import { createProofs, type Proofs } from '../../services/names/io/name-proofs.ts'
+import { openPublisher } from '../../services/names/io/open-publisher.ts'
+import { LagWatch, type Standing } from '../../services/names/lag-watch.ts'
+import { openMissedEvents } from '../../services/names/open-missed-events.ts'
+import { ProvedNames } from '../../services/names/proved-names.ts'
+import type { Draws } from '../../services/reputation/read-draw.ts'
 
 const edgeFields = [
   'peerKey',

@@ -21,7 +21,7 @@ import { type Address, parseAddress } from '../../overlay/peer-address.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { coordinatesTuning, membershipTuning } from '../../overlay/protocol-options.ts'
 import type { Verify } from '../../overlay/signature.ts'
-import { type EdgeContext, overlayListenAddress } from '../edge-context.ts'
+import { type EdgeContext, overlayListenAddress } from '../../services/edge-context.ts'
 
 /** Throws `net/port-taken`. `onMembers` is called for every change of membership. */
 export async function openGossip(

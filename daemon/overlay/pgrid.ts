@@ -43,7 +43,7 @@ import {
   type ValidationOptions,
 } from '../../overlay/records/validate-record.ts'
 import { encodePeer } from '../../overlay/records/value-formats.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 
 export interface Grid {
   readonly records: Records

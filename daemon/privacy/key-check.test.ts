@@ -21,8 +21,8 @@ import { Team } from '../../registry-contract/names/team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
-import { type Caller, KeyCheck } from './key-check.ts'
-import { TeamPrivacy, type TeamPrivacyOptions } from './team-privacy.ts'
+import { type Caller, KeyCheck } from '../../services/access/key-check.ts'
+import { TeamPrivacy, type TeamPrivacyOptions } from '../../services/privacy/team-privacy.ts'
 
 const holder = keyText(processKey())
 const text = proofText(holder)

@@ -5,13 +5,13 @@ import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
 import { actions, may } from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import type { OwnerZones } from '../../resolver/owner-zones/owner-zones.ts'
+import type { DomainKey } from '../../services/access/caller-view.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
 import type { Network } from '../../services/live-network.ts'
+import { openConfirmations } from '../../services/privacy/confirm-uploads.ts'
+import { ContentRights } from '../../services/privacy/content-rights.ts'
+import type { VersionVisibility } from '../../services/privacy/version-visibility.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
-import type { DomainKey } from './caller-view.ts'
-import { openConfirmations } from './confirm-uploads.ts'
-import { ContentRights } from './content-rights.ts'
-import type { VersionVisibility } from './version-visibility.ts'
 
 interface Parts {
   readonly log: Log

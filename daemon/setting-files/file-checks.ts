@@ -11,12 +11,16 @@ import type { SettingName, Settings, settingDefinitions } from '../../config/all
 import { DenyList } from '../../content/deny/deny-list.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { checkWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
+import {
+  checkChainFile,
+  checkKeyFile,
+  readTrustFile,
+} from '../../services/certificates/io/certificate-files.ts'
+import { addDenyFile } from '../../services/content/io/load-deny-list.ts'
 import { readServersFile } from '../../services/key-value/io/servers-file.ts'
-import { checkChainFile, checkKeyFile, readTrustFile } from '../certificates/certificate-files.ts'
-import { addDenyFile } from '../content/load-deny-list.ts'
+import { readClientMap } from '../../services/selection/io/open-client-map.ts'
+import { readCountryFile } from '../../services/usage/io/country-file.ts'
 import { faultOfCaddy } from '../http/caddy-version.ts'
-import { readClientMap } from '../selection/open-client-map.ts'
-import { readCountryFile } from '../usage/io/country-file.ts'
 
 type PathSetting = {
   [Name in SettingName]: (typeof settingDefinitions)[Name]['unit'] extends 'path' ? Name : never

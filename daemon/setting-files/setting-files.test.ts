@@ -9,7 +9,7 @@ import { silentLog } from '../../base/io/log.ts'
 import { type Settings, settingDefinitions } from '../../config/all-settings.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import type { SettingDefinition } from '../../config/setting-definition.ts'
-import { Problems } from '../health/problems.ts'
+import { Problems } from '../../services/health/problems.ts'
 import { type FileSetting, fileChecks } from './file-checks.ts'
 import { checkFilesOf, SettingFiles } from './setting-files.ts'
 

@@ -11,9 +11,9 @@ import { watchFiles } from '../../base/io/file-watcher.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { readForSetting } from '../../base/io/setting-file.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import type { Problems } from '../health/problems.ts'
-import type { Finding } from '../health/warnings.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
+import type { Problems } from '../../services/health/problems.ts'
+import type { Finding } from '../../services/health/warnings.ts'
 import { type FileCheck, type FileSetting, fileChecks } from './file-checks.ts'
 
 const fileSettings = Object.keys(fileChecks) as FileSetting[]

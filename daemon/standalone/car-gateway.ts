@@ -12,8 +12,8 @@ import { errorPage } from '../../edge/error-page.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import { errorJson } from '../../edge/json-response.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
-import { storedContent } from '../content/stored-content.ts'
-import { dagsOver } from '../http/gateway-dags.ts'
+import { dagsOver } from '../../services/content/gateway-dags.ts'
+import { storedContent } from '../../services/content/stored-content.ts'
 import { printLine } from '../io/stdout.ts'
 
 export interface CarOptions {

@@ -10,7 +10,7 @@ import { challengeCertificate } from '../../edge/acme/x509.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import { emptyResponse } from '../../edge/semantics/message.ts'
 import type { TlsListener } from '../../resolver/io/tls.ts'
-import type { CertificateContext } from '../certificates/acme-account.ts'
+import type { CertificateContext } from '../../services/certificates/io/acme-account.ts'
 import { automaticCertificates, type DomainOptions, domainsOf, folderOf } from './server-domains.ts'
 
 export interface EncryptedDnsOptions extends DomainOptions {

@@ -9,6 +9,7 @@ import { type FileWatch, watchFiles } from '../../base/io/file-watcher.ts'
 import { type ListenAddress, type Listener, listenAddressText } from '../../base/io/listen.ts'
 import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { createLog, type Log } from '../../base/io/log.ts'
+import { onReloadSignal, shutdownSignal } from '../../base/io/shutdown-signal.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { logRenamed, readSettings } from '../../config/io/read-settings.ts'
@@ -28,10 +29,9 @@ import {
   type CertificateFiles,
   followCertificate,
   readCertificate,
-} from '../certificates/certificate-files.ts'
+} from '../../services/certificates/io/certificate-files.ts'
 import { serveDoh } from '../dns/doh-server.ts'
 import { answeringFrom, workersFrom } from '../dns/responder-options.ts'
-import { onReloadSignal, shutdownSignal } from '../io/shutdown-signal.ts'
 import { printLine } from '../io/stdout.ts'
 import type { EncryptedDnsOptions } from './name-server-certificate.ts'
 

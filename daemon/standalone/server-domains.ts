@@ -5,8 +5,8 @@ import { domainToASCII } from 'node:url'
 import { Fault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { usualAuthority } from '../../config/certificate-settings.ts'
-import type { CertificateContext } from '../certificates/acme-account.ts'
-import type { OwnCertificates, OwnOptions } from '../certificates/own-certificates.ts'
+import type { CertificateContext } from '../../services/certificates/io/acme-account.ts'
+import type { OwnCertificates, OwnOptions } from '../../services/certificates/io/own-certificates.ts'
 import { printLine } from '../io/stdout.ts'
 
 export interface DomainOptions {
@@ -44,7 +44,7 @@ export async function automaticCertificates(
     given !== 'none' ? given : /(^|\.)localhost$/.test(options.own[0]) ? 'local' : usualAuthority
   const terms = authority === 'local' ? '' : '; ordering them accepts the terms of this authority'
   printLine(`certificates: from ${authority}, kept in ${context.folder}${terms}`)
-  const { openOwnCertificates } = await import('../certificates/own-certificates.ts')
+  const { openOwnCertificates } = await import('../../services/certificates/io/own-certificates.ts')
   const settings = { ...context.settings, 'certificates.authority': authority }
   return openOwnCertificates({ ...context, settings }, options)
 }

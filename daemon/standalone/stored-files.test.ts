@@ -26,7 +26,7 @@ import { sendersMax } from '../../edge/io/file-sender.ts'
 import { defaultLimits } from '../../edge/io/http-limits.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import { createSharedLimits, openSharedLimits } from '../../edge/io/workers/cross-thread-limits.ts'
-import { storedContent } from '../content/stored-content.ts'
+import { storedContent } from '../../services/content/stored-content.ts'
 
 const address = '127.0.0.1'
 /** 13 blocks, the last of which is small. */

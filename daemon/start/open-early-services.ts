@@ -2,16 +2,16 @@
 // sites.
 
 import { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
+import { agreedViews } from '../../services/access/agreed-calls.ts'
+import { operatorKey } from '../../services/chain/operator-key.ts'
 import { type DiscoveryService, openDiscovery } from '../../services/discovery/discovery.ts'
+import type { ServiceContext } from '../../services/edge-context.ts'
 import { HealthChecks } from '../../services/health/health-checks.ts'
 import type { BaseHost } from '../../services/host.ts'
 import { openPayments, type PaymentPart } from '../../services/payments/payments.ts'
 import { RuleStore } from '../../services/rules/rules.ts'
-import { agreedViews } from '../chain/agreed-calls.ts'
-import { operatorKey } from '../chain/operator-key.ts'
+import { type Admission, openAdmission } from '../../services/selection/admitted-edges.ts'
 import { type BaseParts, createBaseHost } from '../create-host.ts'
-import type { ServiceContext } from '../edge-context.ts'
-import { type Admission, openAdmission } from '../selection/admitted-edges.ts'
 import type { CoreParts } from './join-network.ts'
 
 export interface EarlyServices {

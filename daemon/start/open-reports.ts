@@ -1,20 +1,20 @@
 // What an edge reports about itself and the others: probes, periodic checks, and the status.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
+import type { EdgeContext, ServiceContext } from '../../services/edge-context.ts'
+import { zoneEnds } from '../../services/health/warnings.ts'
+import { type CheckSuffix, Watch } from '../../services/monitoring/io/watch.ts'
+import type { Countries } from '../../services/usage/io/country-database.ts'
 import { findVisitorProblem } from '../admin/check-visitors.ts'
 import type { Lifecycle } from '../admin/edge-phase.ts'
-import type { EdgeContext, ServiceContext } from '../edge-context.ts'
-import { watchSandboxes } from '../health/try-sandboxes.ts'
-import { zoneEnds } from '../health/warnings.ts'
-import { type CheckSuffix, Watch } from '../health/watch.ts'
+import { createHostFinder } from '../health/check-origins.ts'
 import { rememberPeerFeatures } from '../peer-features.ts'
 import { probeOtherEdges, type Reachability } from '../reachability/io/check-other-edges.ts'
 import { createStatus } from '../status.ts'
-import { createHostFinder } from '../targets/check-origins.ts'
-import type { Countries } from '../usage/io/country-database.ts'
 import type { CoreParts } from './join-network.ts'
 import type { EarlyServices } from './open-early-services.ts'
 import type { NamingParts } from './open-naming.ts'
+import { watchSandboxes } from './try-sandboxes.ts'
 
 export interface Reports {
   readonly reachability: Reachability

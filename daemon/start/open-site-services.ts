@@ -1,13 +1,13 @@
 // The services for the owners of sites (daemon/services.ts), and the `Host` that they run on.
 
 import { createOriginRules, type OriginRules } from '../../edge/io/origin/origin-rules.ts'
+import type { ServiceContext } from '../../services/edge-context.ts'
 import type { Host, Service } from '../../services/host.ts'
 import { openTenures } from '../../services/io/tenure-file.ts'
 import type { Tenures } from '../../services/tenures.ts'
+import type { Countries } from '../../services/usage/io/country-database.ts'
 import { createHost } from '../create-host.ts'
-import type { ServiceContext } from '../edge-context.ts'
 import { openServices } from '../services.ts'
-import type { Countries } from '../usage/io/country-database.ts'
 import type { CoreParts } from './join-network.ts'
 import type { EarlyServices } from './open-early-services.ts'
 import type { NamingParts } from './open-naming.ts'

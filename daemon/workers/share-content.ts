@@ -7,7 +7,7 @@ import type { Source } from '../../content/store/local-blocks.ts'
 import type { Content } from '../../edge/dependencies.ts'
 import { sourceFileOf } from '../../edge/sites/compressed-variants.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
-import type { SharedVariants } from '../http/open-compressed-variants.ts'
+import type { SharedVariants } from '../../services/content/open-compressed-variants.ts'
 import { contentTopics as topics } from './content-topics.ts'
 import { shareDenyList } from './share-deny-list.ts'
 

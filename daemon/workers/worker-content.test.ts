@@ -25,9 +25,9 @@ import { blocksFrom, closeProviders, listenAsProvider } from '../../content/io/t
 import { bodyOf, get, ingressOf, last, raw, start, stopAll } from '../../edge/io/testing-server.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
 import { VariantStore } from '../../edge/sites/variant-store.ts'
-import { contentFor } from '../content/content-for.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import { variantsFrom } from '../http/open-compressed-variants.ts'
+import { contentFor } from '../../services/content/content-for.ts'
+import { variantsFrom } from '../../services/content/open-compressed-variants.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 import { shareContent } from './share-content.ts'
 import { openWorkerContent } from './worker-content.ts'
 

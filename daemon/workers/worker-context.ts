@@ -1,7 +1,7 @@
 // What every part of a worker receives.
 
 import type { Link } from '../../base/io/threads/link.ts'
-import type { EdgeContext } from '../edge-context.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
 
 /** The log and the meter report to the main thread. The stack unwinds after the last response. */
 export interface WorkerContext extends EdgeContext {

@@ -2,8 +2,8 @@
 
 import { Worker } from 'node:worker_threads'
 import { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
-import type { EdgeContext } from '../edge-context.ts'
-import { withLimitLog } from '../http/refused-requests-log.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
+import { withLimitLog } from '../../services/monitoring/refused-requests-log.ts'
 import { workerCount } from './thread-count.ts'
 import { settingsChanged, type WorkerData, type WorkerRole } from './worker-setup.ts'
 

@@ -30,9 +30,9 @@ import { reservedLabels } from '../../resolver/zone/suffix-zone.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
 import { type Claimant, logKey } from '../../services/domains/change-logs.ts'
 import type { Domains } from '../../services/domains/domains.ts'
+import type { ServiceContext } from '../../services/edge-context.ts'
+import type { EdgeEvents } from '../../services/edge-events.ts'
 import { decodeRoot, type Network } from '../../services/live-network.ts'
-import type { ServiceContext } from '../edge-context.ts'
-import type { EdgeEvents } from '../edge-events.ts'
 
 type ZoneDomains = Pick<Domains, 'serves' | 'withSite' | 'logs' | 'confirmedOf' | 'onChange'>
 

@@ -4,8 +4,8 @@ import { zoneKeyApi } from '../../base/api/zone-keys.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { zoneKeysRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { administratorCheck } from '../../services/access/io/check-administrator.ts'
 import type { ZoneSecrets } from '../../services/domains/zone-secrets.ts'
-import { administratorCheck } from '../http/check-administrator.ts'
 
 export function zoneKeyRoutes(parts: Parameters<typeof administratorCheck>[0], secrets: ZoneSecrets): Routes {
   const meaning = 'The team keeps the DNSSEC keys of this domain, and only administrators can use them.'

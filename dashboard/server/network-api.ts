@@ -20,9 +20,9 @@ import { liveEdges } from '../../client/status.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
-import { publicStatus } from '../../daemon/health/public-status.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { resultText, securityText } from '../../resolver/delegation/explain-domain-problem.ts'
+import { publicStatus } from '../../services/monitoring/public-status.ts'
 import type { NetworkOverview } from '../overviews/edge-summaries.ts'
 import {
   type DomainOverview,

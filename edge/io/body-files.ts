@@ -19,7 +19,7 @@ const filesMax = Math.min(2048, openFilesMax() / 8)
 /** Share of the disk that stays free for the blocks of sites. */
 const spareShareDefault = 0.2
 
-/** Names a file until it is unlinked. Backups know the prefix (daemon/backup/data-files.ts). */
+/** Names a file until it is unlinked. Backups know the prefix (services/backups/data-files.ts). */
 const newPathIn = (folder: string): string => join(folder, `inxt-response-${randomUUID()}`)
 
 export interface BodyFilesOptions {

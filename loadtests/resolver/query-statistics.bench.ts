@@ -8,9 +8,9 @@
 import { createMeter } from '../../base/meter.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
-import { QueryUsage } from '../../daemon/usage/query-usage.ts'
 import { createResponder, type Respond } from '../../resolver/authoritative/responder.ts'
 import { ZoneQueryCounter } from '../../resolver/authoritative/zone-query-counter.ts'
+import { QueryUsage } from '../../services/usage/query-usage.ts'
 import { encodeQueries, types } from '../edge/dns-queries.ts'
 
 const rounds = 1200

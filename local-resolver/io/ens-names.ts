@@ -12,9 +12,6 @@ import { realClock } from '../../base/io/clock.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { DenyList } from '../../content/deny/deny-list.ts'
 import { ipnsKeyOf } from '../../content/ipfs/content-path.ts'
-import type { EdgeContext } from '../../daemon/edge-context.ts'
-import type { Gateway } from '../../daemon/gateway/gateway.ts'
-import type { NameAnswer } from '../../daemon/gateway/gateway-names.ts'
 import { faultPage } from '../../edge/pipeline/handle-faults.ts'
 import { reasons } from '../../resolver/recursive/extended-dns-error.ts'
 import type { Recursor, Resolution } from '../../resolver/recursive/recursor.ts'
@@ -22,6 +19,9 @@ import { localResolution } from '../../resolver/recursive/responder.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { isWithin, labelsOf, type Name, parseName } from '../../resolver/wire/name.ts'
 import type { RecordData } from '../../resolver/wire/rdata.ts'
+import type { EdgeContext } from '../../services/edge-context.ts'
+import type { Gateway } from '../../services/gateway/gateway.ts'
+import type { NameAnswer } from '../../services/gateway/gateway-names.ts'
 import type { GatewaySites } from './local-gateway.ts'
 import { reachesGateway } from './other-devices.ts'
 
@@ -64,7 +64,7 @@ export class EnsNames {
       denyList: () => noRules,
       lookUpTxt: (name: string) => this.#textsOf(name),
     }
-    const { Gateway } = await import('../../daemon/gateway/gateway.ts')
+    const { Gateway } = await import('../../services/gateway/gateway.ts')
     return Gateway.open(this.#context, sources)
   }, realClock.now)
 

@@ -8,9 +8,9 @@ import type { Log } from '../../base/io/log.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { memoize } from '../../base/memoize.ts'
 import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
-import { type Attester, drawAttesters, drawLifeMs } from '../../daemon/names/attesters.ts'
 import type { Draw } from '../../overlay/daily-draw.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
+import { type Attester, drawAttesters, drawLifeMs } from '../../services/names/io/attesters.ts'
 
 const edge = v.object({
   peerKey: hex(32),

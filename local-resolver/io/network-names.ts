@@ -15,14 +15,14 @@ import type { ResolverStatus } from '../../base/resolver-api/status.ts'
 import { serverName } from '../../base/text/server-host.ts'
 import { askForShares } from '../../client/checks/named-edges.ts'
 import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
-import { createAttestation, createAttesterClient } from '../../daemon/names/attesters.ts'
-import { proofsAt } from '../../daemon/names/name-records.ts'
 import { type Addresses, networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { proveByAny, proveNewest } from '../../registry-contract/io/request-proof.ts'
 import type { ProofTarget } from '../../registry-contract/proofs/name-proof.ts'
 import type { HeaderSource, TrustedHeader } from '../../registry-contract/sync/header-sources.ts'
 import { discoveryApi } from '../../services/discovery/api.ts'
+import { createAttestation, createAttesterClient } from '../../services/names/io/attesters.ts'
+import { proofsAt } from '../../services/names/name-records.ts'
 import {
   createRegistryAnswers,
   isProof,

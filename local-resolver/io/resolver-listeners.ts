@@ -6,18 +6,18 @@ import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { readForSetting } from '../../base/io/setting-file.ts'
 import { expandWildcards } from '../../base/io/wildcard-listeners.ts'
 import { createMeter } from '../../base/meter.ts'
-import {
-  checkChainFile,
-  checkKeyFile,
-  followCertificate,
-  readCertificate,
-} from '../../daemon/certificates/certificate-files.ts'
 import { serveDoh } from '../../daemon/dns/doh-server.ts'
 import { serveUdpAndTcp } from '../../daemon/standalone/name-server.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import type { ServeOptions } from '../../resolver/io/serve-options.ts'
 import { serveTls } from '../../resolver/io/tls.ts'
+import {
+  checkChainFile,
+  checkKeyFile,
+  followCertificate,
+  readCertificate,
+} from '../../services/certificates/io/certificate-files.ts'
 import type { ResolverSettings } from '../resolver-settings.ts'
 import type { PageSecret } from './page-secret.ts'
 

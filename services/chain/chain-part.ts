@@ -1,14 +1,14 @@
 // The chain that an edge follows, as its other parts see it.
 
-import type { BuiltIn } from '../../daemon/chain/built-in-chain.ts'
-import type { ChainTurns } from '../../daemon/chain/take-turns.ts'
-import type { Standing } from '../../daemon/names/lag-watch.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { Follower } from '../../registry-contract/io/follow-chain.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
+import type { Standing } from '../names/lag-watch.ts'
+import type { BuiltIn } from './io/built-in-chain.ts'
+import type { ChainTurns } from './take-turns.ts'
 
 export interface ChainPart {
   readonly follower: Follower

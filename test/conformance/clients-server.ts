@@ -10,8 +10,6 @@ import { createLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
 import { assignmentLayer } from '../../config/io/read-settings.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
-import type { LiveEdge } from '../../daemon/live-edges.ts'
-import { openEdgeSelector } from '../../daemon/selection/select-edges.ts'
 import { createResponder } from '../../resolver/authoritative/responder.ts'
 import { decodePresignedAddresses } from '../../resolver/dnssec/presigned-addresses-codec.ts'
 import { viewPresignedAddresses } from '../../resolver/dnssec/presigned-addresses-view.ts'
@@ -20,6 +18,8 @@ import { serveUdp } from '../../resolver/io/udp.ts'
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
 import { withPresignedAddresses } from '../../resolver/zone/presigned-zone.ts'
+import type { LiveEdge } from '../../services/live-edges.ts'
+import { openEdgeSelector } from '../../services/selection/select-edges.ts'
 
 const [address, folder] = process.argv.slice(2) as [string, string]
 const edges = [1, 2, 3].map(

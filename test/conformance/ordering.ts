@@ -8,12 +8,12 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import { join } from 'node:path'
 import { pino } from 'pino'
-import { AcmeOrders } from '../../daemon/certificates/acme-order-journal.ts'
 import { createSession } from '../../edge/acme/acme-session.ts'
 import { openAcmeTransport } from '../../edge/acme/io/acme-http-client.ts'
 import { thumbprint } from '../../edge/acme/jws.ts'
 import type { ChallengeType } from '../../edge/acme/order-certificate.ts'
 import { openSealedBox, sealBox } from '../../overlay/io/sealed-box.ts'
+import { AcmeOrders } from '../../services/certificates/io/acme-order-journal.ts'
 import { openEncryptedFiles } from '../../services/io/encrypted-files.ts'
 
 const [folder, directoryUrl, trustFile, httpPort, host, types] = process.argv.slice(2) as [

@@ -16,9 +16,9 @@ import { after, before, describe, test } from 'node:test'
 import { HDNodeWallet } from 'ethers/wallet'
 import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { isBackedUp } from '../../daemon/backup/data-files.ts'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
+import { isBackedUp } from '../../services/backups/data-files.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { inxtPath, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
@@ -283,7 +283,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     await runAll(1, 'open-networks/edges.md', 'Back up')
     const files = (await run(1, "find /var/lib/inxt -type f -printf '%P\\n'")).stdout.trim().split('\n')
     const unlisted = files.filter(path => isBackedUp(path) === undefined)
-    assert.deepEqual(unlisted, [], 'Add these files to a list in daemon/backup/data-files.ts.')
+    assert.deepEqual(unlisted, [], 'Add these files to a list in services/backups/data-files.ts.')
     const { peer, certificates } = await statusOf(1)
     await run(1, 'systemctl disable --now inxt-edge')
     await run(1, 'rm -r /etc/inxt /var/lib/inxt')

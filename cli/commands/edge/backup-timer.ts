@@ -9,7 +9,7 @@ import { flushFileSystem } from '../../../base/io/flush-files.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
 import { typedLine } from '../../../base/io/shell.ts'
 import { service } from '../../../client/server/usual-paths.ts'
-import { type BackupResult, type Schedule, writeSchedule } from '../../../daemon/backup/schedule.ts'
+import { type BackupResult, type Schedule, writeSchedule } from '../../../services/backups/io/schedule.ts'
 import { containerBackupHint } from './check-backups.ts'
 import { commandLine, programArgs, quoted, run, type ServicePaths } from './systemd-service.ts'
 

@@ -10,17 +10,17 @@ import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { type EdgeOptions, edgeSettings } from '../../../client/server/edge-settings.ts'
 import { service, withUsualPaths } from '../../../client/server/usual-paths.ts'
-import { standardStream, writerTo } from '../../../daemon/backup/archive.ts'
+import { standardStream, writerTo } from '../../../services/backups/io/archive.ts'
 import {
   type AddedBackup,
   addBackup,
   incompleteEnd,
   recordingResult,
-} from '../../../daemon/backup/backup-folder.ts'
-import { isOffDisk, recordDestination, requireMounted } from '../../../daemon/backup/destinations.ts'
-import { pipeIntoCommand } from '../../../daemon/backup/pipe-into-command.ts'
-import { lostHint, type Period, readSchedule, resultOf } from '../../../daemon/backup/schedule.ts'
-import { type BackupSource, streamBackup, writeBackup } from '../../../daemon/backup/write-backup.ts'
+} from '../../../services/backups/io/backup-folder.ts'
+import { isOffDisk, recordDestination, requireMounted } from '../../../services/backups/io/destinations.ts'
+import { pipeIntoCommand } from '../../../services/backups/io/pipe-into-command.ts'
+import { lostHint, type Period, readSchedule, resultOf } from '../../../services/backups/io/schedule.ts'
+import { type BackupSource, streamBackup, writeBackup } from '../../../services/backups/io/write-backup.ts'
 import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { backUpAtPartner } from './backup-at-partner.ts'

@@ -5,7 +5,7 @@ import { findProgram } from '../../../base/io/optional-packages.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import { tryFunctions, tryStores } from '../../../daemon/health/try-sandboxes.ts'
+import { tryFunctions, tryStores } from '../../../daemon/start/try-sandboxes.ts'
 import { printWarning } from '../../terminal.ts'
 
 /** Uses the running edge's result. Without one, tests the sandboxes itself and says so. */

@@ -11,8 +11,8 @@ import {
 } from '../../../client/checks/outside-services.ts'
 import { asWarning } from '../../../client/checks/verdict.ts'
 import type { Settings } from '../../../config/all-settings.ts'
-import { readFollowedSources } from '../../../daemon/content/followed-roots.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
+import { readFollowedSources } from '../../../services/content/io/followed-roots.ts'
 
 /** Returns warnings at worst, because the edge goes on serving. `addresses` are unknown without a chain. */
 export async function checkEdgeServices(

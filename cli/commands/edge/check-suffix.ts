@@ -7,7 +7,7 @@ import {
   isResolvedInternally,
   readParent,
 } from '../../../client/checks/delegation.ts'
-import type { CheckSuffix } from '../../../daemon/health/watch.ts'
+import type { CheckSuffix } from '../../../services/monitoring/io/watch.ts'
 
 export const checkSuffix: CheckSuffix = async (suffix, edges, roots) => {
   if (!isDelegable(suffix, edges)) return []

@@ -23,7 +23,7 @@ const latecomers = [
   'registry-contract/io/registry-from-edge.ts',
   'registry-contract/io/wallet/edge-transactions.ts',
   'registry-contract/io/wallet/pay-with-permit.ts',
-  'daemon/certificates/certificate-issuer.ts',
+  'services/certificates/io/certificate-issuer.ts',
   'edge/io/tls/local-authority.ts',
   'resolver/dnssec/io/validation-worker.ts',
 ]

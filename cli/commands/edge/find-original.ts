@@ -4,9 +4,9 @@ import { join } from 'node:path'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
-import { confirmationHint, readOriginal } from '../../../daemon/backup/restore-mark.ts'
-import { findAnswering } from '../../../daemon/health/duplicate-identity.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
+import { confirmationHint, readOriginal } from '../../../services/chain/restore-mark.ts'
+import { findAnswering } from '../../../services/health/duplicate-identity.ts'
 
 /** Returns the address of a running edge with the identity in `folder`. `last` is where that edge was. */
 export async function findOriginal(folder: string, last: EdgeEndpoint): Promise<string | undefined> {

@@ -4,8 +4,8 @@ import { test } from 'node:test'
 import { edgeApi } from '../../../base/api/edge.ts'
 import { isFault } from '../../../base/fault.ts'
 import { listenTcp } from '../../../base/io/listen.ts'
-import { createPortCheck } from '../../../daemon/reachability/io/port-check-route.ts'
 import { callRoute } from '../../../edge/testing-routes.ts'
+import { createPortCheck } from '../../../services/reachability/io/port-check-route.ts'
 import { openProbeListeners } from './probe-listeners.ts'
 
 /** A port that was free a moment ago. */

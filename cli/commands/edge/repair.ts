@@ -6,14 +6,14 @@ import { Fault } from '../../../base/fault.ts'
 import { unreadable } from '../../../base/io/file.ts'
 import { isInInventory } from '../../../base/io/file-inventory.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import { identityFile } from '../../../daemon/backup/deleted-files.ts'
-import { type FoundDamage, findDamage } from '../../../daemon/backup/find-damage.ts'
+import { identityFile } from '../../../services/backups/io/deleted-files.ts'
+import { type FoundDamage, findDamage } from '../../../services/backups/io/find-damage.ts'
 import {
   acceptLoss,
   hasLostChain,
   type Repair,
   repairFromBackup,
-} from '../../../daemon/backup/repair-damage.ts'
+} from '../../../services/backups/io/repair-damage.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 

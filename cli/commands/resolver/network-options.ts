@@ -6,10 +6,10 @@ import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { addressesOf, type Network } from '../../../client/network-profile.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import { openHeaders } from '../../../daemon/chain/trusted-headers.ts'
 import type { ResolverNetwork } from '../../../local-resolver/io/network-names.ts'
 import { createRpcs } from '../../../registry-contract/io/json-rpc.ts'
 import { createQuorumHeaders, type HeaderSource } from '../../../registry-contract/sync/header-sources.ts'
+import { openHeaders } from '../../../services/chain/io/trusted-headers.ts'
 
 const edgesEveryMs = 10 * 60_000
 /** Allows one more try after status 429. Clients of DNS give up after 5 s, and the edges have proofs too. */

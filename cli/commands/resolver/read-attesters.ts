@@ -4,7 +4,6 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { provenEdges } from '../../../client/registry-from-edges.ts'
-import { readDraw } from '../../../daemon/reputation/read-draw.ts'
 import type { AttesterReader } from '../../../local-resolver/io/known-attesters.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { createChain } from '../../../registry-contract/io/chain-endpoint.ts'
@@ -12,6 +11,7 @@ import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { createEndpointQuorum } from '../../../registry-contract/sync/endpoint-quorum.ts'
 import { Voting } from '../../../registry-contract/sync/vote-on-answer.ts'
+import { readDraw } from '../../../services/reputation/read-draw.ts'
 
 const listsMax = 4
 

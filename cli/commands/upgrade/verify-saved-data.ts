@@ -9,9 +9,9 @@ import { Fault } from '../../../base/fault.ts'
 import { readMarks } from '../../../base/io/damage-marks.ts'
 import { requireHeaders } from '../../../base/io/database.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import { compareChecksums } from '../../../daemon/backup/archive.ts'
-import { isBackedUp } from '../../../daemon/backup/data-files.ts'
-import { findDamage } from '../../../daemon/backup/find-damage.ts'
+import { isBackedUp } from '../../../services/backups/data-files.ts'
+import { compareChecksums } from '../../../services/backups/io/archive.ts'
+import { findDamage } from '../../../services/backups/io/find-damage.ts'
 
 /** Release 0.6.0 would move this file into the data folder, where backups skip such a name. */
 export const checksumsName = '.backup-SHA256SUMS'

@@ -9,7 +9,7 @@ import { passSockets } from '../../../base/io/inherited-sockets.ts'
 import { Link } from '../../../base/io/threads/link.ts'
 import { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import { shareLog } from '../../../base/io/threads/thread-log.ts'
-import type { EdgeContext } from '../../edge-context.ts'
+import type { EdgeContext } from '../../../services/edge-context.ts'
 import { type ThreadData, toThread } from './messages.ts'
 import { type PublishedState, Publisher } from './publisher.ts'
 

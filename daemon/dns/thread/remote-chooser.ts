@@ -3,9 +3,9 @@
 import { realClock } from '../../../base/io/clock.ts'
 import type { Link } from '../../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
-import type { EdgeChooser } from '../../selection/choose-edges.ts'
-import { type ClientKey, unplaced } from '../../selection/rank-edges.ts'
-import type { RemoteChooser } from '../../selection/select-edges.ts'
+import type { EdgeChooser } from '../../../services/selection/choose-edges.ts'
+import { type ClientKey, unplaced } from '../../../services/selection/rank-edges.ts'
+import type { RemoteChooser } from '../../../services/selection/select-edges.ts'
 import { type PlannedClient, toThread } from './messages.ts'
 
 export function keyOfPlanned(chooser: EdgeChooser, client: PlannedClient): ClientKey {

@@ -16,7 +16,7 @@ import {
 import { hasWorseCertificate, isProxied, probeStartPage } from '../../../client/checks/probe-front.ts'
 import type { Outcome, Prober } from '../../../overlay/health/edge-probes.ts'
 import { checkedPorts } from '../../../overlay/reputation/port-observers.ts'
-import { reachesDns, reachesTcp } from './probe-port.ts'
+import { reachesDns, reachesTcp } from '../../../services/reachability/io/probe-port.ts'
 
 export interface ProberOptions {
   readonly suffix: string

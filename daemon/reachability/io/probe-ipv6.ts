@@ -12,7 +12,7 @@ import {
 } from '../../../client/checks/probe-client.ts'
 import type { Prober } from '../../../overlay/health/edge-probes.ts'
 import { isPublic } from '../../../resolver/selection/client-network.ts'
-import { reachesTcp } from './probe-port.ts'
+import { reachesTcp } from '../../../services/reachability/io/probe-port.ts'
 
 export interface Ipv6ProberOptions {
   readonly suffix: string

@@ -1,0 +1,106 @@
+// Connects the origins of the live versions to the health checks of an edge.
+
+import { LRUCache } from 'lru-cache'
+import { rendezvous } from '../../base/rendezvous-hash.ts'
+import type { Content } from '../../edge/dependencies.ts'
+import type { OriginState } from '../../edge/proxy/origin-state.ts'
+import { createRuleCache } from '../../edge/sites/rule-files.ts'
+import type { Domains } from '../../services/domains/domains.ts'
+import { type HealthChecks, observersMax } from '../../services/health/health-checks.ts'
+import { type CheckedSite, originTargets } from '../../services/health/origin-targets.ts'
+import { SiteTargets } from '../../services/health/site-targets.ts'
+import type { Host, Service } from '../../services/host.ts'
+import { readEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
+import { originServers } from '../http/origins.ts'
+
+export interface OriginParts {
+  readonly services: Service
+  readonly content: Pick<Content, 'resolve' | 'read'>
+  readonly state: OriginState
+  readonly domains: Pick<Domains, 'sitesByDomain' | 'onLabelsChange'>
+  readonly versions: { labelsOf(...roots: string[]): string[] }
+}
+
+const loadMs = 30_000
+/** An edge of an open network follows a site for this long after its owner has asked. */
+const askedMs = 600_000
+const askedMax = 1000
+const storedMs = 10_000
+
+/** Returns a function that brings the origins of a site up to date. */
+export function checkOrigins(host: Host, checks: HealthChecks, parts: OriginParts) {
+  const { settings, sites, peers, clock, isPrivateNetwork } = host
+  const rules = createRuleCache(parts.content)
+  const { application: openApplication, connectTunnel, functions } = parts.services
+  const servers = {
+    ...originServers(host, host.origins, { openApplication, connectTunnel }),
+    secretsOf: functions?.secretsOf,
+  }
+  const hostsOf = createHostFinder(parts.domains, settings['edge.suffix'])
+  const asked = new LRUCache<string, true>({ max: askedMax, ttl: askedMs })
+  let stored = { labels: [] as string[], at: Number.NEGATIVE_INFINITY }
+  const storedSites = async (): Promise<string[]> => {
+    if (clock.now() >= stored.at + storedMs)
+      stored = { labels: parts.versions.labelsOf(...(await host.content.publishedRoots())), at: clock.now() }
+    return [...stored.labels, ...asked.keys()]
+  }
+  const observersOf = (label: string, root: string): readonly string[] => {
+    const able = sites.trustedEdgesOf(label).map(({ peer }) => peer)
+    if (isPrivateNetwork) return rendezvous(label, able, observersMax)
+    // No edge of an open network reads the rules of all sites.
+    const holders = peers.responsibleFor(root, Math.min(observersMax, settings['content.replicas']))
+    return holders.map(({ peer }) => peer).filter(peer => able.includes(peer))
+  }
+  const isUpgraded = (readEarlierRelease(host.folder)?.format ?? 0) > 0
+  const defaultCheck = (): CheckedSite['defaultCheck'] => {
+    const setting = isPrivateNetwork ? settings['origin.defaultCheck'] : 'off'
+    if (setting === 'auto') return isUpgraded ? 'withheld' : 'on'
+    return setting === 'on' ? 'on' : 'off'
+  }
+  const targets = new SiteTargets(host, {
+    // A test restore must not disturb the origins of its original.
+    labels: () =>
+      host.mayBeTestRestore() ? [] : isPrivateNetwork ? SiteTargets.allSites(host) : storedSites(),
+    async load(label, root) {
+      const tenure = host.tenures.keyOf(label)
+      return originTargets(await rules.load(root, AbortSignal.timeout(loadMs)), {
+        label,
+        tenure,
+        clock,
+        defaultCheck: defaultCheck(),
+        checksOwnChoice:
+          isPrivateNetwork && sites.trustedEdgesOf(label).some(({ peer }) => peer === peers.self),
+        observers: () => observersOf(label, root),
+        hosts: () => hostsOf(label),
+        notesOf: ({ id }) => parts.state.of(tenure, id).health,
+        servers,
+      })
+    },
+  })
+  checks.add(() => targets.targets())
+  return (label: string): Promise<void> => {
+    asked.set(label, true)
+    return targets.update(label)
+  }
+}
+
+/** A server usually knows the owner's domain, and may not know the host below the suffix, so that comes last. */
+export function createHostFinder(
+  domains: OriginParts['domains'],
+  suffix: string,
+): (label: string) => string[] {
+  let byLabel: Map<string | undefined, (readonly [string, string | undefined])[]> | undefined
+  domains.onLabelsChange(() => {
+    byLabel = undefined
+  })
+  return label => {
+    byLabel ??= Map.groupBy(
+      [...domains.sitesByDomain()].flatMap(([domain, { label, byHost }]) =>
+        byHost ? [...byHost] : [domain, `www.${domain}`].map(host => [host, label] as const),
+      ),
+      ([, site]) => site,
+    )
+    const own = (byLabel.get(label) ?? []).map(([host]) => host.replace(/^\*/, 'inxt-health-check'))
+    return [...own.sort((a, b) => a.length - b.length || (a < b ? -1 : 1)), `${label}.${suffix}`]
+  }
+}

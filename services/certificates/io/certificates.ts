@@ -1,0 +1,305 @@
+// The certificates of an edge: from a local authority, or from a public one that all edges use together.
+//
+//   handshake → certificate manager → one edge (by rendezvous hashing) orders → it shares the certificate, encrypted
+//                                       └ the challenge is a record in the P-Grid, so any edge can answer it
+//                                         (a DNS-01 challenge is sent to the name servers)
+//
+// Authorities count certificates by name, so one edge orders for all. Only edges that DNS may name for a host order its
+// certificate, answer challenges and get the key: each of them could pass the challenge and get a certificate of its
+// own (docs/operating/certificates.md).
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import type { EdgeStatus } from '../../../base/api/edge.ts'
+import { openOnce } from '../../../base/concurrency/open-once.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
+import { realClock } from '../../../base/io/clock.ts'
+import { realClockHistory } from '../../../base/io/real-clock-history.ts'
+import type { CertificateManager } from '../../../edge/acme/certificate-manager.ts'
+import { faultOfLocalRoot } from '../../../edge/io/tls/check-local-root.ts'
+import type { Certificates } from '../../../edge/tls/certificate-source.ts'
+import type { Zone } from '../../../resolver/zone/zone.ts'
+import type { Domains } from '../../domains/domains.ts'
+import type { Proposal, SwitchedHost } from '../../domains/switched-hosts.ts'
+import type { EdgeContext } from '../../edge-context.ts'
+import type { End } from '../../health/warnings.ts'
+import type { LiveEdge } from '../../live-edges.ts'
+import type { Network } from '../../live-network.ts'
+import type { CidSubdomains } from '../../publish/roots-with-subdomain.ts'
+import { awaitChallenge } from '../await-challenge.ts'
+import { awaitZone } from '../await-zone.ts'
+import { CertificateExchange } from '../certificate-exchange.ts'
+import type { SharingOptions } from '../certificate-sharing.ts'
+import type { ChallengeTable } from '../challenge-table.ts'
+import type { SealedCertificate } from '../earlier-releases/certificate-route.ts'
+import { createKeyAuthorization, labelBelow } from '../edge-authorization.ts'
+import { HostRules } from '../host-rules.ts'
+import { openDnsChallenges } from '../open-dns-challenges.ts'
+import { HostPreparation } from '../prepare-hosts.ts'
+import type { PartnerOrders } from './certificate-issuer.ts'
+import type { ExposedKeys } from './exposed-keys.ts'
+import { localRootEnds } from './local-root-end.ts'
+import { openCertificateOffers } from './open-certificate-offers.ts'
+
+export interface CertificateSources {
+  readonly isPrivate: boolean
+  readonly mayBeTestRestore: () => boolean
+  readonly challenges: ChallengeTable
+  readonly partners?: PartnerOrders | undefined
+  readonly domains: Pick<
+    Domains,
+    'labelOf' | 'announces' | 'showsSite' | 'logs' | 'hostsBelow' | 'serverAddressesOf'
+  >
+  /** Returns the addresses of the edges that have a tunnel to a host, or mirror it for a partner. */
+  readonly carriersOf: (host: string) => readonly string[]
+  /** Returns the edges that DNS names for a host now. */
+  readonly namedFor: (host: string) => readonly LiveEdge[]
+  readonly subdomains: CidSubdomains | undefined
+  /** Returns the zones that DNS answers from. */
+  readonly zones: () => readonly Zone[]
+  readonly switchedHosts: (proposal: Proposal) => Promise<readonly SwitchedHost[]>
+  /** Whether the owner's zone for a host is not served yet. */
+  readonly isPending: (host: string) => boolean
+  /** Whether this edge has just started, and may still lack the records of a host's domain. */
+  readonly isZoneLoading: (host: string) => boolean
+}
+
+/** Returns undefined if there is no authority. Faults: config/invalid, config/unreadable. */
+export async function openCertificates(
+  context: EdgeContext,
+  network: Network,
+  sources: CertificateSources,
+): Promise<CertificatePart | undefined> {
+  const { settings } = context
+  const { domains, subdomains, zones, carriersOf } = sources
+  const suffix = settings['edge.suffix']
+  const hasContent = (label: string): boolean => {
+    const name = network.name(label)
+    return name !== undefined && network.rootOf(name) !== undefined
+  }
+  switch (settings['certificates.authority']) {
+    case 'none':
+      if (settings['http.tlsPort'] === 0) return undefined
+      throw new Fault('config/invalid', 'http.tlsPort is set, and certificates.authority is none', {
+        hint: 'Set certificates.authority to a URL or to local, or http.tlsPort to 0.',
+      })
+    case 'local':
+      return openLocal(
+        context,
+        host =>
+          host === suffix ||
+          carriersOf(host).length > 0 ||
+          // Visitors of a site that is offline get a page that says so.
+          network.name(labelBelow(suffix, host) ?? '') !== undefined ||
+          subdomains?.isHost(host) === true,
+      )
+    default: {
+      const { isPrivate } = sources
+      const usesWildcards = settings['certificates.wildcards'] === 'on'
+      const rules = new HostRules({
+        suffix,
+        isPrivate,
+        usesWildcards,
+        carriersOf,
+        hasContent,
+        domains,
+        subdomains,
+        zones,
+      })
+      return openAuthority(context, network, rules, sources)
+    }
+  }
+}
+
+/** The local authority is created for the first handshake, because its library takes memory. */
+function openLocal(
+  { settings, folder, log }: EdgeContext,
+  serves: (host: string) => boolean,
+): CertificatePart {
+  const rootFolder = settings['certificates.localFolder'] || join(folder, 'authority')
+  const load = () => import('../../../edge/io/tls/local-authority.ts')
+  // An edge that has created a root has visitors, who should not wait for the library. A handshake reports failures.
+  if (existsSync(join(folder, 'authority', 'local-authority.pem'))) load().catch(() => {})
+  const open = openOnce(async (): Promise<Certificates> => {
+    const { openLocalAuthority } = await load()
+    return openLocalAuthority({
+      folder: rootFolder,
+      log,
+      suffixes: [settings['edge.suffix']],
+      ownNames: [settings['edge.address']],
+      clock: realClock,
+      clockHistory: realClockHistory,
+      serves,
+    })
+  }, realClock.now)
+  return {
+    find: async name => {
+      if (name !== undefined && !serves(name)) return undefined
+      const authority = await open().catch(error => {
+        // The problem `certificate` reports it once for all handshakes.
+        if (!isFault(error, 'state/broken')) throw error
+      })
+      return authority?.find(name)
+    },
+    challengeText: async () => undefined,
+    pendingChallenges: async () => [],
+    async sealedFor(host) {
+      throw new Fault('certificate/refused', `${host}: certificates of a local authority are not shared`)
+    },
+    ends: () => localRootEnds(rootFolder, Date.now()),
+    rootFault: () => faultOfLocalRoot(rootFolder),
+    lacking: () => [],
+    accountRefusals: () => [],
+    status: () => ({ held: 0, problems: [], letters: [] }),
+  }
+}
+
+export interface CertificatePart extends Certificates {
+  /** Returns the text at `/.well-known/acme-challenge/<token>` of a host (RFC 8555 §8.3). */
+  challengeText(host: string, token: string): Promise<string | undefined>
+  /** Returns the key authorizations of this network's orders for a host. */
+  pendingChallenges(host: string): Promise<readonly string[]>
+  /** Answers the HTTP request of an edge that has no channel. Fault `certificate/refused`. */
+  sealedFor(host: string, question: string): Promise<SealedCertificate>
+  status(): EdgeStatus['certificates']
+  ends(): End[]
+  /** Returns the damage to the files of a local authority. */
+  rootFault?(): Fault | undefined
+  /** Returns the hosts whose first certificate cannot be obtained. */
+  lacking(): string[]
+  /** Returns the answers of the authorities that refuse the account of this edge. */
+  accountRefusals(): string[]
+  /** Absent with a local authority, whose keys never leave their server. */
+  readonly exposedKeys?: ExposedKeys
+  /** Absent with a local authority, which issues nothing for domains. */
+  readonly preparation?: HostPreparation
+}
+
+/** Longer than a handshake waits, and shorter than the response timeout. */
+const shareWaitMs = 25_000
+const problemsMax = 50
+
+async function openAuthority(
+  context: EdgeContext,
+  network: Network,
+  rules: HostRules,
+  {
+    domains,
+    challenges,
+    isPending,
+    isZoneLoading,
+    isPrivate,
+    mayBeTestRestore,
+    namedFor,
+    partners,
+    switchedHosts,
+  }: CertificateSources,
+): Promise<CertificatePart> {
+  const { CertificateIssuer } = await import('./certificate-issuer.ts')
+  const seal = {
+    seal: (text: Uint8Array, about: string) => network.overlay.seal(network.overlay.peer, text, about),
+    open: network.overlay.openSealed,
+  }
+  const { settings, meter, log } = context
+  const { overlay } = network
+  const edgesOf = (host: string): readonly LiveEdge[] =>
+    rules.hasCertificate(host) ? network.liveEdges().filter(edge => rules.admits(host, edge)) : []
+  const isServed = (host: string): boolean => {
+    const self = rules.hasCertificate(host) ? network.self() : undefined
+    return self !== undefined && rules.admits(host, self)
+  }
+  const sharing: SharingOptions = {
+    date: Date.now,
+    meter,
+    mayHave: createKeyAuthorization(edgesOf, isPending),
+    async find(host) {
+      await exposedKeys.beforeSharing(host)
+      return issuer.share(host, manager, shareWaitMs)
+    },
+    get perHourMax() {
+      return settings['certificates.sharesPerPeerPerHour']
+    },
+  }
+  let exchange: CertificateExchange | undefined
+  const requestFrom = (edge: LiveEdge, host: string) => exchange!.request(edge, host)
+  const isExpected = (host: string): boolean => rules.isExpected(host)
+  const dnsChallenges = openDnsChallenges(context, network, domains, {
+    table: challenges,
+    mayOrder: sharing.mayHave,
+    isExpected,
+  })
+  const issuer = new CertificateIssuer({
+    context,
+    network,
+    seal,
+    requestFrom,
+    edgesOf,
+    namedFor,
+    isPrivate,
+    mayBeTestRestore,
+    dnsChallenges,
+    isExpected,
+    partners,
+  })
+  let offer: ReturnType<typeof openCertificateOffers> | undefined
+  const manager: CertificateManager = await issuer.account.manage({
+    isServed,
+    isOfPartner: host => partners?.isMirrored(host) === true,
+    obtain: (host, old, begin) => issuer.obtain(host, old, begin),
+    isIssuedElsewhere: host => issuer.isIssuedElsewhere(host),
+    hasLostEdge: host => issuer.hasLostEdge(host),
+    challenge: host => issuer.tlsChallenge(host),
+    onRemoved: host => issuer.withdraw(host),
+    onStored: certificate => offer?.([certificate]),
+    onCheck: () => offer?.(manager.inUse()),
+  })
+  const exposedKeys: ExposedKeys = await issuer.account.openExposedKeys(manager)
+  // Requests of other edges may start orders, so they are accepted only now.
+  const { earlier, sharing: transfers } = (exchange = new CertificateExchange(overlay, sharing, log))
+  // On an open network, a key reaches only the edges that have visitors for it.
+  offer = isPrivate
+    ? openCertificateOffers(overlay, log, {
+        edgesOf: host => (isPending(host) ? [] : edgesOf(host)),
+        accept: (host, edge) => manager.adopt(host, () => issuer.fetchFrom(edge, host)),
+      })
+    : undefined
+  const caaNames = () => issuer.account.caaNames()
+  return {
+    exposedKeys,
+    preparation: new HostPreparation({
+      network,
+      log,
+      isPrivate,
+      domains,
+      switchedHosts,
+      rules,
+      manager,
+      caaNames,
+    }),
+    find: awaitZone(
+      name => manager.find(name),
+      isZoneLoading,
+      () => settings['certificates.handshakeWaitMs'],
+    ),
+    challenge: name => manager.challenge(name),
+    challengeText: awaitChallenge(async (host, token) =>
+      isServed(host) ? issuer.httpChallenge(host, token) : undefined,
+    ),
+    pendingChallenges: host => issuer.pendingChallenges(host),
+    status: () => ({
+      held: manager.counts().certificates,
+      problems: manager.problems(problemsMax),
+      letters: transfers.shared(),
+    }),
+    lacking: () => manager.lacking(),
+    accountRefusals: () => issuer.account.refusals(),
+    // A renewal begins when about a third of the validity is left.
+    ends: () =>
+      manager.inUse().map(({ host, notBefore, notAfter }) => ({
+        name: host,
+        endsAt: notAfter,
+        isNear: notAfter - Date.now() < (notAfter - notBefore) / 6,
+      })),
+    sealedFor: (host, question) => earlier.respond(host, question),
+  }
+}

@@ -1,0 +1,155 @@
+// Decides which versions of a team's sites anybody may read by hash.
+//
+// A version is public if it is live, was live, or is a preview from before the network became a team, and nothing in it
+// or in the live version or the rules of its site needs protection. Zones are public too. In a network that requires
+// keys, zones and applications are not: any key with a right to their site reads them.
+
+import { LRUCache } from 'lru-cache'
+import * as v from 'valibot'
+import type { VersionNote } from '../../base/api/publisher.ts'
+import { fromUtf8 } from '../../base/bytes.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
+import { isFault } from '../../base/fault.ts'
+import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
+import type { Roster } from '../../registry-contract/names/roster.ts'
+import { optionsBytesMax } from '../functions/options-file.ts'
+import { applicationBytesMax, applicationFile } from '../hosting/application.ts'
+import type { SiteFiles } from '../site-files.ts'
+
+export interface VersionSources {
+  /** Returns each name with the root that it points to. */
+  readonly sites: () => Iterable<readonly [label: string, root: string | undefined]>
+  readonly notesOf: (label: string) => readonly (VersionNote & { readonly by?: string })[]
+  readonly wasLive: (label: string, root: string) => Promise<boolean>
+  readonly zones: () => Iterable<string>
+  /** Whether the rules of a site keep visitors out, or are unknown. */
+  readonly isRestricted: (label: string) => boolean
+  readonly requiresKeys: () => boolean
+  /** Previews with an earlier date are public. */
+  readonly convertedAt: () => number
+  readonly files: SiteFiles
+}
+
+/** How a site refers to a version. */
+export interface VersionUse {
+  readonly label: string
+  readonly kind: 'live' | 'kept' | 'preview' | 'open preview'
+  readonly live: string | undefined
+  /** Signer of the note. */
+  readonly by?: string | undefined
+}
+
+const rootsMax = 20_000
+const readMs = 10_000
+const withPrivateCode = v.object({ private: v.object({}) })
+
+/** Returns 0 for a network that began as a team, where only a wrong clock can date a preview earlier. */
+export function convertedAt(roster: Roster | undefined): number {
+  const creation = roster?.history.find(event => event.kind === 'changed' && event.change.kind === 'founded')
+  return creation?.block === 0 ? 0 : (creation?.at ?? 0)
+}
+
+export class VersionVisibility {
+  readonly #sources: VersionSources
+  readonly #protections = new LRUCache<string, Promise<boolean>>(entriesUpTo(rootsMax))
+  readonly #applications = new LRUCache<string, boolean>(entriesUpTo(rootsMax))
+  #index: { uses: Map<string, VersionUse[]>; zones: ReadonlySet<string> } | undefined
+
+  constructor(sources: VersionSources) {
+    this.#sources = sources
+  }
+
+  /** Call this when a name, a note or a zone has changed. */
+  changed(): void {
+    this.#index = undefined
+  }
+
+  usesOf(root: string): readonly VersionUse[] {
+    return (this.#index ??= this.#readIndex()).uses.get(root) ?? []
+  }
+
+  /** A version is restricted if any of its sites is. Otherwise a key for another site could open it by its CID. */
+  isRestricted(root: string): boolean {
+    return this.usesOf(root).some(({ label }) => this.#sources.isRestricted(label))
+  }
+
+  async isPublic(root: string): Promise<boolean> {
+    return (await this.audienceOf(root)) === 'anybody'
+  }
+
+  /** Returns who may read a version: anybody, keys with any right to its site, or those that may see its versions. */
+  async audienceOf(root: string): Promise<'anybody' | 'keys' | 'site'> {
+    const isZone = (this.#index ??= this.#readIndex()).zones.has(root)
+    if (!isZone && !(await this.#isUnprotected(root))) return 'site'
+    return this.#sources.requiresKeys() && (isZone || (await this.#mayBeApplication(root)))
+      ? 'keys'
+      : 'anybody'
+  }
+
+  async #mayBeApplication(root: string): Promise<boolean> {
+    if (!this.#applications.has(root)) {
+      const limits = { bytesMax: applicationBytesMax, filesMax: 1 }
+      const found = await this.#sources.files
+        .read(root, applicationFile, limits, AbortSignal.timeout(readMs))
+        .catch(() => undefined)
+      if (found === undefined) return true
+      this.#applications.set(root, found.has(applicationFile))
+    }
+    return this.#applications.get(root)!
+  }
+
+  async #isUnprotected(root: string): Promise<boolean> {
+    if (this.isRestricted(root)) return false
+    for (const { label, kind, live } of this.usesOf(root)) {
+      if (kind === 'preview' || (await this.needsProtection(root))) continue
+      if (live !== undefined && (await this.needsProtection(live))) continue
+      if (kind !== 'kept' || (await this.#sources.wasLive(label, root))) return true
+    }
+    return false
+  }
+
+  /** Whether a version has rules that keep visitors out, or code that is not encrypted. Fails closed. */
+  async needsProtection(root: string): Promise<boolean> {
+    if (!this.#protections.has(root)) this.#protections.set(root, this.#readProtection(root))
+    try {
+      return await this.#protections.get(root)!
+    } catch {
+      this.#protections.delete(root)
+      return true
+    }
+  }
+
+  async #readProtection(root: string): Promise<boolean> {
+    const signal = AbortSignal.timeout(readMs)
+    const read = async (path: string, bytesMax: number): Promise<string | undefined> => {
+      const bytes = (await this.#sources.files.read(root, path, { bytesMax, filesMax: 1 }, signal)).get(path)
+      return bytes && (fromUtf8(bytes) ?? 'invalid')
+    }
+    try {
+      const rules = await read(proxyFileName, proxyFileBytesMax)
+      if (rules && parseProxyFile(rules).settings?.access.some(restricts) !== false) return true
+      const options = await read(optionsFile, optionsBytesMax)
+      return options !== undefined && !v.is(withPrivateCode, parseJsonText(options))
+    } catch (error) {
+      if (isFault(error, 'bytes/too-large') || error instanceof SyntaxError) return true
+      throw error
+    }
+  }
+
+  #readIndex() {
+    const { sites, notesOf, zones, convertedAt } = this.#sources
+    const uses = new Map<string, VersionUse[]>()
+    for (const [label, live] of sites()) {
+      const add = (root: string, kind: VersionUse['kind'], by?: string): void =>
+        void uses.set(root, [...(uses.get(root) ?? []), { label, kind, live, by }])
+      if (live !== undefined) add(live, 'live')
+      for (const { isPreview, at, versions, by } of notesOf(label))
+        for (const { root } of versions)
+          add(root, !isPreview ? 'kept' : at < convertedAt() ? 'open preview' : 'preview', by)
+    }
+    return { uses, zones: new Set(zones()) }
+  }
+}

@@ -1,0 +1,185 @@
+// The previews and earlier versions of sites that this edge serves at hosts of their own, by the notes of publishers.
+//
+// The list of kept versions counts only while it contains the version that the name points to. So it ends with an
+// unpublish, also at an edge that was off then. All notes end when the name is sold.
+//
+// A version runs with secrets, so rights are checked at each request. A preview counts while its signer may make one.
+// An earlier version counts only if the chain shows that an account which is still trusted made it live.
+
+import { LRUCache } from 'lru-cache'
+import type { VersionNote } from '../../base/api/publisher.ts'
+import { entriesUpTo } from '../../base/cache-bound.ts'
+import { Fault } from '../../base/fault.ts'
+import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
+import type { Statements } from '../statement-table.ts'
+import {
+  branchOf,
+  counts,
+  listSubject,
+  type NoteRules,
+  newestFirst,
+  type StoredNote,
+  storedNote,
+  unsigned,
+} from './note-statements.ts'
+
+export interface FoundVersion {
+  readonly root: string
+  readonly isPreview: boolean
+  readonly branchLabel?: string
+}
+
+export interface KeptVersionsOptions extends NoteRules {
+  readonly notes: Statements<StoredNote>
+  /** Whether an account that is still trusted made the version live (live-history.ts). */
+  readonly wasLive: (label: string, root: string) => Promise<boolean>
+  /** Storage limit for the previews and earlier versions of one name. */
+  readonly bytesMax: number
+  /** Returns the size of a version that this edge stores completely. */
+  readonly sizeOf: (root: string) => number | undefined
+}
+
+/** A page that was opened this many publications ago still finds its hashed files. */
+const earlierMax = 3
+
+export class KeptVersions {
+  readonly #options: KeptVersionsOptions
+  /** A size stays known after its version is released, so that the version is not fetched again and again. */
+  readonly #sizes = new LRUCache<string, number>(entriesUpTo(50_000))
+
+  constructor(options: KeptVersionsOptions) {
+    this.#options = options
+  }
+
+  /** Stores the note of a client, and returns it if it is new. Faults: name/invalid, publish/refused, store/full. */
+  add(label: string, note: VersionNote): StoredNote | undefined {
+    const { network, nameOf, notes } = this.#options
+    const name = nameOf(label)
+    if (name === undefined) throw new Fault('name/invalid', `this edge serves no name ${label}`)
+    const stored = storedNote(network, label, name.owner, note)
+    const verdict = notes.add(label, stored)
+    if (verdict === 'unproven') throw unsigned(label)
+    return verdict === 'new' ? stored : undefined
+  }
+
+  expiryOf({ isPreview, at }: VersionNote): number | undefined {
+    return isPreview ? at + this.#options.previewTtlMs : undefined
+  }
+
+  isIntact(): boolean {
+    return this.#options.notes.isIntact()
+  }
+
+  /** Call it before saying that a version does not exist. Fault net/unreachable while the list is damaged. */
+  requireIntact(): void {
+    this.#options.notes.requireIntact()
+  }
+
+  /** Returns the time that the next list of kept versions must exceed. The last list may no longer count. */
+  listedAt(label: string): number | undefined {
+    return this.#options.notes.get(label, listSubject)?.note.at
+  }
+
+  /** Returns the notes that count now, the newest first. */
+  notesOf(label: string): readonly VersionNote[] {
+    return this.signedNotesOf(label).map(({ note }) => note)
+  }
+
+  /** As `notesOf`, with the signers. */
+  signedNotesOf(label: string): readonly StoredNote[] {
+    const { notes, nameOf } = this.#options
+    const counting = notes.of(label).filter(stored => counts(this.#options, label, stored))
+    return counting
+      .sort(newestFirst)
+      .filter(({ note }) =>
+        note.isPreview
+          ? this.expiryOf(note)! > this.#options.now()
+          : note.versions.some(({ root }) => root === nameOf(label)?.root),
+      )
+  }
+
+  /** Whether a note names the host. `find` decides whether its version may run. */
+  has(label: string, hostLabel: string): boolean {
+    return this.#named(label, hostLabel).length > 0
+  }
+
+  /**
+   * A version that has been live counts as a preview only at its branch's host, not at its own. Fault
+   * net/unreachable if the version may be in the damaged part of the list.
+   */
+  async find(label: string, hostLabel: string): Promise<FoundVersion | undefined> {
+    const named = this.#named(label, hostLabel)
+    const kept = named.find(({ isPreview }) => !isPreview)
+    if (kept !== undefined && (await this.mayRun(label, kept.root))) return kept
+    const preview = named.find(({ isPreview }) => isPreview)
+    if (preview === undefined) this.requireIntact()
+    return preview
+  }
+
+  /** Whether a preview is known only from accounts that could not make it live. */
+  isIsolated(label: string, root: string): boolean {
+    const { notes, mayPublish } = this.#options
+    return !notes
+      .of(label)
+      .some(({ by, note }) => note.isPreview && note.versions[0]!.root === root && mayPublish(by, label))
+  }
+
+  /** Whether a kept version may run with the secrets of the live one. */
+  async mayRun(label: string, root: string): Promise<boolean> {
+    return this.#options.nameOf(label)?.root === root || this.#options.wasLive(label, root)
+  }
+
+  /** Returns nothing unless the name points to `root`. Ask `mayRun` before a request goes to one of them. */
+  earlierRoots(label: string, root: string): string[] {
+    return this.#options.nameOf(label)?.root === root ? this.earlierVersions(label).slice(0, earlierMax) : []
+  }
+
+  /** Returns the roots of the kept versions without the live one, the newest first. */
+  earlierVersions(label: string): string[] {
+    const live = this.#options.nameOf(label)?.root
+    const versions = this.notesOf(label).find(note => !note.isPreview)?.versions ?? []
+    return versions.flatMap(({ root }) => (root === live ? [] : root))
+  }
+
+  /** Returns the roots to store: two previews, the kept versions, and the other previews, as far as they fit. */
+  *roots(): Generator<string> {
+    const { bytesMax, sizeOf, nameOf } = this.#options
+    for (const label of this.labels()) {
+      const notes = this.notesOf(label)
+      const rootsOf = (isPreview: boolean): string[] =>
+        notes
+          .filter(note => note.isPreview === isPreview)
+          .flatMap(({ versions }) => versions.map(one => one.root))
+      const earlier = rootsOf(false)
+      const previews = rootsOf(true)
+      const live = nameOf(label)?.root
+      let bytes = 0
+      for (const root of new Set([...previews!.slice(0, 2), ...earlier!, ...previews!])) {
+        if (root === live) continue
+        if (!this.#sizes.has(root) && sizeOf(root) !== undefined) this.#sizes.set(root, sizeOf(root))
+        bytes += this.#sizes.peek(root) ?? 0
+        if (bytes > bytesMax) break
+        yield root
+      }
+    }
+  }
+
+  labels(): string[] {
+    return this.#options.notes.labels()
+  }
+
+  #named(label: string, hostLabel: string): FoundVersion[] {
+    return this.notesOf(label).flatMap(note => {
+      const { versions, isPreview } = note
+      const branch = isPreview ? branchOf(note) : undefined
+      const ofBranch = branch === undefined ? undefined : branchLabel(branch, label)
+      const version =
+        ofBranch === hostLabel
+          ? versions[0]
+          : versions.find(({ root }) => versionLabel(root, label) === hostLabel)
+      return version === undefined
+        ? []
+        : { root: version.root, isPreview, ...(ofBranch && { branchLabel: ofBranch }) }
+    })
+  }
+}

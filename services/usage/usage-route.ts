@@ -1,0 +1,62 @@
+// GET /inxt/usage/<name>: the statistics of a site. They need a grant, since they tell
+// competitors how well the site does.
+
+import { publisherApi } from '../../base/api/publisher.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { runInSlices } from '../../base/io/yield.ts'
+import type { UsageReader } from '../../base/usage.ts'
+import type { Routes } from '../../edge/dependencies.ts'
+import { serve } from '../../edge/serve-route.ts'
+import type { GrantCheck, Granted } from '../access/check-grant.ts'
+import type { SiteAccess } from '../access/site-access.ts'
+import type { UsageStore } from './io/usage-store.ts'
+
+export interface UsageRouteOptions {
+  readonly access: Pick<SiteAccess, 'require'>
+  readonly usage: UsageReader & Pick<UsageStore, 'readVisitors'>
+  readonly trafficDetails: UsageReader & Pick<UsageStore, 'readInSteps'>
+  /** Resolves when the workers have reported what they have counted. */
+  readonly collectUsage?: () => Promise<unknown>
+}
+
+/** The details for smoke tests are in neither list, because they repeat the paths. */
+const plainUnits = /^(hour|hour-errors|status|result|referrer) /
+const pathUnits = /^(path|missing) /
+
+/** Any path may be a one-time or share link, so it is as secret as the request log. */
+export async function maySeePaths(
+  { access }: Pick<UsageRouteOptions, 'access'>,
+  { account, grant }: Granted,
+): Promise<boolean> {
+  return (await access.require(account, 'logs', grant.name).catch(withoutFault)) !== undefined
+}
+
+export function createUsageRoute(options: UsageRouteOptions, granted: GrantCheck): Routes {
+  const { usage, trafficDetails, collectUsage } = options
+  return serve(publisherApi.usage, granted, async ({ params, query, caller }) => {
+    const hidesPaths = query.details !== undefined && !(await maySeePaths(options, caller))
+    await collectUsage?.()
+    const days = usage.days().slice(-query.days)
+    const rowsOf = (reader: UsageReader, ofDays = reader.days().slice(-query.days)) =>
+      ofDays.flatMap(day =>
+        reader.read(day, params.name).map(({ service, unit, amount }) => ({ day, service, unit, amount })),
+      )
+    const details = query.details
+      ? rowsOf(trafficDetails).filter(
+          ({ unit }) => plainUnits.test(unit) || (!hidesPaths && pathUnits.test(unit)),
+        )
+      : []
+    if (!query.details)
+      await runInSlices(
+        trafficDetails.readInSteps(days, [params.name], 'referrer ', ({ day, unit, amount }) => {
+          details.push({ day, service: 'traffic', unit, amount })
+        }),
+      )
+    const rows = rowsOf(usage, days).concat(details)
+    const visitors = days.flatMap(day => {
+      const sketch = usage.readVisitors(day, params.name)
+      return sketch === undefined ? [] : { day, sketch: Buffer.from(sketch).toString('base64') }
+    })
+    return { usage: rows, visitors, ...(hidesPaths && { hidesPaths }) }
+  })
+}
