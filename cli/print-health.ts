@@ -1,8 +1,8 @@
 // Prints the health of origins, records and services.
 
-import type { HealthChange, TargetHealth } from '../base/api/health.ts'
 import { printableText } from '../base/text/printable-text.ts'
-import { changeTimeText, stateWords } from '../base/text/target-text.ts'
+import type { HealthChange, TargetHealth } from '../services/health/api/health.ts'
+import { changeTimeText, stateWords } from '../services/health/api/target-text.ts'
 import type { Terminal } from './terminal.ts'
 
 const colours = { healthy: 'green', failing: 'red', 'not-checked': 'yellow' } as const

@@ -2,7 +2,6 @@ import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { type TestContext, test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
-import { publisherApi } from '../base/api/publisher.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { silentLog } from '../base/io/log.ts'
 import { keyText } from '../base/io/pinned/key-certificate.ts'
@@ -26,6 +25,7 @@ import {
 } from '../registry-contract/signed/upload-grant.ts'
 import { createGrantCheck } from '../services/access/check-grant.ts'
 import { accessFor } from '../services/access/io/testing-access.ts'
+import { publisherApi } from '../services/publish/api/publisher.ts'
 
 const [owner, deployKey] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]
 const network = '1:0xaa'

@@ -4,10 +4,10 @@
 import { readdir, stat } from 'node:fs/promises'
 import { join, relative, sep } from 'node:path'
 import * as v from 'valibot'
-import { type ObjectMetadata, objectMetadata, putBytesMax } from '../base/api/objects.ts'
 import { Fault } from '../base/fault.ts'
 import { fileLimits, readOptionalText, tooLarge, unreadable } from '../base/io/file.ts'
 import { type Infer, parseJson } from '../base/schema.ts'
+import { type ObjectMetadata, objectMetadata, putBytesMax } from '../services/functions/api/objects.ts'
 
 export const objectListName = '.inxt-objects.json'
 

@@ -1,7 +1,7 @@
 // What the functions of a site print, from all its edges.
 
-import { publisherApi } from '../base/api/publisher.ts'
 import { callEdge } from '../base/io/edge-client.ts'
+import { publisherApi } from '../services/publish/api/publisher.ts'
 import { type LogRequest, openEdgeLogs } from './edge-logs.ts'
 
 export interface FunctionLogLine {

@@ -86,7 +86,7 @@ export const explainAnswer = lazy(() => import('./explain-answer.ts'), 'explainA
 const notifications = () => import('./team/notifications.ts')
 export const readNotifications = lazy(notifications, 'readNotifications')
 export const changeNotifications = lazy(notifications, 'changeNotifications')
-export type { HealthChange, TargetHealth } from '../base/api/health.ts'
+export type { HealthChange, TargetHealth } from '../services/health/api/health.ts'
 export type { CheckResult } from './check-result.ts'
 export type { Diagnosis, DiagnosisRequest } from './checks/diagnose.ts'
 export type { Judgement, Verdict } from './checks/verdict.ts'
@@ -183,7 +183,7 @@ export const removeRule = lazy(rules, 'removeRule')
 const bans = () => import('./rules/bans.ts')
 export const listBans = lazy(bans, 'listBans')
 export const liftBans = lazy(bans, 'liftBans')
-export type { RuleConditions, SiteRule } from '../base/api/rules.ts'
+export type { RuleConditions, SiteRule } from '../services/rules/api.ts'
 export type { LiftBansRequest, ListedBan, SiteBans } from './rules/bans.ts'
 export type { AddRuleRequest, ChangedRule, ListedRule, RuleRequest, SiteRules } from './rules/site-rules.ts'
 
@@ -276,7 +276,7 @@ export const deleteObject = lazy(data, 'deleteObject')
 const redis = () => import('./keys/redis-passwords.ts')
 export const createRedisAccess = lazy(redis, 'createRedisAccess')
 export const revokeRedisAccess = lazy(redis, 'revokeRedisAccess')
-export type { RestoredDatabase, RestorePoint } from '../base/databases/operations.ts'
+export type { RestoredDatabase, RestorePoint } from '../services/key-value/api/database-operations.ts'
 export type { MigratedDatabase, MigrationRequest } from './databases/migrate-database.ts'
 export type { RestorePointsRequest, RestoreRequest } from './databases/restore-database.ts'
 export type { RedisAccess, RedisRequest } from './keys/redis-passwords.ts'
@@ -314,7 +314,7 @@ export const controlApplication = lazy(() => import('./applications/order-servic
 export const runInApplication = lazy(() => import('./applications/run-command.ts'), 'runInApplication')
 export const exportVolume = lazy(volumes, 'exportVolume')
 export const importVolume = lazy(volumes, 'importVolume')
-export type { ApplicationResponse } from '../base/api/hosting.ts'
+export type { ApplicationResponse } from '../services/hosting/api.ts'
 export type { RunningApplication } from './applications/await-application.ts'
 export type { DeployedApplication, DeployRequest } from './applications/deploy-application.ts'
 export type { MachineRequest } from './applications/machine-access.ts'

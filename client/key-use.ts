@@ -1,9 +1,9 @@
 // When keys were last used at the edges. Their use in transactions is on the chain.
 
-import { publisherApi } from '../base/api/publisher.ts'
 import { type Fault, isFault } from '../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { allSites, type GrantHolder, keyUseRoot } from '../registry-contract/signed/upload-grant.ts'
+import { publisherApi } from '../services/publish/api/publisher.ts'
 import { type Signer, signedGrant } from './signed-grant.ts'
 
 export interface KeyUseRequest {

@@ -1,11 +1,11 @@
 // A bucket of a site, for its owner.
 
-import { type ObjectMetadata, objectsApi, putBytesMax } from '../base/api/objects.ts'
 import type { JsonRoute } from '../base/api/response.ts'
 import type { ResponseOf } from '../base/api/route.ts'
 import { concatBytes, utf8 } from '../base/bytes.ts'
 import { Fault } from '../base/fault.ts'
 import { callEdge, type EdgeCall } from '../base/io/edge-client.ts'
+import { type ObjectMetadata, objectsApi, putBytesMax } from '../services/functions/api/objects.ts'
 import { askInTurn } from './ask-in-turn.ts'
 import { requireCurrentEdges } from './edge-features.ts'
 import type { ValueAccess } from './site-values.ts'

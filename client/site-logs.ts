@@ -1,8 +1,8 @@
 // Reads and follows what the code of a site prints, and the requests of its visitors, at all edges.
 
-import { type LoggedRequest, requestLogApi } from '../base/api/request-log.ts'
 import { delay } from '../base/io/clock.ts'
 import { callEdge } from '../base/io/edge-client.ts'
+import { type LoggedRequest, requestLogApi } from '../services/request-log/api.ts'
 import { type LogRequest, openEdgeLogs } from './edge-logs.ts'
 import { type FunctionLogLine, openFunctionLog } from './function-log.ts'
 import { openWayToEdges } from './signed-request.ts'

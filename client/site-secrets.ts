@@ -1,6 +1,5 @@
 // The secrets of a site: values for its functions that only the edges of the site can read.
 
-import { publisherApi } from '../base/api/publisher.ts'
 import { utf8 } from '../base/bytes.ts'
 import { Fault, isFault } from '../base/fault.ts'
 import { callEdge } from '../base/io/edge-client.ts'
@@ -18,6 +17,7 @@ import {
   secretText,
 } from '../registry-contract/signed/site-secret.ts'
 import { secretsRoot } from '../registry-contract/signed/upload-grant.ts'
+import { publisherApi } from '../services/publish/api/publisher.ts'
 import { askInTurn } from './ask-in-turn.ts'
 import { admittedEdges } from './edges-of-site.ts'
 import { PrivateEdges } from './io/private-edges.ts'

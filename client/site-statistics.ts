@@ -1,13 +1,13 @@
 // Statistics of a site for its owner: the sums of what all edges counted.
 
-import type { UsageResponse } from '../base/api/publisher.ts'
-import { publisherApi } from '../base/api/publisher.ts'
 import { mapConcurrently } from '../base/concurrency/map-concurrently.ts'
 import { callEdge, type EdgeEndpoint } from '../base/io/edge-client.ts'
 import { counted } from '../base/text/counted.ts'
-import { dayOf, lastDays } from '../base/usage.ts'
-import { VisitorSketch } from '../base/visitor-sketch.ts'
 import { allSites, type GrantHolder, statisticsRoot } from '../registry-contract/signed/upload-grant.ts'
+import type { UsageResponse } from '../services/publish/api/publisher.ts'
+import { publisherApi } from '../services/publish/api/publisher.ts'
+import { dayOf, lastDays } from '../services/usage/api/usage.ts'
+import { VisitorSketch } from '../services/usage/api/visitor-sketch.ts'
 import { collectFigures, requireDays } from './edge-figures.ts'
 import { type Signer, signedGrant } from './signed-grant.ts'
 import { labelOf, openWayToEdges, type SignedRequest } from './signed-request.ts'

@@ -2,11 +2,11 @@
 
 import type { JsonRoute } from '../base/api/response.ts'
 import type { ResponseOf } from '../base/api/route.ts'
-import { valueBytesMax, valuesApi } from '../base/api/values.ts'
 import { Fault } from '../base/fault.ts'
 import { callEdge, type EdgeCall, type EdgeEndpoint, endpointOf } from '../base/io/edge-client.ts'
 import { readName } from '../registry-contract/io/read-name.ts'
 import { valuesRoot } from '../registry-contract/signed/upload-grant.ts'
+import { valueBytesMax, valuesApi } from '../services/key-value/api/values.ts'
 import { askInTurn } from './ask-in-turn.ts'
 import { admittedEdges } from './edges-of-site.ts'
 import type { PrivateEdges } from './io/private-edges.ts'

@@ -3,10 +3,10 @@
 // The first of these that has a rule for a name decides: the client's schedules, the common schedules, the client's
 // rules and services, the common rules and services, and all lists together.
 
-import type { Pause } from '../base/resolver-api/rules.ts'
-import type { Client } from '../base/resolver-api/settings.ts'
 import type { BlockedNames, Decision, Filter } from '../resolver/recursive/blocked-names.ts'
 import type { ClientFilter } from '../resolver/recursive/client-filter.ts'
+import type { Pause } from './api/rules.ts'
+import type { Client } from './api/settings.ts'
 import type { ScheduleState } from './schedules.ts'
 
 interface Rules {

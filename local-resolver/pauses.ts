@@ -1,7 +1,7 @@
 // The running pauses of blocking: one for all clients, and one for each entry of `clients` or address.
 
 import { Fault } from '../base/fault.ts'
-import type { Pause } from '../base/resolver-api/rules.ts'
+import type { Pause } from './api/rules.ts'
 
 /** A pause ends by the earlier of both clocks: the system clock can be set back, and the steady one stops in sleep. */
 export interface Clocks {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { type Schedule, weekdays } from '../base/resolver-api/settings.ts'
+import { type Schedule, weekdays } from './api/settings.ts'
 import { scheduleState, TimeZone } from './schedules.ts'
 
 /** `times` is such as `21:00-07:00 fri sat`. */

@@ -1,7 +1,7 @@
 // When weekly schedules run. They follow the wall clock of a time zone, also across daylight saving time.
 
 import { Fault } from '../base/fault.ts'
-import { type Schedule, weekdays } from '../base/resolver-api/settings.ts'
+import { type Schedule, weekdays } from './api/settings.ts'
 
 type Times = Pick<Schedule, 'days' | 'from' | 'to'>
 

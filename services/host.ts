@@ -18,7 +18,6 @@ import type { ThreadGroup } from '../base/io/threads/thread-group.ts'
 import type { LimitReports } from '../base/limits/limit-monitor.ts'
 import type { Meter } from '../base/meter.ts'
 import type { Random } from '../base/random.ts'
-import type { UsageLog } from '../base/usage.ts'
 import type { Settings } from '../config/all-settings.ts'
 import type { ObjectLists } from '../content/io/object-lists.ts'
 import type { DagOptions } from '../content/ipfs/io/ipfs-client.ts'
@@ -49,6 +48,7 @@ import type { ProcessMemory } from './process-memory.ts'
 import type { SiteLogs } from './site-logs.ts'
 import type { StatementExchange } from './statement-exchange.ts'
 import type { Tenures } from './tenures.ts'
+import type { UsageLog } from './usage/api/usage.ts'
 
 /** What an edge offers its services as soon as it has joined the network. */
 export interface BaseHost {

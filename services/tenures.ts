@@ -7,9 +7,9 @@
 //
 // In a private network, an heir uses the key of the owner before it (registry-contract/names/team.ts).
 
-import { offerMs } from '../base/api/handover.ts'
 import { skewsMsMax } from '../base/signed-texts.ts'
 import type { Succession } from '../registry-contract/names/team.ts'
+import { offerMs } from './handover/api.ts'
 
 export interface HandoverOffer {
   readonly from: string

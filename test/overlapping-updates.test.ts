@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ServiceOrder } from '../base/api/hosting.ts'
 import { healthOf, unpackedService } from '../client/applications/pack-services.ts'
+import type { ServiceOrder } from '../services/hosting/api.ts'
 import { readCompose } from '../services/hosting/compose/compose-file.ts'
 import { chooseOverlapping, overlapsAfter } from '../services/hosting/overlapping-services.ts'
 import { Supervisor } from '../services/hosting/supervisor.ts'

@@ -2,10 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { offerText } from '../base/api/handover.ts'
-import { orderText } from '../base/api/hosting.ts'
-import { statementText } from '../base/api/payments.ts'
-import { receiptText } from '../base/publication-receipt.ts'
 import { isJustSigned } from '../base/signed-texts.ts'
 import { askForEdgeDefaults, noEdgeDefaults } from '../registry-contract/built-in/new-edge-defaults.ts'
 import { deviceText } from '../registry-contract/names/devices.ts'
@@ -18,7 +14,11 @@ import { grantText } from '../registry-contract/signed/upload-grant.ts'
 import { noteText } from '../registry-contract/signed/version-note.ts'
 import { certificateText, changeText } from '../resolver/changes/change.ts'
 import { admissionText } from '../services/discovery/discovery-admission.ts'
-import { recoveryText } from '../services/key-value/api.ts'
+import { offerText } from '../services/handover/api.ts'
+import { orderText } from '../services/hosting/api.ts'
+import { recoveryText } from '../services/key-value/api/recovery.ts'
+import { statementText } from '../services/payments/api/payments.ts'
+import { receiptText } from '../services/publish/api/publication-receipt.ts'
 
 const [network, name, at] = ['1:0xaa', 'shop', 1_700_000_000_000]
 const grant = (root: string): string => grantText({ name, root, untilAt: at })

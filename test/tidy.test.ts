@@ -55,6 +55,7 @@ const mayImport: Record<string, readonly string[]> = {
     'registry-contract',
     'resolver',
     'services/discovery',
+    'services/health/io/probe-server.ts',
     'services/hosting',
     'services/key-value',
     'services/payments',
@@ -74,6 +75,8 @@ const servicesUsedBy: Record<string, readonly string[]> = {
   privacy: ['functions', 'hosting'],
   selection: ['reputation'],
 }
+/** Routes, shared types and their texts, which every folder but `base` may import. */
+const isApi = (path: string): boolean => /^(services\/[^/]+|local-resolver)\/api(\.ts$|\/)/.test(path)
 const typeImports = /^import type \{[^}]*\} from '.*'$/gm
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 /** The page imports types from the table of operations, and no code. */
@@ -106,9 +109,21 @@ describe('rules of the source', () => {
       const code = folder === 'dashboard/page' ? text.replace(operationTypes, '') : text
       for (const other of importsOf(path, code)) {
         const isAllowed = [folder, ...allowed].some(start => `${other}/`.startsWith(`${start}/`))
-        if (!isAllowed && other !== 'package.json') findings.push(`${path} imports ${other}`)
+        const isPublic = other === 'package.json' || (isApi(other) && folder !== 'base')
+        if (!isAllowed && !isPublic) findings.push(`${path} imports ${other}`)
       }
     }
+    expectNone(findings)
+  })
+
+  test('the API of a feature imports only base and other APIs', () => {
+    const findings = sources
+      .filter(({ path, isTest }) => isApi(path) && !isTest)
+      .flatMap(({ path, text }) =>
+        importsOf(path, text)
+          .filter(other => !isApi(other) && !other.startsWith('base/'))
+          .map(other => `${path} imports ${other}`),
+      )
     expectNone(findings)
   })
 
@@ -119,7 +134,7 @@ describe('rules of the source', () => {
       const own = serviceOf(path)
       const allowed = [undefined, own, ...sharedServices, ...(servicesUsedBy[own ?? ''] ?? [])]
       return importsOf(path, text.replace(typeImports, ''))
-        .filter(other => !allowed.includes(serviceOf(other)))
+        .filter(other => !isApi(other) && !allowed.includes(serviceOf(other)))
         .map(other => `${path} imports ${other}`)
     })
     expectNone(findings)

@@ -336,7 +336,7 @@ const candidate = v.object({
   }),
 })
 
-/** The signed form is in base/publication-receipt.ts. */
+/** The signed form is in services/publish/api/publication-receipt.ts. */
 const receipt = v.object({
   chainId: wholeNumber,
   host: about(v.string(), 'The name of the site with its suffix.'),

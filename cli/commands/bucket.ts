@@ -3,7 +3,6 @@
 import { createReadStream } from 'node:fs'
 import { stat } from 'node:fs/promises'
 import { buffer } from 'node:stream/consumers'
-import { putBytesMax } from '../../base/api/objects.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
 import {
@@ -16,6 +15,7 @@ import {
   putObject,
 } from '../../client/site-data.ts'
 import { atMost } from '../../edge/semantics/body.ts'
+import { putBytesMax } from '../../services/functions/api/objects.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson } from '../terminal.ts'

@@ -1,13 +1,13 @@
 // `inxt kv`: reads and changes the stored values of a site.
 
 import { buffer } from 'node:stream/consumers'
-import { valueBytesMax } from '../../base/api/values.ts'
 import { fromUtf8, sizeText } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
 import { deleteValue, getValue, type KeyRange, listValues, putValue } from '../../client/site-data.ts'
 import { atMost } from '../../edge/semantics/body.ts'
+import { valueBytesMax } from '../../services/key-value/api/values.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { requestFor } from '../request-for.ts'
 import { createTerminal, printJson } from '../terminal.ts'

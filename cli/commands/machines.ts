@@ -1,10 +1,10 @@
 // `inxt machines`: the machines that run applications for others, and which of them fit.
 
-import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { listMachines } from '../../client/applications/machines.ts'
 import { durationText } from '../../client/duration-text.ts'
 import { findEdges, type NetworkOptions } from '../../client/io/find-network.ts'
+import type { MeasuredMachine } from '../../services/hosting/api.ts'
 import { mbitOf } from '../../services/hosting/placement.ts'
 import { createTerminal, printJson } from '../terminal.ts'
 

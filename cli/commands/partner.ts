@@ -1,10 +1,8 @@
 // `inxt partner invite`, `add`, `list`, `key`, `quota`, `take` and `remove`.
 
-import type { Partner, PartnerCopy } from '../../base/api/partners.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { dayOf } from '../../base/usage.ts'
 import { durationText } from '../../client/duration-text.ts'
 import { withRegisteredEdges } from '../../client/registry-from-edges.ts'
 import type { SignedRequest } from '../../client/signed-request.ts'
@@ -21,7 +19,9 @@ import {
   takeFromPartner,
 } from '../../client/team/partners.ts'
 import { parseQuantity } from '../../config/units.ts'
+import type { Partner, PartnerCopy } from '../../services/partners/api.ts'
 import { isInvitation } from '../../services/partners/partner-key.ts'
+import { dayOf } from '../../services/usage/api/usage.ts'
 import { askerFor, requireConsent } from '../cost-confirmation.ts'
 import { isAttended } from '../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../terminal.ts'

@@ -1,10 +1,10 @@
 // The text of `inxt logs --requests`. Visitors choose much of it, so all of it is made printable.
 
-import type { LoggedRequest } from '../../base/api/request-log.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { counted } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { PastRequests } from '../../client/requests/read-requests.ts'
+import type { LoggedRequest } from '../../services/request-log/api.ts'
 
 const topShown = 5
 

@@ -2,11 +2,11 @@
 
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
-import { parseSecretFile } from '../../base/text/secret-file.ts'
 import type { NewSite } from '../../client/names/site-for-secrets.ts'
 import { readProject, siteLabel } from '../../client/project/read-project.ts'
 import { deleteSecret, listSecrets, type SetSecretsRequest, setSecrets } from '../../client/site-secrets.ts'
 import { previewMark } from '../../registry-contract/signed/site-secret.ts'
+import { parseSecretFile } from '../../services/functions/api/secret-file.ts'
 import { askerFor, askYesOrNo } from '../cost-confirmation.ts'
 import type { AccountOptions } from '../open-chain.ts'
 import { promptSecret } from '../passphrase-prompt.ts'

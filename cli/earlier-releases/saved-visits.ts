@@ -1,12 +1,12 @@
 // Reads the sites of an edge from its data folder. Edges up to release 0.5.0 have no route for them.
 
 import { join } from 'node:path'
-import { type SiteVisits, testedSitesMax } from '../../base/api/smoke-test.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { fileLimits, readJson } from '../../base/io/file.ts'
 import { isLabel } from '../../registry-contract/names/label.ts'
 import { parseConfirmed } from '../../resolver/delegation/save-confirmed-domains.ts'
 import { readSavedVersions } from '../../services/content/follow-versions.ts'
+import { type SiteVisits, testedSitesMax } from '../../services/publish/api/smoke-test.ts'
 
 const domainsMax = 10
 

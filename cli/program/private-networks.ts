@@ -1,9 +1,9 @@
 // Commands that found, join and govern a private network.
 
 import { Argument, type Command, Option } from 'commander'
-import { webhookFormats } from '../../base/api/notifications.ts'
 import { usualInvitation } from '../../client/team/usual-invitation.ts'
 import { originAddress, webServers } from '../../config/web-server.ts'
+import { webhookFormats } from '../../services/notifications/api.ts'
 import { example, onNetwork, repeatable, wholeNumber, withJson, withWallet } from './options.ts'
 
 /** Adds the options of the commands that set up a server. */

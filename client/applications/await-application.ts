@@ -1,9 +1,9 @@
 // Waits until the machines of an application run its published version.
 
-import type { ApplicationResponse } from '../../base/api/hosting.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { poll } from '../../base/io/poll.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
+import type { ApplicationResponse } from '../../services/hosting/api.ts'
 import { refuses } from '../../services/hosting/placement.ts'
 import { openFunctionLog } from '../function-log.ts'
 import { PrivateEdges } from '../io/private-edges.ts'

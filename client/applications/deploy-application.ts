@@ -8,12 +8,12 @@ import { randomBytes, randomUUID } from 'node:crypto'
 import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { basename, join } from 'node:path'
-import type { EngineName } from '../../base/api/hosting.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import type { EngineName } from '../../services/hosting/api.ts'
 import {
   type Application,
   applicationFile,

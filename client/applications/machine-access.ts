@@ -2,12 +2,12 @@
 
 import { createHash } from 'node:crypto'
 import type { Writable } from 'node:stream'
-import { hostingApi, type SessionRequest } from '../../base/api/hosting.ts'
 import { targetOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, isEarlierEdge, upgradeAt } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { commandRoot, encodeGrant, grantText } from '../../registry-contract/signed/upload-grant.ts'
+import { hostingApi, type SessionRequest } from '../../services/hosting/api.ts'
 import { write } from '../../services/hosting/io/write-stream.ts'
 import { encodeFrame, kinds, readFrames, sessionService } from '../../services/hosting/session-frames.ts'
 import { PrivateEdges } from '../io/private-edges.ts'

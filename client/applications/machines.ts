@@ -1,8 +1,8 @@
 // The machines of a network that run applications, as the edge that answers first sees them.
 
-import { hostingApi } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { hostingApi } from '../../services/hosting/api.ts'
 import {
   byDistance,
   type Machine,

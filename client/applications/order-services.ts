@@ -1,16 +1,16 @@
 // Starts, stops or restarts the services of an application, and waits until its machines have done so.
 
+import { Fault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import {
   type ApplicationResponse,
   hostingApi,
   orderText,
   type ServiceOrder,
   type ServiceState,
-} from '../../base/api/hosting.ts'
-import { Fault } from '../../base/fault.ts'
-import { delay } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
-import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+} from '../../services/hosting/api.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { requireCurrentEdges } from '../edge-features.ts'
 import type { Network } from '../network-profile.ts'

@@ -1,12 +1,12 @@
 // Reads a published application, and the state of its machines.
 
 import { buffer } from 'node:stream/consumers'
-import { type ApplicationResponse, hostingApi } from '../../base/api/hosting.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { readFile as readFileContent } from '../../content/dag/read-file.ts'
 import { resolvePath } from '../../content/dag/resolve-path.ts'
+import { type ApplicationResponse, hostingApi } from '../../services/hosting/api.ts'
 import { type Application, applicationFile, parseApplication } from '../../services/hosting/application.ts'
 import { areVolumesApart } from '../../services/hosting/engine-choice.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'

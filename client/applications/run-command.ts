@@ -1,7 +1,7 @@
 // Runs a command in a container of an application, on a machine that runs it.
 
-import { hostingApi } from '../../base/api/hosting.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { hostingApi } from '../../services/hosting/api.ts'
 import { type MachineRequest, withMachine } from './machine-access.ts'
 
 export interface CommandRequest extends MachineRequest {

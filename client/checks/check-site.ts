@@ -1,13 +1,13 @@
 // Checks a name and its site: on chain, in the stores of the edges, and along the visitor's path.
 
 import { edgeApi } from '../../base/api/edge.ts'
-import { targetKinds } from '../../base/api/health.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { neverExpires, renewalMs } from '../../base/text/name-expiry.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { targetKinds } from '../../services/health/api/health.ts'
+import { neverExpires, renewalMs } from '../../services/names/api/name-expiry.ts'
 import type { CheckResult } from '../check-result.ts'
 import { failed, ok, warning } from '../check-result.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'

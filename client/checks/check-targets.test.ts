@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { testTarget } from '../../base/api/testing-targets.ts'
+import { testTarget } from '../../services/health/api/testing-targets.ts'
 import type { EdgeReport } from '../status.ts'
 import { targetResults, unreadFailures } from './check-targets.ts'
 import { verdictOf } from './verdict.ts'

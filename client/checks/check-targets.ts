@@ -1,9 +1,9 @@
 // The checks of `inxt doctor` for origins, records, services and applications. The edges have run them already.
 
-import type { SiteFailure, TargetHealth } from '../../base/api/health.ts'
 import { isFault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import type { SiteFailure, TargetHealth } from '../../services/health/api/health.ts'
 import {
   changeTimeText,
   failsAtOneEdge,
@@ -12,7 +12,7 @@ import {
   stateWords,
   targetHint,
   targetText,
-} from '../../base/text/target-text.ts'
+} from '../../services/health/api/target-text.ts'
 import { type CheckResult, ok, warning } from '../check-result.ts'
 import { type HealthFilter, readDomainHealth } from '../health/read-health.ts'
 import { surveyHealth } from '../health/site-health.ts'

@@ -1,9 +1,9 @@
 // What `inxt domain check` says of glue: that of the domain itself, and that on which its name servers depend.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
-import { isServerOfSuffix } from '../../base/name-server-pair.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { type NameServer, needsGlue } from '../../registry-contract/names/name-servers.ts'
+import { isServerOfSuffix } from '../../services/domains/api/name-server-pair.ts'
 import { askParent, type Parent } from '../domains/ask-parent.ts'
 import type { DomainSession } from '../domains/domain-session.ts'
 import type { OwnDomain } from '../domains/own-domains.ts'

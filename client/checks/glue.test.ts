@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { secondServerHint } from '../../base/text/second-server-hint.ts'
 import { pairOf, serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
+import { secondServerHint } from '../../services/health/api/second-server-hint.ts'
 import { checkGlueOf } from './domain-glue.ts'
 import { glueChanges } from './glue.ts'
 

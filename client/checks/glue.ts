@@ -3,7 +3,6 @@
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { glueHolderOf } from '../../base/text/registered-hosts.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import {
   type NameServer,
@@ -13,6 +12,7 @@ import {
 } from '../../registry-contract/names/name-servers.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import { nameText } from '../../resolver/wire/name.ts'
+import { glueHolderOf } from '../../services/domains/api/registered-hosts.ts'
 
 type Claim = Pick<ClaimEntry, 'name' | 'token'>
 type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>

@@ -1,8 +1,8 @@
 // Applies the files of a migrations folder to a database, as D1 does, with a smoke test of the live site.
 
-import type { Migrations } from '../../base/databases/database-options.ts'
-import type { DatabaseAccess } from '../../base/databases/requests.ts'
-import { pointBefore } from '../../base/databases/undone-migrations.ts'
+import type { Migrations } from '../../services/key-value/api/database-options.ts'
+import type { DatabaseAccess } from '../../services/key-value/api/database-requests.ts'
+import { pointBefore } from '../../services/key-value/api/undone-migrations.ts'
 import { migrationsIn } from '../project/wrangler-databases.ts'
 import { type DatabaseRequest, type DataRequest, withAccess } from '../site-data.ts'
 import type { ValueAccess } from '../site-values.ts'

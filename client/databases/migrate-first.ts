@@ -5,20 +5,23 @@
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { fileText } from '../../base/bytes.ts'
-import { type DatabaseOptions, databaseBindingsSchema } from '../../base/databases/database-options.ts'
-import {
-  lacking,
-  type MissingMigrations,
-  refuseMissingMigrations,
-} from '../../base/databases/missing-migrations.ts'
-import { migrationRuleOf } from '../../base/databases/operations.ts'
-import type { DatabaseAccess } from '../../base/databases/requests.ts'
-import { findUndoneMigrations, pointBefore } from '../../base/databases/undone-migrations.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { migrationRuleOf } from '../../services/key-value/api/database-operations.ts'
+import {
+  type DatabaseOptions,
+  databaseBindingsSchema,
+} from '../../services/key-value/api/database-options.ts'
+import type { DatabaseAccess } from '../../services/key-value/api/database-requests.ts'
+import {
+  lacking,
+  type MissingMigrations,
+  refuseMissingMigrations,
+} from '../../services/key-value/api/missing-migrations.ts'
+import { findUndoneMigrations, pointBefore } from '../../services/key-value/api/undone-migrations.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { PublishRequest } from '../publish/publish.ts'

@@ -1,10 +1,10 @@
 // Reaches the SQL databases of a site through one of its edges, with the grant and the channel for stored values.
 
-import { databaseApi } from '../../base/api/databases.ts'
-import { sqlAnswerMs } from '../../base/databases/limits.ts'
-import type { DatabaseAccess } from '../../base/databases/requests.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { sqlAnswerMs } from '../../services/key-value/api/database-limits.ts'
+import type { DatabaseAccess } from '../../services/key-value/api/database-requests.ts'
+import { databaseApi } from '../../services/key-value/api/databases.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import type { ValueAccess } from '../site-values.ts'
 

@@ -1,8 +1,8 @@
 // Lists the restore points of databases, and returns a database to one of them.
 
-import type { RestoredDatabase, RestorePoint } from '../../base/databases/operations.ts'
-import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
 import { Fault } from '../../base/fault.ts'
+import type { RestoredDatabase, RestorePoint } from '../../services/key-value/api/database-operations.ts'
+import { type DatabaseAccess, runOperation } from '../../services/key-value/api/database-requests.ts'
 import { warnOfOutdatedEdges } from '../edge-features.ts'
 import { requireYes } from '../signed-request.ts'
 import { type DataRequest, withDatabases } from '../site-data.ts'

@@ -2,13 +2,18 @@
 
 import { constants } from 'node:buffer'
 import { randomUUID } from 'node:crypto'
-import { databaseName, type Migrations } from '../../base/databases/database-options.ts'
-import { scriptPartBytes } from '../../base/databases/limits.ts'
-import type { MigrationRule, MigrationState, QueryResult, Rows } from '../../base/databases/operations.ts'
-import { withoutSql } from '../../base/databases/operations.ts'
-import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
+import { scriptPartBytes } from '../../services/key-value/api/database-limits.ts'
+import type {
+  MigrationRule,
+  MigrationState,
+  QueryResult,
+  Rows,
+} from '../../services/key-value/api/database-operations.ts'
+import { withoutSql } from '../../services/key-value/api/database-operations.ts'
+import { databaseName, type Migrations } from '../../services/key-value/api/database-options.ts'
+import { type DatabaseAccess, runOperation } from '../../services/key-value/api/database-requests.ts'
 
 /** All methods throw the Faults of the edges, and input/invalid for an error of SQL, which changes nothing. */
 export class SiteDatabase {

@@ -1,9 +1,9 @@
 // Reads and writes files of SQL in parts. An export can be longer than the longest string of JavaScript.
 
 import { createReadStream } from 'node:fs'
-import { scriptPartBytes } from '../../base/databases/limits.ts'
 import { Fault } from '../../base/fault.ts'
 import { unreadable, writeWhole } from '../../base/io/file.ts'
+import { scriptPartBytes } from '../../services/key-value/api/database-limits.ts'
 
 /** Faults: config/unreadable, input/invalid. */
 export async function* readSql(file: string): AsyncGenerator<string> {

@@ -1,14 +1,14 @@
 // Registers a service of this machine below a site.
 
 import { isIP } from 'node:net'
-import type { TargetHealth } from '../../base/api/health.ts'
 import { Fault } from '../../base/fault.ts'
-import { probeServer } from '../../base/io/probe-server.ts'
 import { addressTowards } from '../../base/io/source-address.ts'
 import { isPrivateAddress } from '../../base/ip-address.ts'
 import { earlierServiceCheckPattern, registrationKey } from '../../overlay/records/dns-sd-registration.ts'
 import type { ServiceEntry } from '../../services/discovery/api.ts'
 import { heartbeatMs } from '../../services/discovery/instance-targets.ts'
+import type { TargetHealth } from '../../services/health/api/health.ts'
+import { probeServer } from '../../services/health/io/probe-server.ts'
 import { requireCurrentEdges } from '../edge-features.ts'
 import { awaitFirstResults } from '../health/first-results.ts'
 import type { NetworkEdge } from '../network-profile.ts'

@@ -1,13 +1,13 @@
 // What the parent zone says of a domain. Edges look it up, because they know the root servers of their network, and a
 // user's own network often blocks such queries.
 
-import { type DelegationResponse, domainApi } from '../../base/api/domains.ts'
 import { fromHex } from '../../base/bytes.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
 import { domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { type DelegationResponse, domainApi } from '../../services/domains/api/domains.ts'
 
 export interface Parent {
   /** False if no edge got an answer, or the edges disagree. */

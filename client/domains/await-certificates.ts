@@ -1,6 +1,5 @@
 // Holds a change back until the edges have certificates for the hosts that it moves from another server to a site.
 
-import { domainApi, type PreparedHost } from '../../base/api/domains.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
 import { Fault } from '../../base/fault.ts'
 import { delay, realClock } from '../../base/io/clock.ts'
@@ -8,6 +7,7 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { Change, LogId, Write } from '../../resolver/changes/change.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import { addressKinds } from '../../resolver/changes/record-sets.ts'
+import { domainApi, type PreparedHost } from '../../services/domains/api/domains.ts'
 import { missingFeature, readFeatures } from '../edge-features.ts'
 import { createSteps, type OnProgress } from '../progress.ts'
 

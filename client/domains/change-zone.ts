@@ -1,9 +1,9 @@
 // Changes the records of a domain, and reports the difference and the mistakes that the change brings.
 
-import type { TargetHealth } from '../../base/api/health.ts'
 import { Draft, differenceLines } from '../../resolver/changes/draft.ts'
 import { impliedNames, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
 import { entriesBeyond } from '../../resolver/changes/record-sets.ts'
+import type { TargetHealth } from '../../services/health/api/health.ts'
 import type { DomainSession } from './domain-session.ts'
 import type { ChangeResult, Edit } from './remote-zone.ts'
 import { aliasWarnings, siteAliasWarnings, zoneWarnings } from './zone-warnings.ts'

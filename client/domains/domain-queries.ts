@@ -1,10 +1,10 @@
 // The DNS queries for the domains of an owner: the sums of what all edges counted.
 
-import { type QueriesResponse, type QueryTotals, queriesApi } from '../../base/api/queries.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { detailDaysMax, lastDays } from '../../base/usage.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { allSites, type GrantHolder, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { type QueriesResponse, type QueryTotals, queriesApi } from '../../services/usage/api/queries.ts'
+import { detailDaysMax, lastDays } from '../../services/usage/api/usage.ts'
 import { requireCurrentEdges } from '../edge-features.ts'
 import { collectFigures, type MissingEdge, requireDays } from '../edge-figures.ts'
 import { type Signer, signedGrant } from '../signed-grant.ts'

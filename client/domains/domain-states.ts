@@ -1,9 +1,13 @@
 // Reads the delegation and the DNSSEC state of many domains from an edge, which looks them up anyway.
 
-import { type DomainState, domainStateApi, statesPerRequestMax } from '../../base/api/domain-states.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import {
+  type DomainState,
+  domainStateApi,
+  statesPerRequestMax,
+} from '../../services/domains/api/domain-states.ts'
 import { requireCurrentEdges } from '../edge-features.ts'
 
 export type { DomainState }

@@ -1,8 +1,8 @@
 // Finds the rules that hosts would lose because an import points them to another site, or straight to a server.
 
-import { isInForce } from '../../base/api/rules.ts'
 import { listed } from '../../base/text/counted.ts'
 import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import { isInForce } from '../../services/rules/api.ts'
 import { readRights } from '../rights.ts'
 import { readLiveProtection } from '../rules/keep-protection.ts'
 import { lostProtection, type Protection, protectionOfFile } from '../rules/lost-protection.ts'

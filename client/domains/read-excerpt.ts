@@ -1,12 +1,12 @@
 // Reads the part of a domain's log that one change needs (decision 96).
 
-import { domainApi } from '../../base/api/domains.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { LogId } from '../../resolver/changes/change.ts'
 import type { SetName } from '../../resolver/changes/excerpt.ts'
+import { domainApi } from '../../services/domains/api/domains.ts'
 import { graceMs, timeoutMs, withGrace } from './ask-with-grace.ts'
 
 export interface ZonePart {

@@ -1,6 +1,5 @@
 // Reads the records of a domain and their history from the edges.
 
-import type { TargetHealth } from '../../base/api/health.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
@@ -8,6 +7,7 @@ import type { Entry } from '../../resolver/changes/change.ts'
 import { impliedNames, impliedRecords, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
 import { isMadeByEdges, type RecordSet, typedName } from '../../resolver/changes/record-sets.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
+import type { TargetHealth } from '../../services/health/api/health.ts'
 import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'
 import { nameServersFor } from './admit-edges.ts'
 import { type DnsChange, dnsChangesOf } from './domain-history.ts'

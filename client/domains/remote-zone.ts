@@ -9,7 +9,6 @@
 //
 // With the option `part`, the log is an excerpt for as long as that is enough, and else the whole log.
 
-import { domainApi, type SignedChange } from '../../base/api/domains.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { sizeText } from '../../base/bytes.ts'
@@ -29,6 +28,7 @@ import { isLogLong, isZoneSmall } from '../../resolver/changes/compaction.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import { isProved, logOfExcerpt, logOfProof } from '../../resolver/changes/excerpt.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
+import { domainApi, type SignedChange } from '../../services/domains/api/domains.ts'
 import { requireCurrentEdges } from '../edge-features.ts'
 import type { OnProgress } from '../progress.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'

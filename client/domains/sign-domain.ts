@@ -1,11 +1,11 @@
 // Lets the admitted edges sign the zone of a domain, and ends that (decision 34).
 
-import { domainApi } from '../../base/api/domains.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { isWithdrawn, wantedDs } from '../../resolver/changes/key-records.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { waitsForDs } from '../../resolver/dnssec/rollover.ts'
+import { domainApi } from '../../services/domains/api/domains.ts'
 import { admissionOf, admit } from './admit-edges.ts'
 import { askParent, type Parent } from './ask-parent.ts'
 import { changeZone, type RecordChange } from './change-zone.ts'

@@ -2,7 +2,6 @@
 //
 // The log of the domain has the key ring, and each key sealed for the edges. A command has the keys only in memory.
 
-import { zoneKeyApi } from '../../base/api/zone-keys.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
@@ -13,6 +12,7 @@ import { type SigningKey, signingKey } from '../../resolver/dnssec/dnskey.ts'
 import { generateSecret, type KeyStore } from '../../resolver/dnssec/io/key-folder.ts'
 import { type Keyring, keyringText, parseKeyring } from '../../resolver/dnssec/keyring.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
+import { zoneKeyApi } from '../../services/domains/api/zone-keys.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { readFeatures, requireFeature } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'

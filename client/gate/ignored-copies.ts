@@ -4,10 +4,10 @@
 
 import { statSync } from 'node:fs'
 import { join, sep } from 'node:path'
-import { isAsset } from '../../base/smoke-test-paths.ts'
 import { createSelection, type SelectionOptions } from '../../content/io/excluded-files.ts'
 import { type FolderScan, requireFolder, type ScannedFile } from '../../content/io/scan-folder.ts'
 import { serverOnlyFiles } from '../../content/io/server-only-files.ts'
+import { isAsset } from '../../services/publish/api/smoke-test-paths.ts'
 import { repositoryOf } from '../project/repository.ts'
 import { type Flaw, hasFile } from './flaw.ts'
 import { listFiles, listIgnored, outermostMatch, publicFiles } from './ignored-files.ts'

@@ -1,7 +1,7 @@
 // What the gate may ask about the live version of a site. Nothing is read unless a check needs it.
 
-import type { VersionNote } from '../../base/api/publisher.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import type { VersionNote } from '../../services/publish/api/publisher.ts'
 import type { Session } from '../publish/publication-session.ts'
 import type { SiteRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'

@@ -1,7 +1,7 @@
 // Finds a version that would replace newer work: a slow build, a repeated CI job, a stale clone or an old preview.
 
-import type { VersionNote } from '../../base/api/publisher.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
+import type { VersionNote } from '../../services/publish/api/publisher.ts'
 import { cidOf } from '../publish/point-name.ts'
 import { siteHistory, versionsRead } from '../publish/version-history.ts'
 import { compareCommits } from './commit-order.ts'

@@ -6,8 +6,8 @@ import { readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { errorCodeOf, readTextFile } from '../../base/io/file.ts'
-import { parseSecretFile } from '../../base/text/secret-file.ts'
 import type { FolderScan, ScannedFile } from '../../content/io/scan-folder.ts'
+import { parseSecretFile } from '../../services/functions/api/secret-file.ts'
 
 export interface PrivateValueOptions {
   /** Folders to search for files with secrets. */

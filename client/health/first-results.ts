@@ -1,8 +1,8 @@
 // Waits for the first results of checks that a command has just set.
 
-import type { TargetHealth } from '../../base/api/health.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { poll } from '../../base/io/poll.ts'
+import type { TargetHealth } from '../../services/health/api/health.ts'
 
 /** Edges notice a new target within a second or two. */
 const appearMs = 3000

@@ -1,8 +1,8 @@
 // The health of the origins of one site, for the commands that set and show them.
 
-import type { TargetHealth } from '../../base/api/health.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import type { TargetHealth } from '../../services/health/api/health.ts'
 import { addressesOf } from '../network-profile.ts'
 import { openWayToEdges } from '../signed-request.ts'
 import { type SiteRequest, siteOf } from '../site-request.ts'

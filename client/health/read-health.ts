@@ -1,10 +1,10 @@
 // Reads the health of origins, records, services and applications from the first edge that knows it.
 
-import { healthApi, type TargetHealth } from '../../base/api/health.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, type GrantHolder, healthRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { healthApi, type TargetHealth } from '../../services/health/api/health.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { requireCurrentEdges } from '../edge-features.ts'
 import { type Signer, signedGrant } from '../signed-grant.ts'

@@ -1,9 +1,9 @@
 // What the visitors of each site get, for `inxt sites` and the dashboard.
 
-import { healthApi, type TargetHealth } from '../../base/api/health.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, healthRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { healthApi, type TargetHealth } from '../../services/health/api/health.ts'
 import { requireCurrentEdges } from '../edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { ownSites } from '../own-sites.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { testTarget } from '../../base/api/testing-targets.ts'
+import { testTarget } from '../../services/health/api/testing-targets.ts'
 import { healthOfSite, judgeSites } from './site-state.ts'
 
 test('sites are judged by what their visitors get, the worst first', () => {

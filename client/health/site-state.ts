@@ -1,8 +1,8 @@
 // Judges sites by the health of their targets. Browsers load this file too.
 
-import type { SiteFailure, TargetHealth } from '../../base/api/health.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { failsAtOneEdge, failsSite, isTroubled, targetText } from '../../base/text/target-text.ts'
+import type { SiteFailure, TargetHealth } from '../../services/health/api/health.ts'
+import { failsAtOneEdge, failsSite, isTroubled, targetText } from '../../services/health/api/target-text.ts'
 
 export interface SiteHealth {
   readonly site: string

@@ -1,7 +1,6 @@
 // Asks the name server of an edge. Where this machine cannot use port 53, the edge's API gives the same answer.
 
 import { LRUCache } from 'lru-cache'
-import { domainApi } from '../../base/api/domains.ts'
 import { transportApi } from '../../base/api/transport.ts'
 import { fromHex } from '../../base/bytes.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
@@ -12,6 +11,7 @@ import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { decodeMessage, type Message } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import { domainApi } from '../../services/domains/api/domains.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 
 /** Addresses whose DNS port recently timed out. */

@@ -1,12 +1,12 @@
 // Offers the data of a site to the account that will own its name next.
 
-import { handoverApi, offerMs, offerText } from '../../base/api/handover.ts'
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge, endpointOf } from '../../base/io/edge-client.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { handoverApi, offerMs, offerText } from '../../services/handover/api.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import { requireRight } from '../rights.ts'
 import { labelOf, withWallet } from '../signed-request.ts'

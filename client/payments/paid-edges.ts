@@ -1,13 +1,13 @@
 // What an owner can know about the edges that may be paid: their entries, their prices, and what others report of them.
 
 import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
-import { paymentApi } from '../../base/api/payments.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Candidate } from '../../registry-contract/payments/choose-edges.ts'
 import type { EntryOnChain, PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { type Prices, pricesFromJson } from '../../registry-contract/payments/prices.ts'
 import { checkReport } from '../../registry-contract/payments/usage-report.ts'
+import { paymentApi } from '../../services/payments/api/payments.ts'
 import { listEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 

@@ -1,7 +1,6 @@
 // Reads the statements of edges over the encrypted channel: the use behind their bills. An account gets its own use,
 // and the operator of an edge gets that of all accounts.
 
-import { paymentApi, statementText } from '../../base/api/payments.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -14,6 +13,7 @@ import {
 } from '../../registry-contract/payments/bills.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { pricesFromJson } from '../../registry-contract/payments/prices.ts'
+import { paymentApi, statementText } from '../../services/payments/api/payments.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { newestTime } from './owner-account.ts'

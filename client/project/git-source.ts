@@ -1,6 +1,6 @@
 // The git commit and branch from which a version is published.
 
-import { messageLengthMax } from '../../base/limits/version-message.ts'
+import { messageLengthMax } from '../../services/publish/api/version-message.ts'
 import type { GitSource } from '../publish/version-notes.ts'
 import { currentBranch } from './git-checkout.ts'
 import { git } from './run-git.ts'

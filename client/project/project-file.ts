@@ -2,8 +2,8 @@
 
 import stripJsonComments from 'strip-json-comments'
 import { Fault } from '../../base/fault.ts'
-import { parseNamedPaths } from '../../base/smoke-test-paths.ts'
 import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
+import { parseNamedPaths } from '../../services/publish/api/smoke-test-paths.ts'
 import { exceptionErrors } from '../gate/exceptions.ts'
 
 export interface ProjectFile {

@@ -4,15 +4,15 @@ import { existsSync, globSync, readFileSync, realpathSync, statSync } from 'node
 import { join, resolve } from 'node:path'
 import * as v from 'valibot'
 import { fileText, sizeText } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
+import { type Infer, parse } from '../../base/schema.ts'
 import {
   type DatabaseBindings,
   databaseName,
   type Migrations,
   migrationBytesMax,
   migrationBytesOf,
-} from '../../base/databases/database-options.ts'
-import { Fault } from '../../base/fault.ts'
-import { type Infer, parse } from '../../base/schema.ts'
+} from '../../services/key-value/api/database-options.ts'
 import { pathWithin } from './site-draft.ts'
 
 const defaultTable = 'd1_migrations'

@@ -1,9 +1,9 @@
 // Wrangler's bindings to R2, to other Workers and to Hyperdrive, as members of `_functions.json`.
 
 import * as v from 'valibot'
-import { bucketName } from '../../base/api/objects.ts'
 import { type Infer, parse } from '../../base/schema.ts'
 import { isServiceName, type LinkOptions } from '../../edge/sites/link-options.ts'
+import { bucketName } from '../../services/functions/api/objects.ts'
 import type { SiteDraft } from './site-draft.ts'
 
 const text = v.optional(v.string())

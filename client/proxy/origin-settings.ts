@@ -1,7 +1,6 @@
 // Reads and changes the origin settings of a published site, without its folder.
 
 import { Fault } from '../../base/fault.ts'
-import { smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
@@ -9,6 +8,7 @@ import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { originNameOf, parseProxyFile, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { failurePageName } from '../../edge/sites/rule-files.ts'
+import { smokeTestFile } from '../../services/publish/api/smoke-test-paths.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import { requireOrigin } from './proxy-site.ts'
 

@@ -1,12 +1,12 @@
 // Purges the cached responses of a site, and makes the keys with which applications do the same.
 
-import { type Purge, type PurgeResult, proxyApi, purge, purgeBytesMax } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { parse } from '../../base/schema.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { encodePurgeKey, purgeGenerationKey, purgeKeyText } from '../../registry-contract/signed/purge-key.ts'
+import { type Purge, type PurgeResult, proxyApi, purge, purgeBytesMax } from '../../services/proxy/api.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { readGeneration } from '../key-generation.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'

@@ -1,8 +1,8 @@
 // Purges and purge keys, for a caller that has no open chain.
 
-import { type Purge, type PurgeResult, purgedUrl } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
+import { type Purge, type PurgeResult, purgedUrl } from '../../services/proxy/api.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { nextGeneration } from '../key-generation.ts'
 import { openChainOf } from '../publish/publication-session.ts'

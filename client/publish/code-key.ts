@@ -1,7 +1,6 @@
 // Gives the key of a version's private files to the edges that run the site, as a site secret.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
-import { publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { retry } from '../../base/io/poll.ts'
@@ -9,6 +8,7 @@ import { codeKeyPurpose } from '../../content/private-files.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { admittedEdges } from '../edges-of-site.ts'
 import { PrivateEdges } from '../io/private-edges.ts'

@@ -2,12 +2,12 @@
 // passphrase is needed.
 
 import { Fault, isFault } from '../../base/fault.ts'
-import { graceMs } from '../../base/text/name-expiry.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { estimateCommit, estimateGas, readGasPrice } from '../../registry-contract/io/wallet/fees.ts'
 import { readPrice } from '../../registry-contract/io/wallet/name-transactions.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { graceMs } from '../../services/names/api/name-expiry.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import { checkCommit, checkFiles } from '../gate/check-version.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'

@@ -4,7 +4,6 @@
 // costs no gas, and the site stays online throughout.
 
 import { randomBytes } from 'node:crypto'
-import { type FollowingState, followingApi, type PinNote } from '../../base/api/following.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -13,6 +12,7 @@ import { followedSource, sourceContenthash, sourceRoot } from '../../content/ipf
 import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { PinningKey, permitText, pinSource } from '../../registry-contract/signed/pinning-key.ts'
+import { type FollowingState, followingApi, type PinNote } from '../../services/ipfs/api/following.ts'
 import { refuseOutdated } from '../edge-features.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../network-profile.ts'

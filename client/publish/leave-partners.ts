@@ -1,10 +1,10 @@
 // Takes a site from the partners of its network before it gets a version that they must not serve.
 
-import { partnerApi, type Withdrawal } from '../../base/api/partners.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { listed } from '../../base/text/counted.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
+import { partnerApi, type Withdrawal } from '../../services/partners/api.ts'
 import type { EdgeReport } from '../status.ts'
 import { signGrant } from './upload-missing-blocks.ts'
 

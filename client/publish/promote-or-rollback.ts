@@ -3,10 +3,10 @@
 // First the edges must store all of it. An edge fetches what it lacks from others. If no edge has the version any more,
 // it is uploaded again from the folder that the caller names.
 
-import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { requireProgress } from '../checks/chain-progress.ts'
 import { checkPromotion } from '../gate/check-version.ts'
 import { liveSiteOf } from '../gate/live-site.ts'

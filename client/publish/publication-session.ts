@@ -2,12 +2,12 @@
 // which points a name to content that edges store.
 
 import type { CID } from 'multiformats/cid'
-import type { VersionNote } from '../../base/api/publisher.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { readAhead } from '../../base/io/read-ahead.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { defaultWalletFile } from '../../registry-contract/io/wallet/wallet-file.ts'
+import type { VersionNote } from '../../services/publish/api/publisher.ts'
 import { findUnnamed } from '../checks/named-edges.ts'
 import { outdatedEdges } from '../edge-features.ts'
 import { becomesEncrypted, keepEncrypted, type NextVersion } from '../encryption/keep-encrypted.ts'

@@ -1,4 +1,4 @@
-// Receipts of edges (base/publication-receipt.ts): requested at the end of a publication, and checked against the chain
+// Receipts of edges (services/publish/api/publication-receipt.ts): requested at the end of a publication, and checked against the chain
 // later.
 
 import { verify } from 'node:crypto'
@@ -10,8 +10,8 @@ import { publicKeyFrom } from '../../base/ed25519.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { readJson } from '../../base/io/file.ts'
-import { receiptText } from '../../base/publication-receipt.ts'
 import { blockHash } from '../../registry-contract/io/name-history.ts'
+import { receiptText } from '../../services/publish/api/publication-receipt.ts'
 import type { Network, NetworkEdge } from '../network-profile.ts'
 import { openToRead } from '../open-to-read.ts'
 import { listEdges } from '../registry-from-edges.ts'

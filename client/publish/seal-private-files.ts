@@ -11,7 +11,6 @@ import { sizeText, utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { fileLimits, readBytes, writeWhole } from '../../base/io/file.ts'
-import { smokeTestFile } from '../../base/smoke-test-paths.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import {
   type FolderScan,
@@ -35,6 +34,7 @@ import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { parseRoutes, routesFile } from '../../edge/sites/routes-file.ts'
 import { ruleFiles } from '../../edge/sites/rule-files.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
+import { smokeTestFile } from '../../services/publish/api/smoke-test-paths.ts'
 
 export interface PrivateFiles {
   /** Key given only to the site's edges. */

@@ -2,7 +2,6 @@
 //
 // The bodies are built in a few buffers that are used again: new ones would cause full garbage collections.
 
-import { publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { createYield } from '../../base/io/yield.ts'
@@ -11,6 +10,7 @@ import { chunkBytes } from '../../content/dag/build-dag.ts'
 import { carHeader, sectionHeadBytes, writeSectionHead } from '../../content/dag/car.ts'
 import { formatCid, verifies } from '../../content/dag/cid.ts'
 import { fileChanged } from '../../content/io/file-chunks.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { readBlocks, type SiteBlocks } from './hash-folder.ts'
 

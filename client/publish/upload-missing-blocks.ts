@@ -2,12 +2,12 @@
 //
 // Blocks that the edge has (from another version, another site or an interrupted upload) are not sent.
 
-import { askedCidsMax, publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { decodeGrant, grantLifeMsMax } from '../../registry-contract/signed/upload-grant.ts'
+import { askedCidsMax, publisherApi } from '../../services/publish/api/publisher.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import type { Steps } from '../progress.ts'
 import { signedGrant } from '../signed-grant.ts'

@@ -1,11 +1,5 @@
 // The notes by which edges serve the previews and kept versions of a site (registry-contract/signed/version-note.ts).
 
-import {
-  keptVersionsMax,
-  type NotedVersion,
-  publisherApi,
-  type VersionNote,
-} from '../../base/api/publisher.ts'
 import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { timeAfter } from '../../base/ordered-time.ts'
@@ -15,6 +9,12 @@ import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { hasEverActed, may } from '../../registry-contract/names/rights.ts'
 import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
+import {
+  keptVersionsMax,
+  type NotedVersion,
+  publisherApi,
+  type VersionNote,
+} from '../../services/publish/api/publisher.ts'
 import { callAsMember } from '../io/as-member.ts'
 import { lastPublication } from '../live-publisher.ts'
 import type { NetworkEdge } from '../network-profile.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { ExportedPage, LoggedRequest } from '../../base/api/request-log.ts'
 import { Fault } from '../../base/fault.ts'
+import type { ExportedPage, LoggedRequest } from '../../services/request-log/api.ts'
 import { exportFormats } from './export-formats.ts'
 import { type EdgePages, mergePages } from './export-requests.ts'
 

@@ -1,10 +1,10 @@
 // Exports the request log of a site from all its edges. One page of each edge is in memory at a time.
 
 import * as v from 'valibot'
-import { type ExportedPage, requestFilter, requestLogApi } from '../../base/api/request-log.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
+import { type ExportedPage, requestFilter, requestLogApi } from '../../services/request-log/api.ts'
 import { outdatedEdges, readFeatures } from '../edge-features.ts'
 import { renewedGrant } from '../edge-logs.ts'
 import { type RequestLogLine, withLog } from '../site-logs.ts'

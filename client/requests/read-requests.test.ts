@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { test } from 'node:test'
-import type { RequestSummary } from '../../base/api/request-log.ts'
 import { Fault } from '../../base/fault.ts'
+import type { RequestSummary } from '../../services/request-log/api.ts'
 import { mergeRequests } from './read-requests.ts'
 import { suggestRule } from './suggest-rule.ts'
 

@@ -1,16 +1,16 @@
 // Searches the past requests of a site at all its edges, and says what is missing.
 
 import * as v from 'valibot'
+import { type Fault, isFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { parse, wholeNumber } from '../../base/schema.ts'
 import {
   type RequestLogResponse,
   type RequestSummary,
   requestFilter,
   requestLogApi,
   searchLimits,
-} from '../../base/api/request-log.ts'
-import { type Fault, isFault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
-import { parse, wholeNumber } from '../../base/schema.ts'
+} from '../../services/request-log/api.ts'
 import { renewedGrant } from '../edge-logs.ts'
 import { type RequestLogLine, withLog } from '../site-logs.ts'
 import type { SiteRequest } from '../site-request.ts'

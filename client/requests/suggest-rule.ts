@@ -1,9 +1,9 @@
 // The rule, and its `inxt rule add` command, for a top client, user agent or path of the request log.
 
-import type { RequestSummary } from '../../base/api/request-log.ts'
 import { typedLine } from '../../base/io/shell.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
 import { parsePattern } from '../../edge/sites/path-pattern.ts'
+import type { RequestSummary } from '../../services/request-log/api.ts'
 
 export type TopKind = keyof RequestSummary['top']
 

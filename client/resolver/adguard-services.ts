@@ -1,7 +1,7 @@
 // Converts the blocked services of AdGuard Home. Its schedule names the times at which blocking pauses, and ours name
 // the times at which it applies.
 
-import { entriesMax, weekdays } from '../../base/resolver-api/settings.ts'
+import { entriesMax, weekdays } from '../../local-resolver/api/settings.ts'
 import type { Conversion, ImportedSettings } from './conversion.ts'
 import { isMapping, type Section } from './section.ts'
 

@@ -4,7 +4,7 @@
 import { hash } from 'node:crypto'
 import { isDeepStrictEqual } from 'node:util'
 import { isIpAddress } from '../../base/ip-address.ts'
-import { type Client, entriesMax } from '../../base/resolver-api/settings.ts'
+import { type Client, entriesMax } from '../../local-resolver/api/settings.ts'
 import { forwardersForAll, forwardRules } from '../../resolver/recursive/parse-forwarders.ts'
 import { namesWithPublicRecords, publicMark } from '../../resolver/recursive/public-records.ts'
 import { type Converted, contains, type ImportedSettings } from './conversion.ts'

@@ -2,8 +2,8 @@
 
 import * as v from 'valibot'
 import { isFault } from '../../base/fault.ts'
-import { line } from '../../base/resolver-api/settings.ts'
 import { runToEnd } from '../../base/work-in-steps.ts'
+import { line } from '../../local-resolver/api/settings.ts'
 import { createBlockedNames } from '../../resolver/recursive/blocked-names.ts'
 import { readBlockList } from '../../resolver/recursive/parse-block-lists.ts'
 import { createMatcher } from '../../resolver/recursive/regular-expressions.ts'

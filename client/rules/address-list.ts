@@ -1,8 +1,8 @@
 // Reads a list of addresses and networks, as block lists publish them: one on each line, with comments after # or ;.
 
-import { ruleLimits } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
+import { ruleLimits } from '../../services/rules/api.ts'
 
 /** `source` names the list in errors. Fault input/invalid. */
 export function parseAddressList(text: string, source: string): string[] {

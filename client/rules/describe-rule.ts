@@ -1,7 +1,7 @@
 // A rule in words, for lists, questions and the history.
 
-import { type RuleConditions, ruleLimits, type SiteRule } from '../../base/api/rules.ts'
 import { counted, listed } from '../../base/text/counted.ts'
+import { type RuleConditions, ruleLimits, type SiteRule } from '../../services/rules/api.ts'
 
 export interface RuleTexts {
   /** What the rule does, such as "block". */

@@ -1,9 +1,9 @@
 // Warns of clients that a new rule locks out although its conditions do not name them.
 
-import { keepsOut, ruleTraits, type SiteRule } from '../../base/api/rules.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { applicationIn } from '../../edge/sites/redirects.ts'
+import { keepsOut, ruleTraits, type SiteRule } from '../../services/rules/api.ts'
 import { hostsOfSite } from '../checks/choose-hosts.ts'
 import { hasCertificate, usesLocalAuthority } from '../checks/visit-host.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'

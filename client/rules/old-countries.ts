@@ -1,6 +1,6 @@
 // Warns the owner of a country rule if an edge decides it with an old database.
 
-import type { SiteRule } from '../../base/api/rules.ts'
+import type { SiteRule } from '../../services/rules/api.ts'
 import { oldDatabaseWarning, oldestCountryDatabase } from '../country-database.ts'
 import type { SiteRequest } from '../site-request.ts'
 import { edgeReports } from '../status.ts'

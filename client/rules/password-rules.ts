@@ -1,8 +1,8 @@
 // Password rules for the same requests share a secret, because a browser sends only one password.
 
 import { hash } from 'node:crypto'
-import type { RuleChange, RuleConditions, SiteRule } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
+import type { RuleChange, RuleConditions, SiteRule } from '../../services/rules/api.ts'
 
 export const secretPrefix = 'RULE_PASSWORD_'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { RuleChange } from '../../base/api/rules.ts'
+import type { RuleChange } from '../../services/rules/api.ts'
 import { mergeChanges, ruleHistory } from './rule-changes.ts'
 
 const common = { id: '0000000a', summary: 'maintenance', signature: '' }

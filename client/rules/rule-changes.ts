@@ -1,7 +1,7 @@
 // Merges the changes of rules that several edges report, and lists them as a history.
 
-import type { RuleChange } from '../../base/api/rules.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import type { RuleChange } from '../../services/rules/api.ts'
 
 export interface RuleEvent {
   /** Time on the signer's clock, in ms since the epoch. */

@@ -1,7 +1,6 @@
 // Reads the rules and bans of a site from all edges, and sends a change to all of them, over the encrypted channel.
 
 import { isOutdated } from '../../base/api/features.ts'
-import { type RuleChange, ruleApi, ruleLimits } from '../../base/api/rules.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Infer } from '../../base/schema.ts'
@@ -17,6 +16,7 @@ import {
   signInTestRoot,
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
+import { type RuleChange, ruleApi, ruleLimits } from '../../services/rules/api.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
 import {
   ignoresRules,

@@ -1,9 +1,9 @@
 // Stores and deletes the secrets of password rules: the passwords, and the key for the cookies of a form.
 
 import { randomBytes } from 'node:crypto'
-import type { SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { cookieKeyOf, type PasswordRule } from '../../edge/rules/password-cookie.ts'
+import type { SiteRule } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../site-request.ts'
 import { deleteSecret, listSecrets, setSecrets } from '../site-secrets.ts'
 import { secretPrefix } from './password-rules.ts'

@@ -1,6 +1,6 @@
 // Says where a new rule protects less, or more, than its owner may expect.
 
-import { isProtective, ruleTraits, type SiteRule, skipsAction } from '../../base/api/rules.ts'
+import { isProtective, ruleTraits, type SiteRule, skipsAction } from '../../services/rules/api.ts'
 import { ruleSummary } from './describe-rule.ts'
 import { appliesToAllOf } from './lost-protection.ts'
 

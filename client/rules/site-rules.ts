@@ -1,11 +1,11 @@
 // Lists, adds and removes the rules of a site. None of this needs a folder, a publication or a transaction.
 
 import { randomBytes } from 'node:crypto'
-import { isInForce, isProtective, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { requireEncodable } from '../../edge/earlier-releases/encoded-rule.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
+import { isInForce, isProtective, type RuleChange, type SiteRule } from '../../services/rules/api.ts'
 import { keepsPrivate } from '../publish/preview-links.ts'
 import type { SiteRequest } from '../site-request.ts'
 import { describeRule, type RuleTexts, ruleSummary, ruleText } from './describe-rule.ts'

@@ -1,11 +1,11 @@
 // Makes a rule from the arguments and options of `inxt rule add`, or from the same fields of the dashboard.
 
 import { domainToASCII } from 'node:url'
-import { type RuleAction, ruleActions, ruleLimits } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, readTextFile } from '../../base/io/file.ts'
 import { decodeQueryText } from '../../edge/rules/query-matcher.ts'
 import { rateOf } from '../../edge/sites/proxy-file.ts'
+import { type RuleAction, ruleActions, ruleLimits } from '../../services/rules/api.ts'
 import { parseAddressList } from './address-list.ts'
 import type { NewRule } from './site-rules.ts'
 

@@ -2,10 +2,10 @@
 
 import { resolve } from 'node:path'
 import { edgeApi } from '../../base/api/edge.ts'
-import { smokeTestApi } from '../../base/api/smoke-test.ts'
 import { edgeSecretFile, offerSecret } from '../../base/io/local-secret.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { isThisMachine } from '../../resolver/recursive/io/allowed-clients.ts'
+import { smokeTestApi } from '../../services/publish/api/smoke-test.ts'
 
 const paths = [edgeApi.status.path, smokeTestApi.visitsOfEdge.path]
 

@@ -1,9 +1,14 @@
 // Chooses the pages of a smoke test: those that the owner has named, or the start page and the busiest public ones.
 
-import { byRequests, type SiteVisits, smokeTestApi, type VisitedPage } from '../../base/api/smoke-test.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { isAsset } from '../../base/smoke-test-paths.ts'
+import {
+  byRequests,
+  type SiteVisits,
+  smokeTestApi,
+  type VisitedPage,
+} from '../../services/publish/api/smoke-test.ts'
+import { isAsset } from '../../services/publish/api/smoke-test-paths.ts'
 
 export interface Page {
   readonly host: string

@@ -4,13 +4,13 @@
 // A version of plain files cannot fail, so it is only searched for removed pages, while it is uploaded.
 
 import type { CID } from 'multiformats/cid'
-import type { VisitedPage } from '../../base/api/smoke-test.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { counted } from '../../base/text/counted.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
+import type { VisitedPage } from '../../services/publish/api/smoke-test.ts'
 import { DataChanges } from '../databases/data-changes.ts'
 import type { NetworkEdge } from '../network-profile.ts'
 import { createSteps } from '../progress.ts'

@@ -1,10 +1,10 @@
 // Finds the pages that had visitors and that a version no longer has.
 
-import type { VisitedPage } from '../../base/api/smoke-test.ts'
-import { isAsset } from '../../base/smoke-test-paths.ts'
 import { counted } from '../../base/text/counted.ts'
 import { isHashed } from '../../edge/sites/file-cache-control.ts'
 import { findMissingPages, type VersionFiles } from '../../edge/sites/missing-pages.ts'
+import type { VisitedPage } from '../../services/publish/api/smoke-test.ts'
+import { isAsset } from '../../services/publish/api/smoke-test-paths.ts'
 import type { Page } from './choose-pages.ts'
 
 export interface RemovedPage extends Page {

@@ -2,12 +2,12 @@
 //
 // The grant names this process as its holder, so an edge that receives it cannot use it at another one.
 
-import { publisherApi } from '../../base/api/publisher.ts'
-import { refuseMissingMigrations } from '../../base/databases/missing-migrations.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { DeadlineError } from '../../base/io/http-client.ts'
 import { grantLifeMsMax, smokeTestRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { refuseMissingMigrations } from '../../services/key-value/api/missing-migrations.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import type { DataChanges } from '../databases/data-changes.ts'
 import type { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network-profile.ts'

@@ -1,6 +1,5 @@
 // Who changed what in a private network: the chain, the logs of domains, and what edges know about each site.
 
-import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
@@ -11,6 +10,7 @@ import { childNode } from '../../registry-contract/names/label.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster, RosterEvent } from '../../registry-contract/names/roster.ts'
 import { activityRoot, allSites, secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { listDnsChanges } from '../domains/list-domains.ts'
 import { PrivateEdges } from '../io/private-edges.ts'

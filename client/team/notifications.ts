@@ -1,17 +1,17 @@
 // Reads and changes the webhook and the heartbeat of a private network. The URLs travel over the encrypted channel.
 
+import { isEdgeFailure } from '../../base/api/response.ts'
+import { Fault } from '../../base/fault.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { allSites, notificationsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import {
   isReceiverUrl,
   type NotificationChange,
   type Notifications,
   notificationApi,
   type WebhookFormat,
-} from '../../base/api/notifications.ts'
-import { isEdgeFailure } from '../../base/api/response.ts'
-import { Fault } from '../../base/fault.ts'
-import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
-import { allSites, notificationsRoot } from '../../registry-contract/signed/upload-grant.ts'
+} from '../../services/notifications/api.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { edgesInRegistry } from '../registry-from-edges.ts'

@@ -1,8 +1,8 @@
 // What commands and the dashboard say about a partnership and its changes.
 
-import type { Partner, PartnerCopy } from '../../base/api/partners.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import type { Partner, PartnerCopy } from '../../services/partners/api.ts'
 
 export const usualQuota = { diskBytes: 5 * 2 ** 30, trafficBytes: 100 * 2 ** 30 } as const
 

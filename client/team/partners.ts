@@ -1,11 +1,5 @@
 // Invites, adds, lists and removes the partners of a private network, and takes newer copies back after a restore.
 
-import {
-  type Partner,
-  type PartnerItem,
-  partnerApi,
-  partnerInvitationPrefix,
-} from '../../base/api/partners.ts'
 import { isEdgeFailure } from '../../base/api/response.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
@@ -14,6 +8,12 @@ import { isPrivateNetwork } from '../../registry-contract/deployment/known-chain
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { allSites, grantLifeMsMax, partnersRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isMadeByEdges, type RecordSet } from '../../resolver/changes/record-sets.ts'
+import {
+  type Partner,
+  type PartnerItem,
+  partnerApi,
+  partnerInvitationPrefix,
+} from '../../services/partners/api.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { changeZone, tryChange } from '../domains/change-zone.ts'
 import { openDomain } from '../domains/domain-session.ts'

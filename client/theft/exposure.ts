@@ -1,6 +1,5 @@
 // Lists what a server of a team knew or made, and what only people can replace.
 
-import { publisherApi } from '../../base/api/publisher.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
@@ -11,6 +10,7 @@ import type { Team } from '../../registry-contract/names/team.ts'
 import { secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { isPresigned } from '../../resolver/changes/zone-records.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { askInTurn } from '../ask-in-turn.ts'
 import { fromLogs } from '../domains/list-domains.ts'
 import { formatKeyName } from '../keys/key-names.ts'

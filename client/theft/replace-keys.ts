@@ -1,6 +1,5 @@
 // Replaces the keys that a removed server had, as far as the network can. Each run continues the previous one.
 
-import { tlsKeyApi } from '../../base/api/tls-keys.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
@@ -9,6 +8,7 @@ import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import { allSites, tlsKeysRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { tlsKeyApi } from '../../services/certificates/api.ts'
 import { fromLogs } from '../domains/list-domains.ts'
 import type { SigningChoices } from '../domains/prepare-signing.ts'
 import { PrivateEdges } from '../io/private-edges.ts'

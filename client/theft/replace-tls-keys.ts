@@ -3,7 +3,7 @@
 // A key counts as exposed if an edge had it at the first run after the removal. The dates of a certificate cannot
 // decide that, because authorities backdate them.
 
-import type { TlsKeys, TlsReplacement } from '../../base/api/tls-keys.ts'
+import type { TlsKeys, TlsReplacement } from '../../services/certificates/api.ts'
 import type { KeyOutcome } from './key-outcome.ts'
 
 /** Sends a request to every edge, or only reads without one. Throws a Fault unless all answer. */

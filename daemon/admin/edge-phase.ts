@@ -1,7 +1,7 @@
 // What the admin interface knows of its edge: the phase, and the status once there is one.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import type { TargetHealth } from '../../base/api/health.ts'
+import type { TargetHealth } from '../../services/health/api/health.ts'
 import type { TrafficMetrics } from '../../services/usage/traffic-metrics.ts'
 
 export interface Lifecycle {

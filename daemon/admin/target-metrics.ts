@@ -1,8 +1,8 @@
 // The metrics of origins, records, services and applications.
 
 import { Gauge, type Registry } from 'prom-client'
-import { healthStates, type TargetHealth, targetKinds } from '../../base/api/health.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import { healthStates, type TargetHealth, targetKinds } from '../../services/health/api/health.ts'
 
 const listedMax = 500
 const labelMax = 255

@@ -2,9 +2,6 @@ import assert from 'node:assert/strict'
 import { createHash } from 'node:crypto'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
-import { hostingApi } from '../../base/api/hosting.ts'
-import { publisherApi } from '../../base/api/publisher.ts'
-import { smokeTestApi } from '../../base/api/smoke-test.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import {
@@ -18,7 +15,10 @@ import {
 } from '../../registry-contract/signed/upload-grant.ts'
 import { createGrantCheck } from '../../services/access/check-grant.ts'
 import { accessFor } from '../../services/access/io/testing-access.ts'
+import { hostingApi } from '../../services/hosting/api.ts'
 import { commandRoute } from '../../services/hosting/command-route.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
+import { smokeTestApi } from '../../services/publish/api/smoke-test.ts'
 import { createVisitsRoutes } from '../../services/usage/visits-routes.ts'
 
 const [owner, stranger] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]

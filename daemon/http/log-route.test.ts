@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
-import type { FunctionLogResponse } from '../../base/api/publisher.ts'
-import { publisherApi } from '../../base/api/publisher.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import {
   encodeGrant,
@@ -12,6 +10,8 @@ import {
 } from '../../registry-contract/signed/upload-grant.ts'
 import { createGrantCheck } from '../../services/access/check-grant.ts'
 import { accessFor } from '../../services/access/io/testing-access.ts'
+import type { FunctionLogResponse } from '../../services/publish/api/publisher.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { SiteLogs } from '../../services/site-logs.ts'
 import { createLogRoute } from './log-route.ts'
 

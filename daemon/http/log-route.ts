@@ -1,10 +1,10 @@
 // GET /inxt/logs/<name>: what the functions of a site printed at this edge, for the owner of the site.
 
-import type { FunctionLogResponse } from '../../base/api/publisher.ts'
-import { publisherApi } from '../../base/api/publisher.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { GrantCheck } from '../../services/access/check-grant.ts'
+import type { FunctionLogResponse } from '../../services/publish/api/publisher.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 
 export interface LogRouteOptions {
   readonly functionLog: (site: string, after: number) => FunctionLogResponse['lines']

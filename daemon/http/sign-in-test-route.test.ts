@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
-import { ruleApi } from '../../base/api/rules.ts'
 import { startEdge, startOrigin } from '../../edge/io/testing-proxy.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import type { GrantCheck } from '../../services/access/check-grant.ts'
+import { ruleApi } from '../../services/rules/api.ts'
 import { createSignInTestRoute } from './sign-in-test-route.ts'
 
 const granted = { caller: 'publisher', check: () => ({ isValid: () => true }) } as unknown as GrantCheck

@@ -2,7 +2,6 @@
 //
 // Whoever may add the rule can make edges send this request anyway, so the test gives no new right.
 
-import { ruleApi, ruleLimits } from '../../base/api/rules.ts'
 import { standInAddress } from '../../base/pages/own-requests.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { forwardAuth } from '../../edge/pipeline/forward-auth.ts'
@@ -15,6 +14,7 @@ import { emptyResponse, type IngressRequest } from '../../edge/semantics/message
 import { parseTarget } from '../../edge/semantics/request-target.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { GrantCheck } from '../../services/access/check-grant.ts'
+import { ruleApi, ruleLimits } from '../../services/rules/api.ts'
 
 export interface SignInTestOptions {
   /** Undefined if this edge contacts no origins. */

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { duplexPair, Readable } from 'node:stream'
 import { test } from 'node:test'
-import { homeEdgeField } from '../../base/api/dashboard.ts'
 import { Fault } from '../../base/fault.ts'
 import { json } from '../../edge/json-response.ts'
 import { collect, collectJson } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import type { ChannelService } from '../../overlay/io/peer-channel.ts'
+import { homeEdgeField } from '../../services/team/api.ts'
 import { openTeamDashboard } from './team-dashboard.ts'
 
 const services = new Map<string, ChannelService>()

@@ -2,7 +2,6 @@
 // holds its sign-in, its uploads and its running actions.
 
 import { type Duplex, finished } from 'node:stream'
-import { homeEdgeField } from '../../base/api/dashboard.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { networkOf } from '../../base/ip-address.ts'
@@ -20,6 +19,7 @@ import {
   withFields,
 } from '../../edge/semantics/message.ts'
 import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
+import { homeEdgeField } from '../../services/team/api.ts'
 
 export interface TeamDashboardOptions {
   readonly peer: string

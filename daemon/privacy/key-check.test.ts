@@ -1,8 +1,6 @@
 import assert from 'node:assert/strict'
 import { generateKeyPairSync } from 'node:crypto'
 import { test } from 'node:test'
-import { domainApi } from '../../base/api/domains.ts'
-import { healthApi } from '../../base/api/health.ts'
 import { peerApi } from '../../base/api/peers.ts'
 import { fromHex } from '../../base/bytes.ts'
 import {
@@ -22,6 +20,8 @@ import type { TeamChange } from '../../registry-contract/names/team-change.ts'
 import { signerOfText, signText } from '../../registry-contract/signed/signed-text.ts'
 import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import { type Caller, KeyCheck } from '../../services/access/key-check.ts'
+import { domainApi } from '../../services/domains/api/domains.ts'
+import { healthApi } from '../../services/health/api/health.ts'
 import { TeamPrivacy, type TeamPrivacyOptions } from '../../services/privacy/team-privacy.ts'
 
 const holder = keyText(processKey())

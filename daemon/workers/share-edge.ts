@@ -1,7 +1,6 @@
 // Gives the workers of an edge its hosts and decisions, and takes their traffic.
 
 import { edgeApi } from '../../base/api/edge.ts'
-import { publisherApi } from '../../base/api/publisher.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { memoize } from '../../base/memoize.ts'
@@ -10,6 +9,7 @@ import type { Handler } from '../../edge/semantics/message.ts'
 import { collectMeters, type ServiceContext } from '../../services/edge-context.ts'
 import { isForVisitors } from '../../services/monitoring/failing-sites.ts'
 import { MirrorTable } from '../../services/partners/mirror-table.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { TrafficDetails } from '../../services/usage/traffic-details.ts'
 import { storeTraffic } from '../../services/usage/traffic-usage.ts'
 import { countCountries } from '../../services/usage/visitor-countries.ts'

@@ -3,7 +3,6 @@ import { get } from 'node:http'
 import { type TestContext, test } from 'node:test'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import type { Usage } from '../../base/usage.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import { forbidden, tooMany } from '../../edge/rules/rule-responses.ts'
 import {
@@ -12,6 +11,7 @@ import {
   emptyTrace,
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
+import type { Usage } from '../../services/usage/api/usage.ts'
 import { storeTraffic } from '../../services/usage/traffic-usage.ts'
 import { testHosts } from './testing-hosts.ts'
 import { openTraffic, shareTraffic } from './traffic.ts'

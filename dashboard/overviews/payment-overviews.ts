@@ -2,7 +2,6 @@
 // Browsers load this file, so it needs neither ethers nor Node.js.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
-import { paymentApi, privateUse } from '../../base/api/payments.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { VoucherContract } from '../../registry-contract/earlier-releases/io/voucher-contract.ts'
@@ -12,6 +11,7 @@ import {
   PaymentContracts,
   type SentBill,
 } from '../../registry-contract/payments/io/read-payments.ts'
+import { paymentApi, privateUse } from '../../services/payments/api/payments.ts'
 import {
   type AccountOverview,
   allSites,

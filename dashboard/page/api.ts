@@ -1,6 +1,6 @@
 // Requests of the page to its own server (server/dashboard-api.ts), or to the network if it has none.
 
-import { homeEdgeField } from '../../base/api/dashboard.ts'
+import { homeEdgeField } from '../../services/team/api.ts'
 import { addressOf, signText } from '../overviews/key-signatures.ts'
 import { askNetwork, isSite, isTeamAddress } from './network-source.ts'
 import { keepSession, type Pass, readSession } from './wallet/session.ts'

@@ -4,7 +4,6 @@
 // `make-live`, `statistics` and `claim-domain` are routes of release 0.2.0. The page runs operations instead.
 
 import { Fault } from '../../base/fault.ts'
-import { messageLengthMax } from '../../base/limits/version-message.ts'
 import { requireForeign } from '../../client/domains/domain-lookup.ts'
 import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/encrypted-folder.ts'
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
@@ -27,6 +26,7 @@ import {
   claimOf,
   requireDomain,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { messageLengthMax } from '../../services/publish/api/version-message.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
 import { runCommand } from './earlier-releases/run-command.ts'
 import { confirmShownCost, dialogWith } from './page-dialog.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SiteRule } from '../../base/api/rules.ts'
+import type { SiteRule } from '../../services/rules/api.ts'
 import { checkRule } from '../rules/check-rule.ts'
 import { RulePaths } from '../rules/rule-paths.ts'
 import { decodeRule, encodeRule, requireEncodable } from './encoded-rule.ts'

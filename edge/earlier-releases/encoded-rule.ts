@@ -2,8 +2,8 @@
 // that from commands, and its stored rules stay so (docs/decisions/0114).
 
 import * as v from 'valibot'
-import { hasQueries, keepsOut, ruleLimits, type SiteRule, siteRule } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
+import { hasQueries, keepsOut, ruleLimits, type SiteRule, siteRule } from '../../services/rules/api.ts'
 
 const pathStart = '/.inxt/rule/'
 const partPattern = new RegExp(`.{1,${ruleLimits.pathLengthMax - pathStart.length}}`, 'g')

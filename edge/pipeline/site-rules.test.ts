@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import type { RuleConditions, SiteRule } from '../../base/api/rules.ts'
+import type { RuleConditions, SiteRule } from '../../services/rules/api.ts'
 import { type Sent, startEdge, startOrigin, type TestSite } from '../io/testing-proxy.ts'
 import { emptyResponse } from '../semantics/message.ts'
 

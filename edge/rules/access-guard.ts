@@ -4,7 +4,7 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { assert, isFault } from '../../base/fault.ts'
-import { smokeTestAgent } from '../../base/smoke-test-paths.ts'
+import { smokeTestAgent } from '../../services/publish/api/smoke-test-paths.ts'
 import type { SecretsOf } from '../dependencies.ts'
 import { forwardAuth } from '../pipeline/forward-auth.ts'
 import type { OriginPull } from '../proxy/origin-pull.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SiteRule } from '../../base/api/rules.ts'
+import type { SiteRule } from '../../services/rules/api.ts'
 import { startEdge } from '../io/testing-proxy.ts'
 import { noBody } from '../semantics/body.ts'
 import { emptyTrace, fieldValue, type IngressRequest } from '../semantics/message.ts'

@@ -1,8 +1,8 @@
 // Checks a new rule of a site, including what its schema cannot know. Commands and edges both call it.
 
-import { type SiteRule, siteRule } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
+import { type SiteRule, siteRule } from '../../services/rules/api.ts'
 import { serviceProblems } from '../sites/auth-service.ts'
 import { parsePattern } from '../sites/path-pattern.ts'
 import { isCountryCode } from '../sites/proxy-file.ts'

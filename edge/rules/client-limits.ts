@@ -3,11 +3,11 @@
 // A page of another site can make a browser exceed a limit. So a limit with a ban counts such requests separately, and
 // their ban is partial: it refuses only such requests. A scraper that imitates them gains one more budget.
 
-import type { SiteRule } from '../../base/api/rules.ts'
 import type { TableMemory } from '../../base/io/threads/row-table.ts'
 import { isInNetworks, networkOf, parseIpNetwork } from '../../base/ip-address.ts'
 import type { SharedRates } from '../../base/limits/concurrent-rate-limiter.ts'
 import { allocateKeyedRates, KeyedRates, type Rate } from '../../base/limits/keyed-rates.ts'
+import type { SiteRule } from '../../services/rules/api.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import type { IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { allocateBans, type Ban, BanTable } from './ban-table.ts'

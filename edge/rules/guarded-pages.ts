@@ -1,7 +1,7 @@
 // Tells which pages are behind a password, a sign-in, a maintenance page or a rule that admits only some visitors.
 
 import { standInAddress } from '../../base/pages/own-requests.ts'
-import { smokeTestAgent } from '../../base/smoke-test-paths.ts'
+import { smokeTestAgent } from '../../services/publish/api/smoke-test-paths.ts'
 import type { Sites } from '../dependencies.ts'
 import { accessRulesOf } from '../pipeline/access-rules.ts'
 import { contextOf } from '../request-context.ts'

@@ -4,7 +4,7 @@
 // no guesses at the password.
 
 import { createHmac, hash, timingSafeEqual } from 'node:crypto'
-import { ruleLimits, type SiteRule } from '../../base/api/rules.ts'
+import { ruleLimits, type SiteRule } from '../../services/rules/api.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { memoized } from '../semantics/memoized.ts'
 import type { Field } from '../semantics/message.ts'

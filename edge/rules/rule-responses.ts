@@ -1,8 +1,8 @@
 // The responses with which rules refuse or redirect a request.
 
-import type { SiteRule } from '../../base/api/rules.ts'
 import { utf8 } from '../../base/bytes.ts'
 import type { Rate } from '../../base/limits/keyed-rates.ts'
+import type { SiteRule } from '../../services/rules/api.ts'
 import { errorPage } from '../error-page.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { formatAuthority } from '../semantics/host-and-port.ts'

@@ -3,7 +3,7 @@
 // Rules are grouped by one of their conditions. One quick test, such as a search in the union of all their addresses,
 // rules a whole group out for most requests. Nothing is remembered about requests, so visitors cannot fill any memory.
 
-import { ruleActions } from '../../base/api/rules.ts'
+import { ruleActions } from '../../services/rules/api.ts'
 import { required } from '../request-context.ts'
 import { hasAddress } from './address-set.ts'
 import { type PackedRule, type PackedRules, withBan } from './packed-rules.ts'

@@ -1,6 +1,6 @@
 // Compares `_proxy.json` with the rest of its site, for the publisher.
 
-import { smokeTestFile } from '../../base/smoke-test-paths.ts'
+import { smokeTestFile } from '../../services/publish/api/smoke-test-paths.ts'
 import { samplePath } from './path-pattern.ts'
 import type { ProxySettings } from './proxy-settings.ts'
 import { patternOf } from './proxy-settings.ts'

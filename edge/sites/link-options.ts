@@ -1,7 +1,7 @@
 // The members of `_functions.json` that link functions to buckets, other sites and database servers.
 
 import * as v from 'valibot'
-import { bucketNamePattern } from '../../base/api/objects.ts'
+import { bucketNamePattern } from '../../services/functions/api/objects.ts'
 
 export interface LinkOptions {
   /** Maps names in `env` to the names of buckets of the site. */

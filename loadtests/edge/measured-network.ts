@@ -3,10 +3,10 @@
 
 import { execFile } from 'node:child_process'
 import { promisify } from 'node:util'
-import type { SiteRule } from '../../base/api/rules.ts'
 import { delay } from '../../base/io/clock.ts'
 import { poll } from '../../base/io/poll.ts'
 import { addRule, openNetwork } from '../../client/inxt.ts'
+import type { SiteRule } from '../../services/rules/api.ts'
 import { type Devnet, EdgeProcess, untuned } from '../../test/harness/launcher.ts'
 import { type NewName, registerNames } from '../register-names.ts'
 import { cpuTimeUs } from '../server-process.ts'

@@ -6,10 +6,10 @@
 
 import { readFileSync } from 'node:fs'
 import { parseArgs } from 'node:util'
-import { attesterApi } from '../../base/api/attester.ts'
 import { edgeApi } from '../../base/api/edge.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { attesterApi } from '../../services/names/api/attester.ts'
 import { askMs } from '../../services/names/lag-watch.ts'
 import { onDevnet } from '../../test/harness/launcher.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../../test/private-network.ts'

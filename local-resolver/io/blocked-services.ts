@@ -16,8 +16,6 @@ import { readTextFile } from '../../base/io/file.ts'
 import { watchFiles } from '../../base/io/file-watcher.ts'
 import { readForSetting } from '../../base/io/setting-file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import type { ListState, ListUpdate } from '../../base/resolver-api/lists.ts'
-import type { ServiceChoice } from '../../base/resolver-api/rules.ts'
 import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import {
   type BlockedNames,
@@ -26,6 +24,8 @@ import {
 } from '../../resolver/recursive/blocked-names.ts'
 import type { BlockListOptions } from '../../resolver/recursive/io/block-list-files.ts'
 import { readBlockList } from '../../resolver/recursive/parse-block-lists.ts'
+import type { ListState, ListUpdate } from '../api/lists.ts'
+import type { ServiceChoice } from '../api/rules.ts'
 import { parseServiceList, type Service, serviceListBytesMax } from '../parse-services.ts'
 
 const sourcePrefix = 'service '

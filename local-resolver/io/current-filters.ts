@@ -2,9 +2,9 @@
 // or a pause change something, and `onChange` is then called.
 
 import { type Clock, realClock } from '../../base/io/clock.ts'
-import type { RuleStatus } from '../../base/resolver-api/rules.ts'
-import type { Client } from '../../base/resolver-api/settings.ts'
 import { withoutInterface } from '../../resolver/recursive/io/allowed-clients.ts'
+import type { RuleStatus } from '../api/rules.ts'
+import type { Client } from '../api/settings.ts'
 import { type ComposedFilter, composeFilter, type RuleSet } from '../compose-filter.ts'
 import { type Clocks, type PauseRequest, Pauses } from '../pauses.ts'
 import { isClientAddress, type NamePolicy } from './name-policy.ts'

@@ -11,7 +11,6 @@ import type { Log } from '../../base/io/log.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { Meter } from '../../base/meter.ts'
-import type { ResolverStatus } from '../../base/resolver-api/status.ts'
 import { serverName } from '../../base/text/server-host.ts'
 import { askForShares } from '../../client/checks/named-edges.ts'
 import { agreedVersion } from '../../content/ipfs/io/agreed-version.ts'
@@ -23,6 +22,7 @@ import type { HeaderSource, TrustedHeader } from '../../registry-contract/sync/h
 import { discoveryApi } from '../../services/discovery/api.ts'
 import { createAttestation, createAttesterClient } from '../../services/names/io/attesters.ts'
 import { proofsAt } from '../../services/names/name-records.ts'
+import type { ResolverStatus } from '../api/status.ts'
 import {
   createRegistryAnswers,
   isProof,

@@ -1,6 +1,6 @@
 // Answers the routes for the password.
 
-import type { accessRoutes } from '../../base/resolver-api/access.ts'
+import type { accessRoutes } from '../api/access.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import type { Handlers } from './call.ts'
 import { hashPassword, type PageSignIn } from './sign-in.ts'

@@ -1,4 +1,4 @@
-// The HTTP interface of the local resolver: its page, and the routes of base/resolver-api/.
+// The HTTP interface of the local resolver: its page, and the routes of local-resolver/api/.
 //
 // Clients that may use the resolver can read its state. Changes, and the names that others have looked up, need the
 // password or the local secret. This machine is trusted by its address only while there is no password, and never
@@ -9,7 +9,6 @@ import type { RouteDefinition } from '../../base/api/route.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { secretField } from '../../base/io/local-secret.ts'
-import { resolverApi } from '../../base/resolver-api/routes.ts'
 import { parse, parseJson } from '../../base/schema.ts'
 import { isFromOtherPage } from '../../edge/cross-origin-check.ts'
 import { errorJson, faultJson, json } from '../../edge/json-response.ts'
@@ -21,6 +20,7 @@ import {
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
 import { isThisMachine } from '../../resolver/recursive/io/allowed-clients.ts'
+import { resolverApi } from '../api/routes.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import { accessHandlers } from './access.ts'
 import type { Handlers } from './call.ts'

@@ -1,6 +1,6 @@
 // Answers the routes for the counts, the query log and the devices.
 
-import type { Device, historyRoutes } from '../../base/resolver-api/history.ts'
+import type { Device, historyRoutes } from '../api/history.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import type { Handlers } from './call.ts'
 

@@ -3,8 +3,8 @@
 import { dirname, resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { isUrl } from '../../base/io/download-lists.ts'
-import type { ListState, ListUpdate, listRoutes } from '../../base/resolver-api/lists.ts'
 import { shortListName } from '../../resolver/recursive/local-answers.ts'
+import type { ListState, ListUpdate, listRoutes } from '../api/lists.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import type { Handlers } from './call.ts'
 

@@ -7,9 +7,9 @@ import { basename } from 'node:path'
 import { Counter, Gauge, Registry } from 'prom-client'
 import { isUrl } from '../../base/io/download-lists.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
-import type { ListState } from '../../base/resolver-api/lists.ts'
 import { bytesResponse, type IngressResponse } from '../../edge/semantics/message.ts'
 import { forwardRules, parseForwarder } from '../../resolver/recursive/parse-forwarders.ts'
+import type { ListState } from '../api/lists.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 
 type Sample = readonly [labels: Record<string, string | number>, value: number | undefined]

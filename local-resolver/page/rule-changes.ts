@@ -2,8 +2,8 @@
 
 import { randomUUID } from 'node:crypto'
 import { Fault } from '../../base/fault.ts'
-import type { ruleChangeRoutes } from '../../base/resolver-api/rules.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
+import type { ruleChangeRoutes } from '../api/rules.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import { hostIn } from '../resolver-settings.ts'
 import type { DomainRule, RuleEdit } from '../rule-edits.ts'

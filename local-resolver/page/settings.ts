@@ -3,13 +3,9 @@
 import { isDeepStrictEqual } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import { isUrl } from '../../base/io/download-lists.ts'
-import {
-  type EditableSettings,
-  editableSettings,
-  type settingsRoutes,
-} from '../../base/resolver-api/settings.ts'
 import { parse } from '../../base/schema.ts'
 import { requireNoNewFile } from '../../resolver/recursive/parse-forwarders.ts'
+import { type EditableSettings, editableSettings, type settingsRoutes } from '../api/settings.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import { type GivenSettings, mergeSettings } from '../resolver-settings.ts'
 import type { Handlers } from './call.ts'

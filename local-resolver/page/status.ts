@@ -1,8 +1,8 @@
 // Answers the routes for the state of the resolver.
 
 import { Fault } from '../../base/fault.ts'
-import type { ResolverStatus, statusRoutes } from '../../base/resolver-api/status.ts'
 import { forwardRules, requireNoNewFile } from '../../resolver/recursive/parse-forwarders.ts'
+import type { ResolverStatus, statusRoutes } from '../api/status.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import { hostIn } from '../resolver-settings.ts'
 import type { Handlers } from './call.ts'

@@ -6,8 +6,8 @@
 // each one costs its neighbours the same in networks of every size.
 
 import * as v from 'valibot'
-import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { type Infer, wholeNumber } from '../../base/schema.ts'
+import type { MeasuredMachine } from '../../services/hosting/api.ts'
 import { type Draw, drawOrder } from '../daily-draw.ts'
 import type { PeerId } from '../peer-id.ts'
 import { JsonValue } from '../records/json-value.ts'

@@ -7,10 +7,10 @@
 
 import { createHash } from 'node:crypto'
 import * as v from 'valibot'
-import { partnerInvitationPrefix } from '../../base/api/partners.ts'
 import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseJson, wholeNumber } from '../../base/schema.ts'
+import { partnerInvitationPrefix } from '../../services/partners/api.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import type { ChainPeer } from './blocks.ts'
 import { decodePeers, encodePeer, peerBytes } from './edge-urls.ts'

@@ -1,7 +1,7 @@
 // The name servers that the owner of a domain enters at its registrar. Commands and edges compute the same ones.
 
-import { isPublicName, pairHosts, ServerRing } from '../../base/name-server-pair.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
+import { isPublicName, pairHosts, ServerRing } from '../../services/domains/api/name-server-pair.ts'
 import type { ClaimEntry } from './domain-claims.ts'
 import { isLabel } from './label.ts'
 import { holderOf, type Team } from './team.ts'

@@ -18,7 +18,7 @@ const furtherServiceBips = 250n
 export interface Use {
   readonly site: string
   readonly service: string
-  /** As defined in base/usage.ts. */
+  /** As defined in services/usage/api/usage.ts. */
   readonly unit: string
   readonly amount: number
   /** Whether the edge has seen the owner accept the name. Stays true after a later transfer. */

@@ -8,10 +8,10 @@
 
 import { type KeyObject, sign, verify } from 'node:crypto'
 import { base32 } from 'multiformats/bases/base32'
-import type { Pin, PinNote } from '../../base/api/following.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { privateKeyFrom, publicBytesOf, publicKeyFrom } from '../../base/ed25519.ts'
 import { textToSign } from '../../base/signed-texts.ts'
+import type { Pin, PinNote } from '../../services/ipfs/api/following.ts'
 import { signerOfText } from './signed-text.ts'
 
 export interface PinnedSite {

@@ -1,9 +1,9 @@
 // The text that is signed to add or remove a rule of a site. A rule may be large, so the text has its hash.
 
 import { sha256 } from '@noble/hashes/sha2.js'
-import type { RuleChange } from '../../base/api/rules.ts'
 import { toHex, utf8 } from '../../base/bytes.ts'
 import { textToSign } from '../../base/signed-texts.ts'
+import type { RuleChange } from '../../services/rules/api.ts'
 
 export function ruleChangeText(
   network: string,

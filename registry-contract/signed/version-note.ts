@@ -3,8 +3,8 @@
 // Edges run the code of these versions with the site's secrets, and pass notes on to each other. The signature keeps an
 // edge from inventing one.
 
-import type { VersionNote } from '../../base/api/publisher.ts'
 import { textToSign } from '../../base/signed-texts.ts'
+import type { VersionNote } from '../../services/publish/api/publisher.ts'
 import { signerOfText } from './signed-text.ts'
 
 export function noteText(network: string, name: string, note: Omit<VersionNote, 'signature'>): string {

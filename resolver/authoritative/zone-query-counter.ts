@@ -1,6 +1,6 @@
 // Counts the queries for each zone by type, response code and name, for its owner. It never sees a client's address.
 
-import { rateLimited } from '../../base/api/queries.ts'
+import { rateLimited } from '../../services/usage/api/queries.ts'
 import { rcodes, rcodeText, types, typeText } from '../wire/codes.ts'
 import type { Name } from '../wire/name.ts'
 import type { ZoneResult } from '../zone/lookup-result.ts'

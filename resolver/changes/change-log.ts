@@ -4,9 +4,9 @@
 // their changes agree, also after a partition, and an old change that is sent again has no effect.
 
 import { createHash } from 'node:crypto'
-import type { SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
+import type { SignedChange } from '../../services/domains/api/domains.ts'
 import { type Name, parseName } from '../wire/name.ts'
 import {
   type Change,

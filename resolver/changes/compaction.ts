@@ -4,8 +4,8 @@
 // ends them: one change states again what the oldest ones still contribute, and a later one declares them ended.
 // The owner compacts a log with a complete change, which states the whole zone.
 
-import { changeBytesMax } from '../../base/api/domains.ts'
 import type { Work } from '../../base/work-in-steps.ts'
+import { changeBytesMax } from '../../services/domains/api/domains.ts'
 import { type Change, type ChangeBody, seriesOf, type Write } from './change.ts'
 import { viaClient } from './change-key.ts'
 import type { ChangeLog } from './change-log.ts'

@@ -1,7 +1,7 @@
 // Signs a zone in advance for a server of another team, which gets no key (docs/decisions/0108).
 
-import type { ZoneCopy } from '../../base/api/partners.ts'
 import type { Work } from '../../base/work-in-steps.ts'
+import type { ZoneCopy } from '../../services/partners/api.ts'
 import { signingKeyOf } from '../dnssec/dnskey.ts'
 import { createOnlineSigner, type OnlineSigner, type SigningTime } from '../dnssec/online-signer.ts'
 import type { LogSource } from '../replica/zone-sources.ts'

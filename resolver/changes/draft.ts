@@ -1,8 +1,8 @@
 // A change in the making: commands, RFC 2136, transfers and imports all edit a draft, and then sign it.
 
-import { changeBytesMax, type SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
+import { changeBytesMax, type SignedChange } from '../../services/domains/api/domains.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import { zoneLimits } from '../zone/zone-limits.ts'
 import {

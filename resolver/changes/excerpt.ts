@@ -3,9 +3,9 @@
 // Shortening a change breaks its signature, so an excerpt is only an edge's claim. A proof is the signed changes
 // behind some of its sets.
 
-import type { ChangeExcerpt, SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
+import type { ChangeExcerpt, SignedChange } from '../../services/domains/api/domains.ts'
 import { type Change, inOrder, type LogId, readChange, signedWrite, type Write } from './change.ts'
 import { ChangeLog, type IsOwner, type SignerOf } from './change-log.ts'
 import { neededWrites } from './merge-writes.ts'

@@ -1,7 +1,7 @@
 // Collects the pages in which an edge gives its changes. A part of a log would be a zone that its owner never made.
 
-import type { SignedChange } from '../../base/api/domains.ts'
 import { Fault } from '../../base/fault.ts'
+import type { SignedChange } from '../../services/domains/api/domains.ts'
 
 interface Page {
   readonly changes?: readonly SignedChange[] | undefined

@@ -1,7 +1,7 @@
 // The number of queries in each of the last seconds, ten minutes and days, for the charts of the resolver's page.
 
 import type { InferOutput } from 'valibot'
-import { type dayCounts, type stepCounts, stepMs, stepsPerDay } from '../../base/resolver-api/history.ts'
+import { type dayCounts, type stepCounts, stepMs, stepsPerDay } from '../../local-resolver/api/history.ts'
 import type { QueryResult } from './query-outcome.ts'
 
 /** Counts for one day, such as `2026-12-24`, in the local time zone. */

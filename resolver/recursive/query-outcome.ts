@@ -1,7 +1,7 @@
 // What the counts and the log need to know of an answer. An encoded answer keeps its outcome, so that a repeated query
 // is logged by a reference. Texts are made only when the log is read or written.
 
-import type { ResolverStatus } from '../../base/resolver-api/status.ts'
+import type { ResolverStatus } from '../../local-resolver/api/status.ts'
 import { rcodes, rcodeText, typeText } from '../wire/codes.ts'
 import { foldCase, type Name, nameText } from '../wire/name.ts'
 import { reasons } from './extended-dns-error.ts'

@@ -1,7 +1,7 @@
 // Counts what the resolver did, for its page and `inxt resolver status`. Names of queries are only kept where the user
 // needs them: blocked ones, and the log if it is switched on.
 
-import type { ResolverStatus } from '../../base/resolver-api/status.ts'
+import type { ResolverStatus } from '../../local-resolver/api/status.ts'
 import { type Name, nameText } from '../wire/name.ts'
 import { CountsOverTime, type SavedCounts } from './counts-over-time.ts'
 import { type LogEntry, loggedQueryOf, type Outcome, type QueryResult } from './query-outcome.ts'

@@ -1,9 +1,9 @@
 // The zone that a partner answers from: the owner's records, with its own addresses for the sites that it serves.
 
-import type { ZoneCopy } from '../../base/api/partners.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { Work } from '../../base/work-in-steps.ts'
+import type { ZoneCopy } from '../../services/partners/api.ts'
 import { dataOf } from '../dnssec/canonical-form.ts'
 import { recordsOf } from '../dnssec/rrsig.ts'
 import { spansOf } from '../dnssec/validate-zone.ts'

@@ -2,10 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { publisherApi } from '../../base/api/publisher.ts'
 import type { GrantAction } from '../../base/api/route.ts'
-import { ruleApi } from '../../base/api/rules.ts'
-import { smokeTestApi } from '../../base/api/smoke-test.ts'
 import { assert, Fault } from '../../base/fault.ts'
 import type { ClientLimits } from '../../base/limits/client-limits.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
@@ -28,6 +25,9 @@ import {
 } from '../../registry-contract/signed/upload-grant.ts'
 import type { Publisher } from '../host.ts'
 import type { ContentRights } from '../privacy/content-rights.ts'
+import { publisherApi } from '../publish/api/publisher.ts'
+import { smokeTestApi } from '../publish/api/smoke-test.ts'
+import { ruleApi } from '../rules/api.ts'
 import type { SiteAccess } from './site-access.ts'
 
 interface Recorder {

@@ -4,7 +4,6 @@
 // interrupted leaves the zone as it was.
 
 import * as v from 'valibot'
-import { domainApi, type PreparedHost, signedChange } from '../../base/api/domains.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { wildcardFor } from '../../base/text/wildcard-names.ts'
@@ -13,6 +12,7 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { UnknownServiceFault } from '../../overlay/io/peer-channel.ts'
+import { domainApi, type PreparedHost, signedChange } from '../domains/api/domains.ts'
 import type { Domains } from '../domains/domains.ts'
 import type { Proposal, SwitchedHost } from '../domains/switched-hosts.ts'
 import type { LiveEdge } from '../live-edges.ts'

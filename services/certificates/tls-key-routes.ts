@@ -1,10 +1,10 @@
 // The routes at which an administrator replaces the TLS keys that a removed server had.
 
-import { type TlsKeys, tlsKeyApi } from '../../base/api/tls-keys.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { tlsKeysRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { administratorCheck } from '../access/io/check-administrator.ts'
+import { type TlsKeys, tlsKeyApi } from './api.ts'
 import type { CertificatePart } from './io/certificates.ts'
 
 export function tlsKeyRoutes(

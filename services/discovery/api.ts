@@ -1,9 +1,9 @@
 // The routes of service discovery.
 
 import * as v from 'valibot'
-import { targetHealth } from '../../base/api/health.ts'
 import { defineRoutes, numberParameter } from '../../base/api/route.ts'
 import { about, type Infer, knownWord, wholeNumber } from '../../base/schema.ts'
+import { targetHealth } from '../health/api/health.ts'
 
 export const recordsPerRequestMax = 50
 

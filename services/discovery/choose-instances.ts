@@ -1,11 +1,11 @@
 // Which services an edge answers, and in which order: healthy ones, the nearest to the client first.
 
-import type { TargetHealth } from '../../base/api/health.ts'
 import { targetOf } from '../../base/api/route.ts'
 import { isInNetworks } from '../../base/ip-address.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
+import type { TargetHealth } from '../health/api/health.ts'
 import type { HealthChecks } from '../health/health-checks.ts'
 import { healthiest } from '../health/target.ts'
 import { discoveryApi, type ServiceEntry, type ServiceState } from './api.ts'

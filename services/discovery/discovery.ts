@@ -5,7 +5,6 @@
 //                                  └─► P-Grid ─► edges that start, or missed it
 
 import { join } from 'node:path'
-import { type ProbeServer, probeServer } from '../../base/io/probe-server.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { memoize } from '../../base/memoize.ts'
 import { serverName } from '../../base/text/server-host.ts'
@@ -20,6 +19,7 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { HealthChecks } from '../health/health-checks.ts'
+import { type ProbeServer, probeServer } from '../health/io/probe-server.ts'
 import { permittedAddresses } from '../health/server-target.ts'
 import type { BaseHost, HostedSites, Peer, Service } from '../host.ts'
 import { type Acceptance, createAcceptance } from './accept-registrations.ts'

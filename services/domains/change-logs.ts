@@ -5,7 +5,6 @@
 
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
-import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, unlessFault } from '../../base/fault.ts'
 import type { DamagedFiles } from '../../base/io/damaged-files.ts'
@@ -19,6 +18,7 @@ import { keyShares } from '../../resolver/changes/compaction.ts'
 import { keyRefused } from '../../resolver/changes/draft.ts'
 import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
 import type { Access, BaseHost } from '../host.ts'
+import type { SignedChange } from './api/domains.ts'
 import { ChangeRights, type Claimant } from './change-rights.ts'
 import { domainOfLogFile, LogFile, logFilesIn } from './io/log-file.ts'
 

@@ -1,7 +1,6 @@
 // Makes the changes that an edge signs with a key that the owner gave to it: dynamic updates, and transfers from a
 // primary. Before each one, the key compacts the log if that is due.
 
-import type { SignedChange } from '../../base/api/domains.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
@@ -10,6 +9,7 @@ import { keyAuthor } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import type { BaseHost } from '../host.ts'
+import type { SignedChange } from './api/domains.ts'
 import type { ChangeLogs } from './change-logs.ts'
 import type { LogExchange } from './log-exchange.ts'
 import type { UpdateKey } from './zone-secrets.ts'

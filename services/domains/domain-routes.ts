@@ -1,6 +1,5 @@
-// Serves the routes of base/api/domains.ts.
+// Serves the routes of services/domains/api/domains.ts.
 
-import { domainApi, type SignedChange } from '../../base/api/domains.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
@@ -16,6 +15,7 @@ import { accountOfChange, type ChangeLog } from '../../resolver/changes/change-l
 import { compactionForClient } from '../../resolver/changes/compaction.ts'
 import { excerptOf, proofOf } from '../../resolver/changes/excerpt.ts'
 import { nameText } from '../../resolver/wire/name.ts'
+import { domainApi, type SignedChange } from './api/domains.ts'
 import type { CallerKeys } from './caller-keys.ts'
 import type { Claimant } from './change-logs.ts'
 import type { Domains } from './domains.ts'

@@ -1,6 +1,5 @@
-// Serves the route of base/api/domain-states.ts from what the edge has looked up anyway.
+// Serves the route of services/domains/api/domain-states.ts from what the edge has looked up anyway.
 
-import { type DomainState, domainStateApi } from '../../base/api/domain-states.ts'
 import { toHex } from '../../base/bytes.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -9,6 +8,7 @@ import type { ClaimStatus } from '../../resolver/delegation/claim-monitor.ts'
 import type { Delegation } from '../../resolver/delegation/evaluate-claims.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import type { Host } from '../../resolver/delegation/read-reply.ts'
+import { type DomainState, domainStateApi } from './api/domain-states.ts'
 import type { CallerKeys } from './caller-keys.ts'
 import type { Claimant } from './change-logs.ts'
 import { hostText } from './confirm-claims.ts'

@@ -7,7 +7,6 @@
 // query was refused is looked up soon: resolvers send queries as soon as the parent names this edge, which is when the
 // owner waits for it.
 
-import type { DomainState } from '../../base/api/domain-states.ts'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { memoize } from '../../base/memoize.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
@@ -38,6 +37,7 @@ import type { Names } from '../../resolver/zone/registered-names.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
 import type { BaseHost } from '../host.ts'
+import type { DomainState } from './api/domain-states.ts'
 import { ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 import { ChangeRights } from './change-rights.ts'
 import { leadsToEdges } from './claimed-domains.ts'

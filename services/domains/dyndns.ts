@@ -4,7 +4,6 @@
 // so the reason of a refusal goes to the log.
 
 import { hash } from 'node:crypto'
-import { domainApi } from '../../base/api/domains.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { Routes, TextAnswer } from '../../edge/dependencies.ts'
@@ -16,6 +15,7 @@ import type { Draft } from '../../resolver/changes/draft.ts'
 import { relativeName } from '../../resolver/changes/record-sets.ts'
 import { foldCase, type Name, parseName } from '../../resolver/wire/name.ts'
 import type { BaseHost } from '../host.ts'
+import { domainApi } from './api/domains.ts'
 import type { UpdateKey } from './zone-secrets.ts'
 
 export interface DyndnsOptions {

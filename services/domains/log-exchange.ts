@@ -6,7 +6,6 @@
 
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
-import { type SignedChange, signedChange } from '../../base/api/domains.ts'
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
@@ -23,6 +22,7 @@ import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
 import type { BaseHost } from '../host.ts'
+import { type SignedChange, signedChange } from './api/domains.ts'
 import { type ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 
 const claimant = { domain: v.string(), owner: v.string() }

@@ -1,6 +1,5 @@
 // Finds the hosts whose visitors a proposed change would move from another server to the edges.
 
-import type { SignedChange } from '../../base/api/domains.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { parentHost } from '../../base/text/wildcard-names.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
@@ -12,6 +11,7 @@ import { ZoneRecords } from '../../resolver/changes/zone-records.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { challengeLabel } from '../../resolver/zone/acme-challenges.ts'
 import type { Names } from '../../resolver/zone/registered-names.ts'
+import type { SignedChange } from './api/domains.ts'
 import type { Claimant } from './change-logs.ts'
 import { hostText } from './confirm-claims.ts'
 import type { PartnerServers } from './domain-routes.ts'

@@ -1,10 +1,10 @@
 // Applies the migrations of a version to a database, and writes the outcome to the log of the site.
 
-import type { DatabaseOptions } from '../../base/databases/database-options.ts'
-import { lacking, type MissingMigrations } from '../../base/databases/missing-migrations.ts'
-import { type MigrationRule, type MigrationState, withoutSql } from '../../base/databases/operations.ts'
-import { type DatabaseAccess, runOperation } from '../../base/databases/requests.ts'
-import { findUndoneMigrations } from '../../base/databases/undone-migrations.ts'
+import { type MigrationRule, type MigrationState, withoutSql } from '../key-value/api/database-operations.ts'
+import type { DatabaseOptions } from '../key-value/api/database-options.ts'
+import { type DatabaseAccess, runOperation } from '../key-value/api/database-requests.ts'
+import { lacking, type MissingMigrations } from '../key-value/api/missing-migrations.ts'
+import { findUndoneMigrations } from '../key-value/api/undone-migrations.ts'
 
 export interface MigrationTarget {
   readonly access: DatabaseAccess

@@ -4,14 +4,14 @@
 
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { keyBytesMax } from '../../base/api/values.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
-import { smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
+import { keyBytesMax } from '../key-value/api/values.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
 import type { KeyValue, KeyValues } from '../key-value/site-keys.ts'
+import { smokeTestAgent } from '../publish/api/smoke-test-paths.ts'
 import { type Binding, textResponse } from './binding-messages.ts'
 import { answerFromCache, type CachedResponse, toCached } from './cache-rules.ts'
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import { codeKeyBytes, keyIdOf } from '../../content/private-files.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { ReplicatedValues } from '../key-value/replicated-values.ts'
 import { TestStores } from '../key-value/testing-edges.ts'
 import { spaceOf } from '../key-value/value-spaces.ts'
+import { publisherApi } from '../publish/api/publisher.ts'
 import { ann } from '../testing-host.ts'
 import { codeKeyRoutes, readCodeKey } from './code-keys.ts'
 

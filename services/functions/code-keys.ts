@@ -1,7 +1,6 @@
 // The keys that open the private files of versions. They are stored and passed on as secrets are. They belong to the
 // tenure, so the next owner of a name gets them only by a hand-over. A key needs no signature: its id is its hash.
 
-import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { retry } from '../../base/io/poll.ts'
 import { codeKeyBytes, codeKeyPurpose, keyIdOf } from '../../content/private-files.ts'
@@ -10,6 +9,7 @@ import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
 import type { ReplicatedValues } from '../key-value/replicated-values.ts'
 import { spaceOf } from '../key-value/value-spaces.ts'
+import { publisherApi } from '../publish/api/publisher.ts'
 import { labelOfTenure } from '../tenures.ts'
 import { requireAdmitted } from './secret-routes.ts'
 

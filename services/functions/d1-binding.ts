@@ -1,12 +1,12 @@
 // Answers the requests of workerd's client for D1 (the module cloudflare-internal:d1-api).
 
-import type { DatabaseBindings, DatabaseOptions } from '../../base/databases/database-options.ts'
-import { messageBytesMax } from '../../base/databases/limits.ts'
-import type { SqlRequest, SqlResult } from '../../base/databases/requests.ts'
-import { type DatabaseAccess, sqlRequest } from '../../base/databases/requests.ts'
 import { isFault } from '../../base/fault.ts'
 import { atMost } from '../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../edge/semantics/message.ts'
+import { messageBytesMax } from '../key-value/api/database-limits.ts'
+import type { DatabaseBindings, DatabaseOptions } from '../key-value/api/database-options.ts'
+import type { SqlRequest, SqlResult } from '../key-value/api/database-requests.ts'
+import { type DatabaseAccess, sqlRequest } from '../key-value/api/database-requests.ts'
 import type { Binding, BindingResponse } from './binding-messages.ts'
 import { databaseBinding } from './runtime-config.ts'
 

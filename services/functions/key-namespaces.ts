@@ -4,9 +4,9 @@
 //   env.KV, key a                a
 //   env.KV, key SESSIONS:a       SESSIONS;:a      ";" follows ":", so the key keeps its place in a list
 
-import { keyBytesMax, listedKeysMax, namesKey, reservedNamespace } from '../../base/api/values.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
+import { keyBytesMax, listedKeysMax, namesKey, reservedNamespace } from '../key-value/api/values.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
 
 interface Layout {

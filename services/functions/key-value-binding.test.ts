@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { valueBytesMax } from '../../base/api/values.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { chunksOf } from '../../edge/semantics/body.ts'
+import { valueBytesMax } from '../key-value/api/values.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
 import { keyValueBinding } from './key-value-binding.ts'
 

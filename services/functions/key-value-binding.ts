@@ -1,11 +1,11 @@
 // `env.KV`: the HTTP protocol by which workerd asks for keys (src/workerd/api/kv.c++ of its source).
 
-import { keyBytesMax, valueBytesMax } from '../../base/api/values.ts'
 import { fromUtf8, sizeText, utf8 } from '../../base/bytes.ts'
 import { createKeyedSemaphore, type KeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
+import { keyBytesMax, valueBytesMax } from '../key-value/api/values.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
 import { type Binding, type BindingRequest, type BindingResponse, textResponse } from './binding-messages.ts'

@@ -3,13 +3,13 @@
 // A command applies migrations before the name changes. Some deployments cannot: `inxt name set --content`, a printed
 // transaction, and commands up to release 0.5.0 with --skip-trial. Edges finish those, once.
 
-import type { DatabaseOptions } from '../../base/databases/database-options.ts'
-import type { RestorePoint } from '../../base/databases/operations.ts'
-import { runOperation } from '../../base/databases/requests.ts'
-import { listsName } from '../../base/databases/undone-migrations.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { FunctionVersion } from '../../edge/dependencies.ts'
 import type { RegisteredSites } from '../host.ts'
+import type { RestorePoint } from '../key-value/api/database-operations.ts'
+import type { DatabaseOptions } from '../key-value/api/database-options.ts'
+import { runOperation } from '../key-value/api/database-requests.ts'
+import { listsName } from '../key-value/api/undone-migrations.ts'
 import { applyMigrations, type MigrationTarget, planMigrations, reportMissing } from './apply-migrations.ts'
 
 export interface LiveMigrationSources {

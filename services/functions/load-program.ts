@@ -3,11 +3,11 @@
 // The code is part of the site, so its root identifies it and a loaded program never changes.
 
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
-import { migrationBytesOf } from '../../base/databases/database-options.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { type FunctionRoutes, functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
 import { routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
 import { isEnvName } from '../../registry-contract/signed/site-secret.ts'
+import { migrationBytesOf } from '../key-value/api/database-options.ts'
 import type { SiteFiles } from '../site-files.ts'
 import type { FunctionOptions, SecretValues } from './options-file.ts'
 import { readOptions } from './read-options.ts'

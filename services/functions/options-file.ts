@@ -3,12 +3,12 @@
 // A site without this file serves `functions/` and `_worker.js` like any other files, as it always did.
 
 import * as v from 'valibot'
-import { type DatabaseBindings, databaseErrors } from '../../base/databases/database-options.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { type LinkOptions, linkErrors, linkKeys } from '../../edge/sites/link-options.ts'
 import { isEnvName, reservedEnvNames } from '../../registry-contract/signed/site-secret.ts'
+import { type DatabaseBindings, databaseErrors } from '../key-value/api/database-options.ts'
 import { parseCron } from './cron-schedule.ts'
 
 /** Size limit of the file, mostly for database migrations. */

@@ -3,13 +3,13 @@
 // A command sends a secret to one edge, encrypted for that edge, which passes it on to the others.
 
 import * as v from 'valibot'
-import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
 import { parseSecret, secretsPurpose, signerOfSecret } from '../../registry-contract/signed/site-secret.ts'
 import type { Host } from '../host.ts'
 import { replicasMax } from '../key-value/replicated-values.ts'
+import { publisherApi } from '../publish/api/publisher.ts'
 import { jsonOf, type SiteSecrets } from './site-secrets.ts'
 
 const withCopies = v.object({ copies: v.pipe(v.number(), v.integer(), v.minValue(1)) })

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { publisherApi } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import { type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import { noBody } from '../../edge/semantics/body.ts'
 import { emptyResponse, hasField, type IngressResponse } from '../../edge/semantics/message.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
+import { publisherApi } from '../publish/api/publisher.ts'
 import { ann, TestNetwork } from '../testing-host.ts'
 import { smokeTestRoute } from './smoke-test-route.ts'
 

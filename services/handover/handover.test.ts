@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Wallet } from 'ethers/wallet'
-import { handoverApi, offerMs, offerText } from '../../base/api/handover.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { bob, eve, TestNetwork } from '../testing-host.ts'
+import { handoverApi, offerMs, offerText } from './api.ts'
 import { openHandover } from './handover.ts'
 
 const [seller, stranger] = ['1', '2'].map(digit => new Wallet(`0x${digit.repeat(64)}`)) as [Wallet, Wallet]

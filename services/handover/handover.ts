@@ -5,7 +5,6 @@
 // that was off until after the sale takes the offer if other edges vouch for it.
 
 import * as v from 'valibot'
-import { handoverApi, offerMs, offerText } from '../../base/api/handover.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { hex, type Infer } from '../../base/schema.ts'
 import { isJustSigned } from '../../base/signed-texts.ts'
@@ -14,6 +13,7 @@ import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { Host, Service } from '../host.ts'
 import type { Verdict } from '../statement-table.ts'
 import { offerSkewMsMax } from '../tenures.ts'
+import { handoverApi, offerMs, offerText } from './api.ts'
 
 const signedOffer = v.object({ from: hex(20), ...handoverApi.offer.body.entries })
 type SignedOffer = Infer<typeof signedOffer>

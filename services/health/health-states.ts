@@ -1,10 +1,10 @@
 // The agreed state of each target with its last changes. They are saved, so that a restart clears no failure.
 
 import * as v from 'valibot'
-import { changesMax, type TargetHealth, targetHealth } from '../../base/api/health.ts'
 import type { StateFile } from '../../base/io/state-file.ts'
 import type { BaseHost } from '../host.ts'
 import type { Agreement } from './agree.ts'
+import { changesMax, type TargetHealth, targetHealth } from './api/health.ts'
 import type { Standing, Target } from './target.ts'
 
 export interface Kept {

@@ -2,10 +2,10 @@
 // and notifications show the list.
 
 import { type EdgeProblem, type ProblemKind, problemSubjectsMax } from '../../base/api/edge.ts'
-import type { SiteFailure } from '../../base/api/health.ts'
 import type { Fault } from '../../base/fault.ts'
 import { repairHint } from '../../base/io/damaged-files.ts'
 import type { Log } from '../../base/io/log.ts'
+import type { SiteFailure } from './api/health.ts'
 import type { Finding } from './warnings.ts'
 
 interface Kind {

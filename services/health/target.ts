@@ -1,7 +1,7 @@
 // What a part of the edge says about something whose health is checked.
 
-import type { TargetHealth } from '../../base/api/health.ts'
-import type { CheckResult, Thresholds } from '../../base/health/check-results.ts'
+import type { CheckResult, Thresholds } from './api/check-results.ts'
+import type { TargetHealth } from './api/health.ts'
 
 /** What one edge, or all of them, have concluded from their results. */
 export type Verdict = Pick<CheckResult, 'state' | 'reason' | 'isServing'>

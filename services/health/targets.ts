@@ -1,7 +1,7 @@
 // The health of all origins, records, services and applications, for the parts of an edge that report it. They start
 // before the checks do, so `readFrom` and `updateWith` bind the checks late.
 
-import type { TargetHealth } from '../../base/api/health.ts'
+import type { TargetHealth } from './api/health.ts'
 
 export class Targets {
   #update: (label: string) => Promise<void> = async () => {}

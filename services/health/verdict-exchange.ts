@@ -2,13 +2,13 @@
 // edge lacks it, so an idle network sends nothing.
 
 import * as v from 'valibot'
-import { healthStates } from '../../base/api/health.ts'
 import { isFault } from '../../base/fault.ts'
 import { type Infer, knownWord, wholeNumber } from '../../base/schema.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import { UnknownServiceFault } from '../../overlay/io/peer-channel.ts'
 import type { BaseHost } from '../host.ts'
+import { healthStates } from './api/health.ts'
 import { reasonLengthMax } from './prober.ts'
 import type { Verdict } from './target.ts'
 

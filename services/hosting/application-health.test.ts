@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AppResponse } from '../../base/api/hosting.ts'
 import { HealthChecks } from '../health/health-checks.ts'
 import { ann, TestNetwork } from '../testing-host.ts'
+import type { AppResponse } from './api.ts'
 import { checkApplications } from './application-health.ts'
 import type { PublishedApplication } from './applications.ts'
 

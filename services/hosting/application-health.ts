@@ -1,11 +1,11 @@
 // Makes applications targets of services/health/. Their machines run the checks of Compose, and are the observers.
 
-import type { AppResponse } from '../../base/api/hosting.ts'
-import { type CheckResult, failing, healthy, notChecked } from '../../base/health/check-results.ts'
+import { type CheckResult, failing, healthy, notChecked } from '../health/api/check-results.ts'
 import type { HealthChecks } from '../health/health-checks.ts'
 import { SiteTargets } from '../health/site-targets.ts'
 import type { Target } from '../health/target.ts'
 import type { Host } from '../host.ts'
+import type { AppResponse } from './api.ts'
 import type { FindApplication } from './applications.ts'
 
 const loadMs = 30_000

@@ -1,10 +1,10 @@
 // The public HTTP interface of applications: their state on each machine.
 
-import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Peers } from '../host.ts'
+import { type AppResponse, hostingApi } from './api.ts'
 import { type FindApplication, requireApplication } from './applications.ts'
 import { failoverOf } from './failover.ts'
 import type { InstanceStates } from './instance-states.ts'

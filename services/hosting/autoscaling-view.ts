@@ -1,7 +1,7 @@
 // Collects what this machine knows about the load of an application, for the decision in autoscaling.ts.
 
-import type { AppResponse } from '../../base/api/hosting.ts'
 import type { Peers } from '../host.ts'
+import type { AppResponse } from './api.ts'
 import type { Application } from './application.ts'
 import { type Autoscaling, autoscalingOrder } from './autoscaling.ts'
 

@@ -1,12 +1,12 @@
 // POST /inxt/apps/<name>/commands: runs a command in a container of this machine.
 
 import { LRUCache } from 'lru-cache'
-import { type CommandResponse, hostingApi } from '../../base/api/hosting.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
+import { type CommandResponse, hostingApi } from './api.ts'
 
 export interface CommandRouteOptions {
   /** Peer id of this machine. */

@@ -1,6 +1,6 @@
 // An application as a machine runs it.
 
-import type { DiskUse } from '../../base/api/hosting.ts'
+import type { DiskUse } from './api.ts'
 import type { PublishedApplication } from './applications.ts'
 import type { Supervisor } from './supervisor.ts'
 

@@ -3,8 +3,8 @@
 // Machines with Podman copy volumes to each other. A cluster keeps them in claims and makes no copies, so it is the
 // only machine of an application with volumes. Data moves between the two only by the owner's export and import.
 
-import type { AppResponse, EngineName } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
+import type { AppResponse, EngineName } from './api.ts'
 import { type Application, volumesOf } from './application.ts'
 import type { InstanceStates } from './instance-states.ts'
 import { type Machine, misfit, type Needs } from './placement.ts'

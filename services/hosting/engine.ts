@@ -1,7 +1,7 @@
 // An engine runs the containers of applications and keeps their volumes: Podman on this machine, or a cluster.
 
 import type { Readable } from 'node:stream'
-import type { CommandResponse, EngineName, VolumeSnapshot } from '../../base/api/hosting.ts'
+import type { CommandResponse, EngineName, VolumeSnapshot } from './api.ts'
 import type { Deployment, Instance, Running } from './deployment.ts'
 import type { Session } from './io/sessions.ts'
 import type { FullService } from './sealed-services.ts'

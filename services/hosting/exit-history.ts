@@ -1,9 +1,9 @@
 // The last exits of the services on this machine, with their causes. They outlast a restart of the edge.
 
 import * as v from 'valibot'
-import { type ServiceExit, serviceExit } from '../../base/api/hosting.ts'
 import type { StateFile } from '../../base/io/state-file.ts'
 import type { Host } from '../host.ts'
+import { type ServiceExit, serviceExit } from './api.ts'
 
 const kept = v.object({ name: v.string(), tenure: v.string(), exits: v.array(serviceExit) })
 const savedFile = v.object({ version: v.literal(1), applications: v.array(kept) })

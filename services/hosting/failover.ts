@@ -1,7 +1,7 @@
 // Says whether another machine would go on with an application if the one that runs it died now.
 
-import type { ApplicationResponse } from '../../base/api/hosting.ts'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
+import type { ApplicationResponse } from './api.ts'
 import { type Application, volumesOf } from './application.ts'
 
 type Machine = Pick<ApplicationResponse['machines'][number], 'peer' | 'state' | 'why' | 'keepers'>

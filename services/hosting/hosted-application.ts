@@ -1,7 +1,7 @@
 // What this machine knows about one application, and the state that it tells others.
 
-import type { AppResponse, ServiceOrder } from '../../base/api/hosting.ts'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
+import type { AppResponse, ServiceOrder } from './api.ts'
 import type { Autoscaling } from './autoscaling.ts'
 import type { Deployment, Instance, Running } from './deployment.ts'
 import type { VolumeReplica } from './volume-replica.ts'

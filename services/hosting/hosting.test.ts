@@ -3,11 +3,11 @@ import { mkdtemp, rm } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
-import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
 import { poll } from '../../base/io/poll.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import type { Host } from '../host.ts'
 import { TestNetwork } from '../testing-host.ts'
+import { type AppResponse, hostingApi } from './api.ts'
 import { openHosting } from './hosting.ts'
 
 /** The engine is a cluster without a registry, so an attempt to open it changes the reason of the refusal. */

@@ -4,7 +4,6 @@
 //                                              └─► another edge ─► its container
 
 import { resolve } from 'node:path'
-import type { AppResponse } from '../../base/api/hosting.ts'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createEpoch, type Epoch, revokeLeases } from '../../base/io/threads/leased-answers.ts'
@@ -12,6 +11,7 @@ import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { HealthChecks } from '../health/health-checks.ts'
 import type { Host, OpenApplication, Service } from '../host.ts'
 import { siteFiles } from '../site-files.ts'
+import type { AppResponse } from './api.ts'
 import { createAppRoutes, type RouteSources } from './app-routes.ts'
 import { checkApplications } from './application-health.ts'
 import { createApplications } from './applications.ts'

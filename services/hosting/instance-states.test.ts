@@ -3,11 +3,11 @@ import { once } from 'node:events'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { after, test } from 'node:test'
-import type { AppResponse } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Peer, Peers } from '../host.ts'
 import { TestClock } from '../testing-clock.ts'
+import type { AppResponse } from './api.ts'
 import { createInstanceStates } from './instance-states.ts'
 
 const questions: string[] = []

@@ -4,11 +4,11 @@
 // needs a running one. Both ask only while they need to know.
 
 import { LRUCache } from 'lru-cache'
-import { type AppResponse, hostingApi } from '../../base/api/hosting.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Host, Peer } from '../host.ts'
+import { type AppResponse, hostingApi } from './api.ts'
 import type { InstanceState } from './placement.ts'
 
 export interface InstanceStates {

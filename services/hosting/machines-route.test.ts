@@ -1,7 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { MachinesResponse } from '../../base/api/hosting.ts'
-import { hostingApi } from '../../base/api/hosting.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import {
   earlierKey,
@@ -12,6 +10,8 @@ import {
 } from '../../overlay/offers/offer.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { Host } from '../host.ts'
+import type { MachinesResponse } from './api.ts'
+import { hostingApi } from './api.ts'
 import { machinesRoute, nearestCountries } from './machines-route.ts'
 
 const offer: Offer = {

@@ -1,8 +1,6 @@
 // GET /v1/machines: the machines for hire that fit, and some others, as this edge finds them in the P-Grid.
 
 import { LRUCache } from 'lru-cache'
-import type { MeasuredMachine } from '../../base/api/hosting.ts'
-import { hostingApi } from '../../base/api/hosting.ts'
 import type { QueryOf } from '../../base/api/route.ts'
 import { Fault, unknownNameMeaning, withoutFault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
@@ -12,6 +10,8 @@ import { serve } from '../../edge/serve-route.ts'
 import { type FoundOffer, searchOffers } from '../../overlay/offers/find-machines.ts'
 import { decodeEarlierOffer, earlierPrefix, type MachineOffer } from '../../overlay/offers/offer.ts'
 import type { Host, Peer, Peers } from '../host.ts'
+import type { MeasuredMachine } from './api.ts'
+import { hostingApi } from './api.ts'
 import { byDistance, type Machine, misfit, type Needs } from './placement.ts'
 
 type MachineHost = Pick<Host, 'peers' | 'sites' | 'clock'>

@@ -4,7 +4,6 @@
 // that is asked for machines. The block is the one that warms up connections, so every version of an edge has it.
 
 import { LRUCache } from 'lru-cache'
-import type { MeasuredMachine } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { warmupBytes, warmupCid } from '../../content/fetch/connection-warmup.ts'
@@ -21,6 +20,7 @@ import {
 import { decodeEarlierOffer, earlierKey } from '../../overlay/offers/offer.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Peer } from '../host.ts'
+import type { MeasuredMachine } from './api.ts'
 
 const turnMs = 10_000
 /** Three blocks of 1 MiB for each of eight machines in this time are 3.5 kB/s. */

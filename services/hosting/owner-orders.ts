@@ -3,13 +3,13 @@
 // Every edge stores them, so a stop outlasts a restart of the edge and a move to another machine. An order names the
 // published version. The next one starts all services again, as `docker compose up` does.
 
-import { hostingApi, orderText, type ServiceOrder } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import { isJustSigned, skewsMsMax } from '../../base/signed-texts.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { Host } from '../host.ts'
+import { hostingApi, orderText, type ServiceOrder } from './api.ts'
 import { type FindApplication, requireApplication } from './applications.ts'
 
 export interface ServiceOrders {

@@ -3,8 +3,8 @@
 // There is no scheduler. Everybody reads the same list of machines, and each machine asks those before it. It runs the
 // application while fewer than `count` of them do. When one vanishes, the next one thus starts by itself.
 
-import type { AppResponse, MachinesResponse } from '../../base/api/hosting.ts'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
+import type { AppResponse, MachinesResponse } from './api.ts'
 import type { Application } from './application.ts'
 
 export type InstanceState = AppResponse['state']

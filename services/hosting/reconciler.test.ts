@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { AppResponse } from '../../base/api/hosting.ts'
 import { Fault } from '../../base/fault.ts'
 import { seededRandom, shuffle } from '../../base/random.ts'
 import type { Host } from '../host.ts'
 import type { Vote } from '../lease.ts'
 import { ann, bob, TestNetwork } from '../testing-host.ts'
+import type { AppResponse } from './api.ts'
 import type { Application, Service } from './application.ts'
 import type { PublishedApplication } from './applications.ts'
 import type { Instance } from './deployment.ts'

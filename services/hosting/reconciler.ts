@@ -3,9 +3,9 @@
 // The machine learns of an application when somebody asks it about the name. It then reads the published description
 // itself, so nobody can make it run anything that is not published for this machine.
 
-import type { AppResponse } from '../../base/api/hosting.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
+import type { AppResponse } from './api.ts'
 import { type Application, isApplicationName, needsOf, volumesOf } from './application.ts'
 import type { FindApplication } from './applications.ts'
 import { Autoscaling } from './autoscaling.ts'

@@ -1,6 +1,6 @@
 // One service under supervision: its state, its restart policy, and the orders of its owner.
 
-import type { ServiceExit, ServiceState } from '../../base/api/hosting.ts'
+import type { ServiceExit, ServiceState } from './api.ts'
 import type { ContainerHealth } from './container-health.ts'
 import type { FullService } from './sealed-services.ts'
 

@@ -1,8 +1,8 @@
 // Supervises the services of one application one by one, by `restart`, `healthcheck` and `depends_on` of the Compose
 // Specification. What happens to one service never stops another one.
 
-import type { ServiceExit, ServiceOrder, ServiceState } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
+import type { ServiceExit, ServiceOrder, ServiceState } from './api.ts'
 import { type Service, volumesOf } from './application.ts'
 import { ContainerHealth } from './container-health.ts'
 import { AppIngressHealth, type Probe } from './ingress-health.ts'

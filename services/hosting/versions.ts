@@ -1,8 +1,8 @@
 // Brings the containers of an application to its published version, and back to the previous one if that fails.
 
-import type { ServiceOrder } from '../../base/api/hosting.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
+import type { ServiceOrder } from './api.ts'
 import { needsOf, volumesOf } from './application.ts'
 import type { Deployment, Running } from './deployment.ts'
 import type { ExitHistory } from './exit-history.ts'

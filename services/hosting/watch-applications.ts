@@ -1,8 +1,8 @@
 // Tells the operator of applications that need a person: failed services and updates, and disks that fill up.
 
-import type { DiskUse } from '../../base/api/hosting.ts'
 import type { LimitUse } from '../../base/limits/limit-monitor.ts'
 import type { Host } from '../host.ts'
+import type { DiskUse } from './api.ts'
 import type { Reconciler } from './reconciler.ts'
 
 const lookMs = 10_000

@@ -1,6 +1,5 @@
 // Checks the Bearer token of the Pinning Service API: the pinning key of the site, or the token of a team's key.
 
-import type { PinNote } from '../../base/api/following.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import type { CallerCheck, Permit } from '../../edge/serve-route.ts'
@@ -14,6 +13,7 @@ import {
 } from '../../registry-contract/signed/pinning-key.ts'
 import { signText } from '../../registry-contract/signed/signed-text.ts'
 import type { Host } from '../host.ts'
+import type { PinNote } from './api/following.ts'
 import type { FollowedSite } from './followed-site.ts'
 import type { Following } from './following.ts'
 

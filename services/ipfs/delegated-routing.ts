@@ -9,7 +9,7 @@ import { ipnsKeyOf } from '../../content/ipfs/content-path.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host, Peer } from '../host.ts'
-import { ipfsApi } from './api.ts'
+import { ipfsApi } from './api/nodes.ts'
 
 const providersMax = 10
 

@@ -5,9 +5,9 @@
 // other site. An edge changes to a version only when some edge stores all of it. A source that fails therefore leaves
 // the last version online.
 
-import type { FollowingState } from '../../base/api/following.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
+import type { FollowingState } from './api/following.ts'
 
 /** The methods throw Faults. */
 export interface Sources {

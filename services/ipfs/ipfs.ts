@@ -1,11 +1,11 @@
 // Connects an edge to IPFS: sites follow their names and pins there, and IPFS nodes find the sites of the network.
 
-import { followingApi, type PinNote } from '../../base/api/following.ts'
 import { Fault } from '../../base/fault.ts'
 import { sourceContenthash, sourceRoot } from '../../content/ipfs/content-path.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host, Service } from '../host.ts'
-import { ipfsApi } from './api.ts'
+import { followingApi, type PinNote } from './api/following.ts'
+import { ipfsApi } from './api/nodes.ts'
 import { multiaddrsOf, routingRoutes, urlOf } from './delegated-routing.ts'
 import { Following } from './following.ts'
 import { IpfsSources, type ResolveEns } from './io/ipfs-sources.ts'

@@ -2,12 +2,12 @@
 // of signed statements. A pin stays when its key is revoked later, because it is the live version.
 
 import * as v from 'valibot'
-import { followingApi, type PinNote } from '../../base/api/following.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
 import { isPinSource, pinSource, signerOfPin } from '../../registry-contract/signed/pinning-key.ts'
 import type { Host } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import type { Verdict } from '../statement-table.ts'
+import { followingApi, type PinNote } from './api/following.ts'
 import type { FollowedSite } from './followed-site.ts'
 
 type FindSite = (label: string, source: string) => Pick<FollowedSite, 'refresh'> | undefined

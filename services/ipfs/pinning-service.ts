@@ -2,7 +2,6 @@
 // (https://ipfs.github.io/pinning-services-api-spec/)
 
 import * as v from 'valibot'
-import type { Pin, PinNote } from '../../base/api/following.ts'
 import type { QueryOf, ResponseOf } from '../../base/api/route.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { parseJson, recordOf } from '../../base/schema.ts'
@@ -12,7 +11,8 @@ import type { Route, Routes } from '../../edge/dependencies.ts'
 import { statusOfFault } from '../../edge/json-response.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
-import { ipfsApi } from './api.ts'
+import type { Pin, PinNote } from './api/following.ts'
+import { ipfsApi } from './api/nodes.ts'
 import { checkPinners, type Pinner } from './check-pinner.ts'
 import type { FollowedSite } from './followed-site.ts'
 import type { Following } from './following.ts'

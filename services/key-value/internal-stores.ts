@@ -1,8 +1,8 @@
 // The stores that edges keep for a site beside its key-value store, such as that of its databases. Each has its own
 // leader, log and limit, and always runs in the embedded engine. No Redis client can name one.
 
-import type { SqlRequest, SqlResult } from '../../base/databases/requests.ts'
 import { Fault } from '../../base/fault.ts'
+import type { SqlRequest, SqlResult } from './api/database-requests.ts'
 import type { KeyChanges, KeyRequest, KeyResult } from './leader/store-messages.ts'
 import { createSiteKeys, type KeyValues } from './site-keys.ts'
 

@@ -1,10 +1,10 @@
 // Moves large values a few at a time. A read first learns the size of such a value, and then waits for its turn, so
 // that many concurrent reads cannot fill the memory of an edge or the buffers of an engine.
 
-import { valueBytesMax } from '../../base/api/values.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
+import { valueBytesMax } from './api/values.ts'
 import type { KeyRequest, KeyResult, StoreRequest } from './leader/store-messages.ts'
 
 type Run = (space: string, request: KeyRequest) => Promise<KeyResult>

@@ -1,10 +1,10 @@
 // The routes by which the owner of a site reads and changes its stored values, without the Redis port.
 
-import { namesKey, reservedNamespace, valuesApi } from '../../base/api/values.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
+import { namesKey, reservedNamespace, valuesApi } from './api/values.ts'
 import type { KeyValues } from './site-keys.ts'
 
 export function createValueRoutes(

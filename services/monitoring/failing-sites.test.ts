@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { testTarget } from '../../base/api/testing-targets.ts'
 import { emptyResponse, emptyTrace } from '../../edge/semantics/message.ts'
+import { testTarget } from '../health/api/testing-targets.ts'
 import { TrafficCounter } from '../usage/traffic-counter.ts'
 import { FailingSites, isForVisitors } from './failing-sites.ts'
 

@@ -1,9 +1,9 @@
 // Finds the sites whose visits fail, by watching the responses that visitors get. It makes no request.
 
 import { LRUCache } from 'lru-cache'
-import type { TargetHealth } from '../../base/api/health.ts'
 import { pageFailures } from '../../base/pages/page-failure.ts'
-import { causesErrors } from '../../base/text/target-text.ts'
+import type { TargetHealth } from '../health/api/health.ts'
+import { causesErrors } from '../health/api/target-text.ts'
 import type { RequestDetails } from '../usage/traffic-counter.ts'
 
 export interface FailingSite {

@@ -1,8 +1,7 @@
-// Answers as an attester (base/api/attester.ts), and only from this edge's own endpoints: a relayed answer would count
+// Answers as an attester (services/names/api/attester.ts), and only from this edge's own endpoints: a relayed answer would count
 // twice.
 
 import { LRUCache } from 'lru-cache'
-import { attesterApi, bucketNamesMax, type ChainView } from '../../base/api/attester.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
@@ -14,6 +13,7 @@ import { networkIdOf } from '../../registry-contract/deployment/contract-address
 import { readHeader } from '../../registry-contract/proofs/block-header.ts'
 import { decodeProof } from '../../registry-contract/proofs/proof-codec.ts'
 import type { ChainPart } from '../chain/chain-part.ts'
+import { attesterApi, bucketNamesMax, type ChainView } from './api/attester.ts'
 import { type Question, signedView } from './io/attesters.ts'
 import type { NameDigests } from './io/name-digests.ts'
 import type { Proofs } from './io/name-proofs.ts'

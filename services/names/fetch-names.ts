@@ -1,6 +1,5 @@
 // Reads the names that an edge lacks from the P-Grid. A peer only tells which ones to look up.
 
-import { attesterApi } from '../../base/api/attester.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { realRandom } from '../../base/io/secure-random.ts'
@@ -9,6 +8,7 @@ import type { Records } from '../../overlay/records/records.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { isLabel } from '../../registry-contract/names/label.ts'
 import type { ProvenName } from '../../registry-contract/proofs/name-proof.ts'
+import { attesterApi } from './api/attester.ts'
 import {
   type AskAttester,
   type Attest,

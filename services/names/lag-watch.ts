@@ -6,8 +6,8 @@
 // single dishonest one may be all that do. Without a quorum of the live ones, the edge therefore only doubts, and
 // leaves a few sites.
 
-import type { ChainView } from '../../base/api/attester.ts'
 import type { FollowStatus } from '../../registry-contract/io/follow-chain.ts'
+import type { ChainView } from './api/attester.ts'
 import type { AskAttester, Attester } from './io/attesters.ts'
 
 export interface Standing {

@@ -3,10 +3,10 @@
 // A peer with other digests at the same height only says where to look. The state of the contracts at the edge's own
 // endpoints decides, so one honest peer is enough, and a dishonest one costs a few requests an hour.
 
-import type { ChainView } from '../../base/api/attester.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { RegistryParts } from '../../registry-contract/io/compare-with-contracts.ts'
 import type { RereadDepth } from '../../registry-contract/sync/sync-registry.ts'
+import type { ChainView } from './api/attester.ts'
 import type { Attester } from './io/attesters.ts'
 
 export interface MissedEventsOptions {

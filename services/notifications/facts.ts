@@ -2,7 +2,7 @@
 
 import { hash } from 'node:crypto'
 import type { EdgeProblem } from '../../base/api/edge.ts'
-import type { TargetHealth } from '../../base/api/health.ts'
+import type { TargetHealth } from '../health/api/health.ts'
 import {
   causesErrors,
   failsAtOneEdge,
@@ -11,7 +11,7 @@ import {
   targetHint,
   targetText,
   targetTitle,
-} from '../../base/text/target-text.ts'
+} from '../health/api/target-text.ts'
 
 export interface Fact {
   readonly kind: string

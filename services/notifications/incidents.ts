@@ -3,7 +3,7 @@
 // Every edge follows all incidents, so any of them can send the next message without waiting again. What the webhook
 // has been told is shared between the edges (notices.ts).
 
-import { outagePrefix } from '../../base/api/partners.ts'
+import { outagePrefix } from '../partners/api.ts'
 import { type Ending, type Fact, keyOf, slowKinds } from './facts.ts'
 
 /** The last notification sent about an incident. */

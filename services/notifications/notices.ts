@@ -4,10 +4,10 @@
 // is exchanged only with registered edges over the encrypted channel.
 
 import * as v from 'valibot'
-import { webhookFormats } from '../../base/api/notifications.ts'
 import { type Infer, wholeNumber } from '../../base/schema.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import type { StatementKind } from '../statement-table.ts'
+import { webhookFormats } from './api.ts'
 import { keyOf } from './facts.ts'
 import { type Told, targetPace, toldSubjectsMax } from './incidents.ts'
 

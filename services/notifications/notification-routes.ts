@@ -1,10 +1,10 @@
 // The routes at which an administrator reads and changes the webhook and the heartbeat.
 
-import { type NotificationChange, type Notifications, notificationApi } from '../../base/api/notifications.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { AdministratorCheck } from '../access/io/check-administrator.ts'
+import { type NotificationChange, type Notifications, notificationApi } from './api.ts'
 import type { Failure, Notifier, NotifierOptions } from './io/notifier.ts'
 
 export interface NotificationRouteOptions

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { testTarget } from '../../base/api/testing-targets.ts'
+import { testTarget } from '../health/api/testing-targets.ts'
 import { away, problem, World } from './testing-world.ts'
 import { webhookRequest } from './webhook-request.ts'
 

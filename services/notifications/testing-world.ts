@@ -1,7 +1,7 @@
 // Notifiers on a virtual clock, with the real table of statements between them.
 
 import type { EdgeProblem } from '../../base/api/edge.ts'
-import type { TargetHealth } from '../../base/api/health.ts'
+import type { TargetHealth } from '../health/api/health.ts'
 import { TestNetwork } from '../testing-host.ts'
 import { type Failure, Notifier, roundMs } from './io/notifier.ts'
 import { Notices, noticeKind } from './notices.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { WebhookFormat } from '../../base/api/notifications.ts'
+import type { WebhookFormat } from './api.ts'
 import { webhookRequest } from './webhook-request.ts'
 
 const fact = (what: string) => ({ kind: 'errors', what, hint: 'Look.', subjects: ['shop'] })

@@ -1,8 +1,8 @@
 // Writes a message in the format of a webhook. Members choose the names of sites and edges, and other servers the
 // texts of errors, so nothing in a message may become markup or a mention.
 
-import type { WebhookFormat } from '../../base/api/notifications.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import type { WebhookFormat } from './api.ts'
 import { type Fact, keyOf } from './facts.ts'
 
 export interface Message {

@@ -1,8 +1,8 @@
 // Turns the invitation of a host into a partnership of the owner.
 
-import { type PartnerCopy, partnerApi, partnerLimits } from '../../base/api/partners.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { isPublicName } from '../../base/name-server-pair.ts'
+import { isPublicName } from '../domains/api/name-server-pair.ts'
+import { type PartnerCopy, partnerApi, partnerLimits } from './api.ts'
 import { zoneFileReason } from './describe-feed.ts'
 import type { FeedOptions } from './feed.ts'
 import type { OwnContent } from './mirror-plan.ts'

@@ -1,9 +1,9 @@
 // Tells an owner the state of its copies at one host, and what needs attention.
 
-import type { Partner, PartnerCopy } from '../../base/api/partners.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
+import type { Partner, PartnerCopy } from './api.ts'
 import type { Feed } from './feed.ts'
 import { isAnswering, type Link } from './link.ts'
 import type { PlannedSite, PlannedZone } from './mirror-plan.ts'

@@ -1,10 +1,10 @@
 // Keeps the edges of one host current: schedules the offers, the copies of zones and the checks of pages.
 
-import { type Holdings, type Offer, partnerApi } from '../../base/api/partners.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { BaseHost } from '../host.ts'
+import { type Holdings, type Offer, partnerApi } from './api.ts'
 import { sealAccessList } from './backups/access-list.ts'
 import type { CopyStore } from './copy-store.ts'
 import { isAnswering, type Link, newLink } from './link.ts'

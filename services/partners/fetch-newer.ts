@@ -1,10 +1,10 @@
 // Fetches a copy that is newer at a host than in this restored network. The note of the copy says what must arrive.
 
-import { type PartnerItem, partnerApi } from '../../base/api/partners.ts'
 import { targetOf } from '../../base/api/route.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
+import { type PartnerItem, partnerApi } from './api.ts'
 import { copyVersion } from './copy-store.ts'
 import type { Feed, FeedOptions } from './feed.ts'
 import { callPartner, downloadBlock } from './partner-wire.ts'

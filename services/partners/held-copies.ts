@@ -1,15 +1,6 @@
 // What one edge of a host holds for one owner: it follows the owner's offers, within the quota and the deny list.
 
 import * as v from 'valibot'
-import {
-  type Holdings,
-  type Offer,
-  offer,
-  partnerApi,
-  partnerLimits,
-  type ZoneCopy,
-  zoneCopy,
-} from '../../base/api/partners.ts'
 import { targetOf } from '../../base/api/route.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
@@ -20,6 +11,15 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { lifetimeOf } from '../../resolver/dnssec/validate-zone.ts'
 import { type PackedCopy, packCopy, withAddresses } from '../../resolver/transfer/copied-zone.ts'
 import type { BaseHost } from '../host.ts'
+import {
+  type Holdings,
+  type Offer,
+  offer,
+  partnerApi,
+  partnerLimits,
+  type ZoneCopy,
+  zoneCopy,
+} from './api.ts'
 import { type CopyStore, copyVersion, obstacleIn, type Progress } from './copy-store.ts'
 import { downloadBlock, type PartnerWire } from './partner-wire.ts'
 

@@ -1,8 +1,8 @@
 // The side of a team that offers space, as its administrators and the rest of its edge use it.
 
-import type { Partner, PartnerEdge } from '../../base/api/partners.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
+import type { Partner, PartnerEdge } from './api.ts'
 import { describeHosted } from './describe-hosted.ts'
 import { HostedTraffic } from './hosted-traffic.ts'
 import { MirrorTable } from './mirror-table.ts'

@@ -1,7 +1,7 @@
 // Counts what the edges of a host send to the visitors of each owner in a month.
 
-import { dayOf } from '../../base/usage.ts'
 import type { BaseHost } from '../host.ts'
+import { dayOf } from '../usage/api/usage.ts'
 import type { Partnerships } from './partnerships.ts'
 
 export class HostedTraffic {

@@ -1,6 +1,6 @@
 // What an owner knows of one edge of a host.
 
-import type { Holdings, PartnerEdge } from '../../base/api/partners.ts'
+import type { Holdings, PartnerEdge } from './api.ts'
 import type { PageChecks } from './page-checks.ts'
 
 export interface ZoneDelivery {

@@ -6,8 +6,6 @@
 //   is down                 this edge for the sites that it has     the same
 
 import * as v from 'valibot'
-import { type Offer, partnerApi, type ZoneCopy } from '../../base/api/partners.ts'
-import { isInForce, type SiteRule } from '../../base/api/rules.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { Infer } from '../../base/schema.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
@@ -16,6 +14,8 @@ import { copySource, openCopy } from '../../resolver/transfer/copied-zone.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { createUnavailableZone, type Zone } from '../../resolver/zone/zone.ts'
 import type { BaseHost } from '../host.ts'
+import { isInForce, type SiteRule } from '../rules/api.ts'
+import { type Offer, partnerApi, type ZoneCopy } from './api.ts'
 import type { HeldCopies } from './held-copies.ts'
 import { callPartner, type PartnerWire } from './partner-wire.ts'
 

@@ -1,6 +1,6 @@
 // Lists the zones and sites of an offer. The edge that gets it deletes every other copy.
 
-import { type Offer, type PartnerItem, partnerLimits } from '../../base/api/partners.ts'
+import { type Offer, type PartnerItem, partnerLimits } from './api.ts'
 import type { Link } from './link.ts'
 import type { OwnContent, Plan, PlannedZone, Planner } from './mirror-plan.ts'
 import type { SentCopies } from './sent-copies.ts'

@@ -1,7 +1,7 @@
 // Calls the webhook of an owner when all of its servers are down, and when one is back.
 
-import type { PartnerWebhook } from '../../base/api/partners.ts'
 import type { BaseHost } from '../host.ts'
+import type { PartnerWebhook } from './api.ts'
 import type { Mirror } from './mirror.ts'
 
 export interface OwnerNews {

@@ -1,6 +1,11 @@
 // The side of a team that uses partners: it adds and ends partnerships, and runs a feed for each.
 
 import type { CID } from 'multiformats/cid'
+import { within } from '../../base/concurrency/within.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { isWithinDomain } from '../../base/text/within-domain.ts'
+import { pairHosts } from '../domains/api/name-server-pair.ts'
+import { acceptInvitation, leftOutDomains, requireCopyable, withLaterDomains } from './accept-invitation.ts'
 import {
   isMirrorable,
   type NewRule,
@@ -11,12 +16,7 @@ import {
   partnerApi,
   partnerLimits,
   type Withdrawal,
-} from '../../base/api/partners.ts'
-import { within } from '../../base/concurrency/within.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { pairHosts } from '../../base/name-server-pair.ts'
-import { isWithinDomain } from '../../base/text/within-domain.ts'
-import { acceptInvitation, leftOutDomains, requireCopyable, withLaterDomains } from './accept-invitation.ts'
+} from './api.ts'
 import { describeFeed } from './describe-feed.ts'
 import { Feed, type FeedOptions } from './feed.ts'
 import { NewerFetcher } from './fetch-newer.ts'

@@ -9,12 +9,12 @@ import {
   type KeyObject,
 } from 'node:crypto'
 import * as v from 'valibot'
-import { amounts, domainName, partnerEdges, partnerInvitationPrefix } from '../../base/api/partners.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { type Infer, parseJson, wholeNumber } from '../../base/schema.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
 import type { Sign } from '../../overlay/signature.ts'
+import { amounts, domainName, partnerEdges, partnerInvitationPrefix } from './api.ts'
 
 export const seedText = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))
 

@@ -1,7 +1,6 @@
 // How an edge reaches the edges of another team. io/open-wire.ts has the sockets.
 
 import type { CID } from 'multiformats/cid'
-import { type PartnerEdge, partnerLimits } from '../../base/api/partners.ts'
 import { type JsonRoute, readResponse, reasonIn } from '../../base/api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../../base/api/route.ts'
 import { inTurn } from '../../base/concurrency/in-turn.ts'
@@ -9,6 +8,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import type { InferInput, Schema } from '../../base/schema.ts'
 import { type Block, blockBytesMax, verifiedBlock } from '../../content/dag/block.ts'
 import type { Peer } from '../host.ts'
+import { type PartnerEdge, partnerLimits } from './api.ts'
 import type { PartnerKey } from './partner-key.ts'
 
 export interface WireRequest {

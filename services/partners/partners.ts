@@ -2,7 +2,6 @@
 //
 //   owner: plan ─► offers, signed zones, page checks ─► host: copies ─► table ─► DNS and HTTP
 
-import { outagePrefix, type Partner, type PartnerEdge, partnerApi } from '../../base/api/partners.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
@@ -10,6 +9,7 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { chunksOf } from '../../edge/semantics/body.ts'
 import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import type { BaseHost, Host } from '../host.ts'
+import { outagePrefix, type Partner, type PartnerEdge, partnerApi } from './api.ts'
 import { type BackupParts, Backups } from './backups/backups.ts'
 import { HostSide, type HostSideOptions } from './host-side.ts'
 import { OwnerSide, type OwnerSideOptions } from './owner-side.ts'

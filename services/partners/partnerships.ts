@@ -4,11 +4,11 @@
 // partnership stays for good, so that no edge with an older table brings it back.
 
 import * as v from 'valibot'
-import { amounts, partnerEdges, partnerWebhook } from '../../base/api/partners.ts'
 import { Fault } from '../../base/fault.ts'
 import { type Infer, wholeNumber } from '../../base/schema.ts'
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
+import { amounts, partnerEdges, partnerWebhook } from './api.ts'
 import { PartnerKey, seedText } from './partner-key.ts'
 
 export const invitationMs = 7 * 86_400_000

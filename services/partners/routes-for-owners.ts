@@ -1,12 +1,12 @@
 // The routes at which the edges of an owner reach an edge of its host.
 
-import { type PartnerEdge, partnerApi, partnerLimits } from '../../base/api/partners.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { Route, Routes } from '../../edge/dependencies.ts'
 import { chunksOf } from '../../edge/semantics/body.ts'
 import { type CallerCheck, serve } from '../../edge/serve-route.ts'
+import { type PartnerEdge, partnerApi, partnerLimits } from './api.ts'
 import type { CopyStore } from './copy-store.ts'
 import { type HostedSources, holdingsOf } from './describe-hosted.ts'
 import type { PartnerWire } from './partner-wire.ts'

@@ -3,7 +3,7 @@
 // Each copy carries a sealed note with its content and a version, which the owner stores before it sends the copy. A
 // note with a version above the stored one was written after the backup.
 
-import type { PartnerItem } from '../../base/api/partners.ts'
+import type { PartnerItem } from './api.ts'
 import type { Link } from './link.ts'
 import type { OwnContent, OwnZone, Plan } from './mirror-plan.ts'
 import type { PartnerKey } from './partner-key.ts'

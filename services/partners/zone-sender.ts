@@ -1,13 +1,13 @@
 // Signs the copies of an owner's zones, and sends them to the edges of one host.
 
 import { hash } from 'node:crypto'
-import { type Holdings, partnerApi, type ZoneCopy } from '../../base/api/partners.ts'
 import { isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { copyZone, createCopySigner } from '../../resolver/changes/copy-zone.ts'
 import { type OnlineSigner, signingTimeOf } from '../../resolver/dnssec/online-signer.ts'
 import type { BaseHost } from '../host.ts'
+import { type Holdings, partnerApi, type ZoneCopy } from './api.ts'
 import type { Link } from './link.ts'
 import type { OwnZone, Plan, PlannedZone } from './mirror-plan.ts'
 import type { PartnerKey } from './partner-key.ts'

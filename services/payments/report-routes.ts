@@ -1,6 +1,5 @@
 // The routes for signed reports and vouchers. Without the contract of release 0.2.0, reports carry only prices.
 
-import { paymentApi, privateUse } from '../../base/api/payments.ts'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
@@ -11,6 +10,7 @@ import { periodStart } from '../../registry-contract/payments/bills.ts'
 import type { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { type Prices, pricesToJson } from '../../registry-contract/payments/prices.ts'
 import { checkReport, reportBytes, type UsageReport } from '../../registry-contract/payments/usage-report.ts'
+import { paymentApi, privateUse } from './api/payments.ts'
 import type { ReportFacts, VoucherExchange } from './earlier-releases/voucher-exchange.ts'
 
 export interface ReportParts {

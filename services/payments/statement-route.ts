@@ -1,6 +1,5 @@
 // Shows an account what its sites used of this edge. Nobody else but the edge's own operator can read that.
 
-import { paymentApi, statementText } from '../../base/api/payments.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -9,6 +8,7 @@ import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import { pricesToJson } from '../../registry-contract/payments/prices.ts'
 import type { ContractOwners } from '../../registry-contract/signed/contract-owners.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
+import { paymentApi, statementText } from './api/payments.ts'
 import type { Ledger } from './io/ledger.ts'
 
 export interface StatementParts {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Usage } from '../../base/usage.ts'
+import type { Usage } from '../usage/api/usage.ts'
 import { newUsage } from './unreported-usage.ts'
 
 const payer = `0x${'a1'.repeat(20)}`

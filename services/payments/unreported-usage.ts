@@ -1,7 +1,7 @@
-// The part of the meter's sums (base/usage.ts) that the ledger does not contain yet.
+// The part of the meter's sums (services/usage/api/usage.ts) that the ledger does not contain yet.
 
-import type { UsageReader } from '../../base/usage.ts'
 import { priceOf } from '../../registry-contract/payments/prices.ts'
+import type { UsageReader } from '../usage/api/usage.ts'
 
 export interface SiteUse {
   readonly site: string

@@ -5,9 +5,6 @@
 
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
-import { domainStateApi } from '../../base/api/domain-states.ts'
-import { domainApi } from '../../base/api/domains.ts'
-import { healthApi } from '../../base/api/health.ts'
 import { Fault } from '../../base/fault.ts'
 import { formatCid, inlineBytes } from '../../content/dag/cid.ts'
 import { warmupCid } from '../../content/fetch/connection-warmup.ts'
@@ -32,6 +29,9 @@ import {
 } from '../access/caller-view.ts'
 import type { Caller, KeyCheck } from '../access/key-check.ts'
 import type { SiteAccess } from '../access/site-access.ts'
+import { domainStateApi } from '../domains/api/domain-states.ts'
+import { domainApi } from '../domains/api/domains.ts'
+import { healthApi } from '../health/api/health.ts'
 import type { ContentRights } from './content-rights.ts'
 import type { VersionUse, VersionVisibility } from './version-visibility.ts'
 

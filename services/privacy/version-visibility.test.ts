@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { VersionNote } from '../../base/api/publisher.ts'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { Roster } from '../../registry-contract/names/roster.ts'
+import type { VersionNote } from '../publish/api/publisher.ts'
 import { convertedAt, VersionVisibility } from './version-visibility.ts'
 
 const foundedAt = 1000

@@ -6,7 +6,6 @@
 
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import type { VersionNote } from '../../base/api/publisher.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
@@ -17,6 +16,7 @@ import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import { optionsBytesMax } from '../functions/options-file.ts'
 import { applicationBytesMax, applicationFile } from '../hosting/application.ts'
+import type { VersionNote } from '../publish/api/publisher.ts'
 import type { SiteFiles } from '../site-files.ts'
 
 export interface VersionSources {

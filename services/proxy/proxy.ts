@@ -1,12 +1,12 @@
 // What edges do together for sites with origins: purges and shields.
 
-import { proxyApi } from '../../base/api/proxy.ts'
 import { Fault } from '../../base/fault.ts'
 import type { WebServerOfEdge } from '../../edge/proxy/other-edges.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Service } from '../host.ts'
+import { proxyApi } from './api.ts'
 import { checkPurgeKey } from './check-purge-key.ts'
 import { exchangeJson } from './io/exchange-json.ts'
 import { measureOrigin } from './io/measure-origin.ts'

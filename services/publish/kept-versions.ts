@@ -7,11 +7,11 @@
 // An earlier version counts only if the chain shows that an account which is still trusted made it live.
 
 import { LRUCache } from 'lru-cache'
-import type { VersionNote } from '../../base/api/publisher.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import type { Statements } from '../statement-table.ts'
+import type { VersionNote } from './api/publisher.ts'
 import {
   branchOf,
   counts,

@@ -1,11 +1,11 @@
 // Notes of previews and kept versions as a kind in the table of signed statements (services/statement-table.ts).
 
 import * as v from 'valibot'
-import { publisherApi, type VersionNote } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
 import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import type { StatementKind, Statements } from '../statement-table.ts'
+import { publisherApi, type VersionNote } from './api/publisher.ts'
 
 export interface StoredNote {
   /** Owner of the name. The note becomes invalid when that changes. */

@@ -1,10 +1,9 @@
-// GET /inxt/receipts/<name>: signs which version of a site this edge serves now (base/publication-receipt.ts).
+// GET /inxt/receipts/<name>: signs which version of a site this edge serves now (services/publish/api/publication-receipt.ts).
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { toHex, utf8 } from '../../base/bytes.ts'
 import { Fault, unknownNameMeaning } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
-import { receiptText } from '../../base/publication-receipt.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import type { Routes } from '../../edge/dependencies.ts'
@@ -12,6 +11,7 @@ import { serve } from '../../edge/serve-route.ts'
 import type { ContentPart } from '../content/content-part.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
+import { receiptText } from './api/publication-receipt.ts'
 
 export function receiptRoute(
   { settings }: EdgeContext,

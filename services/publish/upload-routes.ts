@@ -6,7 +6,6 @@
 // reuse it (services/privacy/content-rights.ts).
 
 import { LRUCache } from 'lru-cache'
-import { publisherApi, uploadBytesMax } from '../../base/api/publisher.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { disposeBytes } from '../../base/disposable-bytes.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
@@ -23,6 +22,7 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
 import type { GrantCheck, GrantCheckOptions, Granted } from '../access/check-grant.ts'
 import type { ContentRights } from '../privacy/content-rights.ts'
+import { publisherApi, uploadBytesMax } from './api/publisher.ts'
 import { createUploadQuota, type UploadQuota } from './upload-quota.ts'
 
 export interface UploadsOptions extends GrantCheckOptions {

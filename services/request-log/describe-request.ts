@@ -1,11 +1,11 @@
 // Turns a request and its response into a line of the request log, without credentials.
 
 import { isUtf8 } from 'node:buffer'
-import type { LoggedRequest } from '../../base/api/request-log.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { EndedRequest } from '../../edge/request-log.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
+import type { LoggedRequest } from './api.ts'
 
 const charactersMax = 300
 

@@ -1,6 +1,6 @@
 // Reads one page of an export. The cursor holds all of its state, so an export outlasts a restart of the edge.
 
-import type { ExportedPage, LoggedRequest, RequestFilter } from '../../base/api/request-log.ts'
+import type { ExportedPage, LoggedRequest, RequestFilter } from './api.ts'
 import type { RequestStore } from './io/request-store.ts'
 import { LineFilter } from './line-filter.ts'
 

@@ -1,8 +1,8 @@
 // The latest requests of the sites whose owners follow them, in memory and without sampling.
 
-import type { LoggedRequest, RequestLogResponse } from '../../base/api/request-log.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
+import type { LoggedRequest, RequestLogResponse } from './api.ts'
 
 /** How long a site stays followed after each read. */
 const followedMs = 15_000

@@ -1,7 +1,7 @@
 // Selects the stored lines that match a search, and notices when sampling may have hidden others.
 
-import type { LoggedRequest, RequestFilter } from '../../base/api/request-log.ts'
 import { type IpNetwork, isInNetworks, parseIpNetwork } from '../../base/ip-address.ts'
+import type { LoggedRequest, RequestFilter } from './api.ts'
 import type { CountedLine } from './request-sampler.ts'
 
 export interface FilterTerms extends RequestFilter {

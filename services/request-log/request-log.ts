@@ -1,12 +1,5 @@
 // The request log: stores the lines of the workers, and shows them to the team of a site (decision 0073).
 
-import {
-  type ExportedPage,
-  type LoggedRequest,
-  type RequestLogResponse,
-  requestLogApi,
-  searchLimits,
-} from '../../base/api/request-log.ts'
 import type { QueryOf } from '../../base/api/route.ts'
 import { createKeyedSemaphore } from '../../base/concurrency/keyed-semaphore.ts'
 import { Fault } from '../../base/fault.ts'
@@ -14,6 +7,13 @@ import { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import { addressText, networkOf, parseIpv6 } from '../../base/ip-address.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
 import type { Host, Service } from '../host.ts'
+import {
+  type ExportedPage,
+  type LoggedRequest,
+  type RequestLogResponse,
+  requestLogApi,
+  searchLimits,
+} from './api.ts'
 import { type ExportCursor, parseCursor, readExportPage } from './export-page.ts'
 import { FollowedRequests } from './followed-requests.ts'
 import { RequestStore } from './io/request-store.ts'

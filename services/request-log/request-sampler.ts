@@ -3,8 +3,8 @@
 // Stratified sampling: the successes, client errors and failures of each site have a quota of lines in each window.
 // Above it, a line also counts a random number of the following requests, so the counts add up exactly.
 
-import type { LoggedRequest } from '../../base/api/request-log.ts'
 import type { EndedRequest } from '../../edge/request-log.ts'
+import type { LoggedRequest } from './api.ts'
 
 export const windowMs = 10_000
 const quotaMax = 256

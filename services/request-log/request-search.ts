@@ -1,7 +1,7 @@
 // Finds the newest matching lines of a site, and counts its top clients, user agents and paths in bounded memory.
 
-import type { LoggedRequest, RequestSummary } from '../../base/api/request-log.ts'
 import { networkOf } from '../../base/ip-address.ts'
+import type { LoggedRequest, RequestSummary } from './api.ts'
 import { type FilterTerms, LineFilter, pathOf } from './line-filter.ts'
 
 interface SearchTerms extends FilterTerms {

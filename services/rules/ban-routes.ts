@@ -1,10 +1,10 @@
 // The routes that list and lift the bans of a site at this edge.
 
-import { isInForce, ruleApi, ruleLimits } from '../../base/api/rules.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import type { LimitRule, SiteBan } from '../../edge/rules/client-limits.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host, Peer } from '../host.ts'
+import { isInForce, ruleApi, ruleLimits } from './api.ts'
 import { isUnderstood } from './later-rules.ts'
 import type { RuleStore } from './rules.ts'
 

@@ -2,9 +2,9 @@
 // that it cannot apply (docs/decisions/0114).
 
 import * as v from 'valibot'
-import { type RuleChange, ruleChange, siteRule } from '../../base/api/rules.ts'
 import type { Infer } from '../../base/schema.ts'
 import { problemsOf } from '../../edge/rules/check-rule.ts'
+import { type RuleChange, ruleChange, siteRule } from './api.ts'
 
 /** Deep nesting would overflow the stack of `JSON.stringify`. */
 const depthMax = 16

@@ -1,7 +1,5 @@
 // The routes that list, add and remove the rules of a site.
 
-import type { NewRule, Withdrawal } from '../../base/api/partners.ts'
-import { isInForce, type RuleChange, ruleApi, ruleChange } from '../../base/api/rules.ts'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseJson } from '../../base/schema.ts'
@@ -11,6 +9,8 @@ import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
 import { type CallerCheck, type Permit, serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
+import type { NewRule, Withdrawal } from '../partners/api.ts'
+import { isInForce, type RuleChange, ruleApi, ruleChange } from './api.ts'
 import type { AnyChange } from './later-rules.ts'
 import { requireRoom, requireSigned } from './rule-statements.ts'
 import type { RuleStore } from './rules.ts'

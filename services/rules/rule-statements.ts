@@ -2,13 +2,13 @@
 //
 // A removal replaces its rule and stays for good, so that no backup and no repeated request brings the rule back.
 
-import { isInForce, ruleLimits } from '../../base/api/rules.ts'
 import { Fault } from '../../base/fault.ts'
 import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { BaseHost } from '../host.ts'
 import type { StatementKind } from '../statement-table.ts'
+import { isInForce, ruleLimits } from './api.ts'
 import { type AnyChange, isUnderstood, type StoredChange, storedChange } from './later-rules.ts'
 
 interface RuleSources {

@@ -1,13 +1,13 @@
 // The rules that are in force for each site at this edge. docs/decisions/0071 has the reasons.
 
 import { LRUCache } from 'lru-cache'
-import { isInForce, keepsOut, type RuleChange, type SiteRule } from '../../base/api/rules.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { ClientLimits } from '../../edge/rules/client-limits.ts'
 import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
+import { isInForce, keepsOut, type RuleChange, type SiteRule } from './api.ts'
 import { FirstComparison } from './first-comparison.ts'
 import { type AnyChange, isUnderstood, isUnknownProtection, type StoredChange } from './later-rules.ts'
 import { MissingRules } from './missing-rules.ts'

@@ -4,7 +4,6 @@
 // have no signature, because the edges of a private network trust each other.
 
 import * as v from 'valibot'
-import { publisherApi } from '../../base/api/publisher.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { hex, type Infer, wholeNumber } from '../../base/schema.ts'
@@ -13,6 +12,7 @@ import { serve } from '../../edge/serve-route.ts'
 import { activityRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { checkMember, type MemberCheckOptions } from '../access/check-member.ts'
 import type { Network } from '../live-network.ts'
+import { publisherApi } from '../publish/api/publisher.ts'
 import type { SharedStatements, StatementExchange } from '../statement-exchange.ts'
 
 const whatLengthMax = 250

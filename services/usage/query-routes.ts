@@ -1,9 +1,7 @@
-// Serves the routes of base/api/queries.ts from the units of query-usage.ts.
+// Serves the routes of services/usage/api/queries.ts from the units of query-usage.ts.
 
-import { listedNamesMax, type QueriesResponse, queriesApi } from '../../base/api/queries.ts'
 import { Fault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import { lastDays } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
@@ -14,6 +12,8 @@ import { statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { checkMember } from '../access/check-member.ts'
 import type { SiteAccess } from '../access/site-access.ts'
+import { listedNamesMax, type QueriesResponse, queriesApi } from './api/queries.ts'
+import { lastDays } from './api/usage.ts'
 import type { DayUsage, UsageStore } from './io/usage-store.ts'
 import { keyOfClaim, wholeTeam } from './query-usage.ts'
 

@@ -4,12 +4,12 @@
 // name has `nxdomain MX NAME`, and a missing record `nodata MX NAME`.
 
 import { hash } from 'node:crypto'
-import { nameCharsMax } from '../../base/api/queries.ts'
-import { dayOf, type UsageLog } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import type { TalliedName } from '../../resolver/authoritative/name-tally.ts'
 import { shownType, type ZoneReport } from '../../resolver/authoritative/zone-query-counter.ts'
 import { labelsOf, type Name } from '../../resolver/wire/name.ts'
+import { nameCharsMax } from './api/queries.ts'
+import { dayOf, type UsageLog } from './api/usage.ts'
 import { FrequentKeys, type KeyRules, type KeySpace } from './frequent-keys.ts'
 
 /** The first names need one query only, because the few queries of a quiet zone are spread over the edges. */

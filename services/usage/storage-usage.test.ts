@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Usage } from '../../base/usage.ts'
 import type { Network } from '../live-network.ts'
+import type { Usage } from './api/usage.ts'
 import { addStorage } from './storage-usage.ts'
 
 test('counts the stored size of each site that has not expired', () => {

@@ -3,11 +3,11 @@
 import { dateOf, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import type { UsageMeter } from '../../base/usage.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import type { PinnedSites } from '../../content/replication/pinned-sites.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
+import type { UsageMeter } from './api/usage.ts'
 
 const lookMs = 60_000
 /** Reading a million names takes seconds of CPU time, so it is done once an hour. */

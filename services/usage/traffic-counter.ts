@@ -3,7 +3,6 @@
 import { probePath } from '../../base/api/edge.ts'
 import { isOwnAgent } from '../../base/pages/own-requests.ts'
 import { maintenanceField } from '../../base/pages/page-failure.ts'
-import { pathLengthMax, smokeTestAgent } from '../../base/smoke-test-paths.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
 import { leftStatus } from '../../edge/request-log.ts'
@@ -15,6 +14,7 @@ import {
   type IngressResponse,
   type RequestTrace,
 } from '../../edge/semantics/message.ts'
+import { pathLengthMax, smokeTestAgent } from '../publish/api/smoke-test-paths.ts'
 import { countPageView, mayBePage, noPageViews, type PageViews } from './page-views.ts'
 import { countSymptoms, failureOfStatus, noSymptoms, type Symptoms } from './symptoms.ts'
 

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Usage } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
 import { emptyResponse, emptyTrace, type Field } from '../../edge/semantics/message.ts'
+import type { Usage } from './api/usage.ts'
 import { TrafficCounter } from './traffic-counter.ts'
 import { TrafficDetails } from './traffic-details.ts'
 

@@ -1,12 +1,12 @@
-// Counts the requests of each site by hour, status, cache result, path and referrer, in the units of base/usage.ts.
+// Counts the requests of each site by hour, status, cache result, path and referrer, in the units of services/usage/api/usage.ts.
 //
 // Visitors choose the paths, so only frequent ones are stored (frequent-keys.ts). An address that is used once, such
 // as one with a token, never reaches the disk.
 
 import { crc32 } from 'node:zlib'
-import { isPlainPath } from '../../base/smoke-test-paths.ts'
-import type { UsageLog } from '../../base/usage.ts'
 import type { Work } from '../../base/work-in-steps.ts'
+import { isPlainPath } from '../publish/api/smoke-test-paths.ts'
+import type { UsageLog } from './api/usage.ts'
 import { FrequentKeys, type KeyRules, type KeySpace } from './frequent-keys.ts'
 import { publicClientsMin, type RequestDetails } from './traffic-counter.ts'
 

@@ -1,7 +1,7 @@
 // Stores what visitors of each site requested and received, for `inxt stats` and payments.
 //
 // No address of a visitor is kept. visitor-countries.ts counts roughly where visitors are, and traffic-details.ts what
-// they requested. Distinct visitors are counted in a sketch (base/visitor-sketch.ts).
+// they requested. Distinct visitors are counted in a sketch (services/usage/api/visitor-sketch.ts).
 
 import { parseAuthority } from '../../edge/semantics/host-and-port.ts'
 import type { UsageStore } from './io/usage-store.ts'

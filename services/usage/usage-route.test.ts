@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { publisherApi, type UsageResponse } from '../../base/api/publisher.ts'
 import { Fault } from '../../base/fault.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
+import { publisherApi, type UsageResponse } from '../publish/api/publisher.ts'
 import { createUsageRoute } from './usage-route.ts'
 
 test('the statistics have paths only for those who may read the logs, and no rows for smoke tests', async () => {

@@ -1,14 +1,14 @@
 // GET /inxt/usage/<name>: the statistics of a site. They need a grant, since they tell
 // competitors how well the site does.
 
-import { publisherApi } from '../../base/api/publisher.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import type { UsageReader } from '../../base/usage.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { GrantCheck, Granted } from '../access/check-grant.ts'
 import type { SiteAccess } from '../access/site-access.ts'
+import { publisherApi } from '../publish/api/publisher.ts'
+import type { UsageReader } from './api/usage.ts'
 import type { UsageStore } from './io/usage-store.ts'
 
 export interface UsageRouteOptions {

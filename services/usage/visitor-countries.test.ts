@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { seededRandom } from '../../base/random.ts'
-import type { Usage } from '../../base/usage.ts'
+import type { Usage } from './api/usage.ts'
 import { countCountries } from './visitor-countries.ts'
 
 const countries: Record<string, string> = { 192: 'DE', 198: 'LI', 203: 'AT' }

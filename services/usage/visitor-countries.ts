@@ -7,7 +7,7 @@
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import type { Random } from '../../base/random.ts'
-import type { UsageLog } from '../../base/usage.ts'
+import type { UsageLog } from './api/usage.ts'
 
 /** Visitors from a country on one day, before it is named. */
 const visitorsMin = 5

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type SiteVisits, smokeTestApi } from '../../base/api/smoke-test.ts'
 import { Fault } from '../../base/fault.ts'
 import { packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
@@ -10,6 +9,7 @@ import {
   statisticsRoot,
   valuesRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
+import { type SiteVisits, smokeTestApi } from '../publish/api/smoke-test.ts'
 import { createVisitsRoutes } from './visits-routes.ts'
 
 const now = Date.UTC(2026, 0, 1)

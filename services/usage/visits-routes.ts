@@ -1,18 +1,8 @@
 // Tells a smoke test which pages of a site have worked for visitors, and which paths its owner has named.
 
 import type { GrantAction } from '../../base/api/route.ts'
-import {
-  byRequests,
-  type SiteVisits,
-  smokeTestApi,
-  testedSitesMax,
-  type VisitedPage,
-  visitedPagesMax,
-} from '../../base/api/smoke-test.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { inSlice } from '../../base/io/yield.ts'
-import { isPlainPath, parseNamedPaths, smokeTestFile } from '../../base/smoke-test-paths.ts'
-import type { UsageReader } from '../../base/usage.ts'
 import type { Content, Routes, Sites } from '../../edge/dependencies.ts'
 import { guardedPages, type IsGuarded } from '../../edge/rules/guarded-pages.ts'
 import { collect } from '../../edge/semantics/body.ts'
@@ -23,6 +13,16 @@ import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { decodeGrant, smokeTestRoot, valuesRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { GrantCheck } from '../access/check-grant.ts'
 import type { SeesDetails } from '../monitoring/status-secret.ts'
+import {
+  byRequests,
+  type SiteVisits,
+  smokeTestApi,
+  testedSitesMax,
+  type VisitedPage,
+  visitedPagesMax,
+} from '../publish/api/smoke-test.ts'
+import { isPlainPath, parseNamedPaths, smokeTestFile } from '../publish/api/smoke-test-paths.ts'
+import type { UsageReader } from './api/usage.ts'
 import { maySeePaths, type UsageRouteOptions } from './usage-route.ts'
 
 export interface VisitsOptions extends UsageRouteOptions {

@@ -16,7 +16,7 @@ export async function httpApiPage(): Promise<string> {
   return `# HTTP API
 
 Every edge serves these routes at its own IP address, on its HTTP port. The page is generated from \`base/api/\` and
-from the \`api.ts\` of each service.
+from the \`api.ts\` or \`api/\` of each service.
 
 \`\`\`sh
 curl http://192.0.2.1/inxt/status

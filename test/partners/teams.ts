@@ -2,8 +2,8 @@
 
 import type { ChildProcess } from 'node:child_process'
 import { join } from 'node:path'
-import type { Partner } from '../../base/api/partners.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import type { Partner } from '../../services/partners/api.ts'
 import { DomainLab, oldDelegation, resolverAddress } from '../e2e/domain-lab.ts'
 import { authorityAddress, authorityResolver, authorityUrl, startHttps } from '../e2e/https-lab.ts'
 import { type Launch, resumePrivateEdge, startPrivateEdge } from '../harness/launcher.ts'

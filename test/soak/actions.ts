@@ -1,7 +1,7 @@
 // What people do. An action runs commands, and tells the model what they change. It may meet any fault.
 
 import { join } from 'node:path'
-import type { Migrations } from '../../base/databases/database-options.ts'
+import type { Migrations } from '../../services/key-value/api/database-options.ts'
 import { pageText } from '../harness/visitor.ts'
 import type { Outcome } from './commands.ts'
 import type { Host } from './host.ts'

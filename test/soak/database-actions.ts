@@ -1,7 +1,7 @@
 // People make a mistake in a database, and undo it with a restore point. Rule 1 checks all rows of that database.
 
-import type { RestorePoint } from '../../base/databases/operations.ts'
 import { versionHost } from '../../client/publish/version-notes.ts'
+import type { RestorePoint } from '../../services/key-value/api/database-operations.ts'
 import { goLive, publish, writeRow } from './actions.ts'
 import { Fact, Violation } from './model.ts'
 import { suffix } from './network.ts'

@@ -3,12 +3,12 @@
 // The test signs a request for statistics with each ended key, and sends it to every edge. An edge is excused only
 // while it can reach no edge that knows of the end. Changes have no excuse (team-actions.ts).
 
-import { publisherApi } from '../../base/api/publisher.ts'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { signText } from '../../registry-contract/signed/signed-text.ts'
 import { encodeGrant, grantText, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
 import type { Network } from './network.ts'

@@ -1,7 +1,7 @@
 // Rule 20: a second team with one server keeps copies of the domains. Its name server is not in the parent zone, so
 // the rules about visitors stay as strict as without it. The edges therefore always report the problem `partner`.
 
-import type { Partner } from '../../base/api/partners.ts'
+import type { Partner } from '../../services/partners/api.ts'
 import { until } from '../harness/processes.ts'
 import { lookUp } from '../harness/visitor.ts'
 import type { Host } from './host.ts'

@@ -1,6 +1,6 @@
 // Rule 17: the state of each origin and checked record is true. Its failure and its end each send one message.
 
-import type { TargetHealth } from '../../base/api/health.ts'
+import type { TargetHealth } from '../../services/health/api/health.ts'
 import { until } from '../harness/processes.ts'
 import { lookUp } from '../harness/visitor.ts'
 import type { Incident } from './messages.ts'

@@ -2,9 +2,9 @@
 
 import { spawnSync } from 'node:child_process'
 import { dirname, join } from 'node:path'
-import { hostingApi } from '../../base/api/hosting.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { writeNetwork } from '../../client/network-profile.ts'
+import { hostingApi } from '../../services/hosting/api.ts'
 import { testbedRtts } from '../bed/matrix.ts'
 import { openTestbedNetwork, type TestbedNetwork } from '../bed/network.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'

@@ -1,7 +1,7 @@
 // `inxt app start`, `stop` and `restart`.
 
-import type { ServiceOrder } from '../../../base/api/hosting.ts'
 import { controlApplication } from '../../../client/applications/order-services.ts'
+import type { ServiceOrder } from '../../../services/hosting/api.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { requestFor } from '../../request-for.ts'
 import { createTerminal, printJson, quiet } from '../../terminal.ts'

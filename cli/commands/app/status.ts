@@ -1,6 +1,5 @@
 // `inxt app status`: the machines of an application, its services, and their last exits.
 
-import type { ApplicationResponse } from '../../../base/api/hosting.ts'
 import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { counted } from '../../../base/text/counted.ts'
@@ -8,6 +7,7 @@ import { printableText } from '../../../base/text/printable-text.ts'
 import { readApplication, urlOf } from '../../../client/applications/read-application.ts'
 import { durationText } from '../../../client/duration-text.ts'
 import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
+import type { ApplicationResponse } from '../../../services/hosting/api.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 
 const exitsMax = 10

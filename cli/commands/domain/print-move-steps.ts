@@ -1,11 +1,11 @@
 // Prints what remains to do for new domains: first what they have in common, then the extra steps of each.
 
 import { counted } from '../../../base/text/counted.ts'
-import { registrationHints } from '../../../base/text/registered-hosts.ts'
-import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import type { AddedDomain } from '../../../client/domains/add-domains.ts'
 import type { MoveSteps } from '../../../client/domains/import-domain.ts'
 import { keyFoldersRoot } from '../../../client/domains/zone-keys.ts'
+import { registrationHints } from '../../../services/domains/api/registered-hosts.ts'
+import { secondServerHint } from '../../../services/health/api/second-server-hint.ts'
 import type { Terminal } from '../../terminal.ts'
 
 interface Moving extends MoveSteps {

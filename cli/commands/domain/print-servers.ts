@@ -1,7 +1,5 @@
 // Prints what the owner of a domain enters at its registrar, or at its DNS provider.
 
-import { registrationHints } from '../../../base/text/registered-hosts.ts'
-import { secondServerHint } from '../../../base/text/second-server-hint.ts'
 import type { GlueChange } from '../../../client/checks/glue.ts'
 import type { HostRecord } from '../../../client/domains/host-records.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
@@ -10,6 +8,8 @@ import {
   type NameServer,
   needsGlue,
 } from '../../../registry-contract/names/name-servers.ts'
+import { registrationHints } from '../../../services/domains/api/registered-hosts.ts'
+import { secondServerHint } from '../../../services/health/api/second-server-hint.ts'
 import type { Terminal } from '../../terminal.ts'
 
 export function printServers(

@@ -1,7 +1,6 @@
 // `inxt domain queries`: the DNS queries for a domain, as the edges counted them.
 
 import { counted } from '../../../base/text/counted.ts'
-import { detailDaysMax } from '../../../base/usage.ts'
 import {
   type DomainQueries,
   listDomainQueries,
@@ -9,6 +8,7 @@ import {
   readDomainQueries,
 } from '../../../client/domains/domain-queries.ts'
 import { requireDays } from '../../../client/edge-figures.ts'
+import { detailDaysMax } from '../../../services/usage/api/usage.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { requestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printNote, type Terminal } from '../../terminal.ts'

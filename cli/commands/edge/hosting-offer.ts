@@ -1,6 +1,5 @@
 // Chooses what a server offers to applications, and asks its edge whether the offer stands.
 
-import { hostingApi, type MachinesResponse } from '../../../base/api/hosting.ts'
 import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
@@ -9,6 +8,7 @@ import { poll } from '../../../base/io/poll.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { gib, mib } from '../../../config/setting-definition.ts'
+import { hostingApi, type MachinesResponse } from '../../../services/hosting/api.ts'
 
 export type Offer = MachinesResponse['machines'][number]
 

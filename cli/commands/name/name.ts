@@ -1,6 +1,5 @@
 // `inxt name register|renew|transfer|set`: changes a name after showing the cost.
 
-import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { findNetwork } from '../../../client/io/find-network.ts'
 import {
   type ChangedName,
@@ -16,6 +15,7 @@ import type { SiteRequest } from '../../../client/site-request.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
+import { neverExpires } from '../../../services/names/api/name-expiry.ts'
 import { startProgress } from '../../brief-progress.ts'
 import { askerAtTerminal, type SendingOptions } from '../../cost-confirmation.ts'
 import { openChainFor } from '../../open-chain.ts'

@@ -2,7 +2,6 @@
 
 import { type Fault, isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
-import { neverExpires } from '../../../base/text/name-expiry.ts'
 import { dayText } from '../../../client/names/change-name.ts'
 import { type ProvenName, prove } from '../../../client/names/prove-name.ts'
 import { cidOf, followsText } from '../../../client/publish/point-name.ts'
@@ -13,6 +12,7 @@ import { zeroAddress } from '../../../registry-contract/io/wallet/contract-reade
 import { childNode } from '../../../registry-contract/names/label.ts'
 import { type NormalizedLabel, normalizeLabel } from '../../../registry-contract/names/normalize-label.ts'
 import { reservedLabels } from '../../../resolver/zone/suffix-zone.ts'
+import { neverExpires } from '../../../services/names/api/name-expiry.ts'
 import { type AccountOptions, openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 

@@ -1,6 +1,5 @@
 // `inxt network notify set`, `show` and `remove`.
 
-import type { Notifications, WebhookFormat } from '../../../base/api/notifications.ts'
 import { Fault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import {
@@ -9,6 +8,7 @@ import {
   readNotifications,
   receiverUrl,
 } from '../../../client/team/notifications.ts'
+import type { Notifications, WebhookFormat } from '../../../services/notifications/api.ts'
 import { readInput } from '../../standard-streams.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { type AdministrationOptions, administrator } from './administration.ts'

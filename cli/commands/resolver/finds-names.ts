@@ -3,7 +3,7 @@
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
-import { resolverApi } from '../../../base/resolver-api/routes.ts'
+import { resolverApi } from '../../../local-resolver/api/routes.ts'
 import { queryDns } from '../../../resolver/io/dns-client.ts'
 import { reasons } from '../../../resolver/recursive/extended-dns-error.ts'
 import { failureIn } from '../../../resolver/recursive/query-forwarders.ts'

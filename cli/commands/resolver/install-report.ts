@@ -1,7 +1,7 @@
 // Tells the user of `inxt resolver install` where the service is, and what to enter in the router.
 
 import { type ListenAddress, listenAddressText } from '../../../base/io/listen.ts'
-import type { ResolverStatus } from '../../../base/resolver-api/status.ts'
+import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import type { ResolverSettings } from '../../../local-resolver/resolver-settings.ts'
 import { type Terminal, warnOn } from '../../terminal.ts'
 import { checkFirewallPorts } from '../edge/check-firewall.ts'

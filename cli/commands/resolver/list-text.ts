@@ -1,10 +1,10 @@
 // Says how large a list of the resolver is, how fresh, and what was ignored.
 
 import { sizeText } from '../../../base/bytes.ts'
-import type { ListState } from '../../../base/resolver-api/lists.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
 import { durationText } from '../../../client/duration-text.ts'
+import type { ListState } from '../../../local-resolver/api/lists.ts'
 
 function agoText(at: number): string {
   const ms = Date.now() - at

@@ -1,7 +1,7 @@
 // `inxt resolver update`: makes the running resolver download or read its lists now.
 
 import { callEdge } from '../../../base/io/edge-client.ts'
-import { resolverApi } from '../../../base/resolver-api/routes.ts'
+import { resolverApi } from '../../../local-resolver/api/routes.ts'
 import { markFailed } from '../../standard-streams.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
 import { ask, type ControlOptions } from './control.ts'

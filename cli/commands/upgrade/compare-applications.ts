@@ -2,9 +2,9 @@
 // a restart may hand an application over to another one.
 
 import { join } from 'node:path'
-import type { ApplicationResponse as Application } from '../../../base/api/hosting.ts'
 import { isFault, withoutFault } from '../../../base/fault.ts'
 import { type PollRules, poll } from '../../../base/io/poll.ts'
+import type { ApplicationResponse as Application } from '../../../services/hosting/api.ts'
 import { readApplicationNames } from '../../../services/hosting/io/applications-file.ts'
 import { printWarning } from '../../terminal.ts'
 

@@ -1,8 +1,8 @@
 // Asks edges which version of a followed source they serve. No proof exists for that, so a majority decides.
 
-import { followingApi } from '../../../base/api/following.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { followingApi } from '../../../services/ipfs/api/following.ts'
 
 export const votersMax = 5
 const timeoutMs = 3000

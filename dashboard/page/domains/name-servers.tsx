@@ -1,7 +1,7 @@
 // The name servers to enter at a registrar.
 
-import { registrationHints } from '../../../base/text/registered-hosts.ts'
-import { secondServerHint } from '../../../base/text/second-server-hint.ts'
+import { registrationHints } from '../../../services/domains/api/registered-hosts.ts'
+import { secondServerHint } from '../../../services/health/api/second-server-hint.ts'
 import { Copyable } from '../controls/fields.tsx'
 import { Table } from '../controls/layout.tsx'
 import type { ListedDomain } from './domain-state.tsx'

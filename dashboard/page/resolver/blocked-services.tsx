@@ -1,7 +1,7 @@
 // The choice of services that are blocked by name.
 
 import { useState } from 'preact/hooks'
-import type { ServiceChoice } from '../../../base/resolver-api/rules.ts'
+import type { ServiceChoice } from '../../../local-resolver/api/rules.ts'
 import { useAnswer } from '../use-polling.tsx'
 import { Problem } from './page-state.tsx'
 

@@ -1,7 +1,7 @@
 // Clients that have a name, and rules, lists, services and schedules of their own.
 
 import { useState } from 'preact/hooks'
-import type { Client } from '../../../base/resolver-api/settings.ts'
+import type { Client } from '../../../local-resolver/api/settings.ts'
 import { ServiceField } from './blocked-services.tsx'
 import { Devices } from './devices.tsx'
 import { useSettings } from './lists.tsx'

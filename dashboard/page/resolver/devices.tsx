@@ -1,9 +1,9 @@
 // The devices that have sent queries, each of which can become a client with one click.
 
 import type { ResponseOf } from '../../../base/api/route.ts'
-import type { Device } from '../../../base/resolver-api/history.ts'
-import type { resolverApi } from '../../../base/resolver-api/routes.ts'
-import type { EditableSettings } from '../../../base/resolver-api/settings.ts'
+import type { Device } from '../../../local-resolver/api/history.ts'
+import type { resolverApi } from '../../../local-resolver/api/routes.ts'
+import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
 import { agoText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
 import { onForm, Problem, useChange, usePage } from './page-state.tsx'

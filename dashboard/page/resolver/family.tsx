@@ -1,8 +1,8 @@
 // Safe search, blocked services and schedules for all clients.
 
 import { useState } from 'preact/hooks'
-import { scheduleText } from '../../../base/resolver-api/rule-text.ts'
-import type { EditableSettings } from '../../../base/resolver-api/settings.ts'
+import { scheduleText } from '../../../local-resolver/api/rule-text.ts'
+import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
 import { ServiceField } from './blocked-services.tsx'
 import { useSettings } from './lists.tsx'
 import { onForm, Problem, useChange, usePage } from './page-state.tsx'

@@ -1,8 +1,8 @@
 // The block and allow lists: how large and how fresh each is, and the controls that add, switch and update them.
 
 import { useState } from 'preact/hooks'
-import type { ListState, ListUpdate } from '../../../base/resolver-api/lists.ts'
-import type { EditableSettings } from '../../../base/resolver-api/settings.ts'
+import type { ListState, ListUpdate } from '../../../local-resolver/api/lists.ts'
+import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
 import { agoText, bytesText, countText } from '../format-text.ts'
 import { type Change, onForm, Problem, useChange, usePage } from './page-state.tsx'
 

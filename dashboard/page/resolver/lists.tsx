@@ -2,7 +2,7 @@
 
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import type { EditableSettings } from '../../../base/resolver-api/settings.ts'
+import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
 import { useAnswer } from '../use-polling.tsx'
 import { ListTable } from './list-table.tsx'
 import { linesIn, onForm, Problem, useChange, usePage } from './page-state.tsx'

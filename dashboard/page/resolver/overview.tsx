@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type { ResponseOf } from '../../../base/api/route.ts'
-import type { resolverApi } from '../../../base/resolver-api/routes.ts'
+import type { resolverApi } from '../../../local-resolver/api/routes.ts'
 import { Chart } from '../controls/chart.tsx'
 import { Figures } from '../figure-row.tsx'
 import { bytesText, dayText, durationText, msText } from '../format-text.ts'

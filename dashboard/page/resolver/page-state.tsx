@@ -2,7 +2,7 @@
 
 import { createContext } from 'preact'
 import { useContext, useState } from 'preact/hooks'
-import type { ResolverStatus } from '../../../base/resolver-api/status.ts'
+import type { ResolverStatus } from '../../../local-resolver/api/status.ts'
 import { send } from '../api.ts'
 
 /** The page comes from the resolver that it asks, so no field is missing. */

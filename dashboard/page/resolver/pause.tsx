@@ -1,6 +1,6 @@
 // The running pauses of blocking, and the form that begins one.
 
-import { pauseText } from '../../../base/resolver-api/rule-text.ts'
+import { pauseText } from '../../../local-resolver/api/rule-text.ts'
 import { ClientField } from './client-field.tsx'
 import { onForm, Problem, useChange, usePage } from './page-state.tsx'
 

@@ -2,9 +2,9 @@
 
 import { useState } from 'preact/hooks'
 import type { ResponseOf } from '../../../base/api/route.ts'
-import type { resolverApi } from '../../../base/resolver-api/routes.ts'
-import { pauseText, scheduleText } from '../../../base/resolver-api/rule-text.ts'
-import type { Explanation } from '../../../base/resolver-api/rules.ts'
+import type { resolverApi } from '../../../local-resolver/api/routes.ts'
+import { pauseText, scheduleText } from '../../../local-resolver/api/rule-text.ts'
+import type { Explanation } from '../../../local-resolver/api/rules.ts'
 import { ask } from '../api.ts'
 import { dayText, msText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'

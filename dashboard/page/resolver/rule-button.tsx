@@ -3,7 +3,7 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type { ResponseOf } from '../../../base/api/route.ts'
-import type { resolverApi } from '../../../base/resolver-api/routes.ts'
+import type { resolverApi } from '../../../local-resolver/api/routes.ts'
 import { hostText, Problem, useChange } from './page-state.tsx'
 
 type Saved = ResponseOf<typeof resolverApi.setRule>

@@ -1,6 +1,6 @@
 // The fields for the weekly schedules of a client, or of all.
 
-import type { Schedule } from '../../../base/resolver-api/settings.ts'
+import type { Schedule } from '../../../local-resolver/api/settings.ts'
 import { ServiceField } from './blocked-services.tsx'
 import { linesIn, usePage } from './page-state.tsx'
 import { TimeZoneWarning } from './time-zone.tsx'

@@ -1,8 +1,8 @@
 // The dialog for a new rule of a site.
 
 import { useState } from 'preact/hooks'
-import type { RuleAction } from '../../../base/api/rules.ts'
 import type { RuleSuggestion } from '../../../client/requests/suggest-rule.ts'
+import type { RuleAction } from '../../../services/rules/api.ts'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { countText } from '../format-text.ts'

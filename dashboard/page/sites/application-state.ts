@@ -1,6 +1,6 @@
 // The state of an application in words. A machine reports `running` for an earlier version too.
 
-import type { ApplicationResponse } from '../../../base/api/hosting.ts'
+import type { ApplicationResponse } from '../../../services/hosting/api.ts'
 import { countText } from '../format-text.ts'
 
 type Machine = Pick<ApplicationResponse['machines'][number], 'state' | 'root' | 'failedRoot'>

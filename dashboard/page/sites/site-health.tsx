@@ -2,8 +2,8 @@
 
 import { createContext, type RenderableProps } from 'preact'
 import { useContext, useEffect } from 'preact/hooks'
-import type { HealthState, TargetHealth } from '../../../base/api/health.ts'
-import { effectText, stateWords } from '../../../base/text/target-text.ts'
+import type { HealthState, TargetHealth } from '../../../services/health/api/health.ts'
+import { effectText, stateWords } from '../../../services/health/api/target-text.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Card, Table } from '../controls/layout.tsx'
 import { Badge, Problem, type Tone } from '../controls/states.tsx'

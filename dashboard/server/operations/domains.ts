@@ -1,7 +1,6 @@
 // Operations on a domain and its records.
 
 import * as v from 'valibot'
-import { detailDaysMax } from '../../../base/usage.ts'
 import {
   addRecord,
   type ChangeRequest,
@@ -16,6 +15,7 @@ import { exportRecords, listRecordChanges, listRecords } from '../../../client/d
 import { readRegistrarEntries } from '../../../client/domains/registrar-entries.ts'
 import { releaseDomain } from '../../../client/domains/release-domains.ts'
 import { digestOf, requireShown } from '../../../client/shown-plan.ts'
+import { detailDaysMax } from '../../../services/usage/api/usage.ts'
 import { domainReleaseOperations } from './domain-releases.ts'
 import { domain, flag, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 

@@ -1,14 +1,14 @@
 // Operations on the rules of a site, and the search for requests that leads to a rule.
 
 import * as v from 'valibot'
-import { searchLimits } from '../../../base/api/request-log.ts'
-import { ruleLimits } from '../../../base/api/rules.ts'
 import { exportRequests } from '../../../client/requests/export-requests.ts'
 import { readRequests } from '../../../client/requests/read-requests.ts'
 import { suggestionFor, type TopKind } from '../../../client/requests/suggest-rule.ts'
 import { liftBans, listBans } from '../../../client/rules/bans.ts'
 import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
 import { typedRule } from '../../../client/rules/typed-rule.ts'
+import { searchLimits } from '../../../services/request-log/api.ts'
+import { ruleLimits } from '../../../services/rules/api.ts'
 import { flag, listOf, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */

@@ -1,7 +1,6 @@
 // Operations on what a site stores and runs: secrets, values, its application and its services.
 
 import * as v from 'valibot'
-import { listedKeysMax } from '../../../base/api/values.ts'
 import { fromUtf8, utf8 } from '../../../base/bytes.ts'
 import { controlApplication } from '../../../client/applications/order-services.ts'
 import { readApplication } from '../../../client/applications/read-application.ts'
@@ -9,6 +8,7 @@ import { scaleApplication } from '../../../client/applications/scale-application
 import { listServices, removeService } from '../../../client/discovery/registered-services.ts'
 import { deleteValue, getValue, listValues, putValue } from '../../../client/site-data.ts'
 import { deleteSecret, listSecrets, setSecrets } from '../../../client/site-secrets.ts'
+import { listedKeysMax } from '../../../services/key-value/api/values.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */

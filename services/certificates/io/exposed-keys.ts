@@ -3,7 +3,6 @@
 
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
-import type { TlsKeys, TlsReplacement } from '../../../base/api/tls-keys.ts'
 import { mapConcurrently } from '../../../base/concurrency/map-concurrently.ts'
 import { within } from '../../../base/concurrency/within.ts'
 import { isFault } from '../../../base/fault.ts'
@@ -13,6 +12,7 @@ import type { Infer } from '../../../base/schema.ts'
 import type { CertificateManager } from '../../../edge/acme/certificate-manager.ts'
 import { withdrawFromThreads } from '../../../edge/io/workers/thread-certificates.ts'
 import type { EncryptedFiles } from '../../io/encrypted-files.ts'
+import type { TlsKeys, TlsReplacement } from '../api.ts'
 
 const entrySchema = v.object({
   version: v.literal(1),

@@ -1,6 +1,5 @@
 // What the edge sends to the servers of others for domains: look-ups, health checks, transfers and NOTIFY.
 
-import { type ProbeServer, probeServer } from '../../../base/io/probe-server.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import {
   createDelegationLookup,
@@ -8,6 +7,7 @@ import {
 } from '../../../resolver/delegation/io/look-up-delegation.ts'
 import { notify } from '../../../resolver/transfer/io/notify.ts'
 import { requestTransfer } from '../../../resolver/transfer/io/request-transfer.ts'
+import { type ProbeServer, probeServer } from '../../health/io/probe-server.ts'
 
 export interface DomainSockets {
   /** `openDomains` closes it when the edge stops. */

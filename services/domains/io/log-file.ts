@@ -14,7 +14,6 @@ import { open, readdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import * as v from 'valibot'
-import { changeBytesMax, type SignedChange, signedChange } from '../../../base/api/domains.ts'
 import { checksumText } from '../../../base/checksummed-json.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { fileLimits, isSystemError, readWholeFile, unreadable, writeWhole } from '../../../base/io/file.ts'
@@ -24,6 +23,7 @@ import { type Infer, parseJson, wholeNumber } from '../../../base/schema.ts'
 import type { Work } from '../../../base/work-in-steps.ts'
 import { type Change, idOfSigned, readChangeInSteps } from '../../../resolver/changes/change.ts'
 import { ChangeLog } from '../../../resolver/changes/change-log.ts'
+import { changeBytesMax, type SignedChange, signedChange } from '../api/domains.ts'
 
 const head = v.object({
   version: v.literal(1),

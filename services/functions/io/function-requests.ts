@@ -27,7 +27,7 @@ import type { FunctionProcess } from './function-process.ts'
 
 export interface FunctionUsage {
   readonly site: string
-  /** base/usage.ts explains the units. */
+  /** services/usage/api/usage.ts explains the units. */
   readonly unit: 'requests' | 'cpu-ms' | 'byte-hours' | 'errors'
   readonly amount: number
 }

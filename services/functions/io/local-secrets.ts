@@ -2,7 +2,7 @@
 
 import { join } from 'node:path'
 import { readOptionalText } from '../../../base/io/file.ts'
-import { parseSecretFile } from '../../../base/text/secret-file.ts'
+import { parseSecretFile } from '../api/secret-file.ts'
 import { noSecrets, type SecretValues } from '../options-file.ts'
 
 /** Reads `.dev.vars`, or else `.env` and `.env.local`, in the first folder that has any. */

@@ -2,7 +2,6 @@
 
 import { randomUUID } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import type { DatabaseOptions } from '../../../base/databases/database-options.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
 import { SharedCounts } from '../../../base/io/threads/joint-counts.ts'
@@ -12,6 +11,7 @@ import type { Origin, OriginAnswer } from '../../../edge/proxy/origin-messages.t
 import { discard } from '../../../edge/semantics/body.ts'
 import type { Field } from '../../../edge/semantics/message.ts'
 import type { Host } from '../../host.ts'
+import type { DatabaseOptions } from '../../key-value/api/database-options.ts'
 import type { KeyValues } from '../../key-value/site-keys.ts'
 import type { DatabasesOf } from '../../key-value/sql/site-databases.ts'
 import { spaceOf } from '../../key-value/value-spaces.ts'

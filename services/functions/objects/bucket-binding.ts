@@ -3,12 +3,12 @@
 // A request is JSON: in a header field for GET, and before the content for PUT. A response has JSON before its content.
 
 import * as v from 'valibot'
-import { objectMetadata } from '../../../base/api/objects.ts'
 import { concatBytes, utf8 } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { type Infer, parseJson } from '../../../base/schema.ts'
 import { chunksOf, exactly, withFirstChunk } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../../edge/semantics/message.ts'
+import { objectMetadata } from '../api/objects.ts'
 import type { Binding, BindingResponse } from '../binding-messages.ts'
 import type { Bucket, Content } from './bucket.ts'
 import { conditions, holds, integer, rangeIn, rangeOptions } from './conditions.ts'

@@ -1,6 +1,5 @@
 // The routes by which the owner of a site lists, reads, writes and deletes its objects.
 
-import { objectHead, objectsApi, readBytesMax } from '../../../base/api/objects.ts'
 import { Fault } from '../../../base/fault.ts'
 import { parseJson } from '../../../base/schema.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
@@ -8,6 +7,7 @@ import { collect } from '../../../edge/semantics/body.ts'
 import { requireValid, serve } from '../../../edge/serve-route.ts'
 import type { Host } from '../../host.ts'
 import { spaceOf } from '../../key-value/value-spaces.ts'
+import { objectHead, objectsApi, readBytesMax } from '../api/objects.ts'
 import { Bucket, bucketNames, type ObjectSpace } from './bucket.ts'
 import { withHead } from './bucket-binding.ts'
 

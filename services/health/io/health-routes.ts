@@ -1,14 +1,14 @@
-// Serves the routes of base/api/health.ts.
+// Serves the routes of services/health/api/health.ts.
 
-import { healthApi, type TargetHealth, type TargetKind } from '../../../base/api/health.ts'
 import { delay } from '../../../base/io/clock.ts'
-import { failsSite } from '../../../base/text/target-text.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { serve } from '../../../edge/serve-route.ts'
 import { type Action, actions, may, type Rights } from '../../../registry-contract/names/rights.ts'
 import { healthRoot } from '../../../registry-contract/signed/upload-grant.ts'
 import { checkMember, type MemberCheckOptions } from '../../access/check-member.ts'
 import type { Network } from '../../live-network.ts'
+import { healthApi, type TargetHealth, type TargetKind } from '../api/health.ts'
+import { failsSite } from '../api/target-text.ts'
 import type { Problems } from '../problems.ts'
 import type { Targets } from '../targets.ts'
 

@@ -2,7 +2,6 @@
 
 import { connect } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { hostingApi } from '../../../base/api/hosting.ts'
 import { Fault } from '../../../base/fault.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { tunnelOver } from '../../../edge/io/origin/websocket-tunnel.ts'
@@ -11,6 +10,7 @@ import { serve } from '../../../edge/serve-route.ts'
 import type { Host, Peers } from '../../host.ts'
 import { acceptChannel, type ChannelKeys } from '../../io/secure-channel.ts'
 import { acceptConnection } from '../../io/secure-socket.ts'
+import { hostingApi } from '../api.ts'
 import { ingressSocket, splitTarget } from '../ingress-socket.ts'
 
 export interface ChannelHost extends Pick<Host, 'date'> {

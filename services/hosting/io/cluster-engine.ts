@@ -5,10 +5,10 @@
 
 import { randomUUID } from 'node:crypto'
 import type { V1Namespace } from '@kubernetes/client-node/dist/gen/models/V1Namespace.js'
-import type { CommandResponse } from '../../../base/api/hosting.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import type { Host } from '../../host.ts'
+import type { CommandResponse } from '../api.ts'
 import { volumesOf } from '../application.ts'
 import type { Instance, Running } from '../deployment.ts'
 import type { Command, Engine, Launch } from '../engine.ts'

@@ -2,11 +2,11 @@
 
 import { getServers } from 'node:dns'
 import { networkInterfaces } from 'node:os'
-import type { MachineTerms } from '../../../base/api/hosting.ts'
 import { isOwnEdge, reachedAt } from '../../../base/io/own-edge.ts'
 import { createGuard, lookupBy } from '../../../base/io/public-address.ts'
 import { createOriginRules } from '../../../edge/io/origin/origin-rules.ts'
 import type { Host } from '../../host.ts'
+import type { MachineTerms } from '../api.ts'
 import { applicationSource } from '../pod-addresses.ts'
 import type { Internet } from './internet-proxy.ts'
 import type { Links, Outgoing, Outside } from './links.ts'

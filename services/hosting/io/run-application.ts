@@ -3,10 +3,10 @@
 // An instance is started, or adopted from an earlier process of the edge. An update changes it in place.
 
 import { join } from 'node:path'
-import type { DiskUse } from '../../../base/api/hosting.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
+import type { DiskUse } from '../api.ts'
 import { needsOf, volumesOf } from '../application.ts'
 import type { Deployment, Instance } from '../deployment.ts'
 import type { Reports, ServiceUsage } from '../engine.ts'

@@ -4,8 +4,8 @@
 
 import { mkdir, open, rm, statfs, symlink } from 'node:fs/promises'
 import { basename, dirname, join } from 'node:path'
-import type { DiskUse } from '../../../base/api/hosting.ts'
 import { withoutFault } from '../../../base/fault.ts'
+import type { DiskUse } from '../api.ts'
 import { diskProblem, growthBytesMax, isMounted, mountDisk, unmount } from '../io/loop-disk.ts'
 import { runTool } from '../io/run-tool.ts'
 

@@ -4,8 +4,8 @@
 // `attach` and `execute` may be repeated without harm. Paths and commands in requests apply inside a container.
 
 import * as v from 'valibot'
-import { diskUse } from '../../../base/api/hosting.ts'
 import type { Infer } from '../../../base/schema.ts'
+import { diskUse } from '../api.ts'
 import { serviceNamePattern } from '../application.ts'
 import { slotMax } from '../pod-addresses.ts'
 import { grantedCapabilities } from '../sealed-services.ts'

@@ -1,8 +1,8 @@
 // What an edge may ask of the hosting runtime about volumes. Each operation stays within the disk of one application.
 
 import * as v from 'valibot'
-import { diskUse } from '../../../base/api/hosting.ts'
 import { wholeNumber } from '../../../base/schema.ts'
+import { diskUse } from '../api.ts'
 import { volumePattern } from '../application.ts'
 import { copy, copyId } from '../volume-replica.ts'
 import { defineOperations } from './operation.ts'

@@ -5,8 +5,8 @@
 
 import { readFileSync } from 'node:fs'
 import { dirname } from 'node:path'
-import type { DiskUse } from '../../../base/api/hosting.ts'
 import { withoutFault } from '../../../base/fault.ts'
+import type { DiskUse } from '../api.ts'
 import { runTool } from '../io/run-tool.ts'
 import { bytesIn } from './container-layers.ts'
 import { btrfs } from './volume-files.ts'

@@ -1,7 +1,7 @@
 // Writes a database as SQL, which `inxt db import`, Wrangler and the program sqlite3 can load.
 
 import type { DatabaseSync } from 'node:sqlite'
-import { sqliteLimits } from '../../../base/databases/limits.ts'
+import { sqliteLimits } from '../../key-value/api/database-limits.ts'
 import { contentlessRows } from './contentless-rows.ts'
 import { quotedName } from './sql-text.ts'
 

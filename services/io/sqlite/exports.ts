@@ -3,8 +3,8 @@
 import { constants, copyFileSync, rmSync } from 'node:fs'
 import { DatabaseSync } from 'node:sqlite'
 import { pathToFileURL } from 'node:url'
-import { scriptPartBytes } from '../../../base/databases/limits.ts'
-import type { Operations } from '../../../base/databases/operations.ts'
+import { scriptPartBytes } from '../../key-value/api/database-limits.ts'
+import type { Operations } from '../../key-value/api/database-operations.ts'
 import { dump } from './dump.ts'
 
 /** An import notices by these comments that a file was cut. Wrangler would refuse BEGIN and COMMIT. */

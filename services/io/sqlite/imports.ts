@@ -1,7 +1,7 @@
 // An import. Its script arrives in parts, waits in a file, and runs as one transaction once it is known to be whole.
 
 import { closeSync, openSync, readSync, rmSync, writeFileSync } from 'node:fs'
-import { exportGrowthMax } from '../../../base/databases/limits.ts'
+import { exportGrowthMax } from '../../key-value/api/database-limits.ts'
 import { exportEnd, exportStart } from './exports.ts'
 import { errorText, SqlError } from './sql-error.ts'
 import { fromFirstStatement, leadingWords, turnsOffForeignKeys } from './sql-text.ts'

@@ -6,7 +6,7 @@
 // Any error that is not one of SQL ends it too, because its copies may then differ from the store.
 
 import { readSync, writeSync } from 'node:fs'
-import type { Order, Outcome, ProcessAction } from '../../../base/databases/operations.ts'
+import type { Order, Outcome, ProcessAction } from '../../key-value/api/database-operations.ts'
 import { applyMigrations, describeApplied, planMigrations } from './migrations.ts'
 import { OpenCopies, type OpenCopy } from './open-copies.ts'
 import { causeOf, errorText, SqlError } from './sql-error.ts'

@@ -1,7 +1,7 @@
 // Applies migrations, and lists them in the table that Wrangler uses, so that an imported database knows its own.
 
-import { digestOf, digestsMax } from '../../../base/databases/migration-digest.ts'
-import type { MigrationState, Operations } from '../../../base/databases/operations.ts'
+import type { MigrationState, Operations } from '../../key-value/api/database-operations.ts'
+import { digestOf, digestsMax } from '../../key-value/api/migration-digest.ts'
 import { errorText, SqlError } from './sql-error.ts'
 import { quotedName, turnsOffForeignKeys } from './sql-text.ts'
 import type { WorkingCopy } from './working-copy.ts'

@@ -4,7 +4,7 @@
 import { renameSync, rmSync, statSync } from 'node:fs'
 import { devNull } from 'node:os'
 import { join } from 'node:path'
-import { fileNameOf, pageBytes } from '../../../base/databases/limits.ts'
+import { fileNameOf, pageBytes } from '../../key-value/api/database-limits.ts'
 import { Queries } from './queries.ts'
 import { DamagedCopy } from './sql-error.ts'
 import { WorkingCopy } from './working-copy.ts'

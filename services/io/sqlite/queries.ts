@@ -1,8 +1,8 @@
 // Runs the queries of a D1 binding, and writes their results as JSON.
 
 import type { SQLInputValue, StatementSync } from 'node:sqlite'
-import { messageBytesMax, pageBytes, queryBytesMax } from '../../../base/databases/limits.ts'
-import type { Query } from '../../../base/databases/operations.ts'
+import { messageBytesMax, pageBytes, queryBytesMax } from '../../key-value/api/database-limits.ts'
+import type { Query } from '../../key-value/api/database-operations.ts'
 import { withoutWriteLimit } from './limited-writes.ts'
 import { SqlError } from './sql-error.ts'
 import { fromFirstStatement, parametersOf } from './sql-text.ts'

@@ -1,7 +1,7 @@
 // Splits SQL that arrives in parts into statements, by the rule of sqlite.org/c3ref/complete.html: a semicolon outside
 // of quotes and comments ends a statement, and only `; END ;` ends a trigger.
 
-import { sqliteLimits } from '../../../base/databases/limits.ts'
+import { sqliteLimits } from '../../key-value/api/database-limits.ts'
 import { SqlError } from './sql-error.ts'
 import { fromFirstStatement, leadingWords } from './sql-text.ts'
 

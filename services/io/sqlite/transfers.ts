@@ -1,8 +1,8 @@
 // The running import and the running export of a site. A second one of either kind ends the first with an error.
 
 import { join } from 'node:path'
-import { scriptMsMax } from '../../../base/databases/limits.ts'
-import type { Operations } from '../../../base/databases/operations.ts'
+import { scriptMsMax } from '../../key-value/api/database-limits.ts'
+import type { Operations } from '../../key-value/api/database-operations.ts'
 import { Export } from './exports.ts'
 import { Import } from './imports.ts'
 import { SqlError } from './sql-error.ts'

@@ -1,8 +1,8 @@
 // Turns the records of a store into ordinary SQLite files.
 
 import { constants, type FileHandle, open, rm } from 'node:fs/promises'
-import { pageBytes } from '../../../base/databases/limits.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
+import { pageBytes } from '../api/database-limits.ts'
 import type { StoreLog } from '../leader/store-log.ts'
 import { Catalog } from '../sql/catalog.ts'
 import { LogView } from '../sql/log-view.ts'

@@ -1,9 +1,9 @@
 // Runs the requests of functions in a Valkey or Redis. Functions see its strings, and its hashes as JSON.
 
 import { createClient, RESP_TYPES } from '@redis/client'
-import { storedKeyBytesMax } from '../../../base/api/values.ts'
 import { fromUtf8 } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
+import { storedKeyBytesMax } from '../api/values.ts'
 import { type Args, commandsOf, metadataDatabase, metadataPrefix } from '../embedded/engine-commands.ts'
 import { encodeFields } from '../embedded/redis-hashes.ts'
 import { hashMetadata } from '../embedded/redis-values.ts'

@@ -2,9 +2,9 @@
 
 import { hash } from 'node:crypto'
 import { join, resolve } from 'node:path'
-import type { DatabaseAccess } from '../../../base/databases/requests.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { cacheFolder } from '../../../base/io/environment-variables.ts'
+import type { DatabaseAccess } from '../api/database-requests.ts'
 import { Databases } from '../sql/databases.ts'
 import { listed } from '../sql/site-databases.ts'
 import { LocalPages } from './local-pages.ts'

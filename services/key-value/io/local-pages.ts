@@ -4,8 +4,8 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { fileNameOf } from '../../../base/databases/limits.ts'
 import { Fault } from '../../../base/fault.ts'
+import { fileNameOf } from '../api/database-limits.ts'
 import {
   type Head,
   headPrefix,

@@ -1,13 +1,13 @@
 // Carries the messages and requests about stores over the channel between edges.
 
 import type { Duplex } from 'node:stream'
-import { valueBytesMax } from '../../../base/api/values.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
-import { sqlAnswerMs } from '../../../base/databases/limits.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { readMessage, writeMessage } from '../../../overlay/io/channel-messages.ts'
 import { PeerRequests } from '../../../overlay/io/peer-requests.ts'
 import type { Host } from '../../host.ts'
+import { sqlAnswerMs } from '../api/database-limits.ts'
+import { valueBytesMax } from '../api/values.ts'
 import { isLargeRequest } from '../large-values.ts'
 import type { LocalStores } from '../leader/local-stores.ts'
 import type { StoreContext } from '../leader/store-context.ts'

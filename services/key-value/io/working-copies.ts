@@ -4,7 +4,7 @@
 
 import { lstat, mkdir, readdir, rm } from 'node:fs/promises'
 import { join } from 'node:path'
-import { fileNameOf } from '../../../base/databases/limits.ts'
+import { fileNameOf } from '../api/database-limits.ts'
 import { isComplete, type StoreLog } from '../leader/store-log.ts'
 import { Catalog } from '../sql/catalog.ts'
 import { continuesFrom, type LogMark, LogMoved, LogView } from '../sql/log-view.ts'

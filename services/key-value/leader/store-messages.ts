@@ -5,10 +5,10 @@
 // In the JSON, `{ "$": n }` stands for the next n of the bytes.
 
 import * as v from 'valibot'
-import { sqlRequestSchema, sqlResultSchema } from '../../../base/databases/requests.ts'
 import { Fault } from '../../../base/fault.ts'
 import { type Infer, parse, type Schema, wholeNumber } from '../../../base/schema.ts'
 import { leaseMessages, position } from '../../lease.ts'
+import { sqlRequestSchema, sqlResultSchema } from '../api/database-requests.ts'
 import { entryKinds, pointer, storeId } from './store-log.ts'
 
 const bytes = v.custom<Uint8Array>(value => value instanceof Uint8Array)

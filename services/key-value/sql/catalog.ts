@@ -1,6 +1,6 @@
 // The heads and restore points in the log of a store. Nothing else of its databases stays in memory.
 
-import { pageBytes } from '../../../base/databases/limits.ts'
+import { pageBytes } from '../api/database-limits.ts'
 import { contentOf, type StoreLog } from '../leader/store-log.ts'
 import { decodeRecords, type Head, type PageRecord, type Point } from './page-records.ts'
 

@@ -1,11 +1,11 @@
 // Serves the routes for the databases of a site.
 
-import { databaseApi } from '../../../base/api/databases.ts'
 import { fromUtf8 } from '../../../base/bytes.ts'
-import { sqlRequest } from '../../../base/databases/requests.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { serve } from '../../../edge/serve-route.ts'
 import type { Host } from '../../host.ts'
+import { sqlRequest } from '../api/database-requests.ts'
+import { databaseApi } from '../api/databases.ts'
 import { describeSql } from './describe-sql.ts'
 import type { DatabasesOf } from './site-databases.ts'
 

@@ -2,6 +2,10 @@
 // working copies. The pages of a transaction reach the store in one step, before its answer and before the copy.
 
 import * as v from 'valibot'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import type { Clock } from '../../../base/io/clock.ts'
+import { inSlice } from '../../../base/io/yield.ts'
+import { parseJson } from '../../../base/schema.ts'
 import {
   exportGrowthMax,
   pageBytes,
@@ -9,14 +13,10 @@ import {
   recordBytes,
   scriptBytesMaxOf,
   scriptMsMax,
-} from '../../../base/databases/limits.ts'
-import type { MigrationState, Order, Outcome, ProcessAction } from '../../../base/databases/operations.ts'
-import type { SqlRequest, SqlResult } from '../../../base/databases/requests.ts'
-import { refusalOfUndone } from '../../../base/databases/undone-migrations.ts'
-import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
-import type { Clock } from '../../../base/io/clock.ts'
-import { inSlice } from '../../../base/io/yield.ts'
-import { parseJson } from '../../../base/schema.ts'
+} from '../api/database-limits.ts'
+import type { MigrationState, Order, Outcome, ProcessAction } from '../api/database-operations.ts'
+import type { SqlRequest, SqlResult } from '../api/database-requests.ts'
+import { refusalOfUndone } from '../api/undone-migrations.ts'
 import { jsonBytes } from '../leader/store-log.ts'
 import { LogMoved } from './log-view.ts'
 import type { PageRecord, RecordBatches } from './page-records.ts'

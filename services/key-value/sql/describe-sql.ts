@@ -1,8 +1,8 @@
 // Describes the database request of a command for the history. Of its SQL, only the verbs are named.
 
 import * as v from 'valibot'
-import type { Operations } from '../../../base/databases/operations.ts'
 import type { Publisher } from '../../host.ts'
+import type { Operations } from '../api/database-operations.ts'
 
 type Description = Parameters<Publisher['record']>
 

@@ -1,8 +1,8 @@
 // Snapshots and restores, which both select records from the log. One pass numbers the records and finds the wanted
 // ones, and a second pass yields them, so only their numbers are in memory.
 
-import { pageBytes } from '../../../base/databases/limits.ts'
 import { Fault } from '../../../base/fault.ts'
+import { pageBytes } from '../api/database-limits.ts'
 import type { LogView } from './log-view.ts'
 import type { PageRecord, Point } from './page-records.ts'
 

@@ -9,11 +9,11 @@
 // The last two have expired, so release 0.4.0 leaves them out of its snapshots, which lack the earlier pages.
 
 import * as v from 'valibot'
-import { databaseName } from '../../../base/databases/database-options.ts'
-import { pageBytes } from '../../../base/databases/limits.ts'
-import { pointReasons } from '../../../base/databases/operations.ts'
 import { Fault } from '../../../base/fault.ts'
 import { type Infer, parseJson, wholeNumber } from '../../../base/schema.ts'
+import { pageBytes } from '../api/database-limits.ts'
+import { pointReasons } from '../api/database-operations.ts'
+import { databaseName } from '../api/database-options.ts'
 import { CommandReader } from '../redis-command-reader.ts'
 import { writeReply } from '../redis-protocol.ts'
 

@@ -1,8 +1,8 @@
 // Decides when a database gets a restore point, and presents points to their owner.
 
-import { pageBytes } from '../../../base/databases/limits.ts'
-import type { Operations, RestorePoint } from '../../../base/databases/operations.ts'
 import { Fault } from '../../../base/fault.ts'
+import { pageBytes } from '../api/database-limits.ts'
+import type { Operations, RestorePoint } from '../api/database-operations.ts'
 import { dayMs } from './catalog.ts'
 import type { Head, Point } from './page-records.ts'
 import type { History } from './page-store.ts'

@@ -1,7 +1,7 @@
 // The databases of a site, as its functions and its owner reach them from any edge.
 
-import { pageBytes, queryMsMax } from '../../../base/databases/limits.ts'
-import type { DatabaseAccess, ListedDatabase } from '../../../base/databases/requests.ts'
+import { pageBytes, queryMsMax } from '../api/database-limits.ts'
+import type { DatabaseAccess, ListedDatabase } from '../api/database-requests.ts'
 import type { InternalKeys } from '../internal-stores.ts'
 import { spaceOf } from '../value-spaces.ts'
 import { overloaded } from './databases.ts'

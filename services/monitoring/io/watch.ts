@@ -4,22 +4,22 @@
 
 import { statfs } from 'node:fs/promises'
 import type { EdgeStatus, RegisteredEdge } from '../../../base/api/edge.ts'
-import type { TargetHealth } from '../../../base/api/health.ts'
 import { sizeText } from '../../../base/bytes.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
+import type { CertificatePart } from '../../certificates/io/certificates.ts'
+import { withAddresses } from '../../domains/claimed-domains.ts'
+import type { Domains } from '../../domains/domains.ts'
+import type { ServiceContext } from '../../edge-context.ts'
+import type { TargetHealth } from '../../health/api/health.ts'
 import {
   causesErrors,
   failsAtOneEdge,
   subjectOfTarget,
   targetHint,
   targetText,
-} from '../../../base/text/target-text.ts'
-import type { CertificatePart } from '../../certificates/io/certificates.ts'
-import { withAddresses } from '../../domains/claimed-domains.ts'
-import type { Domains } from '../../domains/domains.ts'
-import type { ServiceContext } from '../../edge-context.ts'
+} from '../../health/api/target-text.ts'
 import type { Problems } from '../../health/problems.ts'
 import { type End, endFinding, type Finding, isFilling, soonestOf } from '../../health/warnings.ts'
 import type { Network } from '../../live-network.ts'

@@ -4,7 +4,6 @@
 
 import { randomBytes } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { attesterApi, type ChainView } from '../../../base/api/attester.ts'
 import { utf8 } from '../../../base/bytes.ts'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { withoutFault } from '../../../base/fault.ts'
@@ -13,6 +12,7 @@ import { type Draw, drawOrder } from '../../../overlay/daily-draw.ts'
 import { type PeerId, publicKeyOf } from '../../../overlay/peer-id.ts'
 import { createVerify } from '../../../overlay/signature.ts'
 import type { BlockRef } from '../../../registry-contract/names/undo-log.ts'
+import { attesterApi, type ChainView } from '../api/attester.ts'
 
 export interface Attester extends EdgeEndpoint {
   readonly peer: PeerId

@@ -5,13 +5,13 @@
 
 import { hash } from 'node:crypto'
 import { setImmediate } from 'node:timers/promises'
-import { bucketCount } from '../../../base/api/attester.ts'
 import { hashFlaw } from '../../../registry-contract/names/contenthash.ts'
 import type { ClaimEntry } from '../../../registry-contract/names/domain-claims.ts'
 import { claimSpelling } from '../../../registry-contract/names/domain-spelling.ts'
 import { childNode } from '../../../registry-contract/names/label.ts'
 import type { Registry } from '../../../registry-contract/names/registry.ts'
 import type { NameRecord } from '../../../registry-contract/proofs/storage-layout.ts'
+import { bucketCount } from '../api/attester.ts'
 
 export const digestOf = (parts: readonly (string | number)[]): string =>
   hash('sha256', parts.join(' '), 'base64url').slice(0, 22)

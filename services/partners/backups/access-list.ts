@@ -1,8 +1,8 @@
 // Each offer has a sealed list of all sites. It tells a restore what has become private since its backup.
 
-import { isMirrorable, partnerLimits } from '../../../base/api/partners.ts'
-import { keepsOut } from '../../../base/api/rules.ts'
 import type { DenySources } from '../../../content/deny/deny-list.ts'
+import { keepsOut } from '../../rules/api.ts'
+import { isMirrorable, partnerLimits } from '../api.ts'
 import type { OwnContent } from '../mirror-plan.ts'
 import type { PartnerKey } from '../partner-key.ts'
 

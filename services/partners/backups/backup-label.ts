@@ -1,7 +1,7 @@
 // The owner authenticates the label of each backup, because age does not prove who has encrypted a file.
 
-import type { BackupLabel } from '../../../base/api/partners.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
+import type { BackupLabel } from '../api.ts'
 import type { PartnerKey } from '../partner-key.ts'
 
 /** Has the highest number that the owner has seen at a host. */

@@ -1,9 +1,9 @@
 // Asks one host for the backups that it has, and makes another when the newest is a day old.
 
-import { type BackupLabel, type Partner, type PartnerEdge, partnerApi } from '../../../base/api/partners.ts'
 import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import type { BaseHost } from '../../host.ts'
+import { type BackupLabel, type Partner, type PartnerEdge, partnerApi } from '../api.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
 import type { Owned, Partnerships } from '../partnerships.ts'

@@ -1,11 +1,11 @@
 // The encrypted backups of all partnerships, in both directions (docs/decisions/0117).
 
-import { type Partner, partnerApi } from '../../../base/api/partners.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { type CallerCheck, serve } from '../../../edge/serve-route.ts'
+import { type Partner, partnerApi } from '../api.ts'
 import type { StoredBackups } from '../io/stored-backups.ts'
 import type { Hosted, Owned } from '../partnerships.ts'
 import { callersBy } from '../routes-for-owners.ts'

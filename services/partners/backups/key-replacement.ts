@@ -1,10 +1,10 @@
 // Finds out when an owner needs a new recovery key, and replaces the key at its host (docs/decisions/0117).
 
-import { partnerApi } from '../../../base/api/partners.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { listed } from '../../../base/text/counted.ts'
 import { nameOf } from '../../../registry-contract/names/rights.ts'
+import { partnerApi } from '../api.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { askAny, callPartner } from '../partner-wire.ts'
 import type { Owned } from '../partnerships.ts'

@@ -1,8 +1,8 @@
 // Sends an encrypted archive to every edge of a host.
 
 import { stat } from 'node:fs/promises'
-import { type PartnerEdge, partnerApi, partnerLimits } from '../../../base/api/partners.ts'
 import { withoutFault } from '../../../base/fault.ts'
+import { type PartnerEdge, partnerApi, partnerLimits } from '../api.ts'
 import { genuineLabels, labelFor } from '../backups/backup-label.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'

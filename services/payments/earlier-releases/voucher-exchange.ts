@@ -2,12 +2,10 @@
 // reports of use with all edges, and approves their vouchers. It stops when that contract loses its power.
 
 import type { DatabaseSync } from 'node:sqlite'
-import { paymentApi, type Voucher } from '../../../base/api/payments.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { inOneStep } from '../../../base/io/database.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Log } from '../../../base/io/log.ts'
-import type { UsageReader } from '../../../base/usage.ts'
 import {
   fetchReports,
   VoucherContract,
@@ -23,6 +21,8 @@ import {
   usesMax,
   verifiedMax,
 } from '../../../registry-contract/payments/usage-report.ts'
+import type { UsageReader } from '../../usage/api/usage.ts'
+import { paymentApi, type Voucher } from '../api/payments.ts'
 import type { Sender } from '../billing.ts'
 import { newUsage } from '../unreported-usage.ts'
 

@@ -7,9 +7,9 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
-import type { Usage } from '../../../base/usage.ts'
-import { VisitorSketch } from '../../../base/visitor-sketch.ts'
 import { ann, bob, TestNetwork } from '../../testing-host.ts'
+import type { Usage } from '../api/usage.ts'
+import { VisitorSketch } from '../api/visitor-sketch.ts'
 import { openUsageStore, type UsageStoreOptions } from './usage-store.ts'
 
 const dayMs = 86_400_000

@@ -1,4 +1,4 @@
-// Sums of usage by day, site and unit (base/usage.ts), and the sketch of each site's visitors, in one database file.
+// Sums of usage by day, site and unit (services/usage/api/usage.ts), and the sketch of each site's visitors, in one database file.
 //
 // Reports are summed in memory and written every ten seconds, so a process that is killed loses up to ten seconds of
 // them, and a report within ten seconds of midnight may count for the next day. The file is bounded: the oldest days
@@ -13,10 +13,10 @@ import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import type { Meter } from '../../../base/meter.ts'
-import { dayOf, detailDaysMax, type Usage, type UsageLog, type UsageService } from '../../../base/usage.ts'
-import { VisitorSketch } from '../../../base/visitor-sketch.ts'
 import { runToEnd, type Work } from '../../../base/work-in-steps.ts'
 import { labelOfTenure, type Tenures } from '../../tenures.ts'
+import { dayOf, detailDaysMax, type Usage, type UsageLog, type UsageService } from '../api/usage.ts'
+import { VisitorSketch } from '../api/visitor-sketch.ts'
 
 export interface UsageStoreOptions {
   readonly folder: string

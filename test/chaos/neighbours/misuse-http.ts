@@ -3,10 +3,10 @@
 import { Agent, request } from 'node:http'
 import { connect, type Socket } from 'node:net'
 import { edgeApi } from '../../../base/api/edge.ts'
-import { publisherApi } from '../../../base/api/publisher.ts'
 import { delay } from '../../../base/io/clock.ts'
 import type { NetworkEdge } from '../../../client/network-profile.ts'
 import { encodeGrant } from '../../../registry-contract/signed/upload-grant.ts'
+import { publisherApi } from '../../../services/publish/api/publisher.ts'
 import { edgeFor, greedyName, type Misuse, siteHost } from './network.ts'
 import { atRate } from './visitors.ts'
 
