@@ -20,7 +20,7 @@ const workerEntries = [
   'edge/io/saved-cache/saver-thread.ts',
   'edge/sites/io/compression-worker.ts',
   'resolver/dnssec/io/validation-worker.ts',
-  'resolver/recursive/io/list-compiler.ts',
+  'local-resolver/filter/io/list-compiler.ts',
   'registry-contract/built-in/io/ledger-thread.ts',
   'registry-contract/io/wallet/registration-child.ts',
   'services/io/sqlite/main.ts',

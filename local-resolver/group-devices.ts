@@ -1,6 +1,6 @@
 // Finds the addresses that belong to one device.
 
-import type { Statistics } from '../resolver/recursive/statistics.ts'
+import type { Statistics } from './recursive/statistics.ts'
 
 /**
  * Returns the addresses of each device, in their given order. A MAC address does not count if several of its IPv4

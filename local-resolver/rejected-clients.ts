@@ -2,7 +2,7 @@
 // anybody can send such queries.
 
 import { LRUCache } from 'lru-cache'
-import type { Rejection } from '../resolver/recursive/responder.ts'
+import type { Rejection } from './recursive/responder.ts'
 
 const shownMax = 5
 const shownMs = 3_600_000

@@ -3,10 +3,10 @@
 import * as v from 'valibot'
 import { Fault } from '../base/fault.ts'
 import { type Infer, parse, wholeNumber } from '../base/schema.ts'
-import { routerUses } from '../resolver/recursive/choose-route.ts'
-import { forwardRules } from '../resolver/recursive/parse-forwarders.ts'
 import { foldCase, type Name, parseName } from '../resolver/wire/name.ts'
 import { editableSettings } from './api/settings.ts'
+import { routerUses } from './recursive/choose-route.ts'
+import { forwardRules } from './recursive/parse-forwarders.ts'
 
 const texts = v.pipe(v.array(v.string()), v.maxLength(1000))
 

@@ -143,7 +143,9 @@ describe('rules of the source', () => {
   test('clocks, randomness, sockets, files and processes are used in io/ only, in the core', () => {
     const pure = sources.filter(
       ({ path, folder, isTest }) =>
-        !isTest && coreFolders.includes(folder) && !/\/(io|privileged|earlier-releases)\//.test(path),
+        !isTest &&
+        (coreFolders.includes(folder) || /^local-resolver\/(api|filter|recursive)\//.test(path)) &&
+        !/\/(io|privileged|earlier-releases)\//.test(path),
     )
     const clocks = 'Date\\.now|new Date\\(\\)|performance\\.now|setTimeout|setInterval|setImmediate'
     const chance = 'Math\\.random|randomBytes|getRandomValues|randomUUID'

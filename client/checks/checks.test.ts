@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import { createSignedWorld, worldAt } from '../../resolver/recursive/testing-signed-internet.ts'
+import { createSignedWorld, worldAt } from '../../resolver/dnssec/testing-signed-internet.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { type Name, nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'

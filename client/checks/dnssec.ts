@@ -3,7 +3,7 @@
 import { securityOf } from '../../resolver/delegation/evaluate-claims.ts'
 import { readDnskey } from '../../resolver/dnssec/dnskey.ts'
 import { lifeLeftS, readSignature } from '../../resolver/dnssec/rrsig.ts'
-import { checkSet, newEffort, signerOf } from '../../resolver/recursive/verify-signatures.ts'
+import { checkSet, newEffort, signerOf } from '../../resolver/dnssec/verify-signatures.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import type { Message } from '../../resolver/wire/message.ts'
 import { foldCase, parseName } from '../../resolver/wire/name.ts'

@@ -4,7 +4,7 @@ import { resolve } from 'node:path'
 import { edgeApi } from '../../base/api/edge.ts'
 import { edgeSecretFile, offerSecret } from '../../base/io/local-secret.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { isThisMachine } from '../../resolver/recursive/io/allowed-clients.ts'
+import { isThisMachine } from '../../resolver/io/allowed-clients.ts'
 import { smokeTestApi } from '../../services/publish/api/smoke-test.ts'
 
 const paths = [edgeApi.status.path, smokeTestApi.visitsOfEdge.path]

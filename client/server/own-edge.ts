@@ -4,7 +4,7 @@ import type { OwnEdge } from '../../base/io/own-edge.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { ownEndpoint } from '../../config/listen-addresses.ts'
 import { publicPorts } from '../../config/public-ports.ts'
-import { isThisMachine } from '../../resolver/recursive/io/allowed-clients.ts'
+import { isThisMachine } from '../../resolver/io/allowed-clients.ts'
 
 export function ownEdgeOf(settings: Settings): OwnEdge {
   const { address } = ownEndpoint(settings)

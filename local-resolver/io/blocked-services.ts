@@ -17,16 +17,12 @@ import { watchFiles } from '../../base/io/file-watcher.ts'
 import { readForSetting } from '../../base/io/setting-file.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { withoutKeys } from '../../base/text/endpoint-url.ts'
-import {
-  type BlockedNames,
-  createBlockedNames,
-  type Decision,
-} from '../../resolver/recursive/blocked-names.ts'
-import type { BlockListOptions } from '../../resolver/recursive/io/block-list-files.ts'
-import { readBlockList } from '../../resolver/recursive/parse-block-lists.ts'
 import type { ListState, ListUpdate } from '../api/lists.ts'
 import type { ServiceChoice } from '../api/rules.ts'
-import { parseServiceList, type Service, serviceListBytesMax } from '../parse-services.ts'
+import { type BlockedNames, createBlockedNames, type Decision } from '../filter/blocked-names.ts'
+import type { BlockListOptions } from '../filter/io/block-list-files.ts'
+import { readBlockList } from '../filter/parse-block-lists.ts'
+import { parseServiceList, type Service, serviceListBytesMax } from '../filter/parse-services.ts'
 
 const sourcePrefix = 'service '
 
@@ -193,7 +189,7 @@ export class BlockedServices implements Disposable {
 
 async function compile({ id, rules: lines }: Service): Promise<BlockedNames> {
   const matcher = lines.some(line => line.startsWith('/'))
-    ? (await import('../../resolver/recursive/regular-expressions.ts')).createMatcher()
+    ? (await import('../filter/regular-expressions.ts')).createMatcher()
     : undefined
   const rules = createBlockedNames(`${sourcePrefix}${id}`, matcher)
   await runInSlices(readBlockList(lines.join('\n'), rules, { hasAddresses: false }))

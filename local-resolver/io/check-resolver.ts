@@ -8,10 +8,10 @@ import {
   ipfsLists,
 } from '../../client/checks/outside-services.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import type { NetworkRecursor } from '../../resolver/recursive/io/network-recursor.ts'
-import { parseForwarder } from '../../resolver/recursive/parse-forwarders.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { type Name, parseName, rootName } from '../../resolver/wire/name.ts'
+import type { NetworkRecursor } from '../recursive/io/network-recursor.ts'
+import { parseForwarder } from '../recursive/parse-forwarders.ts'
 import type { ResolverNetwork } from './network-names.ts'
 
 /** Only a resolver with a gateway has `settings`, and uses ENS and IPFS. */

@@ -2,11 +2,11 @@
 // or a pause change something, and `onChange` is then called.
 
 import { type Clock, realClock } from '../../base/io/clock.ts'
-import { withoutInterface } from '../../resolver/recursive/io/allowed-clients.ts'
+import { withoutInterface } from '../../resolver/io/allowed-clients.ts'
 import type { RuleStatus } from '../api/rules.ts'
 import type { Client } from '../api/settings.ts'
-import { type ComposedFilter, composeFilter, type RuleSet } from '../compose-filter.ts'
-import { type Clocks, type PauseRequest, Pauses } from '../pauses.ts'
+import { type ComposedFilter, composeFilter, type RuleSet } from '../filter/compose-filter.ts'
+import { type Clocks, type PauseRequest, Pauses } from '../filter/pauses.ts'
 import { isClientAddress, type NamePolicy } from './name-policy.ts'
 
 /** Timers stop while the machine sleeps, and miss a change of the system clock. */

@@ -6,10 +6,10 @@ import { dirname, join } from 'node:path'
 import { sizeText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, type Modes } from '../../base/io/file.ts'
-import { readAsOwner, writeAsOwner } from '../../base/io/files-as-owner.ts'
 import type { GivenSettings } from '../resolver-settings.ts'
 import { changedYaml } from '../yaml-settings.ts'
 import { accessOf, parseConfiguration } from './configuration-file.ts'
+import { readAsOwner, writeAsOwner } from './files-as-owner.ts'
 
 export interface PreviousFile {
   readonly file: string

@@ -5,10 +5,10 @@
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { fingerprintOf, loadCache, saveCache } from '../../resolver/recursive/io/cache-file.ts'
-import { NetworkRecursor, type Surroundings } from '../../resolver/recursive/io/network-recursor.ts'
-import { forwardRules, parseForwarder } from '../../resolver/recursive/parse-forwarders.ts'
-import type { TrustAnchor } from '../../resolver/recursive/trust-chain.ts'
+import type { TrustAnchor } from '../../resolver/dnssec/verify-signatures.ts'
+import { fingerprintOf, loadCache, saveCache } from '../recursive/io/cache-file.ts'
+import { NetworkRecursor, type Surroundings } from '../recursive/io/network-recursor.ts'
+import { forwardRules, parseForwarder } from '../recursive/parse-forwarders.ts'
 import { domainOf, forwardedDomains, type ResolverSettings } from '../resolver-settings.ts'
 
 /** Values that are fixed for the life of the process. */

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseIpv4 } from '../../base/ip-address.ts'
-import { localResolution } from '../../resolver/recursive/responder.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
 import type { Name } from '../../resolver/wire/name.ts'
+import { localResolution } from '../recursive/responder.ts'
 import { resolveListHost } from './list-hosts.ts'
 
 function recursorWith(...addresses: string[]) {

@@ -7,10 +7,10 @@ import { ADDRCONFIG } from 'node:dns'
 import { lookup } from 'node:dns/promises'
 import { addressText } from '../../base/ip-address.ts'
 import { hostWithoutKey } from '../../base/text/endpoint-url.ts'
-import { specialName } from '../../resolver/recursive/local-answers.ts'
-import type { Recursor, Resolution } from '../../resolver/recursive/recursor.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { foldCase, parseName } from '../../resolver/wire/name.ts'
+import { specialName } from '../recursive/local-answers.ts'
+import type { Recursor, Resolution } from '../recursive/recursor.ts'
 
 const isBlocked = (address: string): boolean => address === '0.0.0.0' || address === '::'
 

@@ -1,24 +1,20 @@
 // What the settings say about names: the rules for each client, and the user's own records.
 
 import { join } from 'node:path'
-import { hardwareAddressIn } from '../../base/hardware-address.ts'
 import { isUrl } from '../../base/io/download-lists.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
-import { type BlockedNames, type Decision, hasRewrites } from '../../resolver/recursive/blocked-names.ts'
-import { networkTest, withoutInterface } from '../../resolver/recursive/io/allowed-clients.ts'
-import {
-  type BlockListOptions,
-  BlockLists,
-  type ListSource,
-} from '../../resolver/recursive/io/block-list-files.ts'
-import { forwardRules, isLocalAddress, parseForwarder } from '../../resolver/recursive/parse-forwarders.ts'
-import { namesWithPublicRecords } from '../../resolver/recursive/public-records.ts'
+import { networkTest, withoutInterface } from '../../resolver/io/allowed-clients.ts'
 import { isWithin, type Name } from '../../resolver/wire/name.ts'
 import { type Rrset, setsByOwner } from '../../resolver/zone/rrset.ts'
 import type { Client } from '../api/settings.ts'
-import type { RuleSet } from '../compose-filter.ts'
+import { type BlockedNames, type Decision, hasRewrites } from '../filter/blocked-names.ts'
+import type { RuleSet } from '../filter/compose-filter.ts'
+import { type BlockListOptions, BlockLists, type ListSource } from '../filter/io/block-list-files.ts'
+import { type LocalTime, scheduleState, TimeZone } from '../filter/schedules.ts'
+import { hardwareAddressIn } from '../hardware-address.ts'
+import { forwardRules, isLocalAddress, parseForwarder } from '../recursive/parse-forwarders.ts'
+import { namesWithPublicRecords } from '../recursive/public-records.ts'
 import { domainOf, forwardedDomains, type ResolverSettings } from '../resolver-settings.ts'
-import { type LocalTime, scheduleState, TimeZone } from '../schedules.ts'
 import { BlockedServices } from './blocked-services.ts'
 import { Neighbours } from './neighbours.ts'
 import { type RuleSources, ruleSources } from './rule-sources.ts'

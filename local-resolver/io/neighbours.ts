@@ -5,7 +5,7 @@ import { createSocket } from 'node:dgram'
 import { promisify } from 'node:util'
 import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
-import { withoutInterface } from '../../resolver/recursive/io/allowed-clients.ts'
+import { withoutInterface } from '../../resolver/io/allowed-clients.ts'
 
 const unknownMax = 1000
 /** A device in a wireless network answers the kernel within this time, because it has just sent a query. */

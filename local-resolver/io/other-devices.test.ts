@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
-import { localResolution } from '../../resolver/recursive/responder.ts'
 import { httpsData } from '../../resolver/selection/https-record.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { rootName } from '../../resolver/wire/name.ts'
 import type { RecordData } from '../../resolver/wire/rdata.ts'
+import { localResolution } from '../recursive/responder.ts'
 import { answerFor, reachesGateway } from './other-devices.ts'
 
 test('other devices are sent to the gateway unless it has a loopback address', () => {

@@ -1,10 +1,10 @@
 // Keeps addresses that only this machine can reach out of the answers for other devices.
 
-import { reasons } from '../../resolver/recursive/extended-dns-error.ts'
-import { isThisMachine } from '../../resolver/recursive/io/allowed-clients.ts'
-import type { Resolution } from '../../resolver/recursive/recursor.ts'
+import { isThisMachine } from '../../resolver/io/allowed-clients.ts'
+import { reasons } from '../../resolver/wire/extended-dns-error.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import { siteTypes } from '../../resolver/zone/suffix-zone.ts'
+import type { Resolution } from '../recursive/recursor.ts'
 
 /** Also matches the hints of an HTTPS record. */
 const loopback = /(^|[=,"])(127(\.\d+){3}|::1)($|[," ])/

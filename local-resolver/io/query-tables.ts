@@ -6,8 +6,8 @@
 import type { DatabaseSync } from 'node:sqlite'
 import type { DateRange } from '../../base/clock-history.ts'
 import type { Work } from '../../base/work-in-steps.ts'
-import { dayOf } from '../../resolver/recursive/counts-over-time.ts'
-import { type LogEntry, type LoggedQuery, loggedQueryOf } from '../../resolver/recursive/query-outcome.ts'
+import { dayOf } from '../recursive/counts-over-time.ts'
+import { type LogEntry, type LoggedQuery, loggedQueryOf } from '../recursive/query-outcome.ts'
 
 export const schema = `
   CREATE TABLE IF NOT EXISTS queries (id INTEGER PRIMARY KEY, at INTEGER, name TEXT, type TEXT, client TEXT,

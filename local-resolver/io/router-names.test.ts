@@ -4,11 +4,11 @@ import assert from 'node:assert/strict'
 import { createSocket } from 'node:dgram'
 import { once } from 'node:events'
 import { test } from 'node:test'
-import { forwardRules } from '../../resolver/recursive/parse-forwarders.ts'
 import { rcodes } from '../../resolver/wire/codes.ts'
 import { flagBits } from '../../resolver/wire/header.ts'
 import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
+import { forwardRules } from '../recursive/parse-forwarders.ts'
 import { RouterNames, routersFor } from './router-names.ts'
 
 test('only private servers are asked, and one on this machine only if it is named for reverse names', () => {

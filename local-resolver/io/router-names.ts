@@ -16,13 +16,13 @@ import {
   parseIpNetwork,
 } from '../../base/ip-address.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
-import { reverseName } from '../../resolver/recursive/local-answers.ts'
-import { closestDomain, privateReverseZones, routerDomains } from '../../resolver/recursive/local-domains.ts'
-import { type ForwardRule, parseForwarder } from '../../resolver/recursive/parse-forwarders.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { rcodeOf } from '../../resolver/wire/message.ts'
 import { isWithin, type Name, nameText, rootName } from '../../resolver/wire/name.ts'
 import { deviceName } from '../parse-leases.ts'
+import { reverseName } from '../recursive/local-answers.ts'
+import { closestDomain, privateReverseZones, routerDomains } from '../recursive/local-domains.ts'
+import { type ForwardRule, parseForwarder } from '../recursive/parse-forwarders.ts'
 
 const keptMs = { name: 3_600_000, none: 600_000 }
 const addressesMax = 2000

@@ -2,8 +2,8 @@
 
 import { Fault } from '../../base/fault.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
-import type { ListSource } from '../../resolver/recursive/io/block-list-files.ts'
 import type { Client, Schedule } from '../api/settings.ts'
+import type { ListSource } from '../filter/io/block-list-files.ts'
 import type { ResolverSettings } from '../resolver-settings.ts'
 
 export interface RuleSources {

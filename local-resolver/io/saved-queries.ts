@@ -11,8 +11,8 @@ import { isDamage, isEnvironmental, isFull, openDatabase } from '../../base/io/d
 import type { Log } from '../../base/io/log.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { Work } from '../../base/work-in-steps.ts'
-import { dayOf } from '../../resolver/recursive/counts-over-time.ts'
-import { type LogEntry, loggedQueryOf, nameTextOf } from '../../resolver/recursive/query-outcome.ts'
+import { dayOf } from '../recursive/counts-over-time.ts'
+import { type LogEntry, loggedQueryOf, nameTextOf } from '../recursive/query-outcome.ts'
 import {
   type LogChange,
   matches,

@@ -8,9 +8,9 @@ import { networkInterfaces } from 'node:os'
 import { promisify } from 'node:util'
 import * as v from 'valibot'
 import { defaultGateway } from '../../daemon/io/port-mapping.ts'
-import { serversIn } from '../../resolver/recursive/io/following-forwarders.ts'
-import type { NetworkSource, SystemNetwork } from '../../resolver/recursive/local-domains.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import { serversIn } from '../recursive/io/following-forwarders.ts'
+import type { NetworkSource, SystemNetwork } from '../recursive/local-domains.ts'
 
 /** Files and programs give an empty text if they are missing or fail. */
 export interface System {

@@ -19,7 +19,7 @@ import {
   type IngressRequest,
   type IngressResponse,
 } from '../../edge/semantics/message.ts'
-import { isThisMachine } from '../../resolver/recursive/io/allowed-clients.ts'
+import { isThisMachine } from '../../resolver/io/allowed-clients.ts'
 import { resolverApi } from '../api/routes.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
 import { accessHandlers } from './access.ts'

@@ -3,9 +3,9 @@
 import { dirname, resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { isUrl } from '../../base/io/download-lists.ts'
-import { shortListName } from '../../resolver/recursive/local-answers.ts'
 import type { ListState, ListUpdate, listRoutes } from '../api/lists.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
+import { shortListName } from '../recursive/local-answers.ts'
 import type { Handlers } from './call.ts'
 
 export function listHandlers(resolver: LocalResolver): Handlers<typeof listRoutes> {

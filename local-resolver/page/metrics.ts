@@ -8,9 +8,9 @@ import { Counter, Gauge, Registry } from 'prom-client'
 import { isUrl } from '../../base/io/download-lists.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { bytesResponse, type IngressResponse } from '../../edge/semantics/message.ts'
-import { forwardRules, parseForwarder } from '../../resolver/recursive/parse-forwarders.ts'
 import type { ListState } from '../api/lists.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
+import { forwardRules, parseForwarder } from '../recursive/parse-forwarders.ts'
 
 type Sample = readonly [labels: Record<string, string | number>, value: number | undefined]
 /** A name that ends in `_total` is that of a counter. An undefined value leaves the sample out. */

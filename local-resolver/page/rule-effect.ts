@@ -1,13 +1,13 @@
 // Checks that a new rule for a domain would take effect, before it is saved.
 
 import { Fault } from '../../base/fault.ts'
-import type { Decision } from '../../resolver/recursive/blocked-names.ts'
-import { blockAllRule, ruleFor } from '../../resolver/recursive/client-filter.ts'
-import { ownRecords } from '../../resolver/recursive/local-answers.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import type { Name } from '../../resolver/wire/name.ts'
-import { type ComposedFilter, composeFilter, scheduleOf } from '../compose-filter.ts'
+import type { Decision } from '../filter/blocked-names.ts'
+import { blockAllRule, ruleFor } from '../filter/client-filter.ts'
+import { type ComposedFilter, composeFilter, scheduleOf } from '../filter/compose-filter.ts'
 import type { NamePolicy } from '../io/name-policy.ts'
+import { ownRecords } from '../recursive/local-answers.ts'
 import { type DomainRule, ruleText } from '../rule-edits.ts'
 
 /**

@@ -1,9 +1,9 @@
 // Answers the routes for the state of the resolver.
 
 import { Fault } from '../../base/fault.ts'
-import { forwardRules, requireNoNewFile } from '../../resolver/recursive/parse-forwarders.ts'
 import type { ResolverStatus, statusRoutes } from '../api/status.ts'
 import type { LocalResolver } from '../io/local-resolver.ts'
+import { forwardRules, requireNoNewFile } from '../recursive/parse-forwarders.ts'
 import { hostIn } from '../resolver-settings.ts'
 import type { Handlers } from './call.ts'
 

@@ -4,7 +4,7 @@ import type { ListenAddress } from '../../base/io/listen.ts'
 import type { Log } from '../../base/io/log.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { Respond } from '../authoritative/responder.ts'
-import type { RepeatedTable } from './repeated-answers.ts'
+import type { NativeTable } from './native-udp.ts'
 
 /** `Respond` for a server that may have to query others first. */
 export type RespondLater = (
@@ -16,7 +16,7 @@ export interface ServeOptions extends ListenAddress {
   /** Threads that receive and send UDP with the add-on; 1, the default, is the thread of the event loop itself. */
   readonly workers?: number
   /** Table from which the add-on answers directly, unless there are several workers. */
-  readonly repeated?: RepeatedTable | undefined
+  readonly repeated?: { readonly native: NativeTable; reportSent(): void } | undefined
   readonly meter: Meter
   readonly log: Log
 }

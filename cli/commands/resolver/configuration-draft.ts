@@ -4,16 +4,16 @@ import { existsSync } from 'node:fs'
 import { dirname, isAbsolute, join, normalize } from 'node:path'
 import { isUrl } from '../../../base/io/download-lists.ts'
 import { fileLimits, readOptionalText, readWholeFile, unreadable } from '../../../base/io/file.ts'
-import { readAsOwner, writeAsOwner } from '../../../base/io/files-as-owner.ts'
 import { parseConfiguration } from '../../../local-resolver/io/configuration-file.ts'
+import { readAsOwner, writeAsOwner } from '../../../local-resolver/io/files-as-owner.ts'
+import { forwardersForAll, forwardRules } from '../../../local-resolver/recursive/parse-forwarders.ts'
 import {
   type GivenSettings,
   mergeSettings,
   type ResolverSettings,
 } from '../../../local-resolver/resolver-settings.ts'
 import { changedYaml } from '../../../local-resolver/yaml-settings.ts'
-import { localNetworksWord } from '../../../resolver/recursive/io/allowed-clients.ts'
-import { forwardersForAll, forwardRules } from '../../../resolver/recursive/parse-forwarders.ts'
+import { localNetworksWord } from '../../../resolver/io/allowed-clients.ts'
 
 const heading = '# Settings of the service inxt-resolver. Changes apply without a restart.\n'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ownRecords } from '../../../resolver/recursive/local-answers.ts'
+import { ownRecords } from '../../../local-resolver/recursive/local-answers.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 import { parseName } from '../../../resolver/wire/name.ts'
 import { trustText } from './control.ts'

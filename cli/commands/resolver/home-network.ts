@@ -7,7 +7,7 @@ import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { addressTowards } from '../../../base/io/source-address.ts'
 import { parseIpv6 } from '../../../base/ip-address.ts'
 import type { ResolverSettings } from '../../../local-resolver/resolver-settings.ts'
-import { type Interfaces, localInterfaces } from '../../../resolver/recursive/io/allowed-clients.ts'
+import { type Interfaces, localInterfaces } from '../../../resolver/io/allowed-clients.ts'
 
 export interface HomeNetwork {
   readonly device: string

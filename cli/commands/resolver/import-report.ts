@@ -2,8 +2,8 @@
 
 import { typedLine } from '../../../base/io/shell.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import type { Replacement } from '../../../client/resolver/merge-import.ts'
-import type { Omission } from '../../../client/resolver/omissions.ts'
+import type { Replacement } from '../../../local-resolver/import/merge-import.ts'
+import type { Omission } from '../../../local-resolver/import/omissions.ts'
 import type { Terminal } from '../../terminal.ts'
 
 export interface RunningResolver {

@@ -1,4 +1,4 @@
-// The files of the resolver's service, which root reads and writes only through base/io/files-as-owner.ts.
+// The files of the resolver's service, which root reads and writes only through local-resolver/io/files-as-owner.ts.
 
 import { existsSync, rmSync, symlinkSync } from 'node:fs'
 import { dirname, join } from 'node:path'

@@ -3,9 +3,9 @@
 import { join } from 'node:path'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { cacheFolder } from '../../../base/io/environment-variables.ts'
-import { readAsOwner } from '../../../base/io/files-as-owner.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { offerSecret } from '../../../base/io/local-secret.ts'
+import { readAsOwner } from '../../../local-resolver/io/files-as-owner.ts'
 import { pageSecretFile } from '../../../local-resolver/io/page-secret.ts'
 import { servicePaths } from './installed-paths.ts'
 

@@ -19,14 +19,14 @@ import { printLine } from '../../../daemon/io/stdout.ts'
 import { LocalResolver, type LocalResolverOptions } from '../../../local-resolver/io/local-resolver.ts'
 import type { ResolverNetwork } from '../../../local-resolver/io/network-names.ts'
 import { defaultListen } from '../../../local-resolver/io/resolver-listeners.ts'
-import { settingsIn } from '../../../local-resolver/resolver-settings.ts'
-import { readRootHints, readTrustAnchors } from '../../../resolver/recursive/io/anchor-files.ts'
+import { readRootHints, readTrustAnchors } from '../../../local-resolver/recursive/io/anchor-files.ts'
 import {
   forwardersForAll,
   forwardRules,
   parseForwarder,
-} from '../../../resolver/recursive/parse-forwarders.ts'
-import { rootAnchors } from '../../../resolver/recursive/trust-chain.ts'
+} from '../../../local-resolver/recursive/parse-forwarders.ts'
+import { rootAnchors } from '../../../local-resolver/recursive/trust-chain.ts'
+import { settingsIn } from '../../../local-resolver/resolver-settings.ts'
 import { nameText, rootName } from '../../../resolver/wire/name.ts'
 import { listTextWithoutKey } from './list-text.ts'
 import { pageOf } from './resolver-page.ts'

@@ -2,7 +2,7 @@
 // /var/cache/private, where release 0.6.0 had them (StateDirectory= in systemd.exec(5)).
 
 import { chownSync, existsSync } from 'node:fs'
-import { runAsOwner } from '../../../base/io/files-as-owner.ts'
+import { runAsOwner } from '../../../local-resolver/io/files-as-owner.ts'
 import { newUserArgs, succeeds } from '../edge/systemd-service.ts'
 import { runProgram } from '../upgrade/run-program.ts'
 import { servicePaths } from './installed-paths.ts'
