@@ -1,7 +1,7 @@
 // Shows the steps of a command on one line that disappears. Only notes and failed steps stay on the screen.
 
 import { printableText } from '../base/text/printable-text.ts'
-import { createSteps, noteIn, type OnProgress } from '../client/progress.ts'
+import { createSteps, noteIn, type OnProgress } from '../client/operations/progress.ts'
 import { canRedraw, type Status, showStatus, statusText } from './status-line.ts'
 import { createTerminal, printNote, quiet, type Terminal } from './terminal.ts'
 

@@ -5,7 +5,7 @@
 
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../base/fault.ts'
-import type { Ask, ConsentQuestion, CostQuestion } from '../client/question.ts'
+import type { Ask, ConsentQuestion, CostQuestion } from '../client/operations/question.ts'
 import {
   consentToExpenses,
   costQuestion,

@@ -1,7 +1,7 @@
 // The option --edge of commands that query one edge.
 
 import { Fault } from '../base/fault.ts'
-import type { NetworkEdge } from '../client/network-profile.ts'
+import type { NetworkEdge } from '../client/network/network-profile.ts'
 
 /** `wanted` is a number or an address. Throws Fault config/invalid for an unknown edge. */
 export function edgeByOption(edges: readonly NetworkEdge[], wanted: string): NetworkEdge {

@@ -1,6 +1,6 @@
 // Prints the verdict and the checks of `inxt doctor`.
 
-import type { CheckResult } from '../client/check-result.ts'
+import type { CheckResult } from '../client/checks/check-result.ts'
 import type { Verdict } from '../client/checks/verdict.ts'
 import type { Terminal } from './terminal.ts'
 

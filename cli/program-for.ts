@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 import { addDomains } from './program/domains.ts'
 import { addFunctions } from './program/functions.ts'
-import { addPublishing } from './program/publishing.ts'
+import { addPublishing } from './program/publish.ts'
 import { addJsonErrors, rootCommand } from './program/root-command.ts'
 import { addRules } from './program/rules.ts'
 

@@ -2,6 +2,7 @@
 
 import { Argument } from 'commander'
 import { completionScript, shells } from './completion.ts'
+import { addDiscovery, addServices } from './program/discovery.ts'
 import { addDomains } from './program/domains.ts'
 import { addFunctions } from './program/functions.ts'
 import { addGoverning } from './program/governing.ts'
@@ -15,13 +16,12 @@ import { example } from './program/options.ts'
 import { addPartners } from './program/partners.ts'
 import { addPayments } from './program/payments.ts'
 import { addProxy } from './program/proxy.ts'
-import { addPublishing, addReceipts } from './program/publishing.ts'
+import { addPublishing, addReceipts } from './program/publish.ts'
 import { addResolver } from './program/resolver.ts'
 import { addJsonErrors, rootCommand } from './program/root-command.ts'
 import { addRules } from './program/rules.ts'
 import { addDeny, addDevnet, addDoctor, addEdge, addServe } from './program/servers.ts'
-import { addDiscovery, addServices } from './program/services.ts'
-import { addTeams } from './program/teams.ts'
+import { addTeams } from './program/team.ts'
 import { addWallet } from './program/wallet.ts'
 
 export const program = rootCommand()

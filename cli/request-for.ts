@@ -1,8 +1,8 @@
 // Turns the options of a command into the request that an operation of `client/` takes.
 
 import { findEdges, findNetwork, walletFileOf } from '../client/io/find-network.ts'
-import type { Network } from '../client/network-profile.ts'
-import type { SignedRequest } from '../client/signed-request.ts'
+import type { Network } from '../client/network/network-profile.ts'
+import type { SignedRequest } from '../client/operations/signed-request.ts'
 import { askerFor, type ConsentOptions, confirmCost } from './cost-confirmation.ts'
 import { type AccountOptions, noteEarlier, promptFor } from './open-chain.ts'
 import { printingWallet } from './print-transactions.ts'

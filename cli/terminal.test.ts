@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { Writable } from 'node:stream'
 import { test } from 'node:test'
 import { Fault } from '../base/fault.ts'
-import { durationText } from '../client/duration-text.ts'
+import { durationText } from '../client/operations/duration-text.ts'
 import { createTerminal, faultLines, printFault, printJson, tableLines } from './terminal.ts'
 
 test('table columns line up with and without colours', () => {

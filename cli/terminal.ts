@@ -6,8 +6,8 @@
 import { stripVTControlCharacters, styleText } from 'node:util'
 import { Fault } from '../base/fault.ts'
 import { printableJson, printableLines, printableText } from '../base/text/printable-text.ts'
-import { durationText } from '../client/duration-text.ts'
-import { createSteps, type OnProgress, type Steps } from '../client/progress.ts'
+import { durationText } from '../client/operations/duration-text.ts'
+import { createSteps, type OnProgress, type Steps } from '../client/operations/progress.ts'
 import { clearStatusLine, type Status, showStatus } from './status-line.ts'
 
 type Style = Parameters<typeof styleText>[0]

@@ -4,7 +4,7 @@
 import { readFile } from 'node:fs/promises'
 import { sizeText } from '../base/bytes.ts'
 import { Fault, isFault } from '../base/fault.ts'
-import { durationText } from '../client/duration-text.ts'
+import { durationText } from '../client/operations/duration-text.ts'
 import { settingDefinitions } from '../config/all-settings.ts'
 import type { SelectionOptions } from '../content/io/excluded-files.ts'
 import { type FolderScan, scanFolder } from '../content/io/scan-folder.ts'

@@ -1,9 +1,9 @@
 // The entry of the package. Nothing here prints or prompts; progress, passphrases and consent are callbacks
 // (docs/publishing/library.md). docs/reference/library.md is generated from this file, in its order.
 
+import type { EdgeReport } from './edges/status.ts'
 import { explainOldNode } from './io/old-node.ts'
-import type { Network } from './network-profile.ts'
-import type { EdgeReport } from './status.ts'
+import type { Network } from './network/network-profile.ts'
 
 /** Loads a function at its first call, because wallets, projects and the encrypted channel are slow to load. */
 function lazy<Module, Name extends keyof Module>(load: () => Promise<Module>, name: Name): Module[Name] {
@@ -29,7 +29,7 @@ async function renewed<T>(argument: T): Promise<T> {
 export async function openNetwork(nameOrPath: string): Promise<Network> {
   const [list, registry, keys] = await Promise.all([
     import('./io/network-list.ts'),
-    import('./registry-from-edges.ts'),
+    import('./edges/registry-from-edges.ts'),
     import('../registry-contract/built-in/io/offer-keys.ts'),
   ]).catch(explainOldNode)
   return list
@@ -44,8 +44,8 @@ export const openKey = lazy(() => import('./keys/open-key.ts'), 'openKey')
 export const joinNetwork = lazy(() => import('./team/join.ts'), 'joinNetwork')
 // biome-ignore lint/performance/noBarrelFile: the package's entry; its users catch Faults by their class.
 export { Fault, type FaultCode } from '../base/fault.ts'
-export type { Network, NetworkEdge } from './network-profile.ts'
-export type { SignedRequest } from './signed-request.ts'
+export type { Network, NetworkEdge } from './network/network-profile.ts'
+export type { SignedRequest } from './operations/signed-request.ts'
 export type { JoinedNetwork, JoinRequest } from './team/join.ts'
 
 // ## Sites and edges
@@ -62,41 +62,41 @@ export const readSitesHealth = lazy(() => import('./health/site-health.ts'), 're
 
 /** Returns the status of every edge of the network. */
 export async function status(network: Network): Promise<EdgeReport[]> {
-  return (await import('./status.ts')).edgeReports(await renewed(network))
+  return (await import('./edges/status.ts')).edgeReports(await renewed(network))
 }
 export type { EdgeStatus } from '../base/api/edge.ts'
+export type { EdgeReport } from './edges/status.ts'
 export type { SitesHealth } from './health/site-health.ts'
 export type { SiteHealth } from './health/site-state.ts'
-export type { OwnSite } from './own-sites.ts'
-export type { OnProgress, ProgressEvent } from './progress.ts'
+export type { OwnSite } from './names/own-sites.ts'
+export type { OnProgress, ProgressEvent } from './operations/progress.ts'
 export type { PublicationPlan } from './publish/dry-run.ts'
 export type { ImportOptions } from './publish/import-site.ts'
 export type { PublishedPreview } from './publish/prepared-site.ts'
 export type { Publication } from './publish/publish.ts'
 export type { PublishOptions } from './publish/publish-site.ts'
 export type { UndoOptions } from './publish/undo.ts'
-export type { EdgeReport } from './status.ts'
 export type { SitesRequest } from './team/team-requests.ts'
 
 // ## Checks and notifications
 
 export const diagnose = lazy(() => import('./checks/diagnose.ts'), 'diagnose')
 export const readHealth = lazy(() => import('./health/read-health.ts'), 'readHealth')
-export const explainAnswer = lazy(() => import('./explain-answer.ts'), 'explainAnswer')
-const notifications = () => import('./team/notifications.ts')
+export const explainAnswer = lazy(() => import('./selection/explain-answer.ts'), 'explainAnswer')
+const notifications = () => import('./notifications/notifications.ts')
 export const readNotifications = lazy(notifications, 'readNotifications')
 export const changeNotifications = lazy(notifications, 'changeNotifications')
 export type { HealthChange, TargetHealth } from '../services/health/api/health.ts'
-export type { CheckResult } from './check-result.ts'
+export type { CheckResult } from './checks/check-result.ts'
 export type { Diagnosis, DiagnosisRequest } from './checks/diagnose.ts'
 export type { Judgement, Verdict } from './checks/verdict.ts'
-export type { ExplainRequest, Explanation } from './explain-answer.ts'
 export type { HealthRequest } from './health/read-health.ts'
-export type { NotificationRequest, NotificationState } from './team/notifications.ts'
+export type { NotificationRequest, NotificationState } from './notifications/notifications.ts'
+export type { ExplainRequest, Explanation } from './selection/explain-answer.ts'
 
 // ## Partners
 
-const partners = () => import('./team/partners.ts')
+const partners = () => import('./partners/partners.ts')
 export const invitePartner = lazy(partners, 'invitePartner')
 export const addPartner = lazy(partners, 'addPartner')
 export const listPartners = lazy(partners, 'listPartners')
@@ -116,7 +116,7 @@ export type {
   RecoveryKeyRequest,
   TakenCopy,
   TakeRequest,
-} from './team/partners.ts'
+} from './partners/partners.ts'
 
 // ## Versions and names
 
@@ -141,38 +141,38 @@ export type { HandOver } from './names/hand-over.ts'
 export type { ProvenName } from './names/prove-name.ts'
 export type { RegisterRequest } from './names/register-name.ts'
 export type { SetNameRequest } from './names/set-name.ts'
+export type { AsksFirst } from './operations/question.ts'
+export type { SiteRequest } from './operations/site-request.ts'
 export type { FileChange } from './publish/compare-versions.ts'
 export type { SwitchedVersion } from './publish/promote-or-rollback.ts'
 export type { SiteHistory, VersionRequest } from './publish/site-versions.ts'
 export type { DescribedVersion, SitePreview } from './publish/version-history.ts'
-export type { AsksFirst } from './question.ts'
-export type { SiteRequest } from './site-request.ts'
 
 // ## Traffic, logs and origins
 
-const logs = () => import('./site-logs.ts')
+const logs = () => import('./request-log/site-logs.ts')
 const origins = () => import('./proxy/site-origin.ts')
 const purging = () => import('./proxy/purge-site.ts')
-export const readStatistics = lazy(() => import('./site-statistics.ts'), 'readStatistics')
+export const readStatistics = lazy(() => import('./usage/site-statistics.ts'), 'readStatistics')
 export const readLogs = lazy(logs, 'readLogs')
 export const followLogs = lazy(logs, 'followLogs')
 export const followRequests = lazy(logs, 'followRequests')
-export const readRequests = lazy(() => import('./requests/read-requests.ts'), 'readRequests')
-export const exportRequests = lazy(() => import('./requests/export-requests.ts'), 'exportRequests')
+export const readRequests = lazy(() => import('./request-log/read-requests.ts'), 'readRequests')
+export const exportRequests = lazy(() => import('./request-log/export-requests.ts'), 'exportRequests')
 export const proxySite = lazy(origins, 'proxySite')
 export const readOrigin = lazy(origins, 'readOrigin')
 export const changeOrigin = lazy(origins, 'changeOrigin')
 export const purgeSite = lazy(purging, 'purgeSite')
 export const makePurgeKey = lazy(purging, 'makePurgeKey')
 export const revokePurgeKeys = lazy(purging, 'revokePurgeKeys')
-export type { FunctionLogLine } from './function-log.ts'
+export type { FunctionLogLine } from './functions/function-log.ts'
 export type { OriginSettings } from './proxy/origin-settings.ts'
 export type { Purged, PurgeKey, PurgeRequest } from './proxy/purge-site.ts'
 export type { OriginRequest, ProxyRequest } from './proxy/site-origin.ts'
-export type { ExportedRequests, ExportRequest } from './requests/export-requests.ts'
-export type { EdgeLogState, PastRequests, RequestQuery, TopEntry } from './requests/read-requests.ts'
-export type { FollowRequest, RequestLogLine } from './site-logs.ts'
-export type { DayStatistics, Referrer, SiteStatistics, TrafficRequest } from './site-statistics.ts'
+export type { ExportedRequests, ExportRequest } from './request-log/export-requests.ts'
+export type { EdgeLogState, PastRequests, RequestQuery, TopEntry } from './request-log/read-requests.ts'
+export type { FollowRequest, RequestLogLine } from './request-log/site-logs.ts'
+export type { DayStatistics, Referrer, SiteStatistics, TrafficRequest } from './usage/site-statistics.ts'
 
 // ## Rules
 
@@ -212,7 +212,7 @@ const deployKeys = () => import('./keys/deploy-keys.ts')
 export const listDeployKeys = lazy(deployKeys, 'listDeployKeys')
 export const createDeployKey = lazy(deployKeys, 'createDeployKey')
 export const revokeDeployKey = lazy(deployKeys, 'revokeDeployKey')
-export type { AppliedChange } from './await-access-change.ts'
+export type { AppliedChange } from './access/await-access-change.ts'
 export type { DeployKey, DeployKeyRequest, NewDeployKey, RevokedDeployKey } from './keys/deploy-keys.ts'
 export type { KeyRequest, KeysRequest } from './keys/key-requests.ts'
 export type { KeyFilter, KeyList } from './keys/list-keys.ts'
@@ -250,21 +250,21 @@ export type { ReplacedKeys, ReplaceKeysRequest } from './theft/replace-keys.ts'
 
 // ## Values, databases and buckets
 
-const data = () => import('./site-data.ts')
+const data = () => import('./key-value/site-data.ts')
 export const listValues = lazy(data, 'listValues')
 export const getValue = lazy(data, 'getValue')
 export const putValue = lazy(data, 'putValue')
 export const deleteValue = lazy(data, 'deleteValue')
-export const recoverStore = lazy(() => import('./recover-store.ts'), 'recoverStore')
+export const recoverStore = lazy(() => import('./key-value/recover-store.ts'), 'recoverStore')
 export const listDatabases = lazy(data, 'listDatabases')
 export const queryDatabase = lazy(data, 'queryDatabase')
 export const exportDatabase = lazy(data, 'exportDatabase')
 export const importDatabase = lazy(data, 'importDatabase')
 export const exportDatabaseFile = lazy(data, 'exportDatabaseFile')
 export const importDatabaseFile = lazy(data, 'importDatabaseFile')
-export const migrateDatabase = lazy(() => import('./databases/migrate-database.ts'), 'migrateDatabase')
+export const migrateDatabase = lazy(() => import('./key-value/sql/migrate-database.ts'), 'migrateDatabase')
 export const deleteDatabase = lazy(data, 'deleteDatabase')
-const restoring = () => import('./databases/restore-database.ts')
+const restoring = () => import('./key-value/sql/restore-database.ts')
 export const listRestorePoints = lazy(restoring, 'listRestorePoints')
 export const restoreDatabase = lazy(restoring, 'restoreDatabase')
 export const listObjects = lazy(data, 'listObjects')
@@ -277,10 +277,7 @@ const redis = () => import('./keys/redis-passwords.ts')
 export const createRedisAccess = lazy(redis, 'createRedisAccess')
 export const revokeRedisAccess = lazy(redis, 'revokeRedisAccess')
 export type { RestoredDatabase, RestorePoint } from '../services/key-value/api/database-operations.ts'
-export type { MigratedDatabase, MigrationRequest } from './databases/migrate-database.ts'
-export type { RestorePointsRequest, RestoreRequest } from './databases/restore-database.ts'
-export type { RedisAccess, RedisRequest } from './keys/redis-passwords.ts'
-export type { ListedObjects } from './site-bucket.ts'
+export type { ListedObjects } from './functions/site-bucket.ts'
 export type {
   DatabaseRequest,
   DataRequest,
@@ -288,42 +285,42 @@ export type {
   ObjectRequest,
   QueryRows,
   ValueRequest,
-} from './site-data.ts'
-export type { ListedValues } from './site-values.ts'
+} from './key-value/site-data.ts'
+export type { ListedValues } from './key-value/site-values.ts'
+export type { MigratedDatabase, MigrationRequest } from './key-value/sql/migrate-database.ts'
+export type { RestorePointsRequest, RestoreRequest } from './key-value/sql/restore-database.ts'
+export type { RedisAccess, RedisRequest } from './keys/redis-passwords.ts'
 
 // ## Secrets
 
-const secrets = () => import('./site-secrets.ts')
+const secrets = () => import('./functions/site-secrets.ts')
 export const listSecrets = lazy(secrets, 'listSecrets')
 export const setSecrets = lazy(secrets, 'setSecrets')
 export const deleteSecret = lazy(secrets, 'deleteSecret')
-export type { ListedSecret, SecretRequest, SetSecretsRequest } from './site-secrets.ts'
+export type { ListedSecret, SecretRequest, SetSecretsRequest } from './functions/site-secrets.ts'
 
 // ## Applications
 
-const volumes = () => import('./applications/volume-archives.ts')
-export const listMachines = lazy(() => import('./applications/machines.ts'), 'listMachines')
-export const readProject = lazy(() => import('./applications/project.ts'), 'readProject')
-export const deployApplication = lazy(
-  () => import('./applications/deploy-application.ts'),
-  'deployApplication',
-)
-export const readApplication = lazy(() => import('./applications/read-application.ts'), 'readApplication')
-export const scaleApplication = lazy(() => import('./applications/scale-application.ts'), 'scaleApplication')
-export const controlApplication = lazy(() => import('./applications/order-services.ts'), 'controlApplication')
-export const runInApplication = lazy(() => import('./applications/run-command.ts'), 'runInApplication')
+const volumes = () => import('./hosting/volume-archives.ts')
+export const listMachines = lazy(() => import('./hosting/machines.ts'), 'listMachines')
+export const readProject = lazy(() => import('./hosting/project.ts'), 'readProject')
+export const deployApplication = lazy(() => import('./hosting/deploy-application.ts'), 'deployApplication')
+export const readApplication = lazy(() => import('./hosting/read-application.ts'), 'readApplication')
+export const scaleApplication = lazy(() => import('./hosting/scale-application.ts'), 'scaleApplication')
+export const controlApplication = lazy(() => import('./hosting/order-services.ts'), 'controlApplication')
+export const runInApplication = lazy(() => import('./hosting/run-command.ts'), 'runInApplication')
 export const exportVolume = lazy(volumes, 'exportVolume')
 export const importVolume = lazy(volumes, 'importVolume')
 export type { ApplicationResponse } from '../services/hosting/api.ts'
-export type { RunningApplication } from './applications/await-application.ts'
-export type { DeployedApplication, DeployRequest } from './applications/deploy-application.ts'
-export type { MachineRequest } from './applications/machine-access.ts'
-export type { MachinesRequest, OfferedMachine } from './applications/machines.ts'
-export type { ControlRequest, OrderResult } from './applications/order-services.ts'
-export type { Project } from './applications/project.ts'
-export type { CommandRequest, CommandResult } from './applications/run-command.ts'
-export type { ScaleRequest } from './applications/scale-application.ts'
-export type { VolumeRequest } from './applications/volume-archives.ts'
+export type { RunningApplication } from './hosting/await-application.ts'
+export type { DeployedApplication, DeployRequest } from './hosting/deploy-application.ts'
+export type { MachineRequest } from './hosting/machine-access.ts'
+export type { MachinesRequest, OfferedMachine } from './hosting/machines.ts'
+export type { ControlRequest, OrderResult } from './hosting/order-services.ts'
+export type { Project } from './hosting/project.ts'
+export type { CommandRequest, CommandResult } from './hosting/run-command.ts'
+export type { ScaleRequest } from './hosting/scale-application.ts'
+export type { VolumeRequest } from './hosting/volume-archives.ts'
 
 // ## Services
 

@@ -18,11 +18,11 @@ const connecting = [
 ]
 /** The sources of each command, without those that they import statically. */
 export const everydayCommands = {
-  publish: [...connecting, 'cli/commands/publish.ts'],
-  versions: [...connecting, 'cli/commands/versions.ts'],
-  logs: [...connecting, 'cli/commands/logs.ts'],
-  records: [...connecting, 'cli/commands/dns/records.ts'],
-  rule: [...connecting, 'cli/commands/rule/rule.ts'],
+  publish: [...connecting, 'cli/commands/publish/publish.ts'],
+  versions: [...connecting, 'cli/commands/publish/versions.ts'],
+  logs: [...connecting, 'cli/commands/request-log/logs.ts'],
+  records: [...connecting, 'cli/commands/domains/records.ts'],
+  rule: [...connecting, 'cli/commands/rules/rule.ts'],
 }
 /** Uses that share modules with these commands, and must not load the rest of their code. */
 const otherUses = {

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { healthOf, unpackedService } from '../client/applications/pack-services.ts'
+import { healthOf, unpackedService } from '../client/hosting/pack-services.ts'
 import type { ServiceOrder } from '../services/hosting/api.ts'
 import { readCompose } from '../services/hosting/compose/compose-file.ts'
 import { type Definition, Supervisor } from '../services/hosting/supervisor.ts'

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { healthOf, unpackedService } from '../client/applications/pack-services.ts'
+import { healthOf, unpackedService } from '../client/hosting/pack-services.ts'
 import type { ServiceOrder } from '../services/hosting/api.ts'
 import { readCompose } from '../services/hosting/compose/compose-file.ts'
 import { chooseOverlapping, overlapsAfter } from '../services/hosting/overlapping-services.ts'

@@ -11,7 +11,7 @@ import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../base/api/edge.ts'
 import { callEdge } from '../base/io/edge-client.ts'
 import { poll } from '../base/io/poll.ts'
-import { checkRunning } from '../client/check-running-edge.ts'
+import { checkRunning } from '../client/checks/check-running-edge.ts'
 import { addIpv6, cutIpv6, ipv6Of } from './bed/ipv6-links.ts'
 import { addFront, breakFront, closePorts, closeUdpPort, frontPort } from './bed/link-faults.ts'
 import {

@@ -1,5 +1,5 @@
 // What an edge can do that earlier releases cannot. An edge announces the names of this table in its status, and
-// client/edge-features.ts requires them.
+// client/edges/edge-features.ts requires them.
 //
 // Add a row when a command relies on something new in edges. Names are public, so they never change.
 

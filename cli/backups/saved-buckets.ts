@@ -1,9 +1,9 @@
-// The buckets in a backup. Each becomes a folder for `inxt bucket put` (client/bucket-folder.ts).
+// The buckets in a backup. Each becomes a folder for `inxt bucket put` (client/functions/bucket-folder.ts).
 
 import { hash } from 'node:crypto'
 import { mkdir, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { type ObjectList, objectListName } from '../../client/bucket-folder.ts'
+import { type ObjectList, objectListName } from '../../client/functions/bucket-folder.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { entryOf, objectKey, type StoredObject } from '../../services/functions/objects/object-records.ts'

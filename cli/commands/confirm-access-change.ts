@@ -1,7 +1,7 @@
 // The warning of commands that take rights away, if an edge has not confirmed that.
 
 import { listed } from '../../base/text/counted.ts'
-import type { AppliedChange } from '../../client/await-access-change.ts'
+import type { AppliedChange } from '../../client/access/await-access-change.ts'
 import { createTerminal } from '../terminal.ts'
 
 export function warnOfLateEdges({ block, unconfirmedEdges: late = [] }: Partial<AppliedChange>): void {

@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { createServer, get, type IncomingMessage } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
-import type { NetworkEdge } from '../../client/network-profile.ts'
+import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { serveOnLocalhost } from './localhost.ts'
 
 const edgeAt = (httpPort: number): NetworkEdge => {

@@ -10,7 +10,7 @@ import { connect } from 'node:net'
 import { type Duplex, pipeline } from 'node:stream'
 import { http } from '../../base/io/node-http.ts'
 import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
-import type { NetworkEdge } from '../../client/network-profile.ts'
+import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { localHostField } from '../../services/functions/io/function-requests.ts'
 
 export interface LocalSites extends AsyncDisposable {

@@ -4,7 +4,7 @@
 // reacts to an exit or a start.
 
 import { dateOf, delay, realClock } from '../../base/io/clock.ts'
-import type { Network } from '../../client/network-profile.ts'
+import type { Network } from '../../client/network/network-profile.ts'
 import { localUrls } from '../../client/publish/site-urls.ts'
 import {
   type DevnetControls,

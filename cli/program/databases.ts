@@ -2,13 +2,13 @@
 
 import { type Command, Option } from 'commander'
 import { example, granting } from './options.ts'
-import { siteArg } from './publishing.ts'
+import { siteArg } from './publish.ts'
 
 export function addDatabases(program: Command): void {
   const db = program
     .command('db')
     .description('query, migrate, import, export and restore the SQL databases of a site')
-  const load = () => import('../commands/db.ts')
+  const load = () => import('../commands/key-value/db.ts')
   const atEdges = (name: string, usage: string): Command =>
     example(granting(db.command(name)), usage).option('--preview', 'the databases of previews', false)
   const forAll = (name: string, usage: string): Command =>

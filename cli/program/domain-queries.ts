@@ -9,6 +9,6 @@ export function addDomainQueries(domain: Command): void {
     .argument('[domain]', 'the domain, such as example.com (default: one line for each domain)')
     .option('--days <count>', 'number of days until today, at most 31', wholeNumber, 30)
     .action(async (name, options) =>
-      (await import('../commands/domain/queries.ts')).domainQueries(name, options),
+      (await import('../commands/domains/queries.ts')).domainQueries(name, options),
     )
 }

@@ -16,7 +16,7 @@ import {
   withWallet,
   yesOption,
 } from './options.ts'
-import { addZones } from './zones.ts'
+import { addZones } from './zone-files.ts'
 
 const domainArg = ['<domain>', 'the domain, such as example.com'] as const
 const rootsOption = [
@@ -80,9 +80,9 @@ export function addDomains(program: Command): void {
   const domain = program
     .command('domain')
     .description('serve sites and records under a DNS domain of your own')
-  const claims = () => import('../commands/domain/domain.ts')
-  const imports = () => import('../commands/domain/import.ts')
-  const checks = () => import('../commands/domain/check.ts')
+  const claims = () => import('../commands/domains/domain.ts')
+  const imports = () => import('../commands/domains/import.ts')
+  const checks = () => import('../commands/domains/check.ts')
 
   example(
     importing(withWallet(onChain(domain.command('add'))), ['direct', 'origin', 'origin-http']),
@@ -96,12 +96,12 @@ export function addDomains(program: Command): void {
     .option('--released', 'undo the release of the domain, or all releases of the last 30 days', false)
     .option('--dry-run', 'check the files, and change nothing', false)
     .action(async (typed, file, options) =>
-      (await import('../commands/domain/add.ts')).domainAdd(typed, file, options),
+      (await import('../commands/domains/add.ts')).domainAdd(typed, file, options),
     )
 
   example(withWallet(onChain(domain.command('list'))), 'inxt domain list')
     .description('list the domains with their name servers, DNSSEC state and sites')
-    .action(async options => (await import('../commands/domain/list.ts')).domainList(options))
+    .action(async options => (await import('../commands/domains/list.ts')).domainList(options))
 
   example(spending(domain.command('claim')), 'inxt domain claim example.com mysite')
     .description('add a domain that shows a site, and print the name servers to enter at the registrar')
@@ -147,7 +147,7 @@ export function addDomains(program: Command): void {
     .option(...dropMxOption)
     .option('--force', 'continue even if it contains the name servers of all domains', false)
     .action(async (domain, options) =>
-      (await import('../commands/domain/release.ts')).domainRelease(domain, options),
+      (await import('../commands/domains/release.ts')).domainRelease(domain, options),
     )
 
   example(onChain(domain.command('show')), 'inxt domain show example.com')
@@ -194,9 +194,9 @@ function writing(command: Command): Command {
 
 function addDns(domain: Command): void {
   const dns = domain.command('dns').description('list and change the DNS records of a domain, and sign them')
-  const records = () => import('../commands/dns/records.ts')
-  const allRecords = () => import('../commands/dns/all-records.ts')
-  const signatures = () => import('../commands/dns/sign-all.ts')
+  const records = () => import('../commands/domains/records.ts')
+  const allRecords = () => import('../commands/domains/all-records.ts')
+  const signatures = () => import('../commands/domains/sign-all.ts')
 
   example(forOneOrAll(dns.command('list')), 'inxt domain dns list example.com')
     .description('list the records')
@@ -289,11 +289,13 @@ function addDns(domain: Command): void {
     .argument(...domainArg)
     .requiredOption('--key <file>', 'key of `inxt key dns add`')
     .option('--listen <address>', 'address and port for the updates', '127.0.0.1:5335')
-    .action(async (domain, options) => (await import('../commands/dns/bridge.ts')).dnsBridge(domain, options))
+    .action(async (domain, options) =>
+      (await import('../commands/domains/bridge.ts')).dnsBridge(domain, options),
+    )
 }
 
 export function addDnsKeys(key: Command): void {
-  const keys = () => import('../commands/dns/keys.ts')
+  const keys = () => import('../commands/domains/keys.ts')
 
   example(
     asOwner(changing(key.command('add'))),
@@ -331,7 +333,7 @@ export function addDnsKeys(key: Command): void {
 }
 
 function addTransfers(dns: Command): void {
-  const transfers = () => import('../commands/dns/transfers.ts')
+  const transfers = () => import('../commands/domains/transfers.ts')
   const address = ['<address>', 'its IP address, optionally with a port'] as const
   const secondary = dns
     .command('secondary')

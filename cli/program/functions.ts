@@ -1,7 +1,7 @@
 // `inxt logs`, `inxt secret`, `inxt kv` and `inxt redis`: the functions of a site, and the values that they store.
 
 import type { Command } from 'commander'
-import { durationMs } from '../commands/service/parse-duration.ts'
+import { durationMs } from '../commands/discovery/parse-duration.ts'
 import { addBucket } from './bucket.ts'
 import { addDatabases } from './databases.ts'
 import {
@@ -13,7 +13,7 @@ import {
   wholeNumber,
   withWallet,
 } from './options.ts'
-import { siteArg } from './publishing.ts'
+import { siteArg } from './publish.ts'
 
 export function addFunctions(program: Command): void {
   example(
@@ -38,7 +38,7 @@ export function addFunctions(program: Command): void {
     .option('--limit <count>', 'with --requests: number of past requests to list (default: 100)', wholeNumber)
     .option('--export <format>', 'with --requests: print all stored requests that match, as jsonl or csv')
     .option('--full-addresses', 'with --requests: do not shorten the addresses of visitors', false)
-    .action(async (name, options) => (await import('../commands/logs.ts')).logs(name, options))
+    .action(async (name, options) => (await import('../commands/request-log/logs.ts')).logs(name, options))
 
   example(spending(program.command('redis')), 'inxt redis mysite --days 30')
     .description('print the addresses at which Redis clients reach the store of a site; see also `inxt key`')
@@ -51,7 +51,7 @@ export function addFunctions(program: Command): void {
       'continue from the newest copy after most edges of the store are permanently lost',
       false,
     )
-    .action(async (name, options) => (await import('../commands/redis.ts')).redis(name, options))
+    .action(async (name, options) => (await import('../commands/key-value/redis.ts')).redis(name, options))
   addValues(program)
   addDatabases(program)
   addSecrets(program)
@@ -62,7 +62,7 @@ function addValues(program: Command): void {
 
   const kv = program.command('kv').description('read and change the stored values of a site')
   const keyArg = ['<key>', 'key of the value'] as const
-  const load = () => import('../commands/kv.ts')
+  const load = () => import('../commands/key-value/kv.ts')
 
   example(granting(kv.command('list')), 'inxt kv list mysite --prefix user:')
     .description('list the keys')
@@ -100,7 +100,7 @@ function addSecrets(program: Command): void {
   ] as const
   const preview = ['--preview', 'for previews, which do not get the secrets of the live site', false] as const
   const create = ['--create', 'create the site if it does not exist yet'] as const
-  const load = () => import('../commands/secret.ts')
+  const load = () => import('../commands/functions/secret.ts')
 
   example(withWallet(onChain(secret.command('set'))), 'inxt secret set API_KEY mysite < key.txt')
     .description('set a secret, which is read from standard input or a prompt and never shown again')

@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 import { example, onChain, spending } from './options.ts'
 
-const governing = () => import('../commands/powers.ts')
+const governing = () => import('../commands/contracts/powers.ts')
 
 export function addGoverning(program: Command): void {
   const powers = program.command('powers').description('show and change who may govern the contracts')

@@ -14,7 +14,7 @@ import {
   wholeNumber,
   withJson,
 } from './options.ts'
-import { allowOption } from './publishing.ts'
+import { allowOption } from './publish.ts'
 
 const nameArg = ['<name>', 'name of the application, without suffix'] as const
 const nearOption = ['--near <name>', 'prefer machines near the edges that store this site'] as const
@@ -43,7 +43,7 @@ export function addHosting(program: Command): void {
     .option(...nearOption)
     .option(...repeatable('--country <code>', 'only machines in this country, such as DE'))
     .option('--price-max <inxt>', 'highest price of a month at full use, in INXT', amount)
-    .action(async options => (await import('../commands/machines.ts')).machines(options))
+    .action(async options => (await import('../commands/hosting/machines.ts')).machines(options))
 
   const app = program
     .command('app')
@@ -63,7 +63,7 @@ export function addHosting(program: Command): void {
     .option(...makePublicOption)
     .option(...weakenOption)
     .action(async (file, name, options) =>
-      (await import('../commands/app/deploy.ts')).appDeploy(file, name, options),
+      (await import('../commands/hosting/deploy.ts')).appDeploy(file, name, options),
     )
 
   example(withJson(onNetwork(app.command('status'))), 'inxt app status myapp')
@@ -71,14 +71,14 @@ export function addHosting(program: Command): void {
       'show the machines and services of an application, its last exits, and whether it has a standby',
     )
     .argument(...nameArg)
-    .action(async (name, options) => (await import('../commands/app/status.ts')).appStatus(name, options))
+    .action(async (name, options) => (await import('../commands/hosting/status.ts')).appStatus(name, options))
 
   example(granting(app.command('logs')), 'inxt app logs myapp --follow')
     .description('show the logs of your application; its deploy key is enough')
     .argument(...nameArg)
     .option('--follow', 'print new lines until Ctrl-C', false)
     .action(async (name, options) =>
-      (await import('../commands/logs.ts')).logs(name, { ...options, isApplication: true }),
+      (await import('../commands/request-log/logs.ts')).logs(name, { ...options, isApplication: true }),
     )
 
   const orders = [
@@ -93,7 +93,7 @@ export function addHosting(program: Command): void {
       .option('--service <name>', 'only this service of the Compose file')
       .option('--timeout <seconds>', 'how long to wait for the machines', wholeNumber, 180)
       .action(async (name, options) =>
-        (await import('../commands/app/order.ts')).appOrder(action, name, options),
+        (await import('../commands/hosting/order.ts')).appOrder(action, name, options),
       )
 
   example(granting(app.command('exec')), 'inxt app exec myapp --service db -- redis-cli info')
@@ -105,13 +105,13 @@ export function addHosting(program: Command): void {
     .option('-t, --tty', 'as --interactive, with a terminal', false)
     .option('--machine <address>', 'machine of `inxt app status` (default: the nearest that runs it)')
     .action(async (name, command, options) =>
-      (await import('../commands/app/exec.ts')).appExec(name, command, options),
+      (await import('../commands/hosting/exec.ts')).appExec(name, command, options),
     )
 
   const volume = app
     .command('volume')
     .description('copy the data of an application to this machine, and back')
-  const loadVolume = () => import('../commands/app/volume.ts')
+  const loadVolume = () => import('../commands/hosting/volume.ts')
 
   example(granting(volume.command('export')), 'inxt app volume export myapp data data.tar')
     .description('write a volume to a tar archive; the application pauses while its machine packs it')
@@ -136,7 +136,7 @@ export function addHosting(program: Command): void {
     .argument(...nameArg)
     .argument('<count>', 'number of machines', wholeNumber)
     .action(async (name, count, options) =>
-      (await import('../commands/app/scale.ts')).appScale(name, count, options),
+      (await import('../commands/hosting/scale.ts')).appScale(name, count, options),
     )
 
   example(app.command('export'), 'inxt app export compose.yaml myapp > myapp.yaml')
@@ -146,7 +146,7 @@ export function addHosting(program: Command): void {
     .option('--registry <address>', 'registry with the images that the file builds', 'localhost')
     .option('--secrets', 'keep the variables in Secrets, as an edge does', false)
     .action(async (file, name, options) =>
-      (await import('../commands/app/export.ts')).appExport(file, name, options),
+      (await import('../commands/hosting/export.ts')).appExport(file, name, options),
     )
 
   example(spending(app.command('remove')), 'inxt app remove myapp')
@@ -154,5 +154,5 @@ export function addHosting(program: Command): void {
       'remove an application; its name and history remain, and its volumes are deleted after a week',
     )
     .argument(...nameArg)
-    .action(async (name, options) => (await import('../commands/name/name.ts')).unpublishSite(name, options))
+    .action(async (name, options) => (await import('../commands/names/name.ts')).unpublishSite(name, options))
 }

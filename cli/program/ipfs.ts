@@ -2,9 +2,9 @@
 
 import type { Command } from 'commander'
 import { example } from './options.ts'
-import { ifLiveOption, publishing } from './publishing.ts'
+import { ifLiveOption, publishing } from './publish.ts'
 
-const following = () => import('../commands/follow.ts')
+const following = () => import('../commands/ipfs/follow.ts')
 
 export function addIpfs(program: Command): void {
   example(publishing(program.command('follow')), 'inxt follow mysite mysite.eth')

@@ -1,7 +1,7 @@
 // The commands for API tokens and other keys of programs.
 
 import { type Command, InvalidArgumentError } from 'commander'
-import { durationMs } from '../commands/service/parse-duration.ts'
+import { durationMs } from '../commands/discovery/parse-duration.ts'
 import { addDnsKeys } from './domains.ts'
 import {
   collect,
@@ -13,10 +13,10 @@ import {
   withWallet,
   yesOption,
 } from './options.ts'
-import { publishing, siteArg } from './publishing.ts'
+import { publishing, siteArg } from './publish.ts'
 
-const keys = () => import('../commands/key.ts')
-const deployKeys = () => import('../commands/deploy-key.ts')
+const keys = () => import('../commands/keys/key.ts')
+const deployKeys = () => import('../commands/keys/deploy-key.ts')
 
 const teamOption = [
   '--team <team>',
@@ -82,12 +82,12 @@ export function addKeys(program: Command): void {
     .argument(...siteArg)
     .option('--days <count>', 'validity of the key, in days', wholeNumber, 365)
     .option('--revoke', 'revoke all existing purge keys of the site with a transaction', false)
-    .action(async (site, options) => (await import('../commands/purge.ts')).purgeKey(site, options))
+    .action(async (site, options) => (await import('../commands/proxy/purge.ts')).purgeKey(site, options))
 
   example(publishing(key.command('pin')), 'inxt key pin mysite')
     .description('print a key with which IPFS tools publish one site through the Pinning Service API')
     .argument(...siteArg)
-    .action(async (name, options) => (await import('../commands/follow.ts')).pinKey(name, options))
+    .action(async (name, options) => (await import('../commands/ipfs/follow.ts')).pinKey(name, options))
 
   addDnsKeys(key.command('dns').description('manage keys that change some DNS records, also by RFC 2136'))
   addDeployKeys(key)

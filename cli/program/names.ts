@@ -11,7 +11,7 @@ import {
   withWallet,
 } from './options.ts'
 
-const names = () => import('../commands/name/name.ts')
+const names = () => import('../commands/names/name.ts')
 
 const nameArg = ['<name>', 'the name, without suffix'] as const
 
@@ -55,7 +55,7 @@ export function addNames(program: Command): void {
     .argument('<address>', 'Ethereum address of the next owner; `none` withdraws the offer')
     .option('--yes', 'has no effect, because the offer costs nothing', false)
     .action(async (name, to, options) =>
-      (await import('../commands/name/hand-over.ts')).nameHandOver(name, to, options),
+      (await import('../commands/names/hand-over.ts')).nameHandOver(name, to, options),
     )
 
   example(spending(name.command('set')), 'inxt name set mysite --content none')
@@ -76,5 +76,5 @@ export function addNames(program: Command): void {
   example(onChain(name.command('show')), 'inxt name show mysite')
     .description('show owner, expiry, content and history, verified by a storage proof')
     .argument(...nameArg)
-    .action(async (name, options) => (await import('../commands/name/show.ts')).nameShow(name, options))
+    .action(async (name, options) => (await import('../commands/names/show.ts')).nameShow(name, options))
 }

@@ -70,7 +70,7 @@ export function addNetworks(program: Command): void {
     .argument('<name>', 'name of the site, or its domain')
     .option('--client <address>', 'address of a client or of its resolver (default: this machine)')
     .option('--edge <number>', 'edge that explains its answer (default: the first that answers)')
-    .action(async (name, options) => (await import('../commands/why.ts')).why(name, options))
+    .action(async (name, options) => (await import('../commands/selection/why.ts')).why(name, options))
 }
 
 export function addFaucet(program: Command): void {
@@ -82,7 +82,7 @@ export function addFaucet(program: Command): void {
     .option('--listen <address:port>', 'HTTP address', '127.0.0.1:8090')
     .option('--inxt <amount>', 'INXT for each account', '200')
     .option('--eth <amount>', 'ETH for each account', '0.05')
-    .action(async options => (await import('../commands/faucet.ts')).faucet(options))
+    .action(async options => (await import('../commands/payments/faucet.ts')).faucet(options))
 }
 
 function addDeployment(network: Command): void {
@@ -119,5 +119,5 @@ function addDeployment(network: Command): void {
     .option('--replace-payments', 'create only a new payment contract for the deployed network', false)
     .option('--add-teams', 'create only the contract for teams, which networks of release 0.3.0 lack', false)
     .option(...yesOption)
-    .action(async options => (await import('../commands/deploy.ts')).deploy(options))
+    .action(async options => (await import('../commands/contracts/deploy.ts')).deploy(options))
 }

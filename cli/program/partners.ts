@@ -4,7 +4,7 @@ import type { Command } from 'commander'
 import { example, repeatable } from './options.ts'
 import { administering } from './private-networks.ts'
 
-const commands = () => import('../commands/partner.ts')
+const commands = () => import('../commands/partners/partner.ts')
 
 const name = ['<partner>', 'name or id from `inxt partner list`'] as const
 const yes = ['--yes', 'continue without a prompt', false] as const

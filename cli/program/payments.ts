@@ -15,8 +15,8 @@ import {
   yesOption,
 } from './options.ts'
 
-const accounts = () => import('../commands/account.ts')
-const earned = () => import('../commands/earnings.ts')
+const accounts = () => import('../commands/payments/account.ts')
+const earned = () => import('../commands/payments/earnings.ts')
 
 const amountHelp = 'amount in INXT, such as 12.5'
 

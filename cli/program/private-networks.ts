@@ -189,7 +189,7 @@ function addDevices(network: Command): void {
 }
 
 function addNotify(network: Command): void {
-  const commands = () => import('../commands/network/notify.ts')
+  const commands = () => import('../commands/notifications/notify.ts')
   const notify = network
     .command('notify')
     .description('notify a webhook when the private network needs attention')

@@ -3,10 +3,10 @@
 import { type Command, InvalidArgumentError } from 'commander'
 import { Fault } from '../../base/fault.ts'
 import { collect, example, onChain, withWallet } from './options.ts'
-import { publishing, siteArg, skipTrialOption } from './publishing.ts'
+import { publishing, siteArg, skipTrialOption } from './publish.ts'
 
-const proxies = () => import('../commands/proxy.ts')
-const purges = () => import('../commands/purge.ts')
+const proxies = () => import('../commands/proxy/proxy.ts')
+const purges = () => import('../commands/proxy/purge.ts')
 
 const withOrigin = 'With an origin:'
 const withoutOrigin = 'Without an origin:'

@@ -1,12 +1,12 @@
 // `inxt rule`: who may visit a site, whatever its version.
 
 import type { Command } from 'commander'
-import { durationMs } from '../commands/service/parse-duration.ts'
+import { durationMs } from '../commands/discovery/parse-duration.ts'
 import { collect, example, onChain, wholeNumber, withWallet } from './options.ts'
-import { siteArg } from './publishing.ts'
+import { siteArg } from './publish.ts'
 
-const rules = () => import('../commands/rule/rule.ts')
-const bans = () => import('../commands/rule/bans.ts')
+const rules = () => import('../commands/rules/rule.ts')
+const bans = () => import('../commands/rules/bans.ts')
 
 const nameArg = ['<name>', 'name of the site, without suffix'] as const
 const yesOption = ['--yes', 'accept less protection without a prompt', false] as const

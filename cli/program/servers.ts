@@ -153,7 +153,7 @@ export function addDeny(program: Command): void {
     .command('deny')
     .description('refuse names, domains and CIDs at the edge of this server')
   const rule = ['<rule>', 'a name, a domain, a CID, or a path such as /ipns/example.com/photos*'] as const
-  const load = () => import('../commands/deny.ts')
+  const load = () => import('../commands/content/deny.ts')
 
   example(withJson(onEdge(deny.command('list'))), 'sudo inxt deny list')
     .description('list the rules of this edge, and the other lists that it follows')
@@ -291,7 +291,9 @@ function addBackup(edge: Command): void {
         'content',
       ]),
     )
-    .action(async (file, options) => (await import('../commands/edge/backup.ts')).edgeBackup(file, options))
+    .action(async (file, options) =>
+      (await import('../commands/backups/backup.ts')).edgeBackup(file, options),
+    )
 
   example(withJson(edge.command('repair')), 'sudo inxt edge repair --from inxt-backup.tar.gz')
     .description('list the damaged data of this server, restore it from a backup, or discard it')
@@ -306,7 +308,7 @@ function addBackup(edge: Command): void {
     .description('check a backup, and list its sites, databases, buckets, volumes and zones')
     .argument('<file>', archive)
     .action(async (file, options) =>
-      (await import('../commands/edge/extract.ts')).edgeContents(file, options),
+      (await import('../commands/backups/extract.ts')).edgeContents(file, options),
     )
 
   example(
@@ -327,7 +329,7 @@ function addBackup(edge: Command): void {
     .argument('<name>', 'name as `inxt edge contents` lists it')
     .argument('<output>', 'new file, or new folder for a site or bucket')
     .action(async (...[file, kind, name, output, options]) =>
-      (await import('../commands/edge/extract.ts')).edgeExtract(file, { kind, name, output }, options),
+      (await import('../commands/backups/extract.ts')).edgeExtract(file, { kind, name, output }, options),
     )
 
   example(withJson(edge.command('restore')), 'inxt edge restore inxt-backup.tar.gz --address 203.0.113.8')
@@ -357,7 +359,7 @@ function addBackup(edge: Command): void {
     .option('--no-start', 'write the files, and do not start the service')
     .action(async (file, options) => {
       if (options.beforeUpgrade) return (await import('../commands/upgrade/go-back.ts')).goBack(file, options)
-      return (await import('../commands/edge/restore.ts')).edgeRestore(file, options)
+      return (await import('../commands/backups/restore.ts')).edgeRestore(file, options)
     })
 }
 

@@ -3,7 +3,7 @@
 import { connect, createServer } from 'node:net'
 import { connect as connectTls } from 'node:tls'
 import { listenTcp } from '../../base/io/listen.ts'
-import { type CheckResult, failed } from '../../client/check-result.ts'
+import { type CheckResult, failed } from '../../client/checks/check-result.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { behind } from '../../config/web-server.ts'
 import { overlayListenAddress } from '../../services/edge-context.ts'

@@ -3,7 +3,7 @@
 import { once } from 'node:events'
 import { connect } from 'node:net'
 import { withoutFault } from '../../base/fault.ts'
-import { type CheckResult, failed, ok, warning } from '../../client/check-result.ts'
+import { type CheckResult, failed, ok, warning } from '../../client/checks/check-result.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { overlayListenAddress } from '../../services/edge-context.ts'
 import { readNginxSetup } from './nginx-sites.ts'

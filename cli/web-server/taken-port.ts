@@ -1,7 +1,7 @@
 // Names the program that has a port of the edge, and says how both can share the server.
 
 import type { Fault } from '../../base/fault.ts'
-import { type CheckResult, failed } from '../../client/check-result.ts'
+import { type CheckResult, failed } from '../../client/checks/check-result.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { originAddress } from '../../config/web-server.ts'
 import { findHolders } from '../commands/resolver/port-holders.ts'

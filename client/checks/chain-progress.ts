@@ -9,8 +9,8 @@ import { knownChain } from '../../registry-contract/deployment/known-chains.ts'
 import { createChain } from '../../registry-contract/io/chain-endpoint.ts'
 import { minesOnDemand } from '../../registry-contract/io/mines-on-demand.ts'
 import { blockAgeLimits } from '../../registry-contract/sync/chain-pace.ts'
-import { durationText } from '../duration-text.ts'
-import { hasProblem, stalledHint } from '../status.ts'
+import { hasProblem, stalledHint } from '../edges/status.ts'
+import { durationText } from '../operations/duration-text.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface Obstacle {

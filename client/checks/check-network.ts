@@ -2,11 +2,11 @@
 
 import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
-import type { CheckResult } from '../check-result.ts'
-import { isDevnet, type Network } from '../network-profile.ts'
-import { type EdgeReport, edgeReports } from '../status.ts'
+import { type EdgeReport, edgeReports } from '../edges/status.ts'
+import { isDevnet, type Network } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { frozenEndpoint } from './chain-progress.ts'
+import type { CheckResult } from './check-result.ts'
 import { checkTargets } from './check-targets.ts'
 import {
   type ChosenHosts,

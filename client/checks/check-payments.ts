@@ -5,12 +5,12 @@ import { amountText } from '../../base/text/token-amount.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { daysLeft } from '../../registry-contract/payments/funds.ts'
-import { type CheckResult, failed, ok, warning } from '../check-result.ts'
 import { overviewOf } from '../payments/account-overview.ts'
 import { OwnerAccount } from '../payments/owner-account.ts'
 import { findRefusals, needsAttention } from '../payments/refused-sites.ts'
 import { recentBills } from '../payments/verify-bills.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { type CheckResult, failed, ok, warning } from './check-result.ts'
 import { visitorsFail } from './verdict.ts'
 
 export async function checkPayments(chain: OpenChain, site: string | undefined): Promise<CheckResult[]> {

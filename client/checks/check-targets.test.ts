@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { testTarget } from '../../services/health/api/testing-targets.ts'
-import type { EdgeReport } from '../status.ts'
+import type { EdgeReport } from '../edges/status.ts'
 import { targetResults, unreadFailures } from './check-targets.ts'
 import { verdictOf } from './verdict.ts'
 

@@ -13,13 +13,13 @@ import {
   targetHint,
   targetText,
 } from '../../services/health/api/target-text.ts'
-import { type CheckResult, ok, warning } from '../check-result.ts'
+import type { EdgeReport } from '../edges/status.ts'
 import { type HealthFilter, readDomainHealth } from '../health/read-health.ts'
 import { surveyHealth } from '../health/site-health.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
-import type { EdgeReport } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { signsSilently } from '../wallet/signs-silently.ts'
+import { type CheckResult, ok, warning } from './check-result.ts'
 import { visitorsFail } from './verdict.ts'
 
 interface TargetSource extends HealthFilter {

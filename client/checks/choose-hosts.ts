@@ -5,9 +5,9 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { domainsClaimedBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { listClaims } from '../edges/registry-from-edges.ts'
+import type { EdgeReport } from '../edges/status.ts'
 import { inBatches } from '../payments/paid-edges.ts'
-import { listClaims } from '../registry-from-edges.ts'
-import type { EdgeReport } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface ChosenDomain {

@@ -8,7 +8,7 @@ import { createDelegationLookup } from '../../resolver/delegation/io/look-up-del
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { isPublicName, isServerOfSuffix, tokenPattern } from '../../services/domains/api/name-server-pair.ts'
-import { type CheckResult, failed, ok, warning } from '../check-result.ts'
+import { type CheckResult, failed, ok, warning } from './check-result.ts'
 import { type GlueChange, glueAdvice, glueChanges, glueFault } from './glue.ts'
 
 type Edge = Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>

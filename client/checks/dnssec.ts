@@ -9,7 +9,7 @@ import type { Message } from '../../resolver/wire/message.ts'
 import { foldCase, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { type Rrset, rrsetsOf } from '../../resolver/zone/rrset.ts'
-import { type CheckResult, ok, warning } from '../check-result.ts'
+import { type CheckResult, ok, warning } from './check-result.ts'
 import { visitorsFail } from './verdict.ts'
 
 const name = 'DNSSEC'

@@ -7,7 +7,7 @@ import { isServerOfSuffix } from '../../services/domains/api/name-server-pair.ts
 import { askParent, type Parent } from '../domains/ask-parent.ts'
 import type { DomainSession } from '../domains/domain-session.ts'
 import type { OwnDomain } from '../domains/own-domains.ts'
-import { listEdges } from '../registry-from-edges.ts'
+import { listEdges } from '../edges/registry-from-edges.ts'
 import { glueAdvice, glueChanges, glueFault, staleAddresses } from './glue.ts'
 
 interface Network {

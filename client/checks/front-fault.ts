@@ -4,7 +4,7 @@ import { edgeApi, probePath } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, isConnectedDirectly } from '../../base/io/edge-client.ts'
 import { proxyFor } from '../../base/io/https-proxy.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import { isFromEdge, ProbeClient } from './probe-client.ts'
 import { isProxied, probeStartPage } from './probe-front.ts'
 

@@ -1,8 +1,8 @@
 // Finds out whether any edge runs functions. A static start page works without them, so a visit does not show it.
 
 import { printableText } from '../../base/text/printable-text.ts'
-import { type CheckResult, warning } from '../check-result.ts'
-import type { EdgeReport } from '../status.ts'
+import type { EdgeReport } from '../edges/status.ts'
+import { type CheckResult, warning } from './check-result.ts'
 import { doctorHint } from './edges.ts'
 
 /** Returns a warning if no edge that answers runs functions. One is enough, because the others pass requests on. */

@@ -3,9 +3,9 @@
 import { withoutFault } from '../../base/fault.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { type CheckResult, warning } from '../check-result.ts'
 import { readDomainStates } from '../domains/domain-states.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { type CheckResult, warning } from './check-result.ts'
 
 /** Returns nothing for an open network. Other checks report a chain or edges that do not answer. */
 export async function checkKeyFolders(

@@ -9,7 +9,7 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { SourceRequests, urlsOf } from '../../content/ipfs/io/source-requests.ts'
 import { createBeaconEndpoint } from '../../registry-contract/io/beacon-api.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
-import { type CheckResult, failed, ok, warning } from '../check-result.ts'
+import { type CheckResult, failed, ok, warning } from './check-result.ts'
 
 export interface ServiceList {
   /** Setting or option that configures the list. */

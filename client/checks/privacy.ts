@@ -2,8 +2,8 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import { readAccess } from '../../registry-contract/built-in/public-methods.ts'
-import { type CheckResult, ok, warning } from '../check-result.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { type CheckResult, ok, warning } from './check-result.ts'
 
 const subjects = 'members, history, lists of sites, whole zones and container images'
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { failed, ok, warning } from '../check-result.ts'
+import { failed, ok, warning } from './check-result.ts'
 import { causedBy, changesFail, isAmong, verdictOf } from './verdict.ts'
 
 const address = '192.0.2.1'

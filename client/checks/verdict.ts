@@ -1,6 +1,6 @@
 // What a list of checks means for visitors and for changes. `inxt doctor` and `inxt status` begin with it.
 
-import { type Affected, type CheckResult, ok, warning } from '../check-result.ts'
+import { type Affected, type CheckResult, ok, warning } from './check-result.ts'
 
 export interface Judgement {
   /** `unknown` if a check could not run from this machine. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import { checkPages } from './visit-host.ts'
 
 function hintsFor(...statuses: readonly number[]): string {

@@ -12,10 +12,10 @@ import { rcodes } from '../../resolver/wire/codes.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { caaObstacle, usualAuthority } from '../../resolver/zone/caa.ts'
 import { isServerOfSuffix, pairHosts } from '../../services/domains/api/name-server-pair.ts'
-import { type CheckResult, ok, warning } from '../check-result.ts'
 import { askParent } from '../domains/ask-parent.ts'
 import { readDomainStates } from '../domains/domain-states.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
+import { type CheckResult, ok, warning } from './check-result.ts'
 import type { ChosenDomain, ChosenHosts } from './choose-hosts.ts'
 import {
   compareDelegation,

@@ -8,8 +8,8 @@ import {
 } from '../../registry-contract/io/deployment/deploy-contracts.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { defaultWalletFile, readWalletKey } from '../../registry-contract/io/wallet/wallet-file.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { noPassphrase } from '../publish/publication-session.ts'
-import type { SignedRequest } from '../signed-request.ts'
 import { openEndpoints } from '../wallet/chain-access.ts'
 
 export interface DeploymentTarget

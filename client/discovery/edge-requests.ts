@@ -6,8 +6,8 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import { discoveryApi, type ServicesResponse } from '../../services/discovery/api.ts'
 import { recordText } from '../../services/discovery/record-text.ts'
-import { askInTurn } from '../ask-in-turn.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import { askInTurn } from '../edges/ask-in-turn.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
 
 const timeoutMs = 3000

@@ -1,6 +1,6 @@
 // The requests that create zones, and the result for each domain.
 
-import type { SignedRequest } from '../signed-request.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import type { ImportRequest, MoveSteps } from './import-domain.ts'
 import type { DomainError } from './own-domains.ts'
 

@@ -1,8 +1,8 @@
 // Reads the records of all domains of an account or its team, as read-records.ts reads those of one.
 
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
+import { type SignedRequest, signerAddress } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import { type SignedRequest, signerAddress } from '../signed-request.ts'
 import type { DomainSession } from './domain-session.ts'
 import { type DomainError, domainErrorOf, domainsAtOnce, ownDomains, sessionOn } from './own-domains.ts'
 import { type RecordList, recordListOf, type ZoneExport, zoneExportOf } from './read-records.ts'

@@ -8,8 +8,8 @@ import type { Change, LogId, Write } from '../../resolver/changes/change.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import { addressKinds } from '../../resolver/changes/record-sets.ts'
 import { domainApi, type PreparedHost } from '../../services/domains/api/domains.ts'
-import { missingFeature, readFeatures } from '../edge-features.ts'
-import { createSteps, type OnProgress } from '../progress.ts'
+import { missingFeature, readFeatures } from '../edges/edge-features.ts'
+import { createSteps, type OnProgress } from '../operations/progress.ts'
 
 /** Longer than one order. Each new certificate starts it again. */
 const patienceMs = 150_000

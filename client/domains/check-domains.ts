@@ -1,9 +1,9 @@
 // Checks all domains of an account or its team, as check-domain.ts checks one.
 
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
+import { type SignedRequest, signerAddress } from '../operations/signed-request.ts'
+import { reportsOnPartners } from '../partners/partner-notes.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import { type SignedRequest, signerAddress } from '../signed-request.ts'
-import { reportsOnPartners } from '../team/partner-notes.ts'
 import { checkSession, type DomainCheck } from './check-domain.ts'
 import { type DomainError, domainErrorOf, domainsAtOnce, ownDomains, sessionOn } from './own-domains.ts'
 

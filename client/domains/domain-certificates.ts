@@ -6,7 +6,7 @@ import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { impliedNames, isImpliedRecordRemoved } from '../../resolver/changes/implied-records.ts'
 import { usesLocalAuthority } from '../checks/visit-host.ts'
-import { listEdges } from '../registry-from-edges.ts'
+import { listEdges } from '../edges/registry-from-edges.ts'
 import type { DomainSession } from './domain-session.ts'
 import {
   type CheckedCertificate,

@@ -5,10 +5,10 @@ import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-tr
 import { allSites, type GrantHolder, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { type QueriesResponse, type QueryTotals, queriesApi } from '../../services/usage/api/queries.ts'
 import { detailDaysMax, lastDays } from '../../services/usage/api/usage.ts'
-import { requireCurrentEdges } from '../edge-features.ts'
-import { collectFigures, type MissingEdge, requireDays } from '../edge-figures.ts'
-import { type Signer, signedGrant } from '../signed-grant.ts'
-import { openWayToEdges, type SignedRequest } from '../signed-request.ts'
+import { type Signer, signedGrant } from '../access/signed-grant.ts'
+import { requireCurrentEdges } from '../edges/edge-features.ts'
+import { openWayToEdges, type SignedRequest } from '../operations/signed-request.ts'
+import { collectFigures, type MissingEdge, requireDays } from '../usage/edge-figures.ts'
 
 export interface QueriesBy {
   /** A type such as `MX`, or a response code such as `NXDOMAIN`. */

@@ -8,7 +8,7 @@ import {
   domainStateApi,
   statesPerRequestMax,
 } from '../../services/domains/api/domain-states.ts'
-import { requireCurrentEdges } from '../edge-features.ts'
+import { requireCurrentEdges } from '../edges/edge-features.ts'
 
 export type { DomainState }
 

@@ -3,7 +3,7 @@
 import { withoutFault } from '../../base/fault.ts'
 import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
-import type { Network } from '../network-profile.ts'
+import type { Network } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { readDomainStates } from './domain-states.ts'
 import { zoneOf } from './keep-records.ts'

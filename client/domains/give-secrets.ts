@@ -21,8 +21,8 @@ import { defaultPlan, type KeyUse } from '../../resolver/dnssec/sign-zone.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
+import { provenEdges } from '../edges/registry-from-edges.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
-import { provenEdges } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export type Admission = NonNullable<ZoneSettings['edges']>

@@ -11,7 +11,7 @@ import { beginZone } from '../../resolver/changes/begin-zone.ts'
 import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { Draft } from '../../resolver/changes/draft.ts'
 import { adding } from '../../resolver/changes/testing-changes.ts'
-import type { Network } from '../network-profile.ts'
+import type { Network } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { keepZoneOf, requireMailMoved } from './keep-records.ts'
 

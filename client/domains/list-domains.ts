@@ -5,7 +5,7 @@ import { labelOn } from '../../registry-contract/io/wallet/domain-claim-transact
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
-import { edgesInRegistry, listClaims } from '../registry-from-edges.ts'
+import { edgesInRegistry, listClaims } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type DnsChange, dnsChangesOf } from './domain-history.ts'
 import { adoptKey, type DnsKey, dnsKeysOf, keyNamed, revokeKey, serversWith } from './domain-keys.ts'

@@ -3,7 +3,7 @@
 import { listed } from '../../base/text/counted.ts'
 import { addressKinds, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import { isInForce } from '../../services/rules/api.ts'
-import { readRights } from '../rights.ts'
+import { readRights } from '../access/rights.ts'
 import { readLiveProtection } from '../rules/keep-protection.ts'
 import { lostProtection, type Protection, protectionOfFile } from '../rules/lost-protection.ts'
 import type { DomainSession } from './domain-session.ts'

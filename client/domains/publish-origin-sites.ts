@@ -1,11 +1,11 @@
 // Finds names for the sites of an import's origins, and publishes those that do not exist yet.
 
 import { Fault } from '../../base/fault.ts'
+import type { SiteRights } from '../access/rights.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { publishRuleFiles } from '../proxy/publish-rule-files.ts'
 import { cidOf } from '../publish/point-name.ts'
 import type { SessionOptions } from '../publish/publication-session.ts'
-import type { SiteRights } from '../rights.ts'
-import type { SignedRequest } from '../signed-request.ts'
 import type { OriginSite } from './origin-sites.ts'
 
 export interface PlacedSite extends OriginSite {

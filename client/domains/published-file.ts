@@ -8,7 +8,7 @@ import { publishedApex } from '../../resolver/dnssec/validate-publication.ts'
 import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
-import { readZoneFiles } from '../edges-of-site.ts'
+import { readZoneFiles } from '../edges/edges-of-site.ts'
 
 export interface PublishedFile {
   readonly root: string

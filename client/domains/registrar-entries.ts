@@ -3,8 +3,8 @@
 import { Fault } from '../../base/fault.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { confirmationHost } from '../../registry-contract/names/name-servers.ts'
+import { type SignedRequest, signerAddress } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import { type SignedRequest, signerAddress } from '../signed-request.ts'
 import { type Signer, signerOf } from './describe-signer.ts'
 import { ownDomains } from './own-domains.ts'
 

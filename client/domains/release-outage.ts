@@ -3,8 +3,8 @@
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { typedLine } from '../../base/io/shell.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
-import type { Network } from '../network-profile.ts'
-import { withRegisteredEdges } from '../registry-from-edges.ts'
+import { withRegisteredEdges } from '../edges/registry-from-edges.ts'
+import type { Network } from '../network/network-profile.ts'
 import { askParent, type Parent } from './ask-parent.ts'
 import { dependsOnEdges } from './guard-domain.ts'
 

@@ -3,7 +3,7 @@
 import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import type { RecordSet } from '../../resolver/changes/record-sets.ts'
-import type { Network } from '../network-profile.ts'
+import type { Network } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { isOwnSet } from './hidden-records.ts'
 import { zoneOf } from './keep-records.ts'

@@ -6,7 +6,7 @@ import ignorePackage from 'ignore'
 import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import type { Ask, ConsentQuestion } from '../question.ts'
+import type { Ask, ConsentQuestion } from '../operations/question.ts'
 import { allowedPatterns, type Check, exceptionErrors, exceptionFor } from './exceptions.ts'
 
 export interface Finding {

@@ -2,8 +2,8 @@
 
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { VersionNote } from '../../services/publish/api/publisher.ts'
+import type { SiteRights } from '../access/rights.ts'
 import type { Session } from '../publish/publication-session.ts'
-import type { SiteRights } from '../rights.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface LiveSite {

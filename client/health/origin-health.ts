@@ -3,9 +3,9 @@
 import { withoutFault } from '../../base/fault.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { TargetHealth } from '../../services/health/api/health.ts'
-import { addressesOf } from '../network-profile.ts'
-import { openWayToEdges } from '../signed-request.ts'
-import { type SiteRequest, siteOf } from '../site-request.ts'
+import { addressesOf } from '../network/network-profile.ts'
+import { openWayToEdges } from '../operations/signed-request.ts'
+import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { awaitFirstResults } from './first-results.ts'
 import { openHealthReader } from './read-health.ts'
 

@@ -5,10 +5,10 @@ import { isFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { allSites, type GrantHolder, healthRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { healthApi, type TargetHealth } from '../../services/health/api/health.ts'
-import { askInTurn } from '../ask-in-turn.ts'
-import { requireCurrentEdges } from '../edge-features.ts'
-import { type Signer, signedGrant } from '../signed-grant.ts'
-import { labelOf, openWayToEdges, type SignedRequest } from '../signed-request.ts'
+import { type Signer, signedGrant } from '../access/signed-grant.ts'
+import { askInTurn } from '../edges/ask-in-turn.ts'
+import { requireCurrentEdges } from '../edges/edge-features.ts'
+import { labelOf, openWayToEdges, type SignedRequest } from '../operations/signed-request.ts'
 
 export interface HealthFilter {
   /** Site name without the suffix. */

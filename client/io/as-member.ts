@@ -6,7 +6,7 @@ import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeCall, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { allSites, grantLifeMsMax, versionsRoot } from '../../registry-contract/signed/upload-grant.ts'
-import { signedGrant } from '../signed-grant.ts'
+import { signedGrant } from '../access/signed-grant.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { PrivateEdges } from './private-edges.ts'
 

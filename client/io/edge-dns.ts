@@ -12,7 +12,7 @@ import { queryDns } from '../../resolver/io/dns-client.ts'
 import { decodeMessage, type Message } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { domainApi } from '../../services/domains/api/domains.ts'
-import { askInTurn } from '../ask-in-turn.ts'
+import { askInTurn } from '../edges/ask-in-turn.ts'
 
 /** Addresses whose DNS port recently timed out. */
 const silent = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 60_000 })

@@ -8,8 +8,8 @@ import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
-import type { NetworkEdge } from '../network-profile.ts'
-import { type EdgeReport, hasProblem, stalledHint } from '../status.ts'
+import { type EdgeReport, hasProblem, stalledHint } from '../edges/status.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 
 export interface EdgeMonitor extends Disposable {
   /** Edges that have not failed. */

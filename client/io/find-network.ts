@@ -25,7 +25,7 @@ import {
   profileName,
   readNetwork,
   withOwnRpc,
-} from '../network-profile.ts'
+} from '../network/network-profile.ts'
 import { projectFileName } from '../project/project-file.ts'
 import { readProject } from '../project/read-project.ts'
 import { useOwnEdgeFile } from '../server/own-edge-file.ts'

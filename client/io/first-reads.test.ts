@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import { isConfirmedChain, keepFirstReads, takeFirstEdges } from './first-reads.ts'
 
 const edges = [{ address: '192.0.2.1' } as NetworkEdge]

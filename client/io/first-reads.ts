@@ -2,7 +2,7 @@
 // Both are read in the round trip that finds the edges (follow-network.ts).
 
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 
 interface FirstReads {
   /** URLs of the edges that were asked. */

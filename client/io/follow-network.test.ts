@@ -4,7 +4,7 @@ import { edgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { startEdge } from '../../registry-contract/built-in/io/testing-edge.ts'
 import { TestNetwork } from '../../registry-contract/built-in/io/testing-network.ts'
 import { status } from '../inxt.ts'
-import { type Network, parseProfile } from '../network-profile.ts'
+import { type Network, parseProfile } from '../network/network-profile.ts'
 import { followNetwork } from './follow-network.ts'
 
 const portsOf = (edges: Network['edges']): number[] => edges.map(({ httpPort }) => httpPort)

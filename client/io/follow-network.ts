@@ -9,7 +9,7 @@ import { followAgain, followEdges } from '../../registry-contract/built-in/io/fo
 import { offerWalletFile } from '../../registry-contract/built-in/io/offer-keys.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { keyVariableFile } from '../../registry-contract/io/wallet/wallet-file.ts'
-import { knownBlock, type Network } from '../network-profile.ts'
+import { knownBlock, type Network } from '../network/network-profile.ts'
 import { keepFirstReads } from './first-reads.ts'
 
 /** Keeps the known edges if none answers. Fault chain/disputed. */
@@ -42,7 +42,7 @@ export async function followNetwork(network: Network, addresses: Addresses): Pro
 
 /** Returns undefined if the edge has another chain. Faults: chain/*. */
 async function edgesOfChain(rpc: EdgeRpc, addresses: Addresses): Promise<Network['edges'] | undefined> {
-  const { edgesInRegistry } = await import('../registry-from-edges.ts')
+  const { edgesInRegistry } = await import('../edges/registry-from-edges.ts')
   const [chainId, edges] = await Promise.all([
     rpc.call('eth_chainId', []),
     edgesInRegistry({ rpc, addresses, edges: [] }),
@@ -64,7 +64,7 @@ function withEndpoints(network: Network, rpc: string): Network {
 export async function renewNetwork(network: Network, addresses: Addresses): Promise<Network> {
   const rpc = await followAgain(addresses, network.rpc)
   if (`${rpc.split(',').sort()}` === `${network.rpc.split(',').sort()}`) return network
-  const { withRegisteredEdges } = await import('../registry-from-edges.ts')
+  const { withRegisteredEdges } = await import('../edges/registry-from-edges.ts')
   return withRegisteredEdges(withEndpoints(network, rpc))
 }
 
@@ -77,7 +77,7 @@ export async function newestBlock(urls: string): Promise<Network['block']> {
 
 /** Returns the profile that the first answering edge gives. Faults: input/invalid, chain/unreachable. */
 export async function profileFromEdges(urls: string): Promise<Network> {
-  const { edgesInRegistry } = await import('../registry-from-edges.ts')
+  const { edgesInRegistry } = await import('../edges/registry-from-edges.ts')
   const rpc = new EdgeRpc(urls)
   try {
     const addresses = parseAddresses(await rpc.call('inxt_addresses', []), 'the answer of the edge')

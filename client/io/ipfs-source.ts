@@ -15,7 +15,7 @@ import { openCarFiles } from '../../content/io/car-files.ts'
 import type { ContentPath } from '../../content/ipfs/content-path.ts'
 import type { IpfsClient } from '../../content/ipfs/io/ipfs-client.ts'
 import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
-import type { Steps } from '../progress.ts'
+import type { Steps } from '../operations/progress.ts'
 
 export interface DagSource extends AsyncDisposable {
   readonly root: CID

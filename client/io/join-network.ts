@@ -24,9 +24,9 @@ import { freeName, isTaken, nameTaken } from '../../registry-contract/names/memb
 import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Roster, TeamMember } from '../../registry-contract/names/roster.ts'
 import type { TeamRole } from '../../registry-contract/names/team-change.ts'
+import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { formatKeyName } from '../keys/key-names.ts'
-import type { NetworkEdge } from '../network-profile.ts'
-import { edgesInRegistry } from '../registry-from-edges.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 
 export interface Membership {
   readonly account: string

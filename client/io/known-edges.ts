@@ -6,8 +6,14 @@ import { withoutFault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
-import { addressesOf, isDevnet, type Network, parseProfile, writeProfile } from '../network-profile.ts'
-import { withRegisteredEdges } from '../registry-from-edges.ts'
+import { withRegisteredEdges } from '../edges/registry-from-edges.ts'
+import {
+  addressesOf,
+  isDevnet,
+  type Network,
+  parseProfile,
+  writeProfile,
+} from '../network/network-profile.ts'
 import type { Patience } from '../wallet/chain-access.ts'
 
 /** Faults of the chain, if neither the profile nor an earlier command knows an edge. */

@@ -10,7 +10,7 @@ import { getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { isFault } from '../../base/fault.ts'
 import { createTestCertificate } from '../../base/io/testing-certificate.ts'
 import { startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
-import { writeNetwork, writeProfile } from '../network-profile.ts'
+import { writeNetwork, writeProfile } from '../network/network-profile.ts'
 import { addNetwork, listNetworks, openDevnet, rememberDevnet } from './network-list.ts'
 
 /** Until the test ends. */

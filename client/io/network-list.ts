@@ -17,7 +17,7 @@ import {
   profileName,
   readNetwork,
   withOwnRpc,
-} from '../network-profile.ts'
+} from '../network/network-profile.ts'
 
 /** Path at which a domain publishes its network's profile (RFC 8615). */
 const wellKnownPath = '/.well-known/inxt-network.json'
@@ -119,7 +119,7 @@ export async function addNetwork(
   }
   // Loaded here, because most commands only look a network up.
   const [{ openToRead }, { tokenName }] = await Promise.all([
-    import('../open-to-read.ts'),
+    import('../network/open-to-read.ts'),
     import('../../registry-contract/io/wallet/pay-with-permit.ts'),
   ])
   await using chain = await openToRead(network)

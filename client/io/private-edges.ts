@@ -13,8 +13,8 @@ import type { PeerChannel } from '../../overlay/io/peer-channel.ts'
 import { type PeerId, peerIdOf } from '../../overlay/peer-id.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { GrantHolder } from '../../registry-contract/signed/upload-grant.ts'
-import { askInTurn } from '../ask-in-turn.ts'
-import { provenEdges } from '../registry-from-edges.ts'
+import { askInTurn } from '../edges/ask-in-turn.ts'
+import { provenEdges } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** The edge that has proved its key at an address. */

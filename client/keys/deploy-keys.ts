@@ -18,14 +18,14 @@ import {
   type Scope,
   scopesKey,
 } from '../../registry-contract/signed/access-rules.ts'
-import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
-import { warnOfOutdatedEdges } from '../edge-features.ts'
-import { lastPublication } from '../live-publisher.ts'
-import { createSteps } from '../progress.ts'
+import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
+import { requireRight, scopesOf } from '../access/rights.ts'
+import { warnOfOutdatedEdges } from '../edges/edge-features.ts'
+import { createSteps } from '../operations/progress.ts'
+import { labelOf, type SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { warnOfSource } from '../publish/source-warning.ts'
-import { requireRight, scopesOf } from '../rights.ts'
-import { labelOf, type SignedRequest } from '../signed-request.ts'
+import { lastPublication } from '../team/live-publisher.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Step, sendSteps } from '../wallet/send-steps.ts'
 

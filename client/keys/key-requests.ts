@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import type { Sites } from '../../registry-contract/names/team-change.ts'
 import type { Admission } from '../domains/give-secrets.ts'
-import { labelOf, type SignedRequest, withWallet } from '../signed-request.ts'
+import { labelOf, type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { sendWithConsent } from '../wallet/cost-consent.ts'
 import type { KeySession } from './key-team.ts'
 import * as listing from './list-keys.ts'

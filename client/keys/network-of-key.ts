@@ -7,7 +7,7 @@ import type { KeyToken } from '../../registry-contract/signed/key-token.ts'
 import { keepFirstReads } from '../io/first-reads.ts'
 import { followNetwork, profileFromEdges } from '../io/follow-network.ts'
 import { listNetworks, openNetwork, profileAt, readProfile } from '../io/network-list.ts'
-import type { Network } from '../network-profile.ts'
+import type { Network } from '../network/network-profile.ts'
 
 /** A command asks for its network several times. */
 const found = new Map<string, { readonly network: Network; readonly at: number }>()

@@ -9,10 +9,10 @@ import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-tr
 import { refusalOf } from '../../registry-contract/names/rights.ts'
 import { isKeyName, type KeyScope, keyScopes, type Sites } from '../../registry-contract/names/team-change.ts'
 import { formatKeyToken, readKeyToken } from '../../registry-contract/signed/key-token.ts'
-import type { AppliedChange } from '../await-access-change.ts'
+import type { AppliedChange } from '../access/await-access-change.ts'
 import type { Admission } from '../domains/give-secrets.ts'
 import { setUpTsig } from '../domains/tsig-of-key.ts'
-import { listClaims } from '../registry-from-edges.ts'
+import { listClaims } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type KeySession, type KeyTeam, requireKeyTeam, sendChange } from './key-team.ts'
 

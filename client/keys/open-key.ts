@@ -5,8 +5,8 @@ import { offerWalletKey } from '../../registry-contract/built-in/io/offer-keys.t
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { sentFolderFor } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { keyTokenPrefix, readKeyToken } from '../../registry-contract/signed/key-token.ts'
-import { withRegisteredEdges } from '../registry-from-edges.ts'
-import type { SignedRequest } from '../signed-request.ts'
+import { withRegisteredEdges } from '../edges/registry-from-edges.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { networkOfKey } from './network-of-key.ts'
 
 /**

@@ -7,17 +7,17 @@ import { networkIdOf } from '../../registry-contract/deployment/contract-address
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { encodePassword, passwordText } from '../../registry-contract/signed/redis-password.ts'
-import { warnOfOutdatedEdges } from '../edge-features.ts'
-import { readAdmission } from '../edges-of-site.ts'
+import { requireRight } from '../access/rights.ts'
+import { warnOfOutdatedEdges } from '../edges/edge-features.ts'
+import { readAdmission } from '../edges/edges-of-site.ts'
 import { PrivateEdges, type ProvenEdge } from '../io/private-edges.ts'
-import { nextGeneration, readGeneration } from '../key-generation.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
+import { labelOf, type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { cidOf } from '../publish/point-name.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import { requireRight } from '../rights.ts'
-import { labelOf, type SignedRequest, withWallet } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { sendWithConsent } from '../wallet/cost-consent.ts'
+import { nextGeneration, readGeneration } from './key-generation.ts'
 
 export interface RedisRequest extends SignedRequest {
   readonly site: string

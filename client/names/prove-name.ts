@@ -10,9 +10,9 @@ import { proveByAny } from '../../registry-contract/io/request-proof.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import type { NameRecord } from '../../registry-contract/proofs/storage-layout.ts'
 import { createQuorumHeaders } from '../../registry-contract/sync/header-sources.ts'
+import { labelOf } from '../operations/signed-request.ts'
+import type { SiteRequest } from '../operations/site-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import { labelOf } from '../signed-request.ts'
-import type { SiteRequest } from '../site-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface ProvenName {

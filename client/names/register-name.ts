@@ -2,10 +2,10 @@
 
 import { isFault } from '../../base/fault.ts'
 import { counted } from '../../base/text/counted.ts'
-import { durationText } from '../duration-text.ts'
-import { createSteps } from '../progress.ts'
+import { durationText } from '../operations/duration-text.ts'
+import { createSteps } from '../operations/progress.ts'
+import type { SiteRequest } from '../operations/site-request.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
-import type { SiteRequest } from '../site-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { consentToExpenses } from '../wallet/cost-consent.ts'
 import { type ChangedName, changeName } from './change-name.ts'

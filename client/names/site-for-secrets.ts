@@ -2,12 +2,12 @@
 
 import { Fault } from '../../base/fault.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
-import { awaitAccessChange } from '../await-access-change.ts'
-import { ownSites } from '../own-sites.ts'
+import { awaitAccessChange } from '../access/await-access-change.ts'
+import { deniedByTeam, publishingRefusal, readRights } from '../access/rights.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
-import { deniedByTeam, publishingRefusal, readRights } from '../rights.ts'
-import type { SignedRequest } from '../signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { ownSites } from './own-sites.ts'
 import { registerName } from './register-name.ts'
 
 export interface NewSite {

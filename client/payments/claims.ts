@@ -11,7 +11,7 @@ import type {
   EntryOnChain,
   PaymentContracts,
 } from '../../registry-contract/payments/io/read-payments.ts'
-import { listEdges } from '../registry-from-edges.ts'
+import { listEdges } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export type Owed = Omit<Due, 'standing'>

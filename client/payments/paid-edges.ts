@@ -8,7 +8,7 @@ import type { EntryOnChain, PaymentContracts } from '../../registry-contract/pay
 import { type Prices, pricesFromJson } from '../../registry-contract/payments/prices.ts'
 import { checkReport } from '../../registry-contract/payments/usage-report.ts'
 import { paymentApi } from '../../services/payments/api/payments.ts'
-import { listEdges } from '../registry-from-edges.ts'
+import { listEdges } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface PaidEdge extends RegisteredEdge, EntryOnChain {

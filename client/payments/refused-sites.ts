@@ -4,7 +4,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { unpaidText } from '../../services/payments/api/unpaid-text.ts'
-import { edgesInRegistry } from '../registry-from-edges.ts'
+import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export interface Refusal {

@@ -12,7 +12,7 @@ import {
   tunnelIn,
 } from '../../edge/sites/redirects.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
-import type { AsksFirst } from '../question.ts'
+import type { AsksFirst } from '../operations/question.ts'
 
 interface Version {
   readonly root: CID

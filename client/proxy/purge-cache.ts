@@ -7,8 +7,8 @@ import { networkIdOf } from '../../registry-contract/deployment/contract-address
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { encodePurgeKey, purgeGenerationKey, purgeKeyText } from '../../registry-contract/signed/purge-key.ts'
 import { type Purge, type PurgeResult, proxyApi, purge, purgeBytesMax } from '../../services/proxy/api.ts'
-import { askInTurn } from '../ask-in-turn.ts'
-import { readGeneration } from '../key-generation.ts'
+import { askInTurn } from '../edges/ask-in-turn.ts'
+import { readGeneration } from '../keys/key-generation.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** `untilAt` is in ms since the epoch. Faults of the chain and of the wallet. */

@@ -8,7 +8,7 @@ import { poll } from '../../base/io/poll.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { askForShares } from '../checks/named-edges.ts'
 import { queryEdge } from '../io/edge-dns.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import type { Delivery } from './store-copies.ts'
 
 export interface Resolution {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { Network } from '../network-profile.ts'
-import type { EdgeReport } from '../status.ts'
+import type { EdgeReport } from '../edges/status.ts'
+import type { Network } from '../network/network-profile.ts'
 import { checkNewNetwork, warnIfUndelegated } from './delegation-warning.ts'
 
 const network = { suffix: 'cdn.example' } as Network

@@ -1,7 +1,7 @@
 // Warns a publisher whose URLs do not resolve, because the suffix of a private network is not delegated.
 
-import type { Network, NetworkEdge } from '../network-profile.ts'
-import { type EdgeReport, hasProblem } from '../status.ts'
+import { type EdgeReport, hasProblem } from '../edges/status.ts'
+import type { Network, NetworkEdge } from '../network/network-profile.ts'
 
 interface WarningRequest {
   readonly network: Network

@@ -2,7 +2,7 @@
 
 import type { CID } from 'multiformats/cid'
 import { proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
-import { ignoresRules, outdatedEdges, refuseOutdated } from '../edge-features.ts'
+import { ignoresRules, outdatedEdges, refuseOutdated } from '../edges/edge-features.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { Session } from './publication-session.ts'
 

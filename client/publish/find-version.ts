@@ -3,7 +3,7 @@
 import { Fault, unlessFault } from '../../base/fault.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { splitVersionLabel, withoutLinkToken } from '../../edge/sites/version-hosts.ts'
-import type { SignedRequest } from '../signed-request.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from './publication-session.ts'
 import { describeVersions, versionsRead } from './version-history.ts'
 

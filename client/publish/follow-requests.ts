@@ -4,11 +4,11 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { followedSource, parseContentPath } from '../../content/ipfs/content-path.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
+import { liveEdges } from '../edges/status.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
-import type { Network } from '../network-profile.ts'
-import { openToRead } from '../open-to-read.ts'
-import { type SiteRequest, siteOf } from '../site-request.ts'
-import { liveEdges } from '../status.ts'
+import type { Network } from '../network/network-profile.ts'
+import { openToRead } from '../network/open-to-read.ts'
+import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import {
   type EdgeState,
   type Followed,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { isFault } from '../../base/fault.ts'
-import type { requireLive } from '../status.ts'
+import type { requireLive } from '../edges/status.ts'
 import { acceptingEdges } from './hash-and-upload.ts'
 
 type Live = ReturnType<typeof requireLive>[number]

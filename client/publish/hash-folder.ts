@@ -30,7 +30,7 @@ import { type Flaw, withStoredPaths } from '../gate/flaw.ts'
 import { type PrivateValueOptions, refusePrivateValues } from '../gate/private-values.ts'
 import { refuseServerCode } from '../gate/server-code.ts'
 import { type EarlierVersion, type FileHash, type HashCache, openHashCache } from '../io/hash-cache.ts'
-import type { Steps } from '../progress.ts'
+import type { Steps } from '../operations/progress.ts'
 import type { SiteCheckOptions } from '../site-checks/check-site.ts'
 import { type PrivateFiles, sealPrivateFiles } from './seal-private-files.ts'
 

@@ -19,7 +19,7 @@ import { ruleFiles } from '../../edge/sites/rule-files.ts'
 import { parseEdgePolicy, policyFile } from '../../resolver/selection/edge-policy.ts'
 import type { DagSource } from '../io/ipfs-source.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
-import type { Steps } from '../progress.ts'
+import type { Steps } from '../operations/progress.ts'
 import { type BlockSource, findFoldersWithoutIndex, type ImportedSite } from './hash-folder.ts'
 import { readAccess } from './version-access.ts'
 

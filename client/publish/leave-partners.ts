@@ -5,7 +5,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import { listed } from '../../base/text/counted.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { partnerApi, type Withdrawal } from '../../services/partners/api.ts'
-import type { EdgeReport } from '../status.ts'
+import type { EdgeReport } from '../edges/status.ts'
 import { signGrant } from './upload-missing-blocks.ts'
 
 interface NextVersion {

@@ -4,7 +4,7 @@ import { fromUtf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
-import type { AsksFirst } from '../question.ts'
+import type { AsksFirst } from '../operations/question.ts'
 import type { SessionOptions } from './publication-session.ts'
 
 /** Returns the first labels of the hosts. Their suffix is ignored: it is `localhost` in a build for a devnet. */

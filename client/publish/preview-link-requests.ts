@@ -1,8 +1,8 @@
 // Links to previews, for a caller that has no open chain.
 
-import { awaitAccessChange } from '../await-access-change.ts'
-import { withWallet } from '../signed-request.ts'
-import { type SiteRequest, siteOf } from '../site-request.ts'
+import { awaitAccessChange } from '../access/await-access-change.ts'
+import { withWallet } from '../operations/signed-request.ts'
+import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { sendWithConsent } from '../wallet/cost-consent.ts'
 import { linkPreviews, revokeLinksCall } from './preview-links.ts'
 import type { SitePreview } from './version-history.ts'

@@ -1,12 +1,12 @@
 // Publishes a folder as `inxt publish` does with a folder that needs no build.
 
 import { Fault } from '../../base/fault.ts'
-import { refuseEmpty } from '../optional-lists.ts'
-import { createSteps } from '../progress.ts'
+import { refuseEmpty } from '../operations/optional-lists.ts'
+import { createSteps } from '../operations/progress.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { environmentOf, prepareFolder } from '../project/folder-request.ts'
 import { gitSource } from '../project/git-source.ts'
 import { Project } from '../project/project.ts'
-import type { SignedRequest } from '../signed-request.ts'
 import type { PublicationPlan } from './dry-run.ts'
 import type { ImportOptions } from './import-site.ts'
 import {

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
-import { createSteps } from '../progress.ts'
+import { createSteps } from '../operations/progress.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Account, publishZone } from './publish-zone.ts'
 

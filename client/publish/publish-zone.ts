@@ -17,10 +17,10 @@ import {
   zoneFileName,
 } from '../../resolver/dnssec/validate-publication.ts'
 import { nameText } from '../../resolver/wire/name.ts'
+import { requireRight } from '../access/rights.ts'
 import { monitorEdges } from '../io/edge-monitor.ts'
-import type { NetworkEdge } from '../network-profile.ts'
-import type { Steps } from '../progress.ts'
-import { requireRight } from '../rights.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
+import type { Steps } from '../operations/progress.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { answersWithSerial, awaitEdges, type Resolution } from './confirm-by-dns.ts'
 import { hashFiles, type Imported } from './hash-folder.ts'

@@ -3,9 +3,9 @@
 // chain, wait until every live edge answers with the new CID. Another run continues where the last one stopped.
 
 import { formatCid } from '../../content/dag/cid.ts'
-import type { DataChanges } from '../databases/data-changes.ts'
 import { checkCommit } from '../gate/check-version.ts'
 import { liveSiteOf } from '../gate/live-site.ts'
+import type { DataChanges } from '../key-value/sql/data-changes.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'

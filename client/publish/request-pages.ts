@@ -1,12 +1,12 @@
 // Requests the start page of a new version as a visitor does.
 
 import { atBrowserPorts } from '../../base/browser-ports.ts'
-import type { CheckResult } from '../check-result.ts'
+import type { CheckResult } from '../checks/check-result.ts'
 import { type FrontFault, findFrontFault, hasNoFront } from '../checks/front-fault.ts'
 import { checkFunctionRuntime } from '../checks/function-runtime.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import { edgeReports } from '../edges/status.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import { type PageAnswer, requestPage } from '../smoke-test/request-page.ts'
-import { edgeReports } from '../status.ts'
 import type { Publication, PublishRequest } from './publish.ts'
 
 export interface RequestedPages {

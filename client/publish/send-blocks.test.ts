@@ -17,7 +17,7 @@ import { importFolder } from '../../content/io/import-folder.ts'
 import { fileStamp, replaceFiles, scanFiles } from '../../content/io/scan-folder.ts'
 import { cipherAt } from '../../content/private-files.ts'
 import { uploadBytesMax } from '../../services/publish/api/publisher.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import { hashFiles, type SiteBlocks } from './hash-folder.ts'
 import { sendBlocks } from './send-blocks.ts'
 

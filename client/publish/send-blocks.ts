@@ -11,7 +11,7 @@ import { carHeader, sectionHeadBytes, writeSectionHead } from '../../content/dag
 import { formatCid, verifies } from '../../content/dag/cid.ts'
 import { fileChanged } from '../../content/io/file-chunks.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import { readBlocks, type SiteBlocks } from './hash-folder.ts'
 
 /** One CAR stream is large compared with a round trip, and small enough to be sent again. */

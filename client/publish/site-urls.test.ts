@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import { safestUrls, siteUrls } from './site-urls.ts'
 
 test('the ports of an edge behind a proxy are in no URL', () => {

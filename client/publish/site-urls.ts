@@ -2,7 +2,7 @@
 
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import { linkParameter } from '../../edge/sites/version-hosts.ts'
-import type { Network, NetworkEdge } from '../network-profile.ts'
+import type { Network, NetworkEdge } from '../network/network-profile.ts'
 
 /** The URLs of a site at these edges, without duplicates and default ports. */
 export function siteUrls(host: string, registered: readonly NetworkEdge[]): string[] {

@@ -2,13 +2,13 @@
 
 import { Fault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
+import { readRights } from '../access/rights.ts'
+import { liveEdges } from '../edges/status.ts'
 import { listPreviews } from '../io/preview-list.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
-import { addressesOf } from '../network-profile.ts'
-import { readRights } from '../rights.ts'
-import type { SignedRequest } from '../signed-request.ts'
-import { type SiteRequest, siteOf } from '../site-request.ts'
-import { liveEdges } from '../status.ts'
+import { addressesOf } from '../network/network-profile.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
+import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { compareVersions, type FileChange, type SiteTree } from './compare-versions.ts'
 import { requireVersion, versionAt } from './find-version.ts'
 import { keepsPrivate, seesVersions } from './preview-links.ts'
@@ -94,7 +94,7 @@ async function switchTo(
 ): Promise<SwitchedVersion> {
   const name = await siteOf(request)
   const root = await rootOf(request.version, request)
-  const { refuseVolumeMove } = await import('../applications/read-application.ts')
+  const { refuseVolumeMove } = await import('../hosting/read-application.ts')
   await refuseVolumeMove(request.network, name, root, request.openWallet)
   const builtFor = (await listPreviews()).find(({ cid }) => cid === root)?.builtFor ?? 'production'
   if (builtFor !== 'production')

@@ -8,10 +8,10 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { edgeReports } from '../edges/status.ts'
 import type { EdgeMonitor } from '../io/edge-monitor.ts'
-import type { NetworkEdge } from '../network-profile.ts'
-import type { Steps } from '../progress.ts'
-import { edgeReports } from '../status.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
+import type { Steps } from '../operations/progress.ts'
 import { copiesHint } from './copies-hint.ts'
 
 /** The edges of one publication, and how long it waits for how many of them. */

@@ -15,10 +15,10 @@ import {
   publisherApi,
   type VersionNote,
 } from '../../services/publish/api/publisher.ts'
+import { readRights, type SiteRights } from '../access/rights.ts'
 import { callAsMember } from '../io/as-member.ts'
-import { lastPublication } from '../live-publisher.ts'
-import type { NetworkEdge } from '../network-profile.ts'
-import { readRights, type SiteRights } from '../rights.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
+import { lastPublication } from '../team/live-publisher.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { registrationWaiter } from './await-registration.ts'
 import { type Account, cidOf, type OwnedName, requirePointed } from './point-name.ts'

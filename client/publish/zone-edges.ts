@@ -6,8 +6,8 @@
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { createMeter } from '../../base/meter.ts'
 import { followChain } from '../../registry-contract/io/follow-chain.ts'
-import type { NetworkEdge } from '../network-profile.ts'
-import { edgeReports } from '../status.ts'
+import { edgeReports } from '../edges/status.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** An entry of the file that `inxt domain zone sign --edges` reads. */

@@ -2,7 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
-import type { SiteRequest } from '../site-request.ts'
+import type { SiteRequest } from '../operations/site-request.ts'
 import { type EdgeBans, withRuleEdges } from './rule-edges.ts'
 
 export interface ListedBan {

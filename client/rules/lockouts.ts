@@ -7,7 +7,7 @@ import { keepsOut, ruleTraits, type SiteRule } from '../../services/rules/api.ts
 import { hostsOfSite } from '../checks/choose-hosts.ts'
 import { hasCertificate, usesLocalAuthority } from '../checks/visit-host.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import { RuleFiles } from '../proxy/origin-settings.ts'
 import { liveVersion } from '../publish/follow-source.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'

@@ -1,9 +1,9 @@
 // Warns the owner of a country rule if an edge decides it with an old database.
 
 import type { SiteRule } from '../../services/rules/api.ts'
-import { oldDatabaseWarning, oldestCountryDatabase } from '../country-database.ts'
-import type { SiteRequest } from '../site-request.ts'
-import { edgeReports } from '../status.ts'
+import { edgeReports } from '../edges/status.ts'
+import type { SiteRequest } from '../operations/site-request.ts'
+import { oldDatabaseWarning, oldestCountryDatabase } from '../usage/country-database.ts'
 
 export const hasCountries = ({ when, unless }: Pick<SiteRule, 'when' | 'unless'>): boolean =>
   (when?.countries ?? unless?.countries) !== undefined

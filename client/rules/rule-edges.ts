@@ -17,6 +17,8 @@ import {
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
 import { type RuleChange, ruleApi, ruleLimits } from '../../services/rules/api.ts'
+import { readRights, requireRight, type SiteRights } from '../access/rights.ts'
+import { signedGrant } from '../access/signed-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
 import {
   ignoresRules,
@@ -24,18 +26,16 @@ import {
   missingFeature,
   outdatedEdges,
   refuseOutdated,
-} from '../edge-features.ts'
+} from '../edges/edge-features.ts'
+import { type EdgeReport, edgeReports, requireLive } from '../edges/status.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
+import { withWallet } from '../operations/signed-request.ts'
+import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { whenRegistered } from '../publish/await-registration.ts'
 import { withdrawalWarnings } from '../publish/leave-partners.ts'
-import { readRights, requireRight, type SiteRights } from '../rights.ts'
-import { signedGrant } from '../signed-grant.ts'
-import { withWallet } from '../signed-request.ts'
-import { type SiteRequest, siteOf } from '../site-request.ts'
 import { pagesOfSite } from '../smoke-test/choose-pages.ts'
 import type { SmokeTarget } from '../smoke-test/smoke-test.ts'
-import { type EdgeReport, edgeReports, requireLive } from '../status.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { mergeChanges } from './rule-changes.ts'
 import type { SignInAnswer } from './sign-in-test.ts'

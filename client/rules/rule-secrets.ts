@@ -4,8 +4,8 @@ import { randomBytes } from 'node:crypto'
 import { Fault, isFault } from '../../base/fault.ts'
 import { cookieKeyOf, type PasswordRule } from '../../edge/rules/password-cookie.ts'
 import type { SiteRule } from '../../services/rules/api.ts'
-import type { SiteRequest } from '../site-request.ts'
-import { deleteSecret, listSecrets, setSecrets } from '../site-secrets.ts'
+import { deleteSecret, listSecrets, setSecrets } from '../functions/site-secrets.ts'
+import type { SiteRequest } from '../operations/site-request.ts'
 import { secretPrefix } from './password-rules.ts'
 
 /** Returns the names of the secrets that a rule needs. */

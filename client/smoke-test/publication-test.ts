@@ -11,9 +11,9 @@ import { counted } from '../../base/text/counted.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { VisitedPage } from '../../services/publish/api/smoke-test.ts'
-import { DataChanges } from '../databases/data-changes.ts'
-import type { NetworkEdge } from '../network-profile.ts'
-import { createSteps } from '../progress.ts'
+import { DataChanges } from '../key-value/sql/data-changes.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
+import { createSteps } from '../operations/progress.ts'
 import {
   cidOf,
   contenthashOf,

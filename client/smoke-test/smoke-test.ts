@@ -8,7 +8,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { type Clock, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { brokenSiteText } from '../databases/data-changes.ts'
+import { brokenSiteText } from '../key-value/sql/data-changes.ts'
 import { type Page, urlOf } from './choose-pages.ts'
 import { originHint, outcomeText, type PageAnswer, requestPage, works } from './request-page.ts'
 

@@ -3,12 +3,12 @@
 import { Fault } from '../../base/fault.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
-import { type InheritancePlan, planInheritance, requireInheritable } from '../plan-inheritance.ts'
-import { createSteps } from '../progress.ts'
-import { withWallet } from '../signed-request.ts'
-import { type SiteRequest, siteOf } from '../site-request.ts'
+import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
+import { createSteps } from '../operations/progress.ts'
+import { withWallet } from '../operations/signed-request.ts'
+import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { findMember, type ListedMember, requireAdministrator } from './members.ts'
+import { type InheritancePlan, planInheritance, requireInheritable } from './plan-inheritance.ts'
 import { grantSites } from './roles.ts'
 
 export interface AssignRequest extends SiteRequest {

@@ -19,8 +19,8 @@ import type { TeamKey, TeamMember } from '../../registry-contract/names/roster.t
 import { isKeyName, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { parseLogs } from '../../registry-contract/sync/parse-answers.ts'
+import { listClaims } from '../edges/registry-from-edges.ts'
 import { leftBehind } from '../keys/revoke-key.ts'
-import { listClaims } from '../registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { findTeam, type OpenTeam } from './open-teams.ts'
 

@@ -4,11 +4,11 @@ import { Fault } from '../../base/fault.ts'
 import { teamCall } from '../../registry-contract/built-in/team-changes.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { TeamChange } from '../../registry-contract/names/team-change.ts'
-import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
-import { requireCurrentEdges } from '../edge-features.ts'
-import { createSteps } from '../progress.ts'
-import { edgesInRegistry } from '../registry-from-edges.ts'
-import { type SignedRequest, withWallet } from '../signed-request.ts'
+import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
+import { requireCurrentEdges } from '../edges/edge-features.ts'
+import { edgesInRegistry } from '../edges/registry-from-edges.ts'
+import { createSteps } from '../operations/progress.ts'
+import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import {
   findMember,
   type ListedMember,

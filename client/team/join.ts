@@ -5,7 +5,7 @@ import { parseInvitation, type Role } from '../../registry-contract/built-in/inv
 import { newestBlock } from '../io/follow-network.ts'
 import { InvitingNetwork, type Membership } from '../io/join-network.ts'
 import { memberKeyFile, requireNetworkName, saveNetwork } from '../io/network-list.ts'
-import type { NetworkEdge } from '../network-profile.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 
 export interface JoinRequest {
   /** An invitation, or a link of `createDeviceLink`. */

@@ -4,9 +4,9 @@
 import { withoutFault } from '../../base/fault.ts'
 import { teamEventsIn, teamMethod } from '../../registry-contract/io/read-team.ts'
 import { Team } from '../../registry-contract/names/team.ts'
-import { planInheritance } from '../plan-inheritance.ts'
-import { digestOf } from '../shown-plan.ts'
+import { digestOf } from '../operations/shown-plan.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { planInheritance } from './plan-inheritance.ts'
 import { type EndingKeys, keyTexts } from './removal-sentences.ts'
 import { planRemoval, type RemovalPlan } from './remove-member.ts'
 

@@ -1,11 +1,11 @@
 // Hands the data of a site over to a team, and transfers its name.
 
 import { listed } from '../../base/text/counted.ts'
-import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
+import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
 import { offerHandOver } from '../names/hand-over.ts'
-import { createSteps } from '../progress.ts'
+import { createSteps } from '../operations/progress.ts'
+import { labelOf } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import { labelOf } from '../signed-request.ts'
 import { consentToExpenses } from '../wallet/cost-consent.ts'
 import type { TeamRequest } from './open-team-requests.ts'
 import { findTeam } from './open-teams.ts'

@@ -8,9 +8,9 @@ import {
   copiesAt,
   handOverCopies,
   OnlyCopyFault,
-} from '../hand-over-copies.ts'
-import { createSteps } from '../progress.ts'
-import type { SignedRequest } from '../signed-request.ts'
+} from '../content/hand-over-copies.ts'
+import { createSteps } from '../operations/progress.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** Calls this server's edge at `own`, which must answer. Faults: content/missing, net/unreachable, chain/*. */

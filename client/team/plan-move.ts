@@ -18,7 +18,7 @@ import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { refusalOf } from '../../registry-contract/names/rights.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
-import { readGeneration } from '../key-generation.ts'
+import { readGeneration } from '../keys/key-generation.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { OpenTeam } from './open-teams.ts'
 

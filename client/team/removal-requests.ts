@@ -6,22 +6,22 @@ import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { type AppliedChange, confirmAtEdges } from '../await-access-change.ts'
-import {
-  type InheritancePlan,
-  planInheritance,
-  requireInheritable,
-  requireTransfersKept,
-} from '../plan-inheritance.ts'
-import { createSteps, type Steps } from '../progress.ts'
-import { digestOf, requireShown } from '../shown-plan.ts'
-import { type SignedRequest, withWallet } from '../signed-request.ts'
+import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
+import { createSteps, type Steps } from '../operations/progress.ts'
+import { digestOf, requireShown } from '../operations/shown-plan.ts'
+import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { type Exposure, readExposure } from '../theft/exposure.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type EndingServices, endingServices } from './ending-services.ts'
 import { findLateKeys } from './late-keys.ts'
 import { findMember, type ListedMember, listMembers, requireAdministrator, requireRoles } from './members.ts'
 import { requireOtherCopies } from './only-copies.ts'
+import {
+  type InheritancePlan,
+  planInheritance,
+  requireInheritable,
+  requireTransfersKept,
+} from './plan-inheritance.ts'
 import type { EndingKeys } from './removal-sentences.ts'
 import * as team from './remove-member.ts'
 import { findLeaver } from './stale-registrations.ts'

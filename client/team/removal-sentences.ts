@@ -1,9 +1,9 @@
 // The warnings before a member is removed or a name is assigned. Commands print them, and the dashboard draws them.
 
-import type { InheritancePlan } from '../plan-inheritance.ts'
 import type { Exposure } from '../theft/exposure.ts'
 import { exposureWarnings } from '../theft/exposure-sentences.ts'
 import type { EndingServices } from './ending-services.ts'
+import type { InheritancePlan } from './plan-inheritance.ts'
 import type { RemovalPlan } from './remove-member.ts'
 
 /** A terminal and a page write lists and times differently. */

@@ -12,7 +12,7 @@ import { keyOctets } from '../domains/guard-domain.ts'
 import type { SigningChoices } from '../domains/prepare-signing.ts'
 import { signZone } from '../domains/sign-domain.ts'
 import { nowInS, timeText } from '../domains/zone-keys.ts'
-import type { SignedRequest } from '../signed-request.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import type { KeyOutcome } from './key-outcome.ts'
 
 type Request = SignedRequest & Pick<SigningChoices, 'keyPassphrase'>

@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { createSteps } from '../progress.ts'
+import { createSteps } from '../operations/progress.ts'
 import { type AddressRequest, addressOf } from './read-balance.ts'
 
 /** The faucet answers when its transactions are in a block. */

@@ -5,8 +5,8 @@ import { realClock } from '../../base/io/clock.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { confirmContracts } from '../../registry-contract/io/deployment/deploy-contracts.ts'
 import { type Purchase, purchaseOf, takeCall } from '../../registry-contract/io/wallet/token-sale.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import type { SignedRequest } from '../signed-request.ts'
 import { sendWithConsent } from './cost-consent.ts'
 
 export interface ClaimedPurchase {

@@ -4,8 +4,8 @@ import { Fault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { createSteps, type OnProgress } from '../progress.ts'
-import type { Ask, CostQuestion } from '../question.ts'
+import { createSteps, type OnProgress } from '../operations/progress.ts'
+import type { Ask, CostQuestion } from '../operations/question.ts'
 import {
   type CostSummary,
   type Expense,

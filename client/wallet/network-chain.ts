@@ -4,7 +4,7 @@ import { Fault } from '../../base/fault.ts'
 import { passphraseVariable } from '../../base/io/environment-variables.ts'
 import { configuredPassphrase } from '../../base/io/passphrase.ts'
 import { findNetwork, type NetworkOptions, walletFileOf } from '../io/find-network.ts'
-import { addressesOf, type Network } from '../network-profile.ts'
+import { addressesOf, type Network } from '../network/network-profile.ts'
 import type { ChainOptions, OpenChain } from './chain-access.ts'
 
 export interface WalletChoice extends NetworkOptions, Pick<ChainOptions, 'openWallet' | 'onEarlier'> {

@@ -1,8 +1,8 @@
 // Reads the ETH and INXT of an account.
 
 import { defaultWalletFile, readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import { type SignedRequest, withWallet } from '../signed-request.ts'
 import { requireAddress } from './parse-address.ts'
 
 export interface AddressRequest extends SignedRequest {

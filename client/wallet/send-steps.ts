@@ -2,8 +2,8 @@
 
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import type { Attempt, Receipt, Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { createSteps } from '../progress.ts'
-import type { SignedRequest } from '../signed-request.ts'
+import { createSteps } from '../operations/progress.ts'
+import type { SignedRequest } from '../operations/signed-request.ts'
 import { consentToExpenses } from './cost-consent.ts'
 
 export interface Step {

@@ -42,8 +42,8 @@ import {
   servedRecords,
 } from '../domains/served-records.ts'
 import { zoneWarnings } from '../domains/zone-warnings.ts'
-import type { NetworkEdge } from '../network-profile.ts'
-import { listClaims, listEdges } from '../registry-from-edges.ts'
+import { listClaims, listEdges } from '../edges/registry-from-edges.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { otherClaimWarnings } from './other-claims.ts'
 

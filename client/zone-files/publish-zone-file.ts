@@ -23,8 +23,10 @@ import { readZoneFile } from '../../resolver/zone/io/zone-file-with-includes.ts'
 import { parsePublishedFile } from '../domains/published-file.ts'
 import { askServers } from '../domains/scan-zone.ts'
 import { nowInS, timeText, zoneOf } from '../domains/zone-keys.ts'
-import type { Network, NetworkEdge } from '../network-profile.ts'
-import { createSteps, type Steps } from '../progress.ts'
+import { edgeReports, liveEdges } from '../edges/status.ts'
+import type { Network, NetworkEdge } from '../network/network-profile.ts'
+import { createSteps, type Steps } from '../operations/progress.ts'
+import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { cidOf } from '../publish/point-name.ts'
 import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
 import {
@@ -36,8 +38,6 @@ import {
 } from '../publish/publish-zone.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import { registeredEdges } from '../publish/zone-edges.ts'
-import { type SiteRequest, siteOf } from '../site-request.ts'
-import { edgeReports, liveEdges } from '../status.ts'
 import {
   type AddressOptions,
   admit,

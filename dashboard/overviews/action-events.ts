@@ -1,6 +1,6 @@
 // What the dashboard's page and its server tell each other while an action runs: one line of JSON for each event.
 
-import type { ProgressEvent } from '../../client/progress.ts'
+import type { ProgressEvent } from '../../client/operations/progress.ts'
 
 /** A request to the wallet in the browser (EIP-1193). */
 export interface WalletRequest {

@@ -1,9 +1,9 @@
 // What the dashboard shows of edges, from their reports. Its server and its page both use it.
 
 import type { EdgeStatus } from '../../base/api/edge.ts'
-import type { CheckResult } from '../../client/check-result.ts'
-import { checkRunning } from '../../client/check-running-edge.ts'
-import type { NetworkEdge } from '../../client/network-profile.ts'
+import type { CheckResult } from '../../client/checks/check-result.ts'
+import { checkRunning } from '../../client/checks/check-running-edge.ts'
+import type { NetworkEdge } from '../../client/network/network-profile.ts'
 
 export interface EdgeOverview {
   readonly number: number

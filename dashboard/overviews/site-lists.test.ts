@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { ownSites } from '../../client/own-sites.ts'
+import { ownSites } from '../../client/names/own-sites.ts'
 import { siteHistory } from '../../client/publish/version-history.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { newPrivateKey, TestNetwork } from '../../registry-contract/built-in/io/testing-network.ts'

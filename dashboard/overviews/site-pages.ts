@@ -2,11 +2,11 @@
 
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../base/cache-bound.ts'
-import type { OwnSite } from '../../client/own-sites.ts'
+import { scopesOf } from '../../client/access/rights.ts'
+import type { OwnSite } from '../../client/names/own-sites.ts'
 import { inBatches } from '../../client/payments/paid-edges.ts'
 import { cidOf, followsText } from '../../client/publish/point-name.ts'
 import { siteHistory } from '../../client/publish/version-history.ts'
-import { scopesOf } from '../../client/rights.ts'
 import { teamsOf } from '../../client/team/open-teams.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { type LabelledName, namesFromEvents, readNames } from '../../registry-contract/io/read-names.ts'

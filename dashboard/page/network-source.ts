@@ -2,7 +2,7 @@
 // endpoint of the chain or the browser's wallet (overviews/public-network.ts).
 
 import { publicPath } from '../../base/api/edge.ts'
-import type { PublicNetwork as NetworkProfile } from '../../client/network-profile.ts'
+import type { PublicNetwork as NetworkProfile } from '../../client/network/network-profile.ts'
 import { type PageResponse, PublicNetwork } from '../overviews/public-network.ts'
 import { type BrowserWallet, watchWallets } from './wallet/browser-wallets.ts'
 

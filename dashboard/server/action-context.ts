@@ -1,7 +1,7 @@
 // What every action of the page works with: the network, the visitor, and the wallet that signs for the visitor.
 
 import { publicEndpoints } from '../../base/text/endpoint-url.ts'
-import type { Network } from '../../client/network-profile.ts'
+import type { Network } from '../../client/network/network-profile.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { createExternalWallet } from '../../registry-contract/io/wallet/external-wallet.ts'
 import type { DashboardOptions } from './dashboard-options.ts'

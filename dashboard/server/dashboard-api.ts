@@ -17,7 +17,7 @@
 import { utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { readAs } from '../../base/io/key-proofs.ts'
-import type { Network } from '../../client/network-profile.ts'
+import type { Network } from '../../client/network/network-profile.ts'
 import type { Dashboard } from '../../daemon/admin/admin.ts'
 import { isFromOtherPage } from '../../edge/cross-origin-check.ts'
 import { errorJson, faultJson, json } from '../../edge/json-response.ts'

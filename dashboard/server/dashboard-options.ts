@@ -1,6 +1,6 @@
 // What the server of the dashboard knows of its network and its machine.
 
-import type { CheckResult } from '../../client/check-result.ts'
+import type { CheckResult } from '../../client/checks/check-result.ts'
 import type { EdgeOptions } from '../../client/server/edge-settings.ts'
 import type { WalletChoice } from '../../client/wallet/network-chain.ts'
 import type { DevnetControls } from './devnet-api.ts'

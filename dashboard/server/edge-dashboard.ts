@@ -1,7 +1,7 @@
 // The dashboards of an edge, on its admin interface and at the suffix. Both load on demand, because wallets and
 // contracts take memory that edges without a visitor do not need.
 
-import type { CheckResult } from '../../client/check-result.ts'
+import type { CheckResult } from '../../client/checks/check-result.ts'
 import { type EdgeOptions, edgeAccount } from '../../client/server/edge-settings.ts'
 import { ownEdgeOf } from '../../client/server/own-edge.ts'
 import type { Settings } from '../../config/all-settings.ts'

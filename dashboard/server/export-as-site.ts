@@ -3,7 +3,7 @@
 import { mkdir } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
 import { writeWhole } from '../../base/io/file.ts'
-import { type PublicNetwork, writeProfile } from '../../client/network-profile.ts'
+import { type PublicNetwork, writeProfile } from '../../client/network/network-profile.ts'
 import { pagePolicy, readPageFiles } from './page-files.ts'
 
 /** `inxt network add` looks for the profile of a domain at the same path. */

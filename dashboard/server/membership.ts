@@ -1,7 +1,7 @@
 // The members of a private network, as the dashboard needs them for each request.
 
 import { findNetwork, type NetworkOptions } from '../../client/io/find-network.ts'
-import { addressesOf } from '../../client/network-profile.ts'
+import { addressesOf } from '../../client/network/network-profile.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { Members } from '../../registry-contract/built-in/io/members.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'

@@ -2,7 +2,7 @@
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
-import { listEdges } from '../../client/registry-from-edges.ts'
+import { listEdges } from '../../client/edges/registry-from-edges.ts'
 import { edgeAccount, edgeSettings } from '../../client/server/edge-settings.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { parse } from '../../base/schema.ts'
-import type { Ask } from '../../client/question.ts'
+import type { Ask } from '../../client/operations/question.ts'
 import { askIfAboveShown } from '../../client/wallet/cost-consent.ts'
 import type { CostSummary } from '../../client/wallet/gas-cost.ts'
 import { consentMethod } from '../overviews/action-events.ts'

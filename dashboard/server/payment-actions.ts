@@ -1,6 +1,7 @@
 // What a visitor of the dashboard does about payments, as the owner of sites or the operator of an edge.
 
 import { Fault } from '../../base/fault.ts'
+import type { Steps } from '../../client/operations/progress.ts'
 import {
   collectsSomething,
   type Unpaid,
@@ -10,7 +11,6 @@ import {
 import { type AccountPlan, newestTime, OwnerAccount } from '../../client/payments/owner-account.ts'
 import { reviewEdges } from '../../client/payments/review-edges.ts'
 import { Statements } from '../../client/payments/statements.ts'
-import type { Steps } from '../../client/progress.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { createPayment } from '../../registry-contract/io/wallet/pay-with-permit.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'

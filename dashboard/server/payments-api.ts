@@ -1,8 +1,8 @@
 // Answers of the dashboard about accounts and earnings.
 
 import { LRUCache } from 'lru-cache'
+import { listEdges } from '../../client/edges/registry-from-edges.ts'
 import { newestTime } from '../../client/payments/owner-account.ts'
-import { listEdges } from '../../client/registry-from-edges.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { openNetworkChain, type WalletChoice } from '../../client/wallet/network-chain.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'

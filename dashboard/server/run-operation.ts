@@ -3,7 +3,7 @@
 import { devNull } from 'node:os'
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
-import { requireRight } from '../../client/rights.ts'
+import { requireRight } from '../../client/access/rights.ts'
 import { askForCost } from '../../client/wallet/cost-consent.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'

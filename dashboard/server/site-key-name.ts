@@ -2,7 +2,7 @@
 // them may get the key of another.
 
 import type { Fault } from '../../base/fault.ts'
-import { changeBlocksOf } from '../../client/registry-from-edges.ts'
+import { changeBlocksOf } from '../../client/edges/registry-from-edges.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { type NameChange, nameHistory } from '../../registry-contract/io/name-history.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'

@@ -3,7 +3,7 @@
 import type { ListenAddress } from '../../base/io/listen.ts'
 import { createLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import type { Network } from '../../client/network-profile.ts'
+import type { Network } from '../../client/network/network-profile.ts'
 import { type HttpServer, serveHttp } from '../../edge/io/server.ts'
 import { createDashboard } from './dashboard-api.ts'
 import type { DashboardOptions } from './dashboard-options.ts'

@@ -9,8 +9,8 @@ import { readSiteKey, withEncryptedFolder } from '../../client/encryption/io/enc
 import { readerLinks, type SiteKey } from '../../client/encryption/site-key.ts'
 import { rememberPreview } from '../../client/io/preview-list.ts'
 import { PrivateEdges } from '../../client/io/private-edges.ts'
+import { createSteps, type OnProgress } from '../../client/operations/progress.ts'
 import { type AccountPlan, requireAmount } from '../../client/payments/owner-account.ts'
-import { createSteps, type OnProgress } from '../../client/progress.ts'
 import { siteLabel } from '../../client/project/read-project.ts'
 import { requireVersion } from '../../client/publish/find-version.ts'
 import type { FolderRequest } from '../../client/publish/hash-and-upload.ts'
@@ -19,7 +19,7 @@ import { switchVersion } from '../../client/publish/promote-or-rollback.ts'
 import type { SessionOptions } from '../../client/publish/publication-session.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
 import { localUrls } from '../../client/publish/site-urls.ts'
-import { siteStatistics } from '../../client/site-statistics.ts'
+import { siteStatistics } from '../../client/usage/site-statistics.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
 import {
   claimCall,

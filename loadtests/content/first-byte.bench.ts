@@ -10,7 +10,7 @@
 import { execFile } from 'node:child_process'
 import { readdirSync, readFileSync } from 'node:fs'
 import { promisify } from 'node:util'
-import type { NetworkEdge } from '../../client/network-profile.ts'
+import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { type DistantSite, publishSites } from '../../test/bed/distant-sites.ts'
 import { testbedRtts } from '../../test/bed/matrix.ts'
 import { openTestbedNetwork } from '../../test/bed/network.ts'

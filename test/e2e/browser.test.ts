@@ -12,7 +12,7 @@ import {
   chromium,
   type Page,
 } from 'playwright-core'
-import type { Network } from '../../client/network-profile.ts'
+import type { Network } from '../../client/network/network-profile.ts'
 import type { AccountOverview } from '../../dashboard/overviews/payment-sums.ts'
 import { inxtText } from '../../dashboard/page/format-amounts.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import type { Network, NetworkEdge } from '../../client/network-profile.ts'
+import type { Network, NetworkEdge } from '../../client/network/network-profile.ts'
 import { startNsd } from '../conformance/lab.ts'
 import { labAddresses, rootAddresses } from '../conformance/lab-zones.ts'
 import { answers, type Namespace, openNamespace } from '../conformance/namespace.ts'

@@ -2,7 +2,7 @@
 
 import { createHash } from 'node:crypto'
 import { writeFile } from 'node:fs/promises'
-import type { Network, NetworkEdge } from '../../client/network-profile.ts'
+import type { Network, NetworkEdge } from '../../client/network/network-profile.ts'
 import { inxt, outputOf, type Ran, ran, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
 import { dig, digShort } from './tools.ts'

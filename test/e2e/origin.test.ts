@@ -9,7 +9,7 @@ import { createServer, type IncomingMessage, request, type Server, type ServerRe
 import type { AddressInfo, Socket } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import type { NetworkEdge } from '../../client/network-profile.ts'
+import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { inxt } from '../harness/processes.ts'
 import { fetchSite, type Page } from '../harness/visitor.ts'
 import { toolsMissing } from '../tools.ts'

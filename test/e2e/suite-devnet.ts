@@ -4,7 +4,7 @@
 import { mkdir } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before } from 'node:test'
-import type { Network } from '../../client/network-profile.ts'
+import type { Network } from '../../client/network/network-profile.ts'
 import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { type Devnet, startDevnet } from '../harness/launcher.ts'
 import { type Place, reservePlace } from '../harness/place.ts'

@@ -6,7 +6,7 @@ import { copyFile, mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, test } from 'node:test'
-import type { DeployedApplication } from '../../client/applications/deploy-application.ts'
+import type { DeployedApplication } from '../../client/hosting/deploy-application.ts'
 import { copyProgram, packImage } from '../e2e/container-image.ts'
 import { startTeamNetwork } from '../e2e/team-network.ts'
 import { processesNaming, until } from '../harness/processes.ts'

@@ -6,7 +6,7 @@ import { mkdir, writeFile } from 'node:fs/promises'
 import { type IncomingMessage, request } from 'node:http'
 import { dirname, join } from 'node:path'
 import type { Page } from 'playwright-core'
-import type { Network } from '../../client/network-profile.ts'
+import type { Network } from '../../client/network/network-profile.ts'
 
 export type Files = Readonly<Record<string, string | Uint8Array | object>>
 

@@ -7,7 +7,7 @@ import { isAlive } from '../../base/io/file.ts'
 import { type RunningEdge, type StartOptions, startEdge } from '../../cli/devnet/edges.ts'
 import { endOrphan } from '../../cli/devnet/orphaned-chain.ts'
 import type { EdgePlan } from '../../cli/devnet/plan.ts'
-import type { Network, NetworkEdge } from '../../client/network-profile.ts'
+import type { Network, NetworkEdge } from '../../client/network/network-profile.ts'
 import { isNetworkPrivate } from '../private-network.ts'
 import { temporaryFolder } from './place.ts'
 import {

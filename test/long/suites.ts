@@ -18,7 +18,7 @@ export interface Suite {
   readonly needsArguments?: true
 }
 
-const hosting = ['services/hosting', 'client/applications']
+const hosting = ['services/hosting', 'client/hosting']
 const archive = ['deploy', 'native', 'cli/commands/upgrade', 'cli/inxt.mjs']
 const installation = [...archive, 'docs/installation.md']
 const wordpress = [
@@ -282,7 +282,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       '20 zones move in, their administrator leaves, and a colleague takes over, while Unbound validates all answers',
     command: 'test/company-move/main.ts',
     usualS: 603,
-    covers: ['cli/commands/domain', 'client/domains', 'resolver', 'services/domains', 'docs/domains.md'],
+    covers: ['cli/commands/domains', 'client/domains', 'resolver', 'services/domains', 'docs/domains.md'],
   },
   partners: {
     summary: 'two teams lose their only servers in turn, stay online, and recover from each other',
@@ -349,7 +349,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: "docs/publishing/crowdsec.md word for word, with Debian's CrowdSec",
     command: 'test/crowdsec.ts',
     usualS: 90,
-    covers: ['cli/commands/rule', 'client/rules', 'client/requests', 'docs/publishing/crowdsec.md'],
+    covers: ['cli/commands/rules', 'client/rules', 'client/request-log', 'docs/publishing/crowdsec.md'],
     debian: ['jq'],
   },
   'sign-in': {

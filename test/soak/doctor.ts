@@ -1,7 +1,7 @@
 // Rule 7: `doctor` fails exactly when visitors or changes do. Rule 8: following its hints repairs the fault.
 
 import { delay } from '../../base/io/clock.ts'
-import type { CheckResult } from '../../client/check-result.ts'
+import type { CheckResult } from '../../client/checks/check-result.ts'
 import { publish } from './actions.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'

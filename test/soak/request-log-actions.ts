@@ -1,6 +1,6 @@
 // Rule 12: the id on an error page finds its line in the request log, whatever faults the edge has had.
 
-import type { PastRequests } from '../../client/requests/read-requests.ts'
+import type { PastRequests } from '../../client/request-log/read-requests.ts'
 import { Violation } from './model.ts'
 import { impossible, type Steps } from './soak.ts'
 import { hostOf } from './team.ts'

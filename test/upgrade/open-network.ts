@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
-import type { NetworkEdge } from '../../client/network-profile.ts'
+import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { sendCommand } from '../e2e/cache-load.ts'
 import { edgeView } from '../e2e/edge-view.ts'
 import { EdgeProcess, startDevnet } from '../harness/launcher.ts'

@@ -3,7 +3,7 @@
 import { spawnSync } from 'node:child_process'
 import { dirname, join } from 'node:path'
 import { callEdge } from '../../base/io/edge-client.ts'
-import { writeNetwork } from '../../client/network-profile.ts'
+import { writeNetwork } from '../../client/network/network-profile.ts'
 import { hostingApi } from '../../services/hosting/api.ts'
 import { testbedRtts } from '../bed/matrix.ts'
 import { openTestbedNetwork, type TestbedNetwork } from '../bed/network.ts'

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
 import { dirname, join } from 'node:path'
-import type { NetworkEdge } from '../../client/network-profile.ts'
+import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { password } from '../e2e/container-image.ts'
 import { ran, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'

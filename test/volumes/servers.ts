@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { dirname, join } from 'node:path'
-import type { NetworkEdge } from '../../client/network-profile.ts'
+import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import { endContainers, isServed } from '../../services/hosting/privileged/open-runtime.ts'
 import { socketOf, socketsFolderOf } from '../../services/hosting/privileged/places.ts'
 import type { TestbedNetwork } from '../bed/network.ts'

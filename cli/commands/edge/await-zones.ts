@@ -4,7 +4,7 @@ import type { EdgeStatus } from '../../../base/api/edge.ts'
 import { Fault } from '../../../base/fault.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { counted } from '../../../base/text/counted.ts'
-import type { Steps } from '../../../client/progress.ts'
+import type { Steps } from '../../../client/operations/progress.ts'
 import { printWarning } from '../../terminal.ts'
 
 /** Each new zone starts the time again. */

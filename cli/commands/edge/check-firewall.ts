@@ -5,7 +5,7 @@ import { execFile } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
 import { promisify } from 'node:util'
 import { addressTowards } from '../../../base/io/source-address.ts'
-import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
+import { type CheckResult, ok, warning } from '../../../client/checks/check-result.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 

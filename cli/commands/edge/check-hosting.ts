@@ -2,7 +2,7 @@
 
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
+import { type CheckResult, ok, warning } from '../../../client/checks/check-result.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { isInstalled } from '../../../services/hosting/io/run-tool.ts'
 import { podmanProblem } from '../../../services/hosting/privileged/container-podman.ts'

@@ -3,7 +3,7 @@
 import type { EdgeStatus } from '../../../base/api/edge.ts'
 import { findProgram } from '../../../base/io/optional-packages.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import { type CheckResult, ok, warning } from '../../../client/check-result.ts'
+import { type CheckResult, ok, warning } from '../../../client/checks/check-result.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { tryFunctions, tryStores } from '../../../daemon/start/try-sandboxes.ts'
 import { printWarning } from '../../terminal.ts'

@@ -1,6 +1,6 @@
 // Chooses the services of others that an edge uses, for `inxt doctor`. No other one is contacted.
 
-import type { CheckResult } from '../../../client/check-result.ts'
+import type { CheckResult } from '../../../client/checks/check-result.ts'
 import {
   beaconList,
   checkServices,

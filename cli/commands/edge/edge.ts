@@ -108,7 +108,7 @@ async function start(options: EdgeOptions, setup: AfterSetup | undefined, attemp
     isProven,
     checkSuffix,
     backUpAtPartner: async (id, signal) =>
-      (await import('./backup-at-partner.ts')).runBackupProcess({ ...options, data }, id, signal),
+      (await import('../backups/backup-at-partner.ts')).runBackupProcess({ ...options, data }, id, signal),
     dashboard: dashboardOfEdge({ ...options, data }, settings, async server =>
       (await import('./check-server.ts')).checkServer(server),
     ),

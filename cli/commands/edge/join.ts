@@ -3,7 +3,7 @@
 
 import { hostname } from 'node:os'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
-import { requireCurrentEdges } from '../../../client/edge-features.ts'
+import { requireCurrentEdges } from '../../../client/edges/edge-features.ts'
 import { InvitingNetwork } from '../../../client/io/join-network.ts'
 import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { printWarning } from '../../terminal.ts'

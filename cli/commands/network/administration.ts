@@ -1,10 +1,10 @@
 // Chooses who signs a change of the members: the edge of this server, or the member whose machine this is.
 
 import { accessSync, constants } from 'node:fs'
+import type { SignedRequest } from '../../../client/operations/signed-request.ts'
 import { edgeAccount } from '../../../client/server/edge-settings.ts'
 import { type OwnEdgeOptions, ownSettings } from '../../../client/server/own-settings.ts'
 import { service } from '../../../client/server/usual-paths.ts'
-import type { SignedRequest } from '../../../client/signed-request.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'

@@ -12,7 +12,7 @@ import { createChain } from '../../../registry-contract/io/chain-endpoint.ts'
 import { defaultWalletFile, readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import { requireSuffix } from '../../../registry-contract/names/label.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { deployNetwork } from '../deploy.ts'
+import { deployNetwork } from '../contracts/deploy.ts'
 
 interface OpenOptions {
   chain?: string

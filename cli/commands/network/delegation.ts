@@ -2,7 +2,7 @@
 
 import type { DelegationCheck } from '../../../client/checks/delegation.ts'
 import type { Terminal } from '../../terminal.ts'
-import { printGlueChanges } from '../domain/print-servers.ts'
+import { printGlueChanges } from '../domains/print-servers.ts'
 
 export function printDelegation(terminal: Terminal, suffix: string, check: DelegationCheck): void {
   const { line, paint } = terminal

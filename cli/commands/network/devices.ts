@@ -3,7 +3,7 @@
 import { createDeviceLink, listDevices, revokeDevice } from '../../../client/team/devices.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
-import { timeText } from '../publication-options.ts'
+import { timeText } from '../publish/publication-options.ts'
 import { type AdministrationOptions, administrator } from './administration.ts'
 
 /** Prints only the link to standard output, so that a script can pass it on. */

@@ -5,7 +5,7 @@ import { listChanges } from '../../../client/team/team-requests.ts'
 import type { AccountOptions } from '../../open-chain.ts'
 import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning, type Terminal } from '../../terminal.ts'
-import { timeText } from '../publication-options.ts'
+import { timeText } from '../publish/publication-options.ts'
 
 /** `inxt domain dns history` shows all lines of a change. */
 const differenceMax = 4

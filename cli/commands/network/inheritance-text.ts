@@ -1,11 +1,11 @@
 // What `inxt network remove` and `assign` say before they move names and domains, in a network that is no team.
 
 import { listed } from '../../../base/text/counted.ts'
-import type { InheritancePlan } from '../../../client/plan-inheritance.ts'
+import type { InheritancePlan } from '../../../client/team/plan-inheritance.ts'
 import { inheritanceWarnings, sentenceIf, type Wording } from '../../../client/team/removal-sentences.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { createTerminal } from '../../terminal.ts'
-import { timeText } from '../publication-options.ts'
+import { timeText } from '../publish/publication-options.ts'
 
 export interface Parties {
   readonly leaver: string

@@ -1,14 +1,14 @@
 // `inxt network invite` and `inxt network revoke`.
 
 import { counted } from '../../../base/text/counted.ts'
-import { omitEmpty } from '../../../client/optional-lists.ts'
+import { omitEmpty } from '../../../client/operations/optional-lists.ts'
 import { siteLabel } from '../../../client/project/read-project.ts'
 import { invitationId, type MemberRole } from '../../../client/team/members.ts'
 import { inviteMember, revokeInvitation } from '../../../client/team/team-requests.ts'
 import { edgeDefaultsOf } from '../../../config/certificate-settings.ts'
 import { invitationAddress } from '../../../registry-contract/built-in/io/members.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { timeText } from '../publication-options.ts'
+import { timeText } from '../publish/publication-options.ts'
 import { type AdministrationOptions, administrator } from './administration.ts'
 import { readInvitation } from './read-invitation.ts'
 import { roleText } from './role-text.ts'

@@ -3,7 +3,7 @@
 import { typedLine } from '../../../base/io/shell.ts'
 import type { Membership } from '../../../client/io/join-network.ts'
 import { useNetwork } from '../../../client/io/network-list.ts'
-import type { NetworkEdge } from '../../../client/network-profile.ts'
+import type { NetworkEdge } from '../../../client/network/network-profile.ts'
 import { useOwnEdgeFile } from '../../../client/server/own-edge-file.ts'
 import { joinNetwork } from '../../../client/team/join.ts'
 import type { Role } from '../../../registry-contract/built-in/invitation.ts'

@@ -1,7 +1,7 @@
 // `inxt network members`, `role` and `assign`: who takes part in a private network, and what each one may do.
 
 import type { NetworkOptions } from '../../../client/io/find-network.ts'
-import { omitEmpty } from '../../../client/optional-lists.ts'
+import { omitEmpty } from '../../../client/operations/optional-lists.ts'
 import { siteLabel } from '../../../client/project/read-project.ts'
 import { assignSite } from '../../../client/team/assign-site.ts'
 import { listMembers, setRole } from '../../../client/team/team-requests.ts'
@@ -9,7 +9,7 @@ import type { TeamRole } from '../../../registry-contract/names/team-change.ts'
 import { chainRequestFor } from '../../request-for.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { warnOfLateEdges } from '../confirm-access-change.ts'
-import { timeText } from '../publication-options.ts'
+import { timeText } from '../publish/publication-options.ts'
 import { type AdministrationOptions, administrator } from './administration.ts'
 import { confirmInheritance } from './inheritance-text.ts'
 import { roleText, sitesText } from './role-text.ts'

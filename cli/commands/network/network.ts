@@ -5,7 +5,8 @@ import { withoutKeys } from '../../../base/text/endpoint-url.ts'
 import { delegationRecords, nameServersOf, unfitEdges } from '../../../client/checks/delegation.ts'
 import { agreedServing } from '../../../client/checks/named-edges.ts'
 import { addedParentOf } from '../../../client/domains/name-servers.ts'
-import { endpointsForOthers } from '../../../client/endpoints-for-others.ts'
+import { listEdges } from '../../../client/edges/registry-from-edges.ts'
+import { edgeReports } from '../../../client/edges/status.ts'
 import { findEdges, findNetwork, type NetworkOptions } from '../../../client/io/find-network.ts'
 import {
   addNetwork,
@@ -15,9 +16,8 @@ import {
   readProfile,
   useNetwork,
 } from '../../../client/io/network-list.ts'
-import { addressesOf, profileOf } from '../../../client/network-profile.ts'
-import { listEdges } from '../../../client/registry-from-edges.ts'
-import { edgeReports } from '../../../client/status.ts'
+import { endpointsForOthers } from '../../../client/network/endpoints-for-others.ts'
+import { addressesOf, profileOf } from '../../../client/network/network-profile.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'

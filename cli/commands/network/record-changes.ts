@@ -10,7 +10,7 @@ import type { Addresses } from '../../../registry-contract/deployment/contract-a
 import { readTeam } from '../../../registry-contract/io/read-team.ts'
 import type { Rpc } from '../../../registry-contract/io/rpc-endpoint.ts'
 import { printWarning, type Terminal } from '../../terminal.ts'
-import { printGlueChanges } from '../domain/print-servers.ts'
+import { printGlueChanges } from '../domains/print-servers.ts'
 import { printDelegation } from './delegation.ts'
 
 export interface RecordChanges extends GlueCheck {

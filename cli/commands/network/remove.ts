@@ -3,7 +3,7 @@
 import { withoutFault } from '../../../base/fault.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { hostOf } from '../../../client/checks/delegation.ts'
-import { openToRead } from '../../../client/open-to-read.ts'
+import { openToRead } from '../../../client/network/open-to-read.ts'
 import { findMember, type ListedMember, listMembers } from '../../../client/team/members.ts'
 import {
   isHarmless,

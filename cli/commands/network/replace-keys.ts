@@ -5,7 +5,7 @@ import { printableText } from '../../../base/text/printable-text.ts'
 import { replaceKeys } from '../../../client/theft/replace-keys.ts'
 import { askerFor } from '../../cost-confirmation.ts'
 import { createTerminal, printJson } from '../../terminal.ts'
-import { keyPassphrase } from '../dns/sign.ts'
+import { keyPassphrase } from '../domains/sign.ts'
 import { type AdministrationOptions, administrator } from './administration.ts'
 
 const titles = { invitation: 'invitation', tls: 'TLS key of', zone: 'zone-signing key of' }

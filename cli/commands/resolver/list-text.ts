@@ -3,7 +3,7 @@
 import { sizeText } from '../../../base/bytes.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
-import { durationText } from '../../../client/duration-text.ts'
+import { durationText } from '../../../client/operations/duration-text.ts'
 import type { ListState } from '../../../local-resolver/api/lists.ts'
 
 function agoText(at: number): string {

@@ -4,7 +4,7 @@ import { mkdir } from 'node:fs/promises'
 import { withoutFault } from '../../../base/fault.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
-import { addressesOf, type Network } from '../../../client/network-profile.ts'
+import { addressesOf, type Network } from '../../../client/network/network-profile.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import type { ResolverNetwork } from '../../../local-resolver/io/network-names.ts'
 import { createRpcs } from '../../../registry-contract/io/json-rpc.ts'
@@ -43,7 +43,7 @@ export async function resolverNetwork(
   let { edges } = network
   const update = async (): Promise<void> => {
     // Loaded after the start, because it needs much code to read the registry.
-    const { withRegisteredEdges } = await import('../../../client/registry-from-edges.ts')
+    const { withRegisteredEdges } = await import('../../../client/edges/registry-from-edges.ts')
     edges = (await withRegisteredEdges(network)).edges
   }
   // After a Fault, the known edges stay.

@@ -2,8 +2,8 @@
 
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
-import type { NetworkEdge } from '../../../client/network-profile.ts'
-import { provenEdges } from '../../../client/registry-from-edges.ts'
+import { provenEdges } from '../../../client/edges/registry-from-edges.ts'
+import type { NetworkEdge } from '../../../client/network/network-profile.ts'
 import type { AttesterReader } from '../../../local-resolver/io/known-attesters.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { createChain } from '../../../registry-contract/io/chain-endpoint.ts'

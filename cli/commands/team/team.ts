@@ -1,6 +1,6 @@
 // `inxt team create|join|add|role|remove|members`: the people of a team on an open network.
 
-import { omitEmpty } from '../../../client/optional-lists.ts'
+import { omitEmpty } from '../../../client/operations/optional-lists.ts'
 import {
   addToTeam,
   type ChangedTeam,

@@ -4,7 +4,7 @@ import { edgeApi } from '../../../base/api/edge.ts'
 import { isOutdated, oldestPeerRelease } from '../../../base/api/features.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, endpointOf } from '../../../base/io/edge-client.ts'
-import { requireCurrentEdges } from '../../../client/edge-features.ts'
+import { requireCurrentEdges } from '../../../client/edges/edge-features.ts'
 import { readNote } from './upgrade-note.ts'
 import { goBackSection } from './upgrade-rules.ts'
 

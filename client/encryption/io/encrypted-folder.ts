@@ -8,7 +8,7 @@ import { fileLimits, isAlive, readTextFile, unreadable } from '../../../base/io/
 import type { ScannedFile } from '../../../content/io/scan-folder.ts'
 import { noRules } from '../../../edge/sites/rule-files.ts'
 import { inspectFolder } from '../../gate/inspect-folder.ts'
-import { createSteps } from '../../progress.ts'
+import { createSteps } from '../../operations/progress.ts'
 import type { FolderRequest } from '../../publish/hash-and-upload.ts'
 import { missingAssetsWarning } from '../../site-checks/missing-assets.ts'
 import { changedFile, type EncryptionFiles, encryptSite } from '../encrypt-site.ts'

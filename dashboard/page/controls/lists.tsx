@@ -2,7 +2,7 @@
 
 import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
-import type { CheckResult } from '../../../client/check-result.ts'
+import type { CheckResult } from '../../../client/checks/check-result.ts'
 import { readableLine } from '../record-text.ts'
 import { Message } from './states.tsx'
 

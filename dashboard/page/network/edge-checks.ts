@@ -1,7 +1,7 @@
 // The health of an edge: the checks of `inxt doctor` that its status allows, and what only other edges know of it.
 
 import type { WhyResponse } from '../../../base/api/edge.ts'
-import { type CheckResult, failed, ok, warning } from '../../../client/check-result.ts'
+import { type CheckResult, failed, ok, warning } from '../../../client/checks/check-result.ts'
 import { type EdgeOverview, isUp } from '../../overviews/edge-summaries.ts'
 
 export type Reputation = WhyResponse['candidates'][number]['reputation']

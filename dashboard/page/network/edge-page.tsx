@@ -2,7 +2,7 @@
 
 import type { WhyResponse } from '../../../base/api/edge.ts'
 import { shareText } from '../../../base/text/share-text.ts'
-import type { CheckResult } from '../../../client/check-result.ts'
+import type { CheckResult } from '../../../client/checks/check-result.ts'
 import type { EdgeFigures } from '../../overviews/edge-summaries.ts'
 import { Chart } from '../controls/chart.tsx'
 import { Card, Facts, Heading } from '../controls/layout.tsx'

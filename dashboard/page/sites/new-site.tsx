@@ -1,8 +1,8 @@
 // A new site, from a folder or from an existing server.
 
 import { Card, Heading } from '../controls/layout.tsx'
-import { ConnectServer } from './origin.tsx'
-import { Publish } from './publish.tsx'
+import { ConnectServer } from '../proxy/origin.tsx'
+import { Publish } from '../publish/publish.tsx'
 
 export function NewSite() {
   return (

@@ -6,12 +6,12 @@ import { Checks } from '../controls/lists.tsx'
 import { Empty, Loading, Problem } from '../controls/states.tsx'
 import { agoText, bytesText, dayText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
+import { VersionSource } from '../publish/versions.tsx'
+import { TrafficSummary, useTraffic } from '../usage/traffic.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { useAccountName } from '../wallet/visitor.tsx'
 import { Targets } from './site-health.tsx'
 import { isPublished, type SiteProps, useVersions } from './site-state.tsx'
-import { TrafficSummary, useTraffic } from './traffic.tsx'
-import { VersionSource } from './versions.tsx'
 
 export function Overview(props: SiteProps) {
   const { name } = props.site

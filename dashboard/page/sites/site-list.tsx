@@ -1,7 +1,7 @@
 // The visitor's sites, each with its address, state, last publication and requests; or the first steps.
 
 import { useEffect, useState } from 'preact/hooks'
-import type { SiteStatistics } from '../../../client/site-statistics.ts'
+import type { SiteStatistics } from '../../../client/usage/site-statistics.ts'
 import type { ListedSite } from '../../overviews/network-overview.ts'
 import type { SitePage } from '../../overviews/site-pages.ts'
 import { Copyable, Search } from '../controls/fields.tsx'

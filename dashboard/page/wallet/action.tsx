@@ -1,8 +1,8 @@
 // The state of an action with the visitor's wallet: its steps, questions and warnings, and the error that ended it.
 
 import { useEffect, useRef, useState } from 'preact/hooks'
-import type { ProgressEvent } from '../../../client/progress.ts'
-import type { Question } from '../../../client/question.ts'
+import type { ProgressEvent } from '../../../client/operations/progress.ts'
+import type { Question } from '../../../client/operations/question.ts'
 import type { InputOf, OperationName, ResultOf } from '../../server/operations/all-operations.ts'
 import { Problem, Warnings } from '../controls/states.tsx'
 import { type OpenQuestion, QuestionView } from './question.tsx'

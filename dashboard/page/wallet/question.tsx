@@ -1,6 +1,6 @@
 // Draws the question of a running operation, and the button that agrees.
 
-import type { CostQuestion, Question } from '../../../client/question.ts'
+import type { CostQuestion, Question } from '../../../client/operations/question.ts'
 import { accountText } from '../format-text.ts'
 
 export interface OpenQuestion {

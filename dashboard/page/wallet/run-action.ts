@@ -1,7 +1,7 @@
 // Runs an action of the server: reads its events, and answers its questions and its requests for signatures.
 
-import type { ProgressEvent } from '../../../client/progress.ts'
-import type { Question } from '../../../client/question.ts'
+import type { ProgressEvent } from '../../../client/operations/progress.ts'
+import type { Question } from '../../../client/operations/question.ts'
 import {
   type ActionEvent,
   consentMethod,

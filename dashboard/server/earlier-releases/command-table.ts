@@ -1,9 +1,9 @@
 // Maps each command of `POST /do/command` to operations, and their results to the JSON of release 0.3.0.
 // The table is closed: new features get only an operation.
 
-import { urlOf } from '../../../client/applications/read-application.ts'
+import { urlOf } from '../../../client/hosting/read-application.ts'
 import type { ChangedName } from '../../../client/names/change-name.ts'
-import type { Network } from '../../../client/network-profile.ts'
+import type { Network } from '../../../client/network/network-profile.ts'
 import { isHarmless } from '../../../client/team/removal-requests.ts'
 import { previewMark } from '../../../registry-contract/signed/site-secret.ts'
 import type { InputOf, OperationName, ResultOf } from '../operations/all-operations.ts'

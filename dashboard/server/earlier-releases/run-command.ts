@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { Fault } from '../../../base/fault.ts'
 import { parse } from '../../../base/schema.ts'
-import type { Question } from '../../../client/question.ts'
+import type { Question } from '../../../client/operations/question.ts'
 import { consentMethod } from '../../overviews/action-events.ts'
 import type { ActionContext, Fields } from '../action-context.ts'
 import type { Page } from '../event-stream.ts'

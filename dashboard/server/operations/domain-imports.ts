@@ -8,7 +8,7 @@ import { type AddDomainsRequest, addDomains } from '../../../client/domains/add-
 import { importDomain } from '../../../client/domains/import-domain.ts'
 import { notableChanges } from '../../../client/domains/read-export.ts'
 import type { Upload } from '../../../client/domains/read-upload.ts'
-import { digestOf, requireShown } from '../../../client/shown-plan.ts'
+import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
 import { zoneUploads } from '../../overviews/zone-uploads.ts'
 import { domain, flag, listOf, operation, shown, text } from './operation.ts'
 

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { checkDelegation } from '../../../client/checks/delegation.ts'
-import { addDenyRule, listDenyRules, removeDenyRule } from '../../../client/deny-rules.ts'
+import { addDenyRule, listDenyRules, removeDenyRule } from '../../../client/content/deny-rules.ts'
 import { edgeSettings } from '../../../client/server/edge-settings.ts'
 import { openNetworkChain } from '../../../client/wallet/network-chain.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'

@@ -3,9 +3,9 @@
 
 import * as v from 'valibot'
 import { findNetwork } from '../../../client/io/find-network.ts'
-import { omitEmpty } from '../../../client/optional-lists.ts'
+import { omitEmpty } from '../../../client/operations/optional-lists.ts'
+import type { SignedRequest } from '../../../client/operations/signed-request.ts'
 import { edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
-import type { SignedRequest } from '../../../client/signed-request.ts'
 import { createDeviceLink, listDevices, revokeDevice } from '../../../client/team/devices.ts'
 import {
   previewRemoval,

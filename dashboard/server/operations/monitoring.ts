@@ -1,8 +1,8 @@
 // Operations on the backups and the notifications of a private network.
 
 import * as v from 'valibot'
-import { listBackups } from '../../../client/team/backups.ts'
-import { changeNotifications, readNotifications } from '../../../client/team/notifications.ts'
+import { listBackups } from '../../../client/backups/backups.ts'
+import { changeNotifications, readNotifications } from '../../../client/notifications/notifications.ts'
 import { operation, text } from './operation.ts'
 
 const url = v.nullish(text(2048))

@@ -2,9 +2,9 @@
 
 import * as v from 'valibot'
 import type { Infer } from '../../../base/schema.ts'
-import type { CheckResult } from '../../../client/check-result.ts'
+import type { CheckResult } from '../../../client/checks/check-result.ts'
+import type { SignedRequest } from '../../../client/operations/signed-request.ts'
 import type { EdgeOptions } from '../../../client/server/edge-settings.ts'
-import type { SignedRequest } from '../../../client/signed-request.ts'
 import type { WalletChoice } from '../../../client/wallet/network-chain.ts'
 
 export interface OperationContext {
@@ -86,5 +86,5 @@ export const listOf = <Item extends v.GenericSchema>(item: Item, lengthMax = 500
 
 export const flag = v.optional(v.boolean(), false)
 
-/** The digest of the plan that the visitor has seen (client/shown-plan.ts). */
+/** The digest of the plan that the visitor has seen (client/operations/shown-plan.ts). */
 export const shown = text(64)

@@ -8,7 +8,7 @@ import {
   removePartner,
   setPartnerQuota,
   takeFromPartner,
-} from '../../../client/team/partners.ts'
+} from '../../../client/partners/partners.ts'
 import { domain, flag, listOf, operation, text, whole } from './operation.ts'
 
 const size = whole(0, Number.MAX_SAFE_INTEGER)

@@ -1,9 +1,9 @@
 // Operations on the rules of a site, and the search for requests that leads to a rule.
 
 import * as v from 'valibot'
-import { exportRequests } from '../../../client/requests/export-requests.ts'
-import { readRequests } from '../../../client/requests/read-requests.ts'
-import { suggestionFor, type TopKind } from '../../../client/requests/suggest-rule.ts'
+import { exportRequests } from '../../../client/request-log/export-requests.ts'
+import { readRequests } from '../../../client/request-log/read-requests.ts'
+import { suggestionFor, type TopKind } from '../../../client/request-log/suggest-rule.ts'
 import { liftBans, listBans } from '../../../client/rules/bans.ts'
 import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
 import { typedRule } from '../../../client/rules/typed-rule.ts'

@@ -2,12 +2,12 @@
 
 import * as v from 'valibot'
 import { fromUtf8, utf8 } from '../../../base/bytes.ts'
-import { controlApplication } from '../../../client/applications/order-services.ts'
-import { readApplication } from '../../../client/applications/read-application.ts'
-import { scaleApplication } from '../../../client/applications/scale-application.ts'
 import { listServices, removeService } from '../../../client/discovery/registered-services.ts'
-import { deleteValue, getValue, listValues, putValue } from '../../../client/site-data.ts'
-import { deleteSecret, listSecrets, setSecrets } from '../../../client/site-secrets.ts'
+import { deleteSecret, listSecrets, setSecrets } from '../../../client/functions/site-secrets.ts'
+import { controlApplication } from '../../../client/hosting/order-services.ts'
+import { readApplication } from '../../../client/hosting/read-application.ts'
+import { scaleApplication } from '../../../client/hosting/scale-application.ts'
+import { deleteValue, getValue, listValues, putValue } from '../../../client/key-value/site-data.ts'
 import { listedKeysMax } from '../../../services/key-value/api/values.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
 

@@ -6,6 +6,7 @@ import { openForChecks } from '../../../client/checks/open-for-checks.ts'
 import { readSitesHealth } from '../../../client/health/site-health.ts'
 import { renewName, transferName, unpublish } from '../../../client/names/change-name.ts'
 import { handOver } from '../../../client/names/hand-over.ts'
+import { digestOf, requireShown } from '../../../client/operations/shown-plan.ts'
 import { requireValidRules } from '../../../client/proxy/origin-settings.ts'
 import {
   makePurgeKey,
@@ -16,9 +17,8 @@ import {
 import { changeOrigin, proxySite, readOrigin } from '../../../client/proxy/site-origin.ts'
 import { revokePreviewLinks } from '../../../client/publish/preview-link-requests.ts'
 import { diffVersions, promote, rollback } from '../../../client/publish/site-versions.ts'
-import { digestOf, requireShown } from '../../../client/shown-plan.ts'
-import { followLogs, followRequests, readLogs } from '../../../client/site-logs.ts'
-import { readStatistics, statisticsDaysMax } from '../../../client/site-statistics.ts'
+import { followLogs, followRequests, readLogs } from '../../../client/request-log/site-logs.ts'
+import { readStatistics, statisticsDaysMax } from '../../../client/usage/site-statistics.ts'
 import { flag, listOf, type OperationContext, operation, shown, site, text, whole } from './operation.ts'
 
 const cid = v.pipe(v.string(), v.regex(/^b[a-z2-7]{45,120}$/))

@@ -1,7 +1,6 @@
 // Operations on the SQL databases and the buckets of a site.
 
 import * as v from 'valibot'
-import { listRestorePoints, pointText, restoreDatabase } from '../../../client/databases/restore-database.ts'
 import {
   deleteObject,
   listBuckets,
@@ -10,7 +9,12 @@ import {
   putObject,
   queryDatabase,
   withBucket,
-} from '../../../client/site-data.ts'
+} from '../../../client/key-value/site-data.ts'
+import {
+  listRestorePoints,
+  pointText,
+  restoreDatabase,
+} from '../../../client/key-value/sql/restore-database.ts'
 import { collect } from '../../../edge/semantics/body.ts'
 import { objectBytesMax } from '../../overviews/action-events.ts'
 import { flag, operation, site, text } from './operation.ts'

@@ -5,7 +5,7 @@
 
 import { once } from 'node:events'
 import { createServer } from 'node:http'
-import type { NetworkEdge } from '../../../client/network-profile.ts'
+import type { NetworkEdge } from '../../../client/network/network-profile.ts'
 import { publishFolder } from '../../../client/publish/publish.ts'
 import { openTestbedNetwork, type TestbedNetwork } from '../../bed/network.ts'
 import { temporaryFolder } from '../../harness/place.ts'

@@ -4,7 +4,7 @@
 // is measured with. Each client uses one edge.
 
 import { delay } from '../../../base/io/clock.ts'
-import type { NetworkEdge } from '../../../client/network-profile.ts'
+import type { NetworkEdge } from '../../../client/network/network-profile.ts'
 import { queryDns } from '../../../resolver/io/dns-client.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 import { encodeMessage } from '../../../resolver/wire/message.ts'

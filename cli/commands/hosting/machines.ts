@@ -1,0 +1,59 @@
+// `inxt machines`: the machines that run applications for others, and which of them fit.
+
+import { sizeText } from '../../../base/bytes.ts'
+import { listMachines } from '../../../client/hosting/machines.ts'
+import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
+import { durationText } from '../../../client/operations/duration-text.ts'
+import type { MeasuredMachine } from '../../../services/hosting/api.ts'
+import { mbitOf } from '../../../services/hosting/placement.ts'
+import { createTerminal, printJson } from '../../terminal.ts'
+
+interface MachinesOptions extends NetworkOptions {
+  cpu: number
+  memory: number
+  bandwidth?: number
+  arch?: string
+  near?: string
+  priceMax?: number
+  country: string[]
+  json: boolean
+}
+
+export async function machines(options: MachinesOptions): Promise<void> {
+  const network = await findEdges(options)
+  const needs = {
+    processors: options.cpu,
+    memoryBytes: options.memory,
+    priceMaxInxt: options.priceMax,
+    countries: options.country,
+    bytesPerS: options.bandwidth && 125_000 * options.bandwidth,
+    architecture: options.arch,
+  }
+  const found = await listMachines({ network, ...needs, near: options.near })
+  if (options.json) return printJson(found)
+  const terminal = createTerminal()
+  if (found.length === 0) {
+    terminal.line('\n  No machine of this network runs applications of others.')
+    terminal.line('  Operators can offer theirs: docs/operating/hosting.md\n')
+    return
+  }
+  terminal.line()
+  terminal.table(
+    ['machine', 'country', 'processors', 'memory', 'Mbit/s', 'alive', 'INXT a month', 'round trip', ''],
+    found.map(({ edge, engine, country, cpu, memoryBytes, priceInxt, rttMs, why, measured }) => [
+      engine === 'kubernetes' ? `${edge} (cluster)` : edge,
+      country ?? 'unknown',
+      `${cpu}`,
+      sizeText(memoryBytes),
+      ...(measured === undefined ? ['unknown', 'unknown'] : measuredTexts(measured)),
+      `${priceInxt}`,
+      rttMs === null ? 'unknown' : durationText(rttMs),
+      why ?? 'fits',
+    ]),
+  )
+  terminal.line()
+}
+
+function measuredTexts({ bytesPerS, error, uptime }: MeasuredMachine): [rate: string, uptime: string] {
+  return [`${mbitOf(bytesPerS)} ± ${Math.round(100 * error)} %`, `${Math.round(1000 * uptime) / 10} %`]
+}

@@ -1,0 +1,75 @@
+// `inxt why`: which edges DNS names for a client, and why not others.
+
+import type { WhyResponse } from '../../../base/api/edge.ts'
+import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
+import type { NetworkEdge } from '../../../client/network/network-profile.ts'
+import { durationText } from '../../../client/operations/duration-text.ts'
+import { explainAnswer } from '../../../client/selection/explain-answer.ts'
+import { edgeByOption } from '../../edge-option.ts'
+import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
+
+interface WhyOptions extends NetworkOptions {
+  json: boolean
+  client?: string
+  edge?: string
+}
+
+type Candidate = WhyResponse['candidates'][number]
+
+/** Faults: input/invalid for the name or the client, net/unreachable if no edge answers. */
+export async function why(name: string, options: WhyOptions): Promise<void> {
+  const { client, json } = options
+  const { edges } = await findEdges(options)
+  const asked = options.edge === undefined ? edges : [edgeByOption(edges, options.edge)]
+  const { edge, answer } = await explainAnswer({ network: { edges: asked }, name, client })
+  if (json) return printJson({ edge: edge.address, ...answer })
+  print(createTerminal(), edge, answer)
+}
+
+const sources: Readonly<Record<string, string>> = {
+  map: 'The operator of the edge assigned this network to certain edges.',
+  measurements: 'Edges measured the round trip to this network.',
+  'distance from this edge':
+    'The location of this network is unknown, so the distances from this edge decide.',
+} as const
+
+function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void {
+  const { name, client, source, addresses, candidates } = answer
+  terminal.line(
+    `\n  Edge ${edge.number} (${edge.address}) answers clients in ${client} that ask for ${name}:`,
+  )
+  terminal.line(`  ${addresses.length === 0 ? terminal.paint('yellow', 'no address') : addresses.join(', ')}`)
+  terminal.line(`\n  ${sources[source] ?? source}\n`)
+  const hasEvidence = candidates.some(({ reputation }) => reputation.evidence.length > 0)
+  const distance = source === 'distance from this edge' ? 'from this edge' : 'from the client'
+  terminal.table(
+    ['edge', 'in answer', 'why', distance, 'load', 'reputation', ...(hasEvidence ? ['evidence'] : [])],
+    candidates.map(candidate => [
+      candidate.address,
+      candidate.isChosen ? terminal.paint('green', 'yes') : 'no',
+      candidate.reason,
+      distanceText(candidate),
+      candidate.load === null ? '' : `${Math.round(100 * candidate.load)} %`,
+      candidate.reputation.score.toFixed(2),
+      evidenceText(candidate),
+    ]),
+  )
+  for (const { address } of candidates.filter(({ isBehind }) => isBehind))
+    terminal.line(
+      `\n  The Ethereum endpoints of ${address} fail or lag, so it depends on other edges for names.`,
+    )
+  if (answer.namesFrom === 'records')
+    terminal.line('  This answer uses names from the P-Grid, with block headers that other edges attest.')
+  terminal.line()
+}
+
+function distanceText({ rttMs, isMeasured }: Candidate): string {
+  if (rttMs === null) return 'unknown'
+  return `${rttMs.toFixed(1)} ms${isMeasured ? ', measured' : ''}`
+}
+
+function evidenceText({ reputation: { evidence } }: Candidate): string {
+  return evidence
+    .map(({ kind, count, at }) => `${count} × ${kind}, ${durationText(Math.max(0, Date.now() - at))} ago`)
+    .join('; ')
+}

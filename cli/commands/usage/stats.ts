@@ -1,0 +1,162 @@
+// `inxt stats`: how many visitors and requests a site had, as its edges counted them.
+
+import { sizeText } from '../../../base/bytes.ts'
+import { counted } from '../../../base/text/counted.ts'
+import { shareText } from '../../../base/text/share-text.ts'
+import { siteLabel } from '../../../client/project/read-project.ts'
+import { requireDays } from '../../../client/usage/edge-figures.ts'
+import {
+  type DayStatistics,
+  type Referrer,
+  readStatistics,
+  type SiteStatistics,
+  statisticsDaysMax,
+  type Traffic,
+  type TrafficDetails,
+} from '../../../client/usage/site-statistics.ts'
+import type { AccountOptions } from '../../open-chain.ts'
+import { requestFor } from '../../request-for.ts'
+import { createTerminal, printJson, printNote, type Terminal } from '../../terminal.ts'
+import { timeText } from '../publish/publication-options.ts'
+import { printCountrySource } from './country-source.ts'
+
+const barColumns = 30
+const rowsShown = 20
+
+export async function stats(
+  typed: readonly string[],
+  options: AccountOptions & { json: boolean; days: number; details: boolean },
+): Promise<void> {
+  const { days, details } = options
+  requireDays(days, statisticsDaysMax, '--days')
+  const names = await Promise.all((typed.length === 0 ? [undefined] : typed).map(siteLabel))
+  const request = await requestFor(options)
+  const all = await readStatistics({ ...request, sites: names, days, details })
+  const isOne = names.length === 1
+  if (options.json) return printJson(isOne ? all[0]! : all)
+  const terminal = createTerminal()
+  for (const found of all) {
+    if (!isOne) terminal.line(`\n  ${terminal.paint('bold', found.name)}`)
+    print(terminal, found)
+    if (found.details !== undefined) printDetails(terminal, found.details, found.referrers)
+  }
+  const counts = all.flatMap(found => found.days.flatMap(({ countries }) => Object.keys(countries)))
+  if (counts.length > 0) await printCountrySource(request.network)
+}
+
+function printDetails(terminal: Terminal, details: TrafficDetails, referrers: readonly Referrer[]): void {
+  const hours = details.hours.slice(-24).map(({ at, requests }) => ({ value: timeText(at), requests }))
+  const lists = {
+    hour: hours,
+    status: details.statuses,
+    'cache result': details.cacheResults,
+    country: details.countries.slice(0, rowsShown),
+    path: details.paths.slice(0, rowsShown),
+    'not found': details.missingPaths.slice(0, rowsShown),
+  }
+  for (const [title, rows] of Object.entries(lists).filter(([, rows]) => rows.length > 0)) {
+    terminal.table(
+      [title, 'requests'],
+      rows.map(({ value, requests }) => [value, numberText(requests)]),
+    )
+    terminal.line()
+  }
+  if (referrers.length === 0) return
+  terminal.table(
+    ['referrer', 'page views'],
+    referrers.slice(0, rowsShown).map(({ host, pageViews }) => [host, numberText(pageViews)]),
+  )
+  terminal.line()
+}
+
+function printVisitors(terminal: Terminal, days: readonly DayStatistics[]): void {
+  if (days.every(({ pageViews, botViews }) => pageViews + botViews === 0)) return
+  terminal.table(
+    ['day (UTC)', 'visitors', 'page views', 'bots', 'referrers'],
+    days.map(({ day, visitors, pageViews, botViews, referrers, unclassified }) => [
+      day,
+      ...[visitors, pageViews].map(count => `${unclassified > 0 ? '≥ ' : ''}${numberText(count)}`),
+      shareText(botViews, pageViews + botViews),
+      referrers
+        .slice(0, 3)
+        .map(({ host, pageViews }) => `${host} ${numberText(pageViews)}`)
+        .join(', '),
+    ]),
+  )
+  const method = 'Visitors are estimated from address and browser. Bots are known by their User-Agent.'
+  terminal.line(`  ${terminal.paint('dim', method)}\n`)
+}
+
+function print(terminal: Terminal, statistics: SiteStatistics): void {
+  const { name, days, edges, missingEdges, notes, services } = statistics
+  const busiest = Math.max(...days.map(({ requests }) => requests))
+  terminal.line()
+  if (busiest === 0) terminal.line(`  ${name} had no HTTP requests in ${counted(days.length, 'day')}`)
+  else {
+    // Days before the first request are left out.
+    const shown = days.slice(days.findIndex(({ requests }) => requests > 0))
+    printVisitors(terminal, shown)
+    const hasCountries = shown.some(({ countries }) => Object.keys(countries).length > 0)
+    terminal.table(
+      ['day (UTC)', ...columns, ...(hasCountries ? ['countries'] : []), ''],
+      shown.map(day => [
+        day.day,
+        ...cells(day),
+        ...(hasCountries ? [countriesText(day)] : []),
+        terminal.paint('cyan', '█'.repeat(Math.ceil((barColumns * day.requests) / busiest))),
+      ]),
+    )
+    terminal.line()
+    terminal.table(
+      ['edge', ...columns],
+      edges.map(edge => [edge.address, ...cells(edge)]),
+    )
+  }
+  if (services.length > 0) {
+    terminal.line()
+    terminal.table(
+      ['service', 'unit', 'amount'],
+      services.map(({ service, unit, amount }) => [
+        service === 'cache' ? 'cache (key-value store)' : service,
+        ...amountText(unit, amount),
+      ]),
+    )
+  }
+  for (const { address, why } of missingEdges) printNote(terminal, `without edge ${address}: ${why}`)
+  for (const note of notes) printNote(terminal, note)
+  terminal.line()
+}
+
+const columns = ['requests', 'sent', 'from cache', 'functions', 'blocked', 'errors', '5xx']
+
+function cells({ requests, bytes, cacheHits, functions, blocked, errors, serverErrors }: Traffic): string[] {
+  const shares = [cacheHits, functions].map(part => shareText(part, requests - blocked))
+  return [
+    numberText(requests),
+    sizeText(bytes),
+    ...shares,
+    ...[blocked, errors, serverErrors].map(numberText),
+  ]
+}
+
+/** The three countries with most requests. Those with few visitors are not reported, so the rest has no name. */
+function countriesText({ requests, countries }: DayStatistics): string {
+  return Object.entries(countries)
+    .slice(0, 3)
+    .map(([country, count]) => `${country} ${shareText(count, requests)}`)
+    .join(', ')
+}
+
+/** Formats the unit and the amount for display. */
+function amountText(unit: string, amount: number): [unit: string, amount: string] {
+  if (unit.startsWith('reserved-')) {
+    const [name, text] = amountText(unit.slice('reserved-'.length), amount)
+    return [`reserved ${name}`, text]
+  }
+  if (unit === 'byte-hours') return ['size × hours', sizeText(Math.round(amount))]
+  return [unit === 'cpu-ms' ? 'CPU time in ms' : unit, numberText(amount)]
+}
+
+function numberText(value: number): string {
+  return value.toLocaleString('en', { maximumFractionDigits: 2 })
+}

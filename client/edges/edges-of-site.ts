@@ -1,0 +1,108 @@
+// The edges that may read the private data of a site, nearest first.
+//
+// Their keys come from the registry, and the admitted ones from the zone whose hash is on chain, so no edge can
+// make itself a recipient. Which of them are near, and in the countries of `_edges`, is known from the edges.
+
+import { isIPv4 } from 'node:net'
+import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { edgeApi } from '../../base/api/edge.ts'
+import { isEdgeFailure } from '../../base/api/response.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { zoneSettings } from '../../config/zone-settings.ts'
+import { parseCid } from '../../content/dag/cid.ts'
+import {
+  addressesFileName,
+  type PublishedFiles,
+  validatePublication,
+  zoneFileName,
+} from '../../resolver/dnssec/validate-publication.ts'
+import { openValidated } from '../../resolver/owner-zones/zone-entry.ts'
+import { admittedByZone } from '../../resolver/zone/admitted-edges.ts'
+import { canHaveAddresses } from '../../resolver/zone/domain-zone.ts'
+import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
+import type { NetworkEdge } from '../network/network-profile.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
+import { askInTurn } from './ask-in-turn.ts'
+import { listEdges } from './registry-from-edges.ts'
+
+export interface AdmittedEdges {
+  readonly edges: readonly RegisteredEdge[]
+  /** Whether every edge of the network is admitted. */
+  readonly isOpen: boolean
+}
+
+const timeoutMs = 5000
+
+/**
+ * `zone` is the CID of the owner's zone, undefined without one; `live` are edges to ask. Faults: net/unreachable,
+ * content/*, chain/*, config/invalid for a zone that no edge serves.
+ */
+export async function admittedEdges(
+  chain: OpenChain,
+  live: readonly NetworkEdge[],
+  name: string,
+  zone: string | undefined,
+): Promise<AdmittedEdges> {
+  const host = `${name}.${chain.addresses.suffix}`
+  const [all, named, isAdmitted] = await Promise.all([
+    listEdges(chain),
+    edgesInDns(live, host),
+    readAdmission(live, name, host, zone),
+  ])
+  const admitted = all.filter(edge => isAdmitted === undefined || isAdmitted(edge))
+  // DNS names no edge for a name that has no site yet.
+  const nearest = named.length > 0 ? named : live.map(({ address }) => address)
+  const edges = nearest.flatMap(
+    address => admitted.find(({ addresses }) => addresses.includes(address)) ?? [],
+  )
+  if (edges.length === 0)
+    throw new Fault('net/unreachable', `no edge admitted by the owner of ${name} answers`)
+  return { edges, isOpen: isAdmitted === undefined }
+}
+
+/** Reads the zone with the CID `zone` from the edges. Returns undefined if all edges are admitted. */
+export async function readAdmission(
+  live: readonly NetworkEdge[],
+  name: string,
+  host: string,
+  zone: string | undefined,
+): Promise<ReturnType<typeof admissionOf>> {
+  return zone === undefined ? undefined : admissionOf(await readZoneFiles(live, zone), name, host)
+}
+
+/** Returns undefined if the owner's zone admits all edges. Fault config/invalid for a zone that is not served. */
+export function admissionOf(
+  files: PublishedFiles,
+  name: string,
+  host: string,
+): ((edge: Pick<RegisteredEdge, 'addresses'>) => boolean) | undefined {
+  const result = validatePublication(files, Math.floor(Date.now() / 1000))
+  if ('refusal' in result)
+    throw new Fault('config/invalid', `the zone of ${name} is not served: ${result.why}`)
+  const zone = openValidated(result.zone, files, name)
+  if (!result.zone.isSigned && canHaveAddresses(zone, zone.apex)) return undefined
+  const isAdmitted = admittedByZone(zone, host)
+  return isAdmitted && (({ addresses }) => isAdmitted({ address: addresses.find(isIPv4) ?? '' }))
+}
+
+export async function readZoneFiles(live: readonly EdgeEndpoint[], root: string): Promise<PublishedFiles> {
+  using blocks = readBlocksFrom(live)
+  const read = (path: string): Promise<Uint8Array | undefined> =>
+    readSiteFile(blocks.get, parseCid(root), path, zoneSettings['zones.bytesMax'].default)
+  const zone = await read(zoneFileName)
+  if (zone === undefined) throw new Fault('content/unsupported', `${root} has no file "${zoneFileName}"`)
+  return { zone, addresses: await read(addressesFileName) }
+}
+
+/** The addresses that DNS answers name for a site, by the first edge that answers. */
+async function edgesInDns(live: readonly NetworkEdge[], host: string): Promise<readonly string[]> {
+  try {
+    const call = { query: { name: host }, timeoutMs }
+    return (await askInTurn(live, edge => callEdge(edge, edgeApi.why, call))).addresses
+  } catch (error) {
+    if (isFault(error, 'name/invalid') || isEdgeFailure(error)) return []
+    throw error
+  }
+}

@@ -1,0 +1,182 @@
+// The secrets of a site: values for its functions that only the edges of the site can read.
+
+import { utf8 } from '../../base/bytes.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { timeAfter } from '../../base/ordered-time.ts'
+import { sealBox } from '../../overlay/io/sealed-box.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
+import {
+  isEnvName,
+  laterTimeIn,
+  previewMark,
+  secretBytesMax,
+  secretsPurpose,
+  secretText,
+} from '../../registry-contract/signed/site-secret.ts'
+import { secretsRoot } from '../../registry-contract/signed/upload-grant.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
+import { requireRight } from '../access/rights.ts'
+import { signedGrant } from '../access/signed-grant.ts'
+import { askInTurn } from '../edges/ask-in-turn.ts'
+import { admittedEdges } from '../edges/edges-of-site.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import { type ApproveSite, createSite, requireCreatable } from '../names/site-for-secrets.ts'
+import { labelOf, openWayToEdges, type SignedRequest } from '../operations/signed-request.ts'
+import { cidOf } from '../publish/point-name.ts'
+import { openChainOf } from '../publish/publication-session.ts'
+import { copiesNeeded } from '../publish/store-copies.ts'
+
+export interface SecretRequest extends SignedRequest {
+  readonly site: string
+  /** Use preview secrets instead of those of the live site. */
+  readonly isPreview?: boolean | undefined
+  /** The number of edges that must store the change. The default is 2, or 1 with one edge. */
+  readonly copies?: number | undefined
+}
+
+export interface SetSecretsRequest extends SecretRequest {
+  /** The values by their names in `env`. A function is called only if the secret can be sent. */
+  readonly values: Readonly<Record<string, string | (() => Promise<string>)>>
+  /** Registers the name if it is new, so that secrets can precede the first publication. A function is asked first. */
+  readonly create?: ApproveSite | false | undefined
+}
+
+export interface ListedSecret {
+  readonly key: string
+  readonly isPreview: boolean
+  /** The time of the last change, in ms since the epoch. */
+  readonly at: number
+  /** The account that made this change. */
+  readonly by?: string | undefined
+}
+
+const grantMs = 60_000
+const timeoutMs = 10_000
+/** A third signature is needed only if somebody else changes the same secret meanwhile. */
+const signaturesMax = 3
+
+/** Lists the names of the secrets. Nobody can read their values. Faults: access/denied, net/unreachable. */
+export async function listSecrets(
+  request: SignedRequest & { readonly site: string },
+): Promise<ListedSecret[]> {
+  const name = await labelOf(request.site)
+  await using stack = new AsyncDisposableStack()
+  const { edges, wallet, holder } = await openWayToEdges(request, stack)
+  const authorization = await signedGrant(wallet, {
+    name,
+    root: secretsRoot,
+    untilAt: Date.now() + grantMs,
+    holder,
+  })
+  const { secrets } = await askInTurn(edges, edge =>
+    callEdge(edge, publisherApi.secretNames, { params: { name }, authorization, timeoutMs }),
+  )
+  return secrets.map(secret => {
+    const isPreview = secret.key.startsWith(previewMark)
+    return { ...secret, key: secret.key.slice(isPreview ? previewMark.length : 0), isPreview }
+  })
+}
+
+/**
+ * Sets or replaces secrets. If other operators could read them, `ask` must agree first. Faults: input/invalid,
+ * input/declined, access/denied, name/taken, secret/refused, net/unreachable.
+ */
+export async function setSecrets(request: SetSecretsRequest): Promise<void> {
+  const given = Object.entries(request.values)
+  for (const [key, value] of given) {
+    requireKey(key)
+    if (typeof value !== 'function') requireValue(key, value)
+  }
+  const name = await labelOf(request.site)
+  await change(name, request, async hasOtherOperators => {
+    if (hasOtherOperators) await acceptReaders(name, request)
+    const values: Change[] = []
+    for (const [key, value] of given)
+      values.push([key, typeof value === 'function' ? requireValue(key, await value()) : value])
+    return values
+  })
+}
+
+/** Deletes a secret, if it exists. Faults as `setSecrets`. */
+export async function deleteSecret(request: SecretRequest & { readonly key: string }): Promise<void> {
+  requireKey(request.key)
+  await change(await labelOf(request.site), { ...request, create: false }, async () => [[request.key, null]])
+}
+
+async function acceptReaders(name: string, { onWarning, ask }: SignedRequest): Promise<void> {
+  onWarning?.(
+    `All edges of this network may serve ${name}, so all their operators can read its secrets.\n` +
+      'A zone of your own admits only the edges that you choose (docs/domains.md).',
+  )
+  if (await ask?.({ kind: 'consent', text: 'Send the secret?' })) return
+  throw new Fault('input/declined', 'The secret was not sent.')
+}
+
+function requireKey(key: string): void {
+  if (!isEnvName(key))
+    throw new Fault('input/invalid', `${JSON.stringify(key)} cannot be the name of a secret`, {
+      hint: 'Use letters, digits and "_", such as API_KEY. KV and ASSETS are reserved.',
+    })
+}
+
+function requireValue(key: string, value: string): string {
+  // Decoding turns invalid UTF-8 into this character.
+  if (value.includes('\ufffd')) throw new Fault('input/invalid', `the value of ${key} is not in UTF-8`)
+  const bytes = Buffer.byteLength(value)
+  if (bytes === 0 || bytes > secretBytesMax)
+    throw new Fault(
+      'input/invalid',
+      `the value of ${key} has ${bytes} bytes; it must have 1 to ${secretBytesMax}`,
+    )
+  return value
+}
+
+type Change = readonly [key: string, value: string | null]
+
+async function change(
+  name: string,
+  request: SecretRequest & Pick<SetSecretsRequest, 'create'>,
+  changesFor: (hasOtherOperators: boolean) => Promise<readonly Change[]>,
+): Promise<void> {
+  const { edges: live } = request.network
+  await using chain = await openChainOf(request, live)
+  const [{ zonehash, expiresAt }, wallet] = await Promise.all([
+    readName(chain.reader, chain.addresses, name),
+    chain.openWallet(),
+  ])
+  const create = expiresAt === 0 && request.create
+  if (create) await requireCreatable(chain, wallet.address, name, create)
+  else await requireRight(chain, wallet.address, 'secrets', name)
+  await using channel = await PrivateEdges.open(chain)
+  const copies = copiesNeeded(live.length, request.copies)
+  // A new site has no zone, and so admits all edges.
+  const known = create ? undefined : await admittedEdges(chain, live, name, cidOf(zonehash))
+  const changes = await changesFor((known?.isOpen ?? true) && !isPrivateNetwork(chain.addresses))
+  if (create) await createSite(chain, request, name)
+  const admitted = known ?? (await admittedEdges(chain, live, name, undefined))
+  const { network } = channel.holder
+  const send = async (key: string, value: string | null, at: number): Promise<void> => {
+    const secret = { key, value, at, network }
+    const signature = await wallet.sign(secretText(name, secret))
+    const message = utf8(JSON.stringify({ ...secret, signature, copies }))
+    await askInTurn(admitted.edges, async ({ addresses: [address = ''], httpPort }) => {
+      const { peer } = await channel.prove({ address })
+      const edge = channel.encrypted({ address, httpPort })
+      const body = sealBox(message, publicKeyOf(peer), secretsPurpose)
+      return callEdge(edge, publisherApi.setSecret, { params: { name }, body, timeoutMs })
+    })
+  }
+  for (const [key, value] of changes)
+    for (let at: number | undefined = Date.now(), signatures = 1; at !== undefined; signatures++)
+      at = await send(request.isPreview ? previewMark + key : key, value, at).then(
+        () => undefined,
+        error => {
+          const later = isFault(error, 'secret/refused') ? laterTimeIn(error.message) : undefined
+          if (later === undefined || signatures === signaturesMax) throw error
+          return timeAfter([later], Date.now())
+        },
+      )
+}

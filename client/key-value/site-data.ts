@@ -1,0 +1,254 @@
+// The stored values, databases and buckets of a site.
+
+import { rename, rm, writeFile } from 'node:fs/promises'
+import { buffer } from 'node:stream/consumers'
+import { Fault, isFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { readWholeFile, unwritten } from '../../base/io/file.ts'
+import { objectsApi, putBytesMax } from '../../services/functions/api/objects.ts'
+import type { SqlValue } from '../../services/key-value/api/database-operations.ts'
+import type { DatabaseAccess } from '../../services/key-value/api/database-requests.ts'
+import { listedKeysMax } from '../../services/key-value/api/values.ts'
+import { askInTurn } from '../edges/ask-in-turn.ts'
+import { readBucketFolder } from '../functions/bucket-folder.ts'
+import { type ListedObjects, SiteBucket } from '../functions/site-bucket.ts'
+import { PrivateEdges } from '../io/private-edges.ts'
+import { labelOf, requireYes, type SignedRequest } from '../operations/signed-request.ts'
+import { openChainOf } from '../publish/publication-session.ts'
+import { type ListedValues, openValueAccess, SiteValues, type ValueAccess } from './site-values.ts'
+import { remoteDatabases } from './sql/remote-databases.ts'
+import { SiteDatabase } from './sql/site-database.ts'
+import { readSql, writeSql } from './sql/sql-files.ts'
+
+export interface DataRequest extends SignedRequest {
+  readonly site: string
+  /** Use preview data instead of live data. */
+  readonly isPreview?: boolean
+}
+
+export interface DatabaseRequest extends DataRequest {
+  readonly database: string
+}
+
+export interface ObjectRequest extends DataRequest {
+  readonly bucket: string
+  readonly key: string
+}
+
+export interface ValueRequest extends SignedRequest {
+  readonly site: string
+  readonly key: string
+}
+
+export interface KeyRange {
+  /** Key prefix to filter by. */
+  readonly prefix?: string | undefined
+  /** Key after which the list starts, usually `next` of the previous list. */
+  readonly after?: string | undefined
+  /** 100 by default, 1000 at most. */
+  readonly limit?: number | undefined
+}
+
+export interface QueryRows {
+  readonly columns: readonly string[]
+  readonly rows: readonly (readonly SqlValue[])[]
+  /** The number of changed rows. */
+  readonly changes: number
+}
+
+/** Faults as those of `openValueAccess`. */
+export async function withAccess<T>(
+  request: DataRequest,
+  use: (access: ValueAccess) => Promise<T>,
+): Promise<T> {
+  const { edges } = request.network
+  const label = await labelOf(request.site)
+  await using chain = await openChainOf(request, edges)
+  await using channel = await PrivateEdges.open(chain)
+  return await use(await openValueAccess(chain, channel, edges, label))
+}
+
+/** Faults as those of `openValueAccess`. */
+export function withDatabases<T>(
+  request: DataRequest,
+  use: (access: DatabaseAccess) => Promise<T>,
+): Promise<T> {
+  return withAccess(request, async access => use(await remoteDatabases(access, request.isPreview ?? false)))
+}
+
+export function withDatabase<T>(
+  request: DatabaseRequest,
+  use: (database: SiteDatabase) => Promise<T>,
+): Promise<T> {
+  return withDatabases(request, access => use(new SiteDatabase(access, request.database)))
+}
+
+export function withBucket<T>(
+  request: Omit<ObjectRequest, 'key'>,
+  use: (bucket: SiteBucket) => Promise<T>,
+): Promise<T> {
+  return withAccess(request, access => use(new SiteBucket(access, request.bucket, request.isPreview)))
+}
+
+function withValues<T>(
+  request: Omit<ValueRequest, 'key'>,
+  use: (values: SiteValues) => Promise<T>,
+): Promise<T> {
+  return withAccess(request, access => use(new SiteValues(access)))
+}
+
+function rangeOf({ prefix = '', after = '', limit = 100 }: KeyRange, limitMax: number) {
+  if (limit >= 1 && limit <= limitMax) return { prefix, after, countMax: limit }
+  throw new Fault('input/invalid', `--limit must be from 1 to ${limitMax}, not ${limit}`)
+}
+
+/** Lists keys of the key-value store, in their order. Faults: input/invalid, access/denied. */
+export async function listValues(request: Omit<ValueRequest, 'key'> & KeyRange): Promise<ListedValues> {
+  const range = rangeOf(request, listedKeysMax)
+  return await withValues(request, values => values.list(range))
+}
+
+/** Reads a value of the key-value store. Throws a Fault if the key has none. */
+export function getValue(request: ValueRequest): Promise<Uint8Array> {
+  return withValues(request, values => values.get(request.key))
+}
+
+/** Stores a value. Faults: bytes/too-large, access/denied. */
+export function putValue(request: ValueRequest & { readonly value: Uint8Array }): Promise<void> {
+  return withValues(request, values => values.put(request.key, request.value))
+}
+
+/** Deletes a value, if it exists. Fault access/denied. */
+export function deleteValue(request: ValueRequest): Promise<void> {
+  return withValues(request, values => values.delete(request.key))
+}
+
+/** Lists the databases of a site with their sizes. Fault access/denied. */
+export function listDatabases(request: DataRequest): Promise<readonly { name: string; bytes: number }[]> {
+  return withDatabases(request, access => access.list())
+}
+
+/** Deletes a database if `ask` agrees. Faults: input/declined, input/invalid, access/denied. */
+export async function deleteDatabase(request: DatabaseRequest): Promise<void> {
+  await requireYes(request, `Delete the database ${request.database}? It can be restored for seven days.`)
+  await withDatabase(request, database => database.delete())
+}
+
+/** Runs statements as one transaction, and returns the rows of the last. Faults: input/invalid, access/denied. */
+export async function queryDatabase(request: DatabaseRequest & { readonly sql: string }): Promise<QueryRows> {
+  const { results, meta } = await withDatabase(request, database => database.query(request.sql))
+  return { ...results, changes: meta.changes }
+}
+
+/** Returns a consistent SQL dump of a database. Faults: input/invalid, access/denied. */
+export function exportDatabase(request: DatabaseRequest): Promise<string> {
+  return withDatabase(request, database => database.export())
+}
+
+/**
+ * Runs a script as one transaction. With `replaces`, its result takes the place of the database. Faults:
+ * input/invalid, bytes/too-large, access/denied.
+ */
+export function importDatabase(
+  request: DatabaseRequest & { readonly sql: string; readonly replaces?: boolean },
+): Promise<{ readonly changes: number }> {
+  return withDatabase(request, database => database.import(request.sql, request))
+}
+
+/** Works like `exportDatabase`, for a database of any size. An incomplete export does not replace the file. */
+export function exportDatabaseFile(
+  request: DatabaseRequest & { readonly file: string },
+): Promise<{ readonly bytes: number }> {
+  return withDatabase(request, async database => ({
+    bytes: await writeSql(request.file, database.exportParts()),
+  }))
+}
+
+/** Works like `importDatabase`, for a file of any size. */
+export function importDatabaseFile(
+  request: DatabaseRequest & { readonly file: string; readonly replaces?: boolean },
+): Promise<{ readonly changes: number }> {
+  return withDatabase(request, database => database.import(readSql(request.file), request))
+}
+
+/** Lists the buckets that contain an object. Fault access/denied. */
+export function listBuckets(request: DataRequest): Promise<readonly string[]> {
+  return withAccess(request, async ({ name, edges, authorize }) => {
+    const body = { isPreview: request.isPreview ?? false }
+    const call = { params: { name }, body, authorization: await authorize(), timeoutMs: 45_000 }
+    return (await askInTurn(edges, edge => callEdge(edge, objectsApi.buckets, call))).buckets
+  })
+}
+
+/** Lists objects of a bucket, in the order of their keys. Faults: input/invalid, access/denied. */
+export async function listObjects(request: Omit<ObjectRequest, 'key'> & KeyRange): Promise<ListedObjects> {
+  const range = rangeOf(request, 1000)
+  return await withBucket(request, bucket => bucket.list(range))
+}
+
+/** Writes an object to a file. An incomplete download does not replace the file. Faults as `getObject`. */
+export async function downloadObject(request: ObjectRequest & { readonly file: string }): Promise<void> {
+  const { key, file } = request
+  const draft = `${file}.half`
+  try {
+    await withBucket(request, bucket =>
+      writeFile(draft, bucket.get(key))
+        .then(() => rename(draft, file))
+        .catch(cause => Promise.reject(isFault(cause) ? cause : unwritten(file, cause))),
+    )
+  } finally {
+    await rm(draft, { force: true }).catch(() => {})
+  }
+}
+
+/** Reads a whole object into memory. Faults: content/*, access/denied. */
+export function getObject(request: ObjectRequest): Promise<Uint8Array> {
+  return withBucket(request, bucket => buffer(bucket.get(request.key)))
+}
+
+/** Stores an object. Faults: bytes/too-large, access/denied. */
+export function putObject(
+  request: ObjectRequest & { readonly bytes: Uint8Array; readonly contentType?: string | undefined },
+): Promise<void> {
+  return withBucket(request, bucket =>
+    bucket.put(request.key, request.bytes, { httpFields: { contentType: request.contentType } }),
+  )
+}
+
+/**
+ * Stores each file of a folder under `prefix` and its path, with the metadata that `inxt edge extract` has left there.
+ * Other objects stay. Faults: config/unreadable, input/invalid, and those of `putObject`.
+ */
+export async function putFolder(
+  request: Omit<ObjectRequest, 'key'> & {
+    readonly folder: string
+    readonly prefix?: string | undefined
+    readonly contentType?: string | undefined
+  },
+): Promise<{ readonly objects: number; readonly sizeBytes: number }> {
+  const { folder, prefix = '', contentType } = request
+  const files = await readBucketFolder(folder)
+  return withBucket(request, async bucket => {
+    let sizeBytes = 0
+    for (const [stored, { path, key, metadata }] of files.entries()) {
+      try {
+        const bytes = await readWholeFile(path, putBytesMax)
+        await bucket.put(prefix + key, bytes, {
+          ...metadata,
+          httpFields: { contentType, ...metadata.httpFields },
+        })
+        sizeBytes += bytes.length
+      } catch (cause) {
+        if (!isFault(cause)) throw cause
+        const meaning = `${stored} of ${files.length} objects were stored before it.`
+        throw new Fault(cause.code, `${path}: ${cause.message}`, { meaning, hint: cause.hint, cause })
+      }
+    }
+    return { objects: files.length, sizeBytes }
+  })
+}
+
+/** Deletes an object, if it exists. Fault access/denied. */
+export function deleteObject(request: ObjectRequest): Promise<void> {
+  return withBucket(request, bucket => bucket.delete(request.key))
+}

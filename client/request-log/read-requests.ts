@@ -1,0 +1,150 @@
+// Searches the past requests of a site at all its edges, and says what is missing.
+
+import * as v from 'valibot'
+import { type Fault, isFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { parse, wholeNumber } from '../../base/schema.ts'
+import {
+  type RequestLogResponse,
+  type RequestSummary,
+  requestFilter,
+  requestLogApi,
+  searchLimits,
+} from '../../services/request-log/api.ts'
+import { renewedGrant } from '../edges/edge-logs.ts'
+import type { SiteRequest } from '../operations/site-request.ts'
+import { type RequestLogLine, withLog } from './site-logs.ts'
+import { suggestRule, type TopKind } from './suggest-rule.ts'
+
+export interface RequestQuery {
+  /** Age of the oldest request. Default: an hour, or the whole log with `id` or `untilMs`. */
+  readonly sinceMs?: number | undefined
+  /** Age of the newest request. */
+  readonly untilMs?: number | undefined
+  /** The request id on an error page. */
+  readonly id?: string | undefined
+  /** An address or a network. */
+  readonly client?: string | undefined
+  /** A status such as `502`, or a class such as `5xx`. */
+  readonly status?: string | undefined
+  /** A prefix of the path. */
+  readonly path?: string | undefined
+  /** Number of newest lines: 100 by default, and at most 5,000. */
+  readonly limit?: number | undefined
+  readonly fullAddresses?: boolean | undefined
+}
+
+export interface TopEntry {
+  readonly value: string
+  readonly count: number
+  readonly country?: string | undefined
+  /** The `inxt rule add` command that acts on the value, quoted for a POSIX shell. */
+  readonly command?: string | undefined
+}
+
+export interface EdgeLogState {
+  readonly address: string
+  readonly state: 'ok' | 'off' | 'outdated' | 'failed'
+  /** Start of the edge's log, if that is within the period. */
+  readonly beginsAt?: number | undefined
+  readonly why?: string | undefined
+}
+
+export interface PastRequests {
+  readonly site: string
+  /** Number of matching requests; an estimate if `isSampled`. */
+  readonly total: number
+  readonly isSampled: boolean
+  /** The newest matching lines, in the order of time. */
+  readonly requests: readonly RequestLogLine[]
+  readonly top: Readonly<Record<'clients' | 'agents' | 'paths', readonly TopEntry[]>>
+  readonly edges: readonly EdgeLogState[]
+  /** Sentences that say what the result lacks. */
+  readonly notes: readonly string[]
+}
+
+const querySchema = v.pipe(
+  v.object({
+    ...requestFilter.entries,
+    sinceMs: wholeNumber,
+    untilMs: v.optional(wholeNumber, 0),
+    limit: v.optional(v.pipe(wholeNumber, v.maxValue(searchLimits.linesMax)), searchLimits.linesDefault),
+  }),
+  v.check(({ sinceMs, untilMs }) => sinceMs > untilMs, 'must begin before it ends'),
+)
+
+const topLength = 10
+const timeoutMs = 30_000
+
+/** Returns past requests with their top clients, user agents and paths. Faults: input/invalid, and as `readLogs`. */
+export async function readRequests(request: SiteRequest & RequestQuery): Promise<PastRequests> {
+  const sinceMs = request.sinceMs ?? (request.id || request.untilMs ? Number.MAX_SAFE_INTEGER : 3_600_000)
+  const terms = parse(querySchema, { ...request, sinceMs }, 'input/invalid', 'the search')
+  const query = { ...terms, addresses: request.fullAddresses ? 'full' : 'short' } as const
+  return withLog(request, async log => {
+    const { edges, name } = log
+    const authorization = await renewedGrant(log)()
+    const call = { authorization, timeoutMs, params: { name }, query }
+    const answers = edges.map(async edge => {
+      const answer = await callEdge(edge, requestLogApi.requests, call).catch(error =>
+        isFault(error) ? error : Promise.reject(error),
+      )
+      return { address: edge.address, answer }
+    })
+    return mergeRequests(name, await Promise.all(answers), terms.limit)
+  })
+}
+
+interface EdgeAnswer {
+  readonly address: string
+  readonly answer: RequestLogResponse | Fault
+}
+
+/** Throws the Fault of an edge if none has answered. */
+export function mergeRequests(site: string, answers: readonly EdgeAnswer[], limit: number): PastRequests {
+  const received = answers.flatMap(({ address, answer }) => (isFault(answer) ? [] : { address, ...answer }))
+  if (received.length === 0 && answers.length > 0) throw answers[0]!.answer
+  const lines = received.flatMap(({ address, requests }) =>
+    requests.map(line => ({ edge: address, ...line })),
+  )
+  const summaries = received.flatMap(({ summary }) => summary ?? [])
+  const isSampled = summaries.some(summary => summary.isSampled)
+  const edges = answers.map(stateOf)
+  const top = (kind: TopKind) => topOf(site, kind, summaries)
+  return {
+    site,
+    total: summaries.reduce((sum, { total }) => sum + total, 0),
+    isSampled,
+    requests: lines.sort((a, b) => a.at - b.at).slice(Math.max(0, lines.length - limit)),
+    top: { clients: top('clients'), agents: top('agents'), paths: top('paths') },
+    edges,
+    notes: [...(isSampled ? [samplingNote] : []), ...edges.flatMap(edge => noteOn(edge) ?? [])],
+  }
+}
+
+const samplingNote =
+  'The log was sampled under load: some requests have no line, and the counts are estimates.'
+
+function topOf(site: string, kind: TopKind, summaries: readonly RequestSummary[]): TopEntry[] {
+  const entries = summaries.flatMap(({ top }) => top[kind])
+  return [...Map.groupBy(entries, ({ value }) => value).values()]
+    .map(same => ({ ...same[0]!, count: same.reduce((sum, { count }) => sum + count, 0) }))
+    .sort((a, b) => b.count - a.count)
+    .slice(0, topLength)
+    .map(entry => ({ ...entry, command: suggestRule(site, kind, entry.value) }))
+}
+
+function stateOf({ address, answer }: EdgeAnswer): EdgeLogState {
+  if (isFault(answer)) return { address, state: 'failed', why: answer.message }
+  const { summary } = answer
+  if (summary === undefined) return { address, state: 'outdated' }
+  return summary.isOn ? { address, state: 'ok', beginsAt: summary.beginsAt } : { address, state: 'off' }
+}
+
+export function noteOn({ address, state, beginsAt, why }: EdgeLogState): string | undefined {
+  if (state === 'failed') return `The requests at ${address} are missing: ${why}`
+  if (state === 'outdated') return `${why ?? `${address} runs an earlier release, which stores no requests`}.`
+  if (state === 'off') return `${address} stores no requests, because its requestLog.retentionMs is 0.`
+  if (beginsAt === undefined) return undefined
+  return `The log at ${address} is complete only since ${new Date(beginsAt).toISOString()}.`
+}

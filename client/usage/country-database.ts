@@ -1,0 +1,59 @@
+// What edges report of the database that gives visitors their countries. Browsers load this file too.
+
+import type { CountryDatabase } from '../../base/api/edge.ts'
+import { printableText } from '../../base/text/printable-text.ts'
+import { type CheckResult, ok, warning } from '../checks/check-result.ts'
+
+type Reported = { readonly countries?: CountryDatabase | undefined } | undefined
+
+/** The licence of DB-IP's free database, CC BY 4.0, demands this link wherever its results are shown. */
+export const dbIpCredit = {
+  name: 'DB-IP',
+  text: 'IP Geolocation by DB-IP',
+  url: 'https://db-ip.com',
+} as const
+
+const refreshHint =
+  'On each edge, set clients.countries to https://download.db-ip.com/free/dbip-country-lite-{month}.mmdb.gz or to a ' +
+  'newer file, and reload the edge.'
+
+/** Returns undefined if no edge reports one. */
+export function oldestCountryDatabase(statuses: readonly Reported[]): CountryDatabase | undefined {
+  return statuses.flatMap(status => status?.countries ?? []).sort((a, b) => a.builtAt - b.builtAt)[0]
+}
+
+export const builtDay = ({ builtAt }: CountryDatabase): string => new Date(builtAt).toISOString().slice(0, 10)
+
+export function countryDatabaseText(database: CountryDatabase): string {
+  const { name, text, url } = dbIpCredit
+  const source = database.name === name ? `${text}, ${url}` : printableText(database.name)
+  return `database of ${builtDay(database)} (${source})`
+}
+
+export const oldDatabaseWarning = (database: CountryDatabase): string =>
+  `The country database is from ${builtDay(database)}, so rules may place visitors in the wrong country. ${refreshHint}`
+
+/** Warns of its age only if rules depend on it: statistics tolerate a few wrong countries. */
+export function checkCountryDatabase(database: CountryDatabase): CheckResult {
+  const name = 'countries'
+  const what = countryDatabaseText(database)
+  if (database.error !== undefined)
+    return warning(
+      name,
+      `${what}; its update failed: ${printableText(database.error)}`,
+      'Check the URL in clients.countries. The edge retries the download.',
+    )
+  return database.isOld && database.isUsedByRules
+    ? warning(name, `rules use an old ${what}`, refreshHint)
+    : ok(name, what)
+}
+
+/** Returns the worst result among the edges at which the database matters. */
+export function checkCountryDatabases(statuses: readonly Reported[]): CheckResult[] {
+  const results = statuses
+    .flatMap(status => status?.countries ?? [])
+    .filter(({ isUsedByRules, error }) => isUsedByRules || error !== undefined)
+    .sort((a, b) => a.builtAt - b.builtAt)
+    .map(checkCountryDatabase)
+  return [results.find(({ state }) => state !== 'ok') ?? results[0] ?? []].flat()
+}

@@ -1,0 +1,169 @@
+// What the edges counted for a site: visitors, and requests by time, path, status, cache result, country and edge.
+
+import { useState } from 'preact/hooks'
+import { shareText } from '../../../base/text/share-text.ts'
+import type { RequestsBy, SiteStatistics, Traffic as Sums } from '../../../client/usage/site-statistics.ts'
+import { Chart } from '../controls/chart.tsx'
+import { Card, Choice } from '../controls/layout.tsx'
+import { Shares } from '../controls/lists.tsx'
+import { Empty, Warnings } from '../controls/states.tsx'
+import { Figures } from '../figure-row.tsx'
+import { bytesText, numberText } from '../format-text.ts'
+import type { SiteProps } from '../sites/site-state.tsx'
+import { Read, useOperation } from '../wallet/use-operation.tsx'
+import { CountrySource } from './country-source.tsx'
+import { Visitors } from './visitors.tsx'
+
+const periods = [
+  [1, 'Today'],
+  [7, '7 days'],
+  [30, '30 days'],
+] as const
+const hourMs = 3_600_000
+
+const cacheResults = new Map([
+  ['file', 'a file of the site'],
+  ['function', 'answered by a function'],
+  ['hit', 'from the cache'],
+  ['miss', 'fetched from the origin'],
+  ['revalidated', 'confirmed by the origin'],
+  ['stale', 'kept while the origin failed'],
+  ['bypass', 'never cached'],
+  ['blocked', 'refused by a rule or a limit'],
+  ['abandoned', 'the visitor left before the response'],
+  ['edge', 'a redirect or an error of the edge'],
+])
+const statusClasses = ['', 'interim', 'success', 'redirect or unchanged', 'client error', 'server error']
+const regions = new Intl.DisplayNames('en', { type: 'region' })
+
+export function useTraffic(name: string, days: number) {
+  const reading = useOperation('site.statistics', { sites: [name], days, details: true }, { signs: true })
+  return { ...reading, result: reading.result?.[0] }
+}
+
+export function Traffic({ site: { name } }: SiteProps) {
+  const [days, setDays] = useState<number>(7)
+  const traffic = useTraffic(name, days)
+  const tools = (
+    <>
+      <Choice label="Period" choices={periods} value={days} choose={setDays} />
+      <button type="button" onClick={traffic.reload}>
+        Refresh
+      </button>
+    </>
+  )
+  return (
+    <>
+      <Card class="wide" title="Traffic" note="Days begin at midnight UTC." tools={tools}>
+        <Read of={traffic} what="traffic">
+          {statistics => <TrafficSummary statistics={statistics} />}
+        </Read>
+      </Card>
+      {traffic.result && sumOf(traffic.result, 'requests') > 0 && (
+        <>
+          <Visitors statistics={traffic.result} />
+          <Breakdowns statistics={traffic.result} />
+        </>
+      )}
+    </>
+  )
+}
+
+const sumOf = ({ days }: SiteStatistics, key: keyof Sums | 'visitors'): number =>
+  days.reduce((sum, day) => sum + day[key], 0)
+
+/** Returns hours for a week or less, unless an edge has counted requests without them. */
+function pointsOf(statistics: SiteStatistics) {
+  const { days, details } = statistics
+  const hours = new Map(details?.hours.map(hour => [hour.at, hour]))
+  const hourly = [...hours.values()].reduce((sum, { requests }) => sum + requests, 0)
+  if (days.length > 7 || hourly < 0.9 * sumOf(statistics, 'requests'))
+    return { step: 'day' as const, points: days.map(day => ({ ...day, at: Date.parse(day.day) })) }
+  const times = Array.from({ length: 24 * days.length }, (_, i) => Date.parse(days[0]!.day) + i * hourMs)
+  const shown = days.length === 1 ? times : times.filter(at => at <= Date.now())
+  return { step: 'hour' as const, points: shown.map(at => hours.get(at) ?? { at, requests: 0, errors: 0 }) }
+}
+
+export function TrafficSummary({ statistics }: { readonly statistics: SiteStatistics }) {
+  const sum = (key: keyof Sums): number => sumOf(statistics, key)
+  const admitted = sum('requests') - sum('blocked')
+  const { step, points } = pointsOf(statistics)
+  const missing = statistics.missingEdges.map(
+    ({ address, why }) => `The figures of ${address} are missing: ${why}`,
+  )
+  return (
+    <>
+      <Warnings texts={[...missing, ...statistics.notes]} />
+      {sum('requests') === 0 ? (
+        <Empty title="No requests in this period">
+          <p>Open the site, and its first figures appear here.</p>
+        </Empty>
+      ) : (
+        <>
+          <Figures
+            rows={[
+              ['Visitors', numberText(sumOf(statistics, 'visitors')), 'sum of the days'],
+              ['Requests', numberText(sum('requests'))],
+              ['Sent', bytesText(sum('bytes'))],
+              ['From the edge', shareText(sum('cacheHits'), admitted), 'stored or cached there'],
+              ['Blocked', numberText(sum('blocked')), 'by a rule or a limit'],
+              [
+                'Errors',
+                shareText(sum('errors'), admitted),
+                `${numberText(sum('serverErrors'))} with status 5xx`,
+              ],
+            ]}
+          />
+          <Chart
+            label={`Requests and errors per ${step}`}
+            step={step}
+            times={points.map(({ at }) => at)}
+            series={[
+              { label: 'Requests', colour: 'accent', values: points.map(({ requests }) => requests) },
+              { label: 'Errors', colour: 'bad', values: points.map(({ errors }) => errors) },
+            ]}
+          />
+        </>
+      )}
+    </>
+  )
+}
+
+function Breakdowns({ statistics: { details, edges } }: { readonly statistics: SiteStatistics }) {
+  const card = (
+    title: string,
+    rows: readonly RequestsBy[] = [],
+    none = 'None so far.',
+    noteOf?: (value: string) => string | undefined,
+  ) => (
+    <Card title={title}>
+      <Shares
+        none={none}
+        rows={rows.map(({ value, requests }) => ({
+          title: value,
+          note: noteOf?.(value),
+          amount: requests,
+          text: numberText(requests),
+        }))}
+      />
+      {title === 'Countries' && <CountrySource />}
+    </Card>
+  )
+  const byEdge = edges
+    .map(({ address, requests }) => ({ value: address, requests }))
+    .sort((a, b) => b.requests - a.requests)
+  const countries = details?.countries
+    .filter(({ value }) => /^[A-Z]{2}$/.test(value))
+    .map(one => ({ ...one, value: regions.of(one.value) ?? one.value }))
+  const rare = 'A path is listed after two requests on a day.'
+  return (
+    <>
+      {card('Paths', details?.paths, rare)}
+      {card('Not found', details?.missingPaths, rare)}
+      {card('Status', details?.statuses, undefined, status => statusClasses[Number(status[0])])}
+      {card('Cache result', details?.cacheResults, undefined, result => cacheResults.get(result))}
+      {card('Countries', countries, 'A country is listed after five visitors on a day.')}
+      {card('Edges', byEdge)}
+    </>
+  )
+}
