@@ -1,5 +1,5 @@
-// Receipts of edges (services/publish/api/publication-receipt.ts): requested at the end of a publication, and checked against the chain
-// later.
+// Receipts of edges (services/publish/api/publication-receipt.ts): requested at the end of a publication, and checked
+// against the chain later.
 
 import { verify } from 'node:crypto'
 import * as v from 'valibot'

@@ -19,7 +19,9 @@ export const sentenceIf = (
   text: (list: string) => string,
 ): string[] => (items.length === 0 ? [] : [text(list(items))])
 
-/** Edges check the publisher at each request, because a version runs with secrets (services/publish/kept-versions.ts). */
+/**
+ * Edges check the publisher at each request, because a version runs with secrets (services/publish/kept-versions.ts).
+ */
 export const endingVersionsText = (leaver: string): string =>
   `Previews and earlier versions that ${leaver} or a revoked key published go offline. A rollback to ` +
   'such an earlier version still works.'

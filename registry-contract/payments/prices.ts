@@ -1,6 +1,7 @@
 // The price list of an edge: what sites pay for traffic, storage, calls and CPU time.
 //
-// Amounts of the meter (services/usage/api/usage.ts) are small units; prices are for the quantities that people compare.
+// Amounts of the meter (services/usage/api/usage.ts) are small units; prices are for the quantities that people
+// compare.
 
 import { Fault } from '../../base/fault.ts'
 import { parseAmount } from '../../base/text/token-amount.ts'

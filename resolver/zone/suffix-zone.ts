@@ -6,9 +6,9 @@
 //   <cid>.ipfs.inxt          A, AAAA, HTTPS of live edges, for published sites
 //   _acme-challenge.…        TXT while a certificate is ordered by DNS-01 (acme-challenges.ts)
 //   <server>.ns.inxt         A, AAAA of one edge
-//   a.ns.inxt, b.ns.inxt     A, AAAA of the name servers of domains, also below a token (services/domains/api/name-server-pair.ts)
-//   …<label>.inxt            services below a site (dns-sd-records.ts)
-//   ns.inxt, ipfs.inxt       empty non-terminals, so no owner can use these names
+//   a.ns.inxt, b.ns.inxt     A, AAAA of the name servers of domains, also below a token
+// (services/domains/api/name-server-pair.ts)   …<label>.inxt            services below a site (dns-sd-records.ts)
+// ns.inxt, ipfs.inxt       empty non-terminals, so no owner can use these names
 //
 // Records are computed per query. A table rebuilt for each block would be faster to read, but outdated between an
 // event and the rebuild.

@@ -1,5 +1,5 @@
-// Answers as an attester (services/names/api/attester.ts), and only from this edge's own endpoints: a relayed answer would count
-// twice.
+// Answers as an attester (services/names/api/attester.ts), and only from this edge's own endpoints: a relayed answer
+// would count twice.
 
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../base/cache-bound.ts'

@@ -1,4 +1,5 @@
-// GET /inxt/receipts/<name>: signs which version of a site this edge serves now (services/publish/api/publication-receipt.ts).
+// GET /inxt/receipts/<name>: signs which version of a site this edge serves now
+// (services/publish/api/publication-receipt.ts).
 
 import { edgeApi } from '../../base/api/edge.ts'
 import { toHex, utf8 } from '../../base/bytes.ts'

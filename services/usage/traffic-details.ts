@@ -1,4 +1,5 @@
-// Counts the requests of each site by hour, status, cache result, path and referrer, in the units of services/usage/api/usage.ts.
+// Counts the requests of each site by hour, status, cache result, path and referrer, in the units of
+// services/usage/api/usage.ts.
 //
 // Visitors choose the paths, so only frequent ones are stored (frequent-keys.ts). An address that is used once, such
 // as one with a token, never reaches the disk.

@@ -1,4 +1,5 @@
-// Sums of usage by day, site and unit (services/usage/api/usage.ts), and the sketch of each site's visitors, in one database file.
+// Sums of usage by day, site and unit (services/usage/api/usage.ts), and the sketch of each site's visitors, in one
+// database file.
 //
 // Reports are summed in memory and written every ten seconds, so a process that is killed loses up to ten seconds of
 // them, and a report within ten seconds of midnight may count for the next day. The file is bounded: the oldest days
