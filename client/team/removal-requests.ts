@@ -198,7 +198,7 @@ function requireAllowed(
   requireInheritable(removal, removal.names)
 }
 
-/** See docs/decisions/0048. */
+/** See "Inheritance" in docs/internals/earlier-releases.md. */
 async function removeOwner(chain: OpenChain, wallet: Wallet, { member, heir }: OwnerRemoval, steps: Steps) {
   const members = new Members(chain.reader, chain.addresses)
   let receipt = await steps.step(`${member.name} is removed`, () => members.remove(wallet, member.account))
