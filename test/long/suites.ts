@@ -19,6 +19,13 @@ export interface Suite {
 }
 
 const hosting = ['services/hosting', 'client/hosting']
+/** The parts of an edge that run even if its sites have only files. */
+const everyEdge = [
+  'daemon',
+  ...'access backups certificates chain content health monitoring names publish reachability reputation selection'
+    .split(' ')
+    .map(name => `services/${name}`),
+]
 const archive = ['deploy', 'native', 'cli/commands/upgrade', 'cli/inxt.mjs']
 const installation = [...archive, 'docs/installation.md']
 const wordpress = [
@@ -87,12 +94,12 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'edges of an open network die, freeze, lie and lose blocks, while visitors check every byte',
     command: 'test/chaos/main.ts',
     usualS: 406,
-    covers: ['base', 'content', 'daemon', 'edge', 'overlay'],
+    covers: ['base', 'content', ...everyEdge, 'edge', 'overlay'],
   },
   'chaos-operators': {
     summary: 'two of seven operators of an open network are careless',
     command: 'test/chaos/main.ts --operators',
-    covers: ['daemon', 'overlay', 'registry-contract', 'resolver'],
+    covers: [...everyEdge, 'overlay', 'registry-contract', 'resolver'],
     usualS: 751,
   },
   soak: {
@@ -144,7 +151,7 @@ export const suites: Readonly<Record<string, Suite>> = {
   faults: {
     summary: 'short runs of soak and chaos, a sick edge, and gossip with packet loss',
     ...e2eTests(networkTests.faults),
-    covers: ['base', 'content', 'daemon', 'edge', 'overlay', 'registry-contract'],
+    covers: ['base', 'content', ...everyEdge, 'edge', 'overlay', 'registry-contract'],
   },
   answers: {
     summary: 'origins cut, hang, loop, lose their start page, limit visitors or restart: states and messages',
@@ -152,7 +159,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: [
       'services/monitoring',
       'services/notifications',
-      'daemon/targets',
+      'daemon/health',
       'services/usage',
       'edge/io',
       'services/health',
@@ -161,13 +168,13 @@ export const suites: Readonly<Record<string, Suite>> = {
   deployments: {
     summary: "the container image, applications, edges at home, and the operators' guides",
     ...e2eTests(networkTests.deployments),
-    covers: [...archive, ...hosting, 'cli', 'daemon', 'docs/operating', 'docs/open-networks'],
+    covers: [...archive, ...hosting, 'cli', ...everyEdge, 'docs/operating', 'docs/open-networks'],
   },
   verdicts: {
     summary: 'one of three edges has a broken front, a closed port, no gossip or origin, or an unpaid site',
     command: 'test/verdicts.ts',
     usualS: 1161,
-    covers: ['daemon', 'overlay', 'resolver'],
+    covers: [...everyEdge, 'overlay', 'resolver'],
   },
   mission: {
     summary: 'seven edges use the P-Grid, coordinates, reputation and gossip, each also switched off',
@@ -240,7 +247,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'restarts and an upgrade under systemd lose no request',
     ...platform('restart'),
     usualS: 100,
-    covers: [...archive, 'daemon'],
+    covers: [...archive, ...everyEdge],
     debian: ['systemd-container'],
   },
   'platforms-household': {
@@ -291,7 +298,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: [
       'services/partners',
       'daemon/partners',
-      'client/team',
+      'client/partners',
       'resolver',
       'docs/operating/partners.md',
       'services/backups',
@@ -302,7 +309,7 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'one command restores the service from the backup at a partner',
     command: 'test/partners/recovery.ts',
     usualS: 120,
-    covers: ['services/partners', 'services/backups', 'cli/commands/edge', 'docs/operating/recovery.md'],
+    covers: ['services/partners', 'services/backups', 'cli/commands/backups', 'docs/operating/recovery.md'],
   },
   'domain-moves': {
     summary: 'Zonemaster before a delegation, and 60 proxied hosts',
