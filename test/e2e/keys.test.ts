@@ -12,12 +12,13 @@ import type { NewKey } from '../../client/keys/new-key.ts'
 import type { RevokedKey } from '../../client/keys/revoke-key.ts'
 import type { DescribedVersion } from '../../client/publish/version-history.ts'
 import { inxtPath, outputOf, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
-import { commandsIn } from '../manual/commands-in.ts'
+import { assertOutput, type Step, stepsIn } from '../manual/examples.ts'
 import { toolsMissing } from '../tools.ts'
+import { followPublishingGuides } from './publishing-guides.ts'
 import { startTeamNetwork } from './team-network.ts'
 
 const program = inxtPath
-const guide = (section: string): Promise<string[]> => commandsIn('publishing/keys.md', section)
+const guide = (section: string): Promise<Step[]> => stepsIn('publishing/keys.md', section)
 
 describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   const stack = new AsyncDisposableStack()
@@ -67,11 +68,19 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
   const page = async (site = 'mysite'): Promise<string> =>
     (await ran('curl', ['-sH', `Host: ${site}.cdn.test`, origin])).stdout
 
-  test('two people and a build server publish one site, and its history names them', async t => {
+  test('the commands of the guides to publishing print what the guides show', () =>
+    followPublishingGuides({
+      home: join(folder, 'ada'),
+      edge: new URL(origin).host,
+      run: line => run('ada', line),
+    }))
+
+  test('two people and a build server publish one site, and its history names them', async () => {
     await publish('ada')
     await publish('bob')
-    const made = await succeed('bob', (await guide('Create a key'))[0]!)
-    t.diagnostic(made)
+    const [create] = await guide('Create a key')
+    const made = await succeed('bob', create!.command)
+    assertOutput(create!, made)
     tokens.set('ci', /inxtk1_\S+/.exec(made)![0])
     const text = await readFile(join(projectRoot, 'docs', 'publishing', 'keys.md'), 'utf8')
     await publish('ci', parse(/^```yaml\n(.*?)^```/ms.exec(text)![1]!).jobs.publish.steps.at(-1).run)
@@ -105,10 +114,11 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     await refuse('app', 'inxt rollback mysite', /the key app lacks the scope "publish"/)
   })
 
-  test('the list has all kinds of keys, and a revocation names the live version', async t => {
+  test('the list has all kinds of keys, and a revocation names the live version', async () => {
     await succeed('ada', 'inxt deploy-key new mysite')
-    const [list, revoke] = await guide('List and revoke keys')
-    t.diagnostic(await succeed('ada', list!))
+    const steps = await guide('List and revoke keys')
+    const [list, revoke] = steps.map(({ command }) => command)
+    assertOutput(steps[0]!, await succeed('ada', list!))
     const { keys, warnings } = await json<KeyList>('ada', list!)
     assert.deepEqual(warnings, [])
     assert.deepEqual(
