@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { mkdir, readFile, writeFile } from 'node:fs/promises'
+import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
-import { dirname, join } from 'node:path'
+import { join } from 'node:path'
 import { after, describe, test } from 'node:test'
 import { build } from 'esbuild'
 import { silentLog } from '../../base/io/log.ts'
@@ -17,6 +17,7 @@ import { serveHttp } from '../../edge/io/server.ts'
 import { startDevnet, startInxt } from '../harness/launcher.ts'
 import { reservePlace, temporaryFolder } from '../harness/place.ts'
 import { inxt, projectRoot, ran, until } from '../harness/processes.ts'
+import { filesIn, runExample, writeFiles } from '../manual/devnet-example.ts'
 import { toolsMissing } from '../tools.ts'
 import { useCache } from './cache-load.ts'
 
@@ -47,10 +48,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
 
   async function folderOf(files: Readonly<Record<string, string>>): Promise<string> {
     const folder = await temporaryFolder('functions', stack)
-    for (const [path, text] of Object.entries(files)) {
-      await mkdir(dirname(join(folder, path)), { recursive: true })
-      await writeFile(join(folder, path), text)
-    }
+    await writeFiles(folder, files)
     return folder
   }
 
@@ -70,10 +68,8 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
   })
 
   test('the contact form of the manual saves messages, but not those of bots', async () => {
-    const manual = await readFile(join(projectRoot, 'docs', 'publishing', 'forms.md'), 'utf8')
-    const blocks = manual.matchAll(/^`(\S+)`:\n\n```\w+\n(.*?)^```/gms)
     const url = await siteOf({
-      ...Object.fromEntries([...blocks].map(([, path, text]) => [path, text])),
+      ...(await filesIn('publishing/forms.md')),
       'functions/saved.js': `export const onRequest = async ({ env: { KV } }) =>
         Response.json(await Promise.all((await KV.list()).keys.map(({ name }) => KV.get(name, 'json'))))`,
     })
@@ -336,9 +332,34 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     assert.match(await textAt(`${url}/ask`), /^502 .*no public address/)
     assert.equal(connections(), 0)
   })
-  test('in a network every edge answers, also for those that have failed', async () => {
+
+  async function startNetwork() {
     const place = stack.use(await reservePlace(3))
-    const devnet = stack.use(await startDevnet({ ...place, hasExamples: true }))
+    return { place, devnet: stack.use(await startDevnet({ ...place, hasExamples: true })) }
+  }
+  let started: ReturnType<typeof startNetwork> | undefined
+
+  test('the guides build one site with the output that they show', async () => {
+    started ??= startNetwork()
+    const { place, devnet } = await started
+    const folder = await folderOf({ 'mysite/index.html': '<h1>Hello</h1>' })
+    const setting = { folder, network: await devnet.network(), data: join(place.folder, '.inxt') }
+    await runExample('open-networks/names.md', 'Register', setting)
+    await writeFiles(folder, await filesIn('publishing/functions.md'))
+    await runExample('publishing/functions.md', 'An example', setting)
+    await runExample('publishing/key-value-store.md', 'Read a value', setting)
+    await writeFiles(join(folder, 'mysite'), await filesIn('publishing/forms.md'))
+    await runExample('publishing/forms.md', 'Send and read a message', setting)
+    await writeFiles(folder, await filesIn('publishing/databases.md'))
+    await runExample('publishing/databases.md', 'An example', setting)
+    await runExample('publishing/databases.md', 'Restore points', setting)
+    await runExample('publishing/discovery.md', 'Register', setting)
+  })
+
+  // This test kills an edge, so it comes last.
+  test('in a network every edge answers, also for those that have failed', async () => {
+    started ??= startNetwork()
+    const { place, devnet } = await started
     const { edges } = await devnet.network()
     const ask = ({ address, httpPort }: NetworkEdge, body?: string, url = 'guestbook.inxt/api/entries') =>
       ran('curl', [

@@ -13,6 +13,8 @@ import { startInxt } from '../harness/launcher.ts'
 import { freePorts } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
 import { loadPage, type PageRequest } from '../harness/visitor.ts'
+import { runExample } from '../manual/devnet-example.ts'
+import { toolsMissing } from '../tools.ts'
 import { type CommandProcess, startCommandProcess } from './command-process.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
@@ -54,6 +56,13 @@ describe('a site that is nothing but its origin', () => {
     commands.stop()
     server.closeAllConnections()
     server.close()
+  })
+
+  test('is set up with the output that the guide shows', { skip: toolsMissing('curl') }, async () => {
+    await runExample('publishing/proxy.md', 'Put the edges in front of an application', {
+      ...shared,
+      replaced: { mysite: 'guided-front', 'http://127.0.0.1:8000': origin },
+    })
   })
 
   test('gets the Host of the visitor, and is purged at every edge', async () => {
