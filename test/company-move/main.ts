@@ -4,7 +4,7 @@
 // Everything runs in a network namespace without a route out.
 
 import assert from 'node:assert/strict'
-import { readFile, rm } from 'node:fs/promises'
+import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import type { ListedDomain } from '../../client/domains/domain-overview.ts'
@@ -12,7 +12,8 @@ import { AnswerWatcher, askAll } from '../e2e/answer-watcher.ts'
 import { providerAddress, recordIn, resolverAddress } from '../e2e/domain-lab.ts'
 import { authorityAddress, authorityResolver, startHttps } from '../e2e/https-lab.ts'
 import { checkOutEarlier, previousRelease } from '../earlier-checkout.ts'
-import { projectRoot, until } from '../harness/processes.ts'
+import { until } from '../harness/processes.ts'
+import { assertOutput, type Step, stepsIn } from '../manual/examples.ts'
 import { searchPath } from '../tools.ts'
 import { useBuild } from '../use-build.ts'
 import { Internet, nsRecords, registeredZones } from './internet.ts'
@@ -52,13 +53,6 @@ function zoneOf(question: string): string {
     .sort((a, b) => b.length - a.length)[0]!
 }
 
-/** Returns the commands in the numbered steps of the guide, in their order. */
-async function commandsOfGuide(): Promise<string[]> {
-  const page = await readFile(join(projectRoot, 'docs', 'domains.md'), 'utf8')
-  const [steps] = /^1\. .*?(?=\n\n[^\d ])/ms.exec(page.slice(page.indexOf('\n## Move a domain\n')))!
-  return steps.match(/inxt domain [^`\n]+/g)!
-}
-
 describe('a company moves all its domains', () => {
   const stack = new AsyncDisposableStack()
   let internet: Internet
@@ -67,7 +61,7 @@ describe('a company moves all its domains', () => {
   /** Watcher of `releasedZones`, which pauses while no server is meant to answer for them. */
   let releaseWatcher: AnswerWatcher
   /** Commands of the guide that have not run yet. */
-  let remaining: string[]
+  let remaining: Step[]
   /** DS records of the edges' first keys for `signedZones`. */
   const newDs = new Map<string, string>()
   let secureZones = signedZones
@@ -97,11 +91,17 @@ describe('a company moves all its domains', () => {
 
   /** Runs the next command of the guide, which must succeed at the first attempt. */
   async function nextStep(expected: string, machine?: string): Promise<string> {
-    const command = remaining.shift()!
+    const step = remaining.shift()!
+    const { command } = step
     assert.ok(command.startsWith(`inxt domain ${expected}`), `The next command of the guide is ${command}.`)
     const output = await internet.type(command, machine)
     console.log(`$ ${command}${output}`)
+    assertOutput(step, output)
     return output
+  }
+
+  async function follow(page: string, section: string): Promise<void> {
+    for (const step of await stepsIn(page, section)) assertOutput(step, await internet.type(step.command))
   }
 
   async function listed(): Promise<ListedDomain[]> {
@@ -138,7 +138,7 @@ describe('a company moves all its domains', () => {
   }
 
   before(async () => {
-    remaining = await commandsOfGuide()
+    remaining = await stepsIn('domains.md', 'Move a domain')
     internet = await Internet.open(stack, [...serverAddresses, authorityAddress, authorityResolver])
     await internet.addAtProvider({ [mainZone]: [`${forgottenHost}. A 60.1.1.10`] })
     await internet.startResolver(authorityResolver)
@@ -256,15 +256,18 @@ describe('a company moves all its domains', () => {
     await passesZonemaster()
   })
 
-  test('the statistics reveal the record that the export lacked', async () => {
+  test('the statistics reveal the record that the export lacked, and Ben adds it', async () => {
     assert.match(await internet.dig(resolverAddress, forgottenHost, 'A'), /NXDOMAIN/)
-    const shown = await internet.type(`inxt domain queries ${mainZone}`)
-    assert.match(shown, new RegExp(`^ *${forgottenHost} +\\d+ +A +no such name`, 'm'))
+    await follow('domains/queries.md', 'Find a forgotten record')
+    await follow('domains/records.md', 'Change a record')
+    await follow('domains/records.md', 'Undo')
   })
 
   test('registries turn DNSSEC on from the CDS records, once Ben has asked for it', async () => {
     assert.equal(await internet.dig(serverAddresses[0], '+short', mainZone, 'CDS'), '')
-    for (const zone of registeredZones) await internet.type(`inxt domain dns sign ${zone}`)
+    await follow('domains/dnssec.md', 'DNSSEC')
+    for (const zone of registeredZones.filter(one => one !== mainZone))
+      await internet.type(`inxt domain dns sign ${zone}`)
     await passed()
     const ds = new Map<string, string>()
     for (const zone of registeredZones) {

@@ -60,7 +60,7 @@ describe('moving a signed domain to the edges', { skip }, () => {
   /** Records in the parent zone after the move. */
   let [delegation, ds] = ['', '']
   /** Returns the line of the guide that begins with these words, without its comment. */
-  const step = (words: string): string => new RegExp(`^ *(inxt ${words}[^#\n]*)`, 'm').exec(guide)![1]!
+  const step = (words: string): string => new RegExp(`^(?:\\$ )?(inxt ${words}[^#\n]*)`, 'm').exec(guide)![1]!
 
   /** Tests the name servers in the output of a command, and the DS record for them, as a registry does. */
   async function passesRegistry(output: string): Promise<void> {

@@ -2,17 +2,19 @@
 // of them. Then a household uses its page.
 
 import assert from 'node:assert/strict'
-import { mkdtemp, readFile } from 'node:fs/promises'
+import { mkdtemp, readFile, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, type TestContext, test } from 'node:test'
 import { chromium } from 'playwright-core'
 import { eventually } from '../../base/io/eventually.ts'
 import type { ResolverStatus } from '../../local-resolver/api/status.ts'
+import { piHole6Export } from '../../local-resolver/import/io/testing-exports.ts'
 import { type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
 import { startInxt } from '../harness/launcher.ts'
-import { inxtPath, ran } from '../harness/processes.ts'
+import { inxtPath, outputOf, ran } from '../harness/processes.ts'
+import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { isNetworkPrivate } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
@@ -158,6 +160,40 @@ describe('a laptop', { skip: namespaceMissing() || toolsMissing('dig', 'curl') }
     await enter('home', '192.168.1.2/24', `nameserver ${router}\n`)
     await resolves(t, 'other.sites.signed.test', '192.0.2.7 secure')
     assert.doesNotMatch(await namespace.logOf('resolver'), /bug/)
+  })
+
+  async function follow(page: string, section: string): Promise<void> {
+    const prelude = `export HOME=$PWD XDG_CACHE_HOME=$PWD XDG_CONFIG_HOME=$PWD
+      inxt() { ${process.execPath} ${inxtPath} "$@"; }`
+    for (const step of await stepsIn(page, section)) {
+      // test/platforms/household.check.ts tests the installation, whose output the guides do not show.
+      if (step.output === undefined) continue
+      // This resolver is not a service, and the lab has no zone .com.
+      const line = step.command.replace(/^sudo /, '').replace('example.com', 'signed.test')
+      const output = outputOf(await namespace.run('sh', ['-c', `${prelude}\n${line}`]), line)
+      assertOutput(step, output.replaceAll('signed.test', 'example.com'))
+    }
+  }
+
+  test('the examples of the guides print what they show', async () => {
+    await follow('resolver.md', 'Try it')
+    await follow('resolver.md', 'Troubleshooting')
+    const archive = piHole6Export(
+      {
+        groups: [[1, 'Children']],
+        lists: [['https://lists.example/hosts.txt', [0]]],
+        domains: [
+          [1, 'tracker.example', [0]],
+          [1, 'chat.example', [1]],
+        ],
+        clients: [['192.168.1.40', [0, 1], 'Tablet']],
+      },
+      '[dns]\nupstreams = ["127.0.0.1#5335"]\nhosts = ["192.168.1.9 nas.lan"]\n[dhcp]\nactive = true\n',
+    )
+    await writeFile(join(namespace.folder, 'pi-hole_teleporter.zip'), archive)
+    await follow('resolver/import.md', 'Replace Pi-hole')
+    await follow('resolver/import.md', 'Check the result')
+    await follow('resolver/families.md', 'Block and unblock a domain')
   })
 })
 

@@ -1,0 +1,27 @@
+import assert from 'node:assert/strict'
+import { readFile } from 'node:fs/promises'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { parse } from 'yaml'
+import { editableSettings } from './api/settings.ts'
+import { mergeSettings } from './resolver-settings.ts'
+
+// Test inputs: docs/reference/resolver.md
+const page = await readFile(join(import.meta.dirname, '../docs/reference/resolver.md'), 'utf8')
+
+function documentedDefaults(heading: string): Record<string, unknown> {
+  const section = page.split('\n## ').find(part => part.startsWith(`${heading}\n`)) ?? ''
+  const rows = [...section.matchAll(/^\| `(\w+)` \| `?(.*?)`? \|/gm)]
+  return Object.fromEntries(rows.map(([, key, value]) => [key, parse(value!)]))
+}
+
+test('the reference has every key of resolver.yaml, with its default', () => {
+  assert.deepEqual(documentedDefaults('The keys of resolver.yaml'), mergeSettings({}, {}))
+})
+
+test('the reference has every key of a client and of a schedule', () => {
+  const { clients, schedules } = editableSettings.entries
+  const keysOf = (object: object): string[] => Object.keys(object).sort()
+  assert.deepEqual(keysOf(documentedDefaults('The keys of a client')), keysOf(clients.item.entries))
+  assert.deepEqual(keysOf(documentedDefaults('The keys of a schedule')), keysOf(schedules.item.entries))
+})
