@@ -14,10 +14,7 @@ export const faultCodes = {
     'Check the sender: the data was rejected and nothing was changed.',
   ],
   'bytes/too-large': ['The input exceeds its size limit.', 'Send less, or raise the setting named above.'],
-  'config/invalid': [
-    'The configuration contains an error.',
-    'Fix every error listed above, then start again.',
-  ],
+  'config/invalid': ['The configuration contains an error.', 'Fix every error listed above, then try again.'],
   'config/unreadable': [
     'A required file cannot be read.',
     'Check that the file exists and that you have permission to read it.',

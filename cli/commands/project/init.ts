@@ -73,7 +73,7 @@ export async function init(typed: string | undefined, options: InitOptions): Pro
 
 function printProject(found: Project, { productionBranch, ...project }: ProjectFile): void {
   const terminal = createTerminal()
-  terminal.line(`\n  ${found.kind ?? 'Finished pages'}: ${projectFileName} is written`)
+  terminal.line(`\n  ${found.kind ?? 'Static site'}: ${projectFileName} is written`)
   for (const [key, value] of Object.entries(project)) terminal.line(`  ${key.padEnd(8)} ${value}`)
   if (project.build === undefined && project.folder !== undefined)
     terminal.line('  build    none: the folder is published as it is')
