@@ -1,7 +1,6 @@
 // What the other parts of an edge can ask of its running overlay: members, round trips, records and messages.
 
 import type { KeyObject } from 'node:crypto'
-import { join } from 'node:path'
 import type { OverlayStatus } from '../base/api/edge.ts'
 import type { Coordinate } from './coordinates/coordinate.ts'
 import type { Coordinates } from './coordinates/update-coordinates.ts'

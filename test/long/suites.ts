@@ -289,7 +289,14 @@ export const suites: Readonly<Record<string, Suite>> = {
       '20 zones move in, their administrator leaves, and a colleague takes over, while Unbound validates all answers',
     command: 'test/company-move/main.ts',
     usualS: 603,
-    covers: ['cli/commands/domains', 'client/domains', 'resolver', 'services/domains', 'docs/domains.md'],
+    covers: [
+      'cli/commands/domains',
+      'client/domains',
+      'resolver',
+      'services/domains',
+      'docs/domains.md',
+      'docs/domains',
+    ],
   },
   partners: {
     summary: 'two teams lose their only servers in turn, stay online, and recover from each other',
