@@ -1,6 +1,7 @@
 // `inxt rule`: who may visit a site, whatever its version.
 
 import type { Command } from 'commander'
+import type { ListFlag } from '../../client/rules/typed-rule.ts'
 import { durationMs } from '../commands/discovery/parse-duration.ts'
 import { collect, example, onChain, wholeNumber, withWallet } from './options.ts'
 import { siteArg } from './publish.ts'
@@ -16,32 +17,45 @@ const skipTrialOption = [
   false,
 ] as const
 
+const conditions: Record<ListFlag, [value: string, help: string, exceptionHelp: string]> = {
+  host: ['<host>', 'host name, or *.example.com', 'host exempt from the rule'],
+  path: ['<pattern>', 'path, such as /admin/*', 'path exempt from the rule'],
+  query: [
+    '<parameter>',
+    'name, or name=value; the value may begin or end with *',
+    'query parameter that exempts a request',
+  ],
+  method: ['<method>', 'method, such as POST', 'method exempt from the rule'],
+  address: [
+    '<address>',
+    'address of the visitor, or a network such as 192.0.2.0/24',
+    'address or network exempt from the rule',
+  ],
+  'address-file': ['<file>', 'file with an address or network on each line', 'file with such addresses'],
+  country: ['<code>', 'country of the visitor, such as DE', 'country exempt from the rule'],
+  'user-agent': [
+    '<text>',
+    'part of User-Agent, case-insensitive',
+    'part of User-Agent that exempts a request',
+  ],
+  header: [
+    '<field>',
+    '"Name", or "Name: value"; the value may begin or end with *',
+    'header that exempts a request',
+  ],
+}
+
 export function addRules(program: Command): void {
   const rule = program
     .command('rule')
     .description('block visitors, ask for a password, or show a maintenance page')
-  const add = rule
-    .command('add')
-    .optionsGroup('Conditions (repeatable; each kind must match):')
-    .option('--host <host>', 'host name, or *.example.com', collect)
-    .option('--path <pattern>', 'path, such as /admin/*', collect)
-    .option('--query <parameter>', 'name, or name=value; the value may begin or end with *', collect)
-    .option('--method <method>', 'method, such as POST', collect)
-    .option('--address <address>', 'address of the visitor, or a network such as 192.0.2.0/24', collect)
-    .option('--address-file <file>', 'file with an address or network on each line', collect)
-    .option('--country <code>', 'country of the visitor, such as DE', collect)
-    .option('--user-agent <text>', 'part of User-Agent, case-insensitive', collect)
-    .option('--header <field>', '"Name", or "Name: value"; the value may begin or end with *', collect)
-    .optionsGroup('Exceptions (repeatable; one match is enough):')
-    .option('--except-host <host>', 'host exempt from the rule', collect)
-    .option('--except-path <pattern>', 'path exempt from the rule', collect)
-    .option('--except-query <parameter>', 'query parameter that exempts a request', collect)
-    .option('--except-method <method>', 'method exempt from the rule', collect)
-    .option('--except-address <address>', 'address or network exempt from the rule', collect)
-    .option('--except-address-file <file>', 'file with such addresses', collect)
-    .option('--except-country <code>', 'country exempt from the rule', collect)
-    .option('--except-user-agent <text>', 'part of User-Agent that exempts a request', collect)
-    .option('--except-header <field>', 'header that exempts a request', collect)
+  const add = rule.command('add').optionsGroup('Conditions (repeatable; each kind must match):')
+  for (const [flag, [value, help]] of Object.entries(conditions))
+    add.option(`--${flag} ${value}`, help, collect)
+  add.optionsGroup('Exceptions (repeatable; one match is enough):')
+  for (const [flag, [value, , help]] of Object.entries(conditions))
+    add.option(`--except-${flag} ${value}`, help, collect)
+  add
     .optionsGroup('For one action:')
     .option('--skip <action>', 'allow: skip only the rules with this action (repeatable)', collect)
     .option('--page <file>', 'maintenance: HTML file to show')

@@ -1,7 +1,8 @@
 // A rule in words, for lists, questions and the history.
 
 import { counted, listed } from '../../base/text/counted.ts'
-import { type RuleConditions, ruleLimits, type SiteRule } from '../../services/rules/api.ts'
+import type { RuleConditions, SiteRule } from '../../services/rules/api.ts'
+import { conditionNames, conditionTraits, ruleLimits } from '../../services/rules/api.ts'
 
 export interface RuleTexts {
   /** What the rule does, such as "block". */
@@ -67,16 +68,13 @@ function periodText(seconds: number): string {
 }
 
 function conditionTexts(conditions: RuleConditions | undefined, showsValues: boolean): string[] {
-  const { hosts, paths, queries, methods, addresses, countries, agents, headers } = conditions ?? {}
+  const { queries, headers, ...others } = conditions ?? {}
   const lists = {
-    host: hosts,
-    path: paths,
-    query: queries?.map(({ name, value }) => (value && showsValues ? `${name}=${value}` : name)),
-    method: methods,
-    address: addresses,
-    country: countries,
-    'user agent': agents,
-    header: headers?.map(({ name, value }) => (value && showsValues ? `${name}: ${value}` : name)),
+    ...others,
+    queries: queries?.map(({ name, value }) => (value && showsValues ? `${name}=${value}` : name)),
+    headers: headers?.map(({ name, value }) => (value && showsValues ? `${name}: ${value}` : name)),
   }
-  return Object.entries(lists).flatMap(([name, list]) => (list?.length ? `${name} ${listed(list)}` : []))
+  return conditionNames.flatMap(name =>
+    lists[name]?.length ? `${conditionTraits[name].flag.replaceAll('-', ' ')} ${listed(lists[name])}` : [],
+  )
 }

@@ -1,6 +1,13 @@
 // Says where a new rule protects less, or more, than its owner may expect.
 
-import { isProtective, ruleTraits, type SiteRule, skipsAction } from '../../services/rules/api.ts'
+import {
+  conditionNames,
+  conditionTraits,
+  isProtective,
+  ruleTraits,
+  type SiteRule,
+  skipsAction,
+} from '../../services/rules/api.ts'
 import { ruleSummary } from './describe-rule.ts'
 import { appliesToAllOf } from './lost-protection.ts'
 
@@ -23,7 +30,7 @@ export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFact
     for (const path of when?.paths ?? [])
       if (!/[*.]/.test(path) && (isForInsiders || path.endsWith('/')))
         yield `The path ${path} is one page. ${path.replace(/\/$/, '')}/* also covers the pages below it.`
-  if (isForInsiders && (unless?.queries ?? unless?.agents))
+  if (isForInsiders && conditionNames.some(name => unless?.[name] && conditionTraits[name].isGuessable))
     yield 'Visitors choose their query and user agent, so everybody who knows the exception can pass.'
   if (action === 'limit' && rule.statuses?.some(status => status.startsWith('5')))
     yield 'The rule counts server errors, so an outage of the site can ban ordinary visitors.'

@@ -5,21 +5,20 @@ import { Fault } from '../../base/fault.ts'
 import { fileLimits, readTextFile } from '../../base/io/file.ts'
 import { decodeQueryText } from '../../edge/rules/query-matcher.ts'
 import { rateOf } from '../../edge/sites/proxy-file.ts'
-import { type RuleAction, ruleActions, ruleLimits } from '../../services/rules/api.ts'
+import type { Condition, ConditionFlag, RuleAction } from '../../services/rules/api.ts'
+import { ruleActions, ruleLimits } from '../../services/rules/api.ts'
 import { parseAddressList } from './address-list.ts'
 import type { NewRule } from './site-rules.ts'
 
-type Condition =
-  | 'host'
-  | 'path'
-  | 'address'
-  | 'query'
-  | 'method'
-  | 'addressFile'
-  | 'country'
-  | 'userAgent'
-  | 'header'
-type ListOption = Condition | `except${Capitalize<Condition>}`
+type CamelCase<Flag> = Flag extends `${infer First}-${infer Rest}`
+  ? `${First}${Capitalize<CamelCase<Rest>>}`
+  : Flag
+export type ListFlag = ConditionFlag | 'address-file'
+type ListOption = CamelCase<ListFlag | `except-${ListFlag}`>
+
+/** Returns the name under which Commander passes a flag. */
+export const optionOf = <Flag extends string>(flag: Flag) =>
+  flag.replace(/-(.)/g, (_, first) => first.toUpperCase()) as CamelCase<Flag>
 
 export interface RuleOptions
   extends Partial<Record<ListOption | 'skip' | 'copyHeader' | 'countStatus', string[]>>,
@@ -72,27 +71,22 @@ export async function typedRule(
     copyHeaders: words(options.copyHeader),
     page: page === undefined ? undefined : await readTextFile(page),
     expiresAt: expires === undefined ? undefined : Date.now() + expires,
-    when: given({
-      hosts: hosts(options.host),
-      paths: paths(options.path),
-      queries: options.query?.map(parameterOf),
-      methods: capitals(options.method),
-      addresses: await addresses(options.address, options.addressFile),
-      countries: capitals(options.country),
-      agents: options.userAgent,
-      headers: options.header?.map(headerOf),
-    }),
-    unless: given({
-      hosts: hosts(options.exceptHost),
-      paths: paths(options.exceptPath),
-      queries: options.exceptQuery?.map(parameterOf),
-      methods: capitals(options.exceptMethod),
-      addresses: await addresses(options.exceptAddress, options.exceptAddressFile),
-      countries: capitals(options.exceptCountry),
-      agents: options.exceptUserAgent,
-      headers: options.exceptHeader?.map(headerOf),
-    }),
+    when: await typedConditions(flag => options[optionOf(flag)]),
+    unless: await typedConditions(flag => options[optionOf(`except-${flag}`)]),
   }) as NewRule
+}
+
+async function typedConditions(typed: (flag: ListFlag) => string[] | undefined): Promise<object | undefined> {
+  return given({
+    hosts: hosts(typed('host')),
+    paths: paths(typed('path')),
+    queries: typed('query')?.map(parameterOf),
+    methods: capitals(typed('method')),
+    addresses: await addresses(typed('address'), typed('address-file')),
+    countries: capitals(typed('country')),
+    agents: typed('user-agent'),
+    headers: typed('header')?.map(headerOf),
+  } satisfies Record<Condition, unknown>)
 }
 
 function valueFields(action: string, value: string | undefined): object {

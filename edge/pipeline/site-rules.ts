@@ -3,6 +3,7 @@
 import { fromUtf8 } from '../../base/bytes.ts'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { withoutFault } from '../../base/fault.ts'
+import { selectsVisitors } from '../../services/rules/api.ts'
 import type { Sites } from '../dependencies.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import type { AccessGuard, Next } from '../rules/access-guard.ts'
@@ -59,7 +60,7 @@ export function siteRules(find: FindRules, guard: AccessGuard): IngressStep {
 
 /** Rules about pages, such as a block of all POST requests, must not keep visitors from signing in. */
 function guardsForm({ effect: { action }, when, unless }: RuleMatcher): boolean {
-  if (action === 'block') return [when, unless].some(one => one.addresses ?? one.countries ?? one.agents)
+  if (action === 'block') return [when, unless].some(selectsVisitors)
   return action === 'allow' || action === 'limit' || action === 'ban'
 }
 

@@ -51,6 +51,7 @@ export class Visit {
 const lowerCase = (text: string): string => text.toLowerCase()
 
 type Test = (visit: Visit) => boolean
+type ComparedSeparately = 'hosts' | 'paths' | 'methods' | 'countries'
 
 export class RuleMatcher {
   readonly id: string
@@ -146,12 +147,13 @@ function visitorTests({ addresses, agents, headers, queries }: Conditions, admit
   const parameters = queries?.map(admits ? surelyHasParameter : mayHaveParameter)
   const parts = agents?.map(lowerCase)
   const fields = headers?.map(fieldTest)
-  const tests: Test[] = []
-  if (addresses) tests.push(({ request }) => hasAddress(addresses, request.client))
-  if (parts) tests.push(({ agent }) => parts.some(part => agent.includes(part)))
-  if (fields) tests.push(visit => fields.some(test => test(visit)))
-  if (parameters) tests.push(({ query }) => parameters.some(test => test(query)))
-  return tests
+  const tests: Record<Exclude<keyof Conditions, ComparedSeparately>, Test | undefined> = {
+    addresses: addresses && (({ request }) => hasAddress(addresses, request.client)),
+    agents: parts && (({ agent }) => parts.some(part => agent.includes(part))),
+    headers: fields && (visit => fields.some(test => test(visit))),
+    queries: parameters && (({ query }) => parameters.some(test => test(query))),
+  }
+  return Object.values(tests).filter(test => test !== undefined)
 }
 
 function fieldTest({ name, value = '*' }: NamedValue): Test {

@@ -5,7 +5,7 @@ import { defineRoutes } from '../../base/api/route.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { about, hex, type Infer, knownWord, wholeNumber } from '../../base/schema.ts'
 import { webhookFormats } from '../notifications/api.ts'
-import { type SiteRule, siteRule } from '../rules/api.ts'
+import { conditionNames, conditionTraits, type SiteRule, selectsVisitors, siteRule } from '../rules/api.ts'
 
 export const partnerLimits = {
   edgesMax: 8,
@@ -71,12 +71,10 @@ export const partnerWebhook = v.object({
 
 /** Whether a rule leaves every page public: a redirect, or a block of some visitors. No visitor may be exempt. */
 export function isMirrorable({ action, when = {}, unless = {} }: SiteRule): boolean {
-  if (unless.addresses ?? unless.countries ?? unless.agents ?? unless.headers ?? unless.queries) return false
+  if (conditionNames.some(name => unless[name] && conditionTraits[name].selects !== 'pages')) return false
   // A few networks of this size are the whole internet.
   if (when.addresses?.some(network => Number(network.split('/')[1]) < 8)) return false
-  return (
-    action === 'redirect' || (action === 'block' && Boolean(when.addresses ?? when.countries ?? when.agents))
-  )
+  return action === 'redirect' || (action === 'block' && selectsVisitors(when))
 }
 
 const rules = v.pipe(

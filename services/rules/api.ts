@@ -106,6 +106,37 @@ const conditions = fields({
   ),
 })
 
+export type Condition = keyof RuleConditions
+
+interface ConditionTraits {
+  /** Flag of `inxt rule add`. With spaces for its hyphens, also the word in the signed summary. */
+  readonly flag: string
+  /** What the condition tells apart. `details` may stand for a page (`?do=login`) or for a visitor (a token). */
+  readonly selects: 'pages' | 'visitors' | 'details'
+  /** Counts towards `ruleLimits.patternsMax`. */
+  readonly isPattern: boolean
+  /** Makes a poor secret, so commands warn if it exempts visitors from a protection. */
+  readonly isGuessable: boolean
+}
+
+/** The compiler demands a row for each condition. Signed summaries follow the order of the rows. */
+export const conditionTraits = {
+  hosts: { flag: 'host', selects: 'pages', isPattern: true, isGuessable: false },
+  paths: { flag: 'path', selects: 'pages', isPattern: true, isGuessable: false },
+  queries: { flag: 'query', selects: 'details', isPattern: true, isGuessable: true },
+  methods: { flag: 'method', selects: 'pages', isPattern: false, isGuessable: false },
+  addresses: { flag: 'address', selects: 'visitors', isPattern: false, isGuessable: false },
+  countries: { flag: 'country', selects: 'visitors', isPattern: false, isGuessable: false },
+  agents: { flag: 'user-agent', selects: 'visitors', isPattern: true, isGuessable: true },
+  headers: { flag: 'header', selects: 'details', isPattern: true, isGuessable: false },
+} as const satisfies Record<Condition, ConditionTraits>
+
+export type ConditionFlag = (typeof conditionTraits)[Condition]['flag']
+export const conditionNames = Object.keys(conditionTraits) as readonly Condition[]
+
+export const selectsVisitors = (lists: Partial<Record<Condition, unknown>>): boolean =>
+  conditionNames.some(name => lists[name] && conditionTraits[name].selects === 'visitors')
+
 const serviceUrl = text(/^[a-z]+:[!-~]{1,2000}$/, 'a URL')
 
 const common = {

@@ -8,7 +8,7 @@ import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { BaseHost } from '../host.ts'
 import type { StatementKind } from '../statement-table.ts'
-import { isInForce, ruleLimits } from './api.ts'
+import { conditionNames, conditionTraits, isInForce, ruleLimits } from './api.ts'
 import { type AnyChange, isUnderstood, type StoredChange, storedChange } from './later-rules.ts'
 
 interface RuleSources {
@@ -82,17 +82,12 @@ function replaces(change: AnyChange, known: AnyChange): boolean {
 /** Fault input/invalid if the changes exceed `factor` times a limit. */
 export function requireRoom(label: string, changes: readonly AnyChange[], now: number, factor = 1): void {
   const rules = changes.filter(change => isInForce(change, now))
+  const patterns = conditionNames.filter(name => conditionTraits[name].isPattern)
   const entries = rules.filter(isUnderstood).flatMap(({ rule }) => {
     const { when, unless } = decodeRule(rule!)
     // Edges of release 0.6.0 count the paths as they are stored.
-    return [{ ...when, paths: rule!.when?.paths }, { ...unless }].flatMap(
-      ({ hosts = [], paths = [], queries = [], agents = [], headers = [] }) => [
-        ...hosts,
-        ...paths,
-        ...queries,
-        ...agents,
-        ...headers,
-      ],
+    return [{ ...when, paths: rule!.when?.paths }, { ...unless }].flatMap(lists =>
+      patterns.flatMap<unknown>(name => lists[name] ?? []),
     )
   })
   const uses = [

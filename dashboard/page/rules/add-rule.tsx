@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks'
 import type { RuleSuggestion } from '../../../client/request-log/suggest-rule.ts'
-import type { RuleAction } from '../../../services/rules/api.ts'
+import type { ConditionFlag, RuleAction } from '../../../services/rules/api.ts'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { countText } from '../format-text.ts'
@@ -54,6 +54,28 @@ const statuses = {
   308: '308, permanent, keeps the method',
 }
 
+type ListTexts = readonly [label: string, example: string]
+const conditions: Record<ConditionFlag, ListTexts> = {
+  path: ['Paths', '/admin/*'],
+  address: ['Addresses', '192.0.2.0/24'],
+  'user-agent': ['User agents', 'GPTBot. A part of the text is enough.'],
+  host: ['Hosts', '*.example.com'],
+  query: ['Query parameters', 'do=login'],
+  method: ['Methods', 'POST'],
+  country: ['Countries', 'DE'],
+  header: ['Header fields', 'Name: value'],
+}
+const exceptions: Record<`except-${ConditionFlag}`, ListTexts> = {
+  'except-path': ['Except paths', '/health'],
+  'except-address': ['Except addresses', '192.0.2.7'],
+  'except-host': ['Except hosts', 'www.example.com'],
+  'except-country': ['Except countries', 'DE'],
+  'except-query': ['Except query parameters', 'format=rss'],
+  'except-method': ['Except methods', 'GET'],
+  'except-user-agent': ['Except user agents', 'Googlebot'],
+  'except-header': ['Except header fields', 'Referer: https://example.com/*'],
+}
+
 interface AddRuleProps {
   readonly name: string
   readonly suggestion?: RuleSuggestion
@@ -80,9 +102,11 @@ export function AddRule({ name, suggestion }: AddRuleProps) {
 
 function RuleFields({ given }: { readonly given: FormValues }) {
   const [action, setAction] = useState(given['action'] as RuleAction)
-  const list = (label: string, name: string, example: string) => (
-    <Field label={label} name={name} rows={2} value={given[name]} hint={`Such as ${example}`} />
-  )
+  const lists = (fields: Record<string, ListTexts>) =>
+    Object.entries(fields).map(([name, [label, example]]) => (
+      <Field key={name} label={label} name={name} rows={2} value={given[name]} hint={`Such as ${example}`} />
+    ))
+  const { path, address, 'user-agent': agent, ...others } = conditions
   return (
     <>
       <div onChange={({ target }) => setAction((target as HTMLSelectElement).value as RuleAction)}>
@@ -93,34 +117,16 @@ function RuleFields({ given }: { readonly given: FormValues }) {
         A request must match each field that you fill in. Write one value per line. With all fields empty, the
         rule is for the whole site.
       </p>
-      <div class="fields">
-        {list('Paths', 'path', '/admin/*')}
-        {list('Addresses', 'address', '192.0.2.0/24')}
-      </div>
-      {list('User agents', 'user-agent', 'GPTBot. A part of the text is enough.')}
+      <div class="fields">{lists({ path, address })}</div>
+      {lists({ 'user-agent': agent })}
       <details>
         <summary>More conditions</summary>
-        <div class="fields two">
-          {list('Hosts', 'host', '*.example.com')}
-          {list('Query parameters', 'query', 'do=login')}
-          {list('Methods', 'method', 'POST')}
-          {list('Countries', 'country', 'DE')}
-          {list('Header fields', 'header', 'Name: value')}
-        </div>
+        <div class="fields two">{lists(others)}</div>
         <CountrySource />
       </details>
       <details>
         <summary>Exceptions</summary>
-        <div class="fields two">
-          {list('Except paths', 'except-path', '/health')}
-          {list('Except addresses', 'except-address', '192.0.2.7')}
-          {list('Except hosts', 'except-host', 'www.example.com')}
-          {list('Except countries', 'except-country', 'DE')}
-          {list('Except query parameters', 'except-query', 'format=rss')}
-          {list('Except methods', 'except-method', 'GET')}
-          {list('Except user agents', 'except-user-agent', 'Googlebot')}
-          {list('Except header fields', 'except-header', 'Referer: https://example.com/*')}
-        </div>
+        <div class="fields two">{lists(exceptions)}</div>
       </details>
       <div class="fields">
         <Field label="Expires" name="expires" choices={Object.entries(durations)} value={given['expires']} />

@@ -6,9 +6,9 @@ import { readRequests } from '../../../client/request-log/read-requests.ts'
 import { suggestionFor, type TopKind } from '../../../client/request-log/suggest-rule.ts'
 import { liftBans, listBans } from '../../../client/rules/bans.ts'
 import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
-import { typedRule } from '../../../client/rules/typed-rule.ts'
+import { optionOf, typedRule } from '../../../client/rules/typed-rule.ts'
 import { searchLimits } from '../../../services/request-log/api.ts'
-import { ruleLimits } from '../../../services/rules/api.ts'
+import { conditionTraits, ruleLimits } from '../../../services/rules/api.ts'
 import { flag, listOf, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */
@@ -23,17 +23,14 @@ const search = {
   fullAddresses: flag,
 }
 
+const conditionFlags = Object.values(conditionTraits).map(one => one.flag)
+const exceptionFlags = conditionFlags.map(one => `except-${one}` as const)
+
 /** The options of `inxt rule add`, without those that name files. */
 const options = v.strictObject({
-  ...v.entriesFromList(
-    ['host', 'path', 'query', 'method', 'address', 'country', 'userAgent', 'header'],
-    words,
-  ),
-  ...v.entriesFromList(
-    ['exceptHost', 'exceptPath', 'exceptQuery', 'exceptMethod', 'exceptAddress', 'exceptCountry'],
-    words,
-  ),
-  ...v.entriesFromList(['exceptUserAgent', 'exceptHeader', 'skip', 'copyHeader', 'countStatus'], words),
+  ...v.entriesFromList(conditionFlags.map(optionOf), words),
+  ...v.entriesFromList(exceptionFlags.map(optionOf), words),
+  ...v.entriesFromList(['skip', 'copyHeader', 'countStatus'], words),
   ...v.entriesFromList(['servicePath', 'signIn', 'note'], word),
   ...v.entriesFromList(['status', 'expires', 'copies', 'ban', 'session'], number),
   ...v.entriesFromList(['keepPath', 'form'], v.optional(v.boolean())),
