@@ -1,7 +1,7 @@
-// The recipes for backups in docs/operating/running-it.md, with restic and a running private network of one edge.
+// The recipes for backups in docs/operating/, with restic and a running private network of one edge.
 
 import assert from 'node:assert/strict'
-import { chown, mkdir, readdir, readFile } from 'node:fs/promises'
+import { chown, mkdir, readdir, readFile, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { writeWhole } from '../../base/io/file.ts'
@@ -10,7 +10,7 @@ import { checkBackups } from '../../cli/commands/backups/check-backups.ts'
 import { firstUser } from '../../services/hosting/privileged/container-users.ts'
 import { VolumeDisk } from '../../services/hosting/privileged/volume-disk.ts'
 import { inxtPath, type Ran, ran } from '../harness/processes.ts'
-import { commandsIn } from '../manual/commands-in.ts'
+import { assertOutput, type Step, stepsIn } from '../manual/examples.ts'
 import { toolsMissing } from '../tools.ts'
 import { type CommandProcess, startCommandProcess } from './command-process.ts'
 import { startTeamNetwork, type TeamEdge, type TeamNetwork } from './team-network.ts'
@@ -45,13 +45,13 @@ const site = {
   '_functions.json': JSON.stringify({ buckets: { FILES: 'uploads' }, databases: { DB: { name: 'main' } } }),
   'functions/objects.js': worker,
 }
-const recipe = (section: string): Promise<string[]> => commandsIn('operating/running-it.md', section)
+const recipe = (section: string): Promise<Step[]> => stepsIn('operating/running-it.md', section)
 const skip = (process.getuid?.() !== 0 && 'needs root') || toolsMissing('restic', 'bwrap', 'curl')
 
 describe('backups of a running edge', { skip }, () => {
   const stack = new AsyncDisposableStack()
   let [network, edge, commands] = [] as unknown as [TeamNetwork, TeamEdge, CommandProcess]
-  let [objects, records] = ['', '']
+  let [objects, records, claimed] = ['', '', '']
   const at = (path: string): string => join(network.folder, path)
   const output = ({ code, stdout, stderr }: Ran): string =>
     code === 0 ? stdout : assert.fail(stdout + stderr)
@@ -96,19 +96,33 @@ describe('backups of a running edge', { skip }, () => {
     objects = await visit('/objects', 'PUT')
     assert.equal(JSON.parse(objects).length, keys.length)
     await sql("CREATE TABLE orders (item); INSERT INTO orders VALUES ('tea')")
-    await inxt(`domain claim example.com shop --yes --roots ${network.rootAddress}`)
+    claimed = await inxt(`domain claim example.com shop --yes --roots ${network.rootAddress}`)
     await inxt('dns add example.com note TXT kept')
     records = await inxt('dns list example.com')
   })
   after(() => stack.disposeAsync())
 
+  test('doctor asks for a backup, and the commands of a new team print what the tutorial shows', async () => {
+    const example = async (section: string) => (await stepsIn('operating/tutorial.md', section))[0]!
+    const assertShown = (step: Step, text: string): void =>
+      assertOutput(step, text.replaceAll('shop', 'mysite').replaceAll(network.suffix, 'cdn.example.org'))
+    const [doctor] = await recipe('Health checks')
+    assertShown(doctor!, await inxt(`doctor --roots ${network.rootAddress} --data ${edge.data}`))
+    assertShown(await example('Connect a domain'), claimed)
+    for (const step of [await example('Invite'), await example('Add a build server')]) {
+      const words = step.command.replace('inxt ', '').replace('mysite', 'shop')
+      const { stdout, stderr } = await run(`${words} --data ${edge.data}`)
+      assertShown(step, stdout + stderr)
+    }
+  })
+
   test('restic gets scheduled backups, and no snapshot of a failed one', async () => {
     const state = async () => (await checkBackups(edge.data, true, Date.now()))[0]!.state
     assert.equal(await state(), 'warning')
-    const lines = await recipe('Encrypted and remote, with restic')
+    const steps = await recipe('Encrypted and remote, with restic')
     const printed = output(
       await shell(
-        ...lines,
+        ...steps.map(({ command }) => command),
         `ln -s unmounted ${edge.data}/evidence-disk`,
         `sh -c "$(sed -n 's/^ExecStart=//p' /etc/systemd/system/inxt-backup.service)" 2>&1 && exit 1`,
         `rm ${edge.data}/evidence-disk`,
@@ -134,13 +148,12 @@ describe('backups of a running edge', { skip }, () => {
     await writeWhole(at('wrong/index.html'), 'wrong')
     await inxt('publish ./wrong shop --yes')
     let advice = ''
-    for (const line of await recipe('Restore a database, bucket, zone or site')) {
-      const words = line.replace('inxt ', '').replace('inxt-backup', './$&')
-      if (words.startsWith('edge')) advice = await inxt(words)
-      else {
-        assert.ok(advice.includes(words.replace('./', at('/'))), advice)
-        await inxt(words + (words.startsWith('domain') ? ' --yes' : ''))
-      }
+    for (const step of await recipe('Restore a database, bucket, zone or site')) {
+      const words = step.command.replace('inxt ', '').replace('inxt-backup', './$&')
+      const printed = await inxt(words + (words.startsWith('domain') ? ' --yes' : ''))
+      assertOutput(step, printed.replaceAll(at('/'), './'))
+      if (words.startsWith('edge')) advice = printed
+      else assert.ok(advice.includes(words.replace('./', at('/'))), advice)
     }
     assert.match(advice, /--hidden/)
     output(await ran('diff', ['-r', at('site'), at('shop')]))
@@ -173,12 +186,14 @@ describe('backups of a running edge', { skip }, () => {
     const printed = output(
       await shell(
         'mkdir volumes; cd volumes; inxt edge backup - >inxt-backup.tar.gz',
-        extract!,
+        `${extract!.command} >extracted`,
         'tar --numeric-owner -tvf data.tar; tar -xOf data.tar',
         '! inxt edge extract - volume shop other.tar <inxt-backup.tar.gz 2>&1',
       ),
     )
-    assert.ok(printed.includes(restore!), printed)
+    const extracted = await readFile(at('volumes/extracted'), 'utf8')
+    assertOutput(extract!, extracted)
+    assert.ok(extracted.includes(restore!.command), extracted)
     assert.match(printed, /70\/71 .* \.\/rows\nthe data.*no volume shop, but shop\/data, shop\/logs/s)
     assert.match(
       await inxt('edge contents ./volumes/inxt-backup.tar.gz'),
@@ -194,6 +209,16 @@ describe('backups of a running edge', { skip }, () => {
         /still runs at/,
       )
       assert.deepEqual(await readdir(at('copy')), [])
+    }
+  })
+
+  test('a deleted file is listed, and repaired from the backup', async () => {
+    await network.kill(edge)
+    await rm(join(edge.data, 'stores.sqlite'))
+    for (const step of await stepsIn('operating/damaged-files.md', 'Repair')) {
+      if (step.command.includes('systemctl')) continue
+      const words = step.command.replace('sudo inxt ', '').replace('inxt-backup', './$&')
+      assertOutput(step, (await run(`${words} --data ${edge.data} --yes`)).stdout)
     }
   })
 })

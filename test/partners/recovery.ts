@@ -6,6 +6,7 @@ import { bootServer, installPackage, type Server } from '../bed/servers.ts'
 import { openTestbed } from '../bed/testbed.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { until } from '../harness/processes.ts'
+import { assertOutput, type Step, stepsIn } from '../manual/examples.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
 
 enterPrivateNetwork()
@@ -37,6 +38,10 @@ const prints = (server: Server, line: string, expected: RegExp) =>
     assert.match((await server.run(line)).stdout, expected)
     return true
   })
+const example = async (section: string) => (await stepsIn('operating/recovery.md', section))[0]!
+/** Compares output with the manual, which has other addresses and another name for the partner. */
+const assertShown = (step: Step, text: string): void =>
+  assertOutput(step, text.replaceAll(partner, 'cdn.example.net').replaceAll('198.18.0.', '203.0.113.'))
 const publish = (page: string) =>
   run(lost, `mkdir -p site && echo ${page} >site/index.html && inxt publish site shop --yes`)
 const page = ({ address }: Server): string => `curl -s -H 'Host: shop.example.org' http://${address}/`
@@ -44,12 +49,15 @@ const page = ({ address }: Server): string => `curl -s -H 'Host: shop.example.or
 const networks = [lost, host, empty].map(({ address }) => `${address}/32`)
 const options = `--authority local --set domains.roots=${world.root} --set origin.privateNetworks=${networks}`
 await run(lost, 'echo badsite >/etc/company.deny')
-await run(
+const [create] = await stepsIn('operating/tutorial.md', 'Create the network')
+const [enter, publication] = await stepsIn('operating/tutorial.md', 'Publish')
+const created = await run(
   lost,
   `inxt network create --domain cdn.example.org ${options} --set content.denyLists=/etc/company.deny`,
 )
+assertShown(create!, created)
 await run(host, `inxt network create --domain ${partner} ${options}`)
-await publish('first')
+assertShown(publication!, (await publish('first')).replaceAll('shop', 'mysite'))
 await run(lost, "echo 'note 300 TXT first' >zone && inxt domain add shop.example.org zone --unsigned --yes")
 await run(lost, 'inxt domain dns set shop.example.org @ SITE shop')
 await run(lost, 'inxt publish site staff --yes && inxt domain dns set shop.example.org staff SITE staff')
@@ -60,13 +68,21 @@ await run(lost, "inxt rule add draft allow --path '/*' --yes")
 const { invitation } = JSON.parse(await run(host, 'inxt partner invite --json'))
 const added = await run(lost, `script -qec 'inxt partner add ${invitation} --yes' /dev/null`)
 const [oldKey] = /AGE-SECRET-KEY-\w+/.exec(added)!
-await prints(lost, 'inxt partner list', /backup +made/)
+const [add, list] = await stepsIn('operating/partners.md', 'Begin')
+assertShown(add!, added)
+await until('the list shows the first backup', 90_000, async () => {
+  assertShown(list!, (await lost.run(list!.command)).stdout)
+  return true
+})
 await prints(lost, 'inxt doctor', /has a backup that was made/)
 
 const asAda = (words: string) => run(empty, `mkdir -p ada && HOME=$PWD/ada inxt ${words}`)
 const invited = JSON.parse(await run(lost, 'inxt network invite administrator --json'))
-await asAda(`network join ${invited.invitation} --as ada`)
-await asAda(`partner key ${partner} >old.key`)
+assertShown(enter!, await asAda(`network join ${invited.invitation} --as ada`))
+assertShown(
+  await example('Store the recovery key'),
+  await asAda(`partner key ${partner} >old.key && cat old.key`),
+)
 await run(lost, 'inxt network remove ada --yes')
 await prints(lost, 'inxt partner list', /ada got the recovery key/)
 for (const words of ['early.age --encrypt', `--partner ${partner}`])
@@ -76,7 +92,9 @@ for (const words of ['early.age --encrypt', `--partner ${partner}`])
     /former administrator has the recovery key/,
   )
 const [replace] = /inxt partner key \w+ --replace/.exec(await run(lost, 'inxt partner list'))!
-const [key] = /AGE-SECRET-KEY-\w+/.exec(await run(lost, replace))!
+const replaced = await run(lost, replace)
+assertShown(await example('Replace the recovery key'), replaced)
+const [key] = /AGE-SECRET-KEY-\w+/.exec(replaced)!
 await prints(lost, 'inxt partner list --json', /"problems": ?\[\]/)
 assert.match(await run(empty, `! inxt edge restore --partner ${partner} --key old.key`), /key was replaced/)
 const decrypt = (identity: string) => `echo ${identity} | age -d -i - /var/lib/inxt/partner-backups/*/2-*.age`
@@ -97,7 +115,7 @@ await run(lost, 'kill -9 $(cat /run/edge.pid) && rm -rf /var/lib/inxt')
 
 await run(empty, `echo ${key} >recovery.key`)
 const restored = await run(empty, `inxt edge restore --partner a.ns.${partner} --key recovery.key`)
-assert.match(restored, /site shop: taken\n +zone shop.example.org: taken/)
+assertShown(await example('Restore a lost server'), restored)
 const statusOf = (site: string, path = ''): string =>
   `curl -sI -H 'Host: ${site}.cdn.example.org' http://${empty.address}/${path}`
 assert.deepEqual(restored.match(/\w+(?= is blocked)/g)?.sort(), ['draft', 'news', 'staff', 'wiki'])
