@@ -238,7 +238,7 @@ export function addEdge(program: Command): void {
     .option('--yes', 'continue without a prompt, unless something would be lost', false)
     .action(async options => (await import('../commands/edge/uninstall.ts')).edgeUninstall(options))
 
-  example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.6.1-linux-x64.tar.gz')
+  example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.7.1-linux-x64.tar.gz')
     .description(
       'test a release, make a backup, switch the service to it, and roll back if it is not healthy',
     )

@@ -205,7 +205,7 @@ describe('from the documentation alone', { skip: missing }, () => {
       `table inet filter {\nchain input {\ntype filter hook input priority 0; policy drop;\n${rules}\n}\n}\n`,
     )
     await run(host, 'nft -f firewall')
-    const name = 'inxt-0.6.0-linux-x64'
+    const name = 'inxt-0.7.0-linux-x64'
     const unit = join(home(host), name, 'node_modules/inxt/deploy/systemd')
     await mkdir(join(home(host), name, 'bin'), { recursive: true })
     await cp(join(projectRoot, 'deploy/systemd'), unit, { recursive: true })
