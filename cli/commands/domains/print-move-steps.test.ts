@@ -33,3 +33,14 @@ test('the domain that contains the name servers gets their glue, also once it is
   assert.match(printed(added('example.com')), glue)
   assert.doesNotMatch(printed(...others), /glue/)
 })
+
+test('each place that keeps keys gets its own advice on backups', () => {
+  const advice = (...kept: boolean[]): string =>
+    printed(...kept.map((isKeptByTeam, i) => added(`${i}.example`, { signing: { isKeptByTeam } })))
+  assert.match(advice(false, false), /sign 2 zones\. Back up the keys in keys\.$/)
+  assert.match(advice(true, true), /sign 2 zones\. The team keeps the keys\. Back up a server .*$/)
+  assert.match(
+    advice(true, false, true),
+    /sign 3 zones\. Back up the keys of 1 zone in keys\.\n +The team keeps the keys of 2 zones\. Back up a server/,
+  )
+})

@@ -105,10 +105,15 @@ function earlySteps(moving: Moving, suffix: string): string[][] {
 function printSigningHints({ line }: Terminal, done: readonly Moving[], keys: string | undefined): void {
   const signed = done.flatMap(({ signing }) => signing ?? [])
   if (signed.length === 0) return
-  const keeper = signed.every(({ isKeptByTeam }) => isKeptByTeam)
-    ? 'The team keeps the keys. Back up a server before you enter a DS record.'
-    : `Back up the keys in ${keys ?? keyFoldersRoot()}.`
-  line(`\n  The edges sign ${counted(signed.length, 'zone')}. ${keeper}`)
+  const local = signed.filter(({ isKeptByTeam }) => !isKeptByTeam).length
+  const ofTeam = signed.length - local
+  const keysOf = (count: number): string =>
+    count < signed.length ? `keys of ${counted(count, 'zone')}` : 'keys'
+  const advice = [
+    local > 0 && `Back up the ${keysOf(local)} in ${keys ?? keyFoldersRoot()}.`,
+    ofTeam > 0 && `The team keeps the ${keysOf(ofTeam)}. Back up a server before you enter a DS record.`,
+  ]
+  line(`\n  The edges sign ${counted(signed.length, 'zone')}. ${advice.filter(Boolean).join('\n  ')}`)
   // The edges keep the DS record of a subdomain in its parent.
   if (done.some(({ parent, signing }) => parent === undefined && signing?.security === 'island'))
     line('  To turn DNSSEC on after the move, enter the DS record that `inxt domain dns sign DOMAIN` prints.')
