@@ -14,6 +14,7 @@ import { keepOrigin } from '../proxy/keep-origin.ts'
 import { readProtection } from '../rules/keep-protection.ts'
 import { lostProtection } from '../rules/lost-protection.ts'
 import { compareVersions, type FileChange, type SiteTree } from './compare-versions.ts'
+import { codeFile, encryptedPath } from './internal-paths.ts'
 import { cidOf, contenthashOf, type OwnedName } from './point-name.ts'
 import { undoArgsOf } from './undo.ts'
 
@@ -21,6 +22,8 @@ import { undoArgsOf } from './undo.ts'
 export interface ChangeSummary extends Readonly<Record<FileChange['change'], number>> {
   /** The first 100 changes, in the order of their paths. */
   readonly files: readonly FileChange[]
+  /** The numbers without the internal files that hold functions and protected files. Absent if those are the same. */
+  readonly publicFiles?: Readonly<Record<FileChange['change'], number>>
 }
 
 export interface Replacement {
@@ -139,7 +142,14 @@ export class ReplacedVersion implements Disposable {
 }
 
 export function summarizeChanges(changes: readonly FileChange[], listedMax = filesListed): ChangeSummary {
+  const summary = { ...countChanges(changes), files: changes.slice(0, listedMax) }
+  const plain = changes.filter(({ path }) => !encryptedPath.test(path))
+  if (plain.length === changes.length) return summary
+  return { ...summary, publicFiles: countChanges(plain.filter(({ path }) => path !== codeFile)) }
+}
+
+function countChanges(changes: readonly FileChange[]) {
   const counts = { added: 0, changed: 0, removed: 0 }
   for (const { change } of changes) counts[change]++
-  return { ...counts, files: changes.slice(0, listedMax) }
+  return counts
 }

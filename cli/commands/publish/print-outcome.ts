@@ -29,9 +29,11 @@ export function printOutcome(
 
 /** Returns words such as "2 files changed, 1 removed", with the paths if they are short. */
 export function changesText(changes: ChangeSummary): string {
+  const own = changes.publicFiles ?? changes
   const counts = (['added', 'changed', 'removed'] as const)
-    .filter(kind => changes[kind] > 0)
-    .map((kind, i) => `${i === 0 ? counted(changes[kind], 'file') : changes[kind]} ${kind}`)
+    .filter(kind => own[kind] > 0)
+    .map((kind, i) => `${i === 0 ? counted(own[kind], 'file') : own[kind]} ${kind}`)
+  if (changes.publicFiles) return [...counts, 'functions or protected files updated'].join(', ')
   if (counts.length === 0) return 'no file changed'
   const paths = printableText(changes.files.map(({ path }) => path).join(', '))
   return counts.length === 1 && paths.length <= pathsLengthMax ? `${counts[0]} (${paths})` : counts.join(', ')

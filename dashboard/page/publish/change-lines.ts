@@ -1,12 +1,9 @@
 // The lines that show which files of a site change.
 
 import type { FileChange } from '../../../client/publish/compare-versions.ts'
+import { codeFile, encryptedPath } from '../../../client/publish/internal-paths.ts'
 import { bytesText } from '../format-text.ts'
 
-/** Opaque paths of encrypted files (content/private-files.ts). */
-const encryptedPath = /^_private\/(?:index|[0-9a-f]{2}\/[0-9a-f]{30})$/
-/** File generated from a site's functions at publication (edge/sites/function-routes.ts). */
-const codeFile = '_functions.json'
 const signs = { added: '+', changed: '~', removed: '-' } as const
 
 function lineOf({ path, change, bytes, bytesBefore }: FileChange): string {
