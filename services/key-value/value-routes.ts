@@ -19,7 +19,11 @@ export function createValueRoutes(
     }),
     ...serve(valuesApi.get, publishers, async ({ params, body: { key } }) => {
       const found = await keysFor(params.name).get(key)
-      if (found === undefined) throw new Fault('input/invalid', `${params.name} has no value with this key`)
+      if (found === undefined)
+        throw new Fault('input/invalid', `${params.name} has no value with this key`, {
+          meaning: 'It was never stored, or it has expired or been deleted.',
+          hint: 'List the keys to check its spelling.',
+        })
       return { value: Buffer.from(found.value).toString('base64') }
     }),
     ...serve(valuesApi.put, publishers, async ({ params, caller, body: { key, value } }) => {

@@ -12,3 +12,7 @@ test('`why` calls an unsigned public answer insecure, but not a local record', (
   assert.equal(trustText({ ...local, source: '192.0.2.1' }), undefined)
   assert.equal(trustText({ ...local, security: 'bogus' }), undefined)
 })
+
+test('`why` does not present a block as the result of validation', () => {
+  assert.equal(trustText({ security: 'blocked', source: '' }), 'does not apply to a blocked answer')
+})

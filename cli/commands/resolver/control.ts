@@ -277,7 +277,7 @@ export async function resolverWhy(name: string, type: string, options: ClientOpt
   const terminal = createTerminal()
   const line = (what: string, text: string): void =>
     terminal.line(`  ${terminal.paint('dim', what.padEnd(11))}${text}`)
-  const colours = { secure: 'green', proved: 'green', insecure: 'yellow', blocked: 'yellow' } as const
+  const colours = { secure: 'green', proved: 'green', insecure: 'yellow' } as const
   const colour = colours[answer.security as keyof typeof colours] ?? 'red'
   terminal.line()
   line('question', `${answer.name} ${answer.type}`)
@@ -297,6 +297,7 @@ export async function resolverWhy(name: string, type: string, options: ClientOpt
 
 /** DNSSEC calls every unsigned answer insecure, even one that needs no signature. */
 export function trustText(answer: Pick<Explanation, 'security' | 'source' | 'isFromPrivateNetwork'>) {
+  if (answer.security === 'blocked') return 'does not apply to a blocked answer'
   if (answer.security !== 'insecure') return undefined
   if (answer.isFromPrivateNetwork) return 'private network: the resolver trusts its edges'
   const isLocal = /^(local records|special names|rewritten by )/.test(answer.source)

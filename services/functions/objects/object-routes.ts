@@ -37,7 +37,11 @@ export function objectRoutes(
     ...serve(objectsApi.read, publishers, async ({ params, body, signal }) => {
       const bucket = open(params.name, body)
       const found = await bucket.head(body.key)
-      if (found === undefined) throw new Fault('input/invalid', `${body.bucket} has no object with this key`)
+      if (found === undefined)
+        throw new Fault('input/invalid', `${body.bucket} has no object with this key`, {
+          meaning: 'It was never stored, or it has been deleted.',
+          hint: 'List the objects to check its spelling.',
+        })
       const range = { start: body.offset, end: body.offset + readBytesMax }
       const bytes = await collect(bucket.read(found, range, signal), readBytesMax)
       return { version: found.version, sizeBytes: found.size, bytes: Buffer.from(bytes).toString('base64') }
