@@ -104,3 +104,10 @@ test('a flood of many zones leaves each zone a few names', () => {
   assert.equal(Math.min(...sizes), 4)
   assert.ok(sizes.reduce((sum, size) => sum + size) <= 20_000 + 4 * domains.length)
 })
+
+test('a DKIM key lacks no address, but a forgotten key is reported', () => {
+  const { ask, counter } = countedZones([smallZone('a.test')])
+  for (const name of ['s._domainkey.a.test', 'lost._domainkey.a.test', 'a.test']) ask(name)
+  const [report] = counter.take()
+  assert.deepEqual(lines(report!.missingNames).sort(), ['a.test. A 1', 'lost._domainkey.a.test. A 1'])
+})

@@ -2,7 +2,7 @@
 
 import { rateLimited } from '../../services/usage/api/queries.ts'
 import { rcodes, rcodeText, types, typeText } from '../wire/codes.ts'
-import type { Name } from '../wire/name.ts'
+import { labelsOf, type Name } from '../wire/name.ts'
 import type { ZoneResult } from '../zone/lookup-result.ts'
 import { NameTally, type TalliedName, TallySpace } from './name-tally.ts'
 import { isOwnCheck } from './own-checks.ts'
@@ -24,7 +24,6 @@ export const limitedCode = 255
 
 /** Clients ask for other types, such as AAAA, HTTPS, CAA and DS, whether or not a name ever had them. */
 const expectedTypes: ReadonlySet<number> = new Set([types.MX, types.TXT, types.SRV, types.PTR, types.TLSA])
-const underscore = 0x5f
 const otherType = 0
 
 export class ZoneQueryCounter {
@@ -75,8 +74,8 @@ function* reportsOf(zones: Iterable<ZoneCounts>): Generator<ZoneReport> {
 /** Whether a query for a type that a name lacks points to a forgotten record. */
 function isExpected(name: Name, type: number): boolean {
   if (type !== types.A) return expectedTypes.has(type)
-  // Resolvers that minimize names ask for the address of each ancestor, such as `_domainkey` (RFC 9156 §2.1).
-  return name.charCodeAt(1) !== underscore && !name.endsWith('\x04arpa')
+  // Resolvers that minimize names first ask for an address (RFC 9156 §2.1), even of `s1._domainkey`, which is no host.
+  return !labelsOf(name).some(label => label.startsWith('_')) && !name.endsWith('\x04arpa')
 }
 
 export function shownType(type: number): string {
