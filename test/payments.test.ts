@@ -14,6 +14,7 @@ import { seededRandom } from '../base/random.ts'
 import { MachineCheck } from '../cli/commands/edge/check-machine.ts'
 import { openChainFor } from '../cli/open-chain.ts'
 import { checkPayments } from '../client/checks/check-payments.ts'
+import { diagnoseFrom } from '../client/checks/diagnose.ts'
 import type { Network } from '../client/network/network-profile.ts'
 import { paidEdges } from '../client/payments/paid-edges.ts'
 import { Statements } from '../client/payments/statements.ts'
@@ -30,6 +31,7 @@ import type { PeerId } from '../overlay/peer-id.ts'
 import type { Addresses } from '../registry-contract/deployment/contract-addresses.ts'
 import { createChain } from '../registry-contract/io/chain-endpoint.ts'
 import { readAddresses } from '../registry-contract/io/deployment/read-contract-addresses.ts'
+import { claimCall, claimOf } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { contractOf, grantsOn, powerCall, treasuryCall } from '../registry-contract/io/wallet/powers.ts'
 import type { Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import { total } from '../registry-contract/payments/bills.ts'
@@ -358,6 +360,26 @@ describe('payments', () => {
     assert.deepEqual(await states(), ['failed'])
     await deposit(owner, 20n * one)
     assert.deepEqual(await states(), ['ok'])
+  })
+
+  test('doctor checks the account behind a domain, unless a second site claims it', async () => {
+    const [owner, rival] = [await customer('claimant', 60n * one), await customer('rival-claimant', one)]
+    const options = await network.optionsOf(rival.account)
+    await using chain = await openChainFor(options)
+    const profile = { version: 1, suffix: 'inxt', rpc: options.rpc, edges: [] } as unknown as Network
+    const claim = (wallet: Owner, site: string) =>
+      wallet.send(claimCall(chain.addresses, claimOf(chain.addresses, 'paid.test', wallet.address, site)))
+    const states = async () => {
+      const viewpoint = { roots: ['127.0.0.1'] }
+      const { checks } = await diagnoseFrom({ network: profile, chain, viewpoint }, 'paid.test')
+      return checks.filter(({ name }) => name === 'deposit').map(({ state }) => state)
+    }
+    await claim(owner, 'claimant')
+    assert.deepEqual(await states(), ['failed'])
+    await deposit(owner, 20n * one)
+    assert.deepEqual(await states(), ['ok'])
+    await claim(rival, 'rival-claimant')
+    assert.deepEqual(await states(), [])
   })
 
   test('commands and the dashboard choose edges, show the use to its owner alone, and drop an outlier', async () => {
