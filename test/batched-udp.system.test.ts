@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 
-const buildFile = join(import.meta.dirname, '..', '..', 'native', 'build.mjs')
+const buildFile = join(import.meta.dirname, '..', 'native', 'build.mjs')
 
 test('every client gets its own answers, without an error of memory', t => {
   const folder = mkdtempSync(join(tmpdir(), 'inxt-native-'))

@@ -64,7 +64,7 @@ test('an offline edge stops a change only if it is remembered as too old', async
 
 test('only an edge before release 0.5.0 ignores rules', () => {
   const statuses = ['0.4.0', '0.5.0', '0.6.0'].map(release => {
-    const file = new URL(`../test/releases/${release}/responses.json`, import.meta.url)
+    const file = new URL(`../../test/releases/${release}/responses.json`, import.meta.url)
     return JSON.parse(readFileSync(file, 'utf8'))['GET /inxt/status']
   })
   assert.deepEqual(
