@@ -33,6 +33,7 @@ test('a visit judges the certificate and the page that the server sends', async 
   assert.match(seen.certificate!.what, /does not trust the issuer/)
   assert.deepEqual([seen.certificate!.state, ...states()], ['warning', 'ok', 'ok'])
   for (const [sent, ...expected] of [
+    [402, 'warning', 'failed'],
     [403, 'ok', 'ok'],
     [404, 'ok', 'failed'],
     [502, 'failed', 'failed'],

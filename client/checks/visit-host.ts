@@ -184,6 +184,9 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
     ]
   if (page.isMaintenance)
     return [warning(name, `${host} is in maintenance`, 'To end it: inxt rule remove SITE maintenance')]
+  // An origin may ask for payment too, so this is no proof of an unpaid site.
+  if (status === 402 && !needsPage)
+    return [warning(name, `${host} has status 402 at ${address}`, pageHint(status, edge.address, false))]
   if (status < (needsPage ? 400 : 500) || keepsOut.includes(status)) return [ok(name, host)]
   const what = `${host} has status ${status} at ${address}${about && ` (${about})`}`
   return [visitorsFail(name, what, originHint(page) ?? pageHint(status, edge.address, worksElsewhere))]
