@@ -80,7 +80,7 @@ async function checkName(
   if (refusedBy.length > 0)
     results.push(edgesResult('operators', edges, refusedBy, 'accept the site', refusalHint))
   if (willing.length > 0)
-    results.push(edgesResult('version', willing, late, 'serve the version on chain', 'inxt status'))
+    results.push(edgesResult('version', willing, late, 'serve the live version', 'inxt status'))
   if (live.length === 0) return results
   const unnamed = await findUnnamed(live, name)
   // The owner's `_edges` may be the reason. The check of the edges warns of their faults.

@@ -58,7 +58,7 @@ export async function admittedEdges(
     address => admitted.find(({ addresses }) => addresses.includes(address)) ?? [],
   )
   if (edges.length === 0)
-    throw new Fault('net/unreachable', `no edge admitted by the owner of ${name} answers`)
+    throw new Fault('net/unreachable', `none of the edges that may serve ${name} answers`)
   return { edges, isOpen: isAdmitted === undefined }
 }
 

@@ -14,7 +14,8 @@ export function useAnswer<Answer>(
   query: string | undefined,
   round = 0,
   repeatMs = 10_000,
-): ShownAnswer<Answer> {
+): ShownAnswer<Answer> & { readonly retry: () => void } {
+  const [attempt, retry] = useRound()
   const [shown, setShown] = useState<ShownAnswer<Answer>>({ question: '', answer: undefined, problem: '' })
   // Another round repeats the same request.
   useEffect(() => {
@@ -38,8 +39,8 @@ export function useAnswer<Answer>(
       isOver = true
       clearTimeout(timer)
     }
-  }, [path, query, round, repeatMs])
-  return shown
+  }, [path, query, round, attempt, repeatMs])
+  return { ...shown, retry }
 }
 
 /** Returns a counter to use as a request dependency, and a function that increments it. */

@@ -129,6 +129,42 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     assert.equal(await textAt('shop'), 'two')
   })
 
+  /** Loads the page again, so that it forgets which parts were open. */
+  async function tabsOf(site: string): Promise<string[]> {
+    await visit(owner, `sites/${site}/more`)
+    await owner.reload()
+    await owner.locator('.sided nav[aria-busy=false]').waitFor()
+    return (await owner.locator('.sided nav a').allTextContents()).map(title => title.trim())
+  }
+  const commonTabs = ['Overview', 'Versions', 'Traffic', 'Logs', 'Rules', 'Domains', 'Settings']
+
+  test('a static site has only the common tabs, and offers the others', async () => {
+    assert.deepEqual(await tabsOf('shop'), [...commonTabs, 'More'])
+    await inspectWithPhone(owner, 'more')
+    await owner.getByRole('link', { name: 'Apps and services' }).click()
+    await owner.getByText('No service is registered').waitFor()
+    assert.doesNotMatch(await owner.innerText('main'), /inxt /)
+    await owner.getByRole('link', { name: 'Overview' }).click()
+    for (const text of ['edges store all of it', 'serve the live version'])
+      await owner.getByText(text).waitFor()
+    assert.doesNotMatch(await owner.innerText('main'), /chain|admitted|copies|inxt /i)
+    await inspectWithPhone(owner, 'overview')
+  })
+
+  test('a failed list folds its advice for a terminal, and can be retried', async () => {
+    const json = { what: 'No edge answers.', hint: 'Check that they run. Or set HTTPS_PROXY.' }
+    await owner.route('**/do/site', route => route.fulfill({ status: 502, json }))
+    await visit(owner, 'sites/shop/versions')
+    const alert = owner.getByRole('alert')
+    assert.match(await alert.innerText(), /they run\.\s+If you use a terminal\s+Try again/)
+    await inspectWithPhone(owner, 'failed-list')
+    await alert.getByText('If you use a terminal').click()
+    await alert.getByText('HTTPS_PROXY').waitFor()
+    await owner.unroute('**/do/site')
+    await click('Try again')
+    await owner.getByText(`one ${markup}`).waitFor()
+  })
+
   test('shows requests and traffic, and rolls a version back', async () => {
     await visit(owner, 'sites/shop/logs/requests')
     await owner.getByText('Waiting for requests').waitFor()
@@ -264,6 +300,13 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await owner.getByRole('button', { name: 'Open' }).click()
     assert.equal(await owner.getByLabel('Value', { exact: true }).inputValue(), markup)
     await owner.getByRole('button', { name: 'Cancel' }).click()
+    assert.deepEqual(await tabsOf('shop'), [
+      ...commonTabs,
+      'DNS records',
+      'Secrets and keys',
+      'Stored values',
+      'More',
+    ])
     assert.equal(
       await refusalOf(operator, { name: 'value.get', input: { site: 'shop', key: '--note' } }),
       undefined,
@@ -527,6 +570,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     const parts =
       'overview versions traffic logs rules domains dns secrets values databases objects services settings publish'
     const ofSites = [...parts.split(' ').map(part => `sites/shop/${part}`), 'sites/blog/origin']
+    assert.deepEqual(await tabsOf('blog'), [...commonTabs, 'Origin and cache', 'More'])
     const size = owner.viewportSize()!
     // The README shows the overview of this version.
     await writeFile(join(folder, 'site', 'index.html'), '<p>Winter offers\n'.repeat(500))

@@ -4,7 +4,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { CheckResult } from '../../../client/checks/check-result.ts'
 import { readableLine } from '../record-text.ts'
-import { Message } from './states.tsx'
+import { Advice } from './states.tsx'
 
 interface Share {
   readonly title: string
@@ -71,14 +71,9 @@ export function Checks({ checks }: { readonly checks: readonly CheckResult[] }) 
             {marks[state][1]}
           </span>
           <b>{name}</b>
-          <span>
-            {what}
-            {hint && (
-              <small>
-                <Message text={hint.startsWith('inxt ') ? `\`${hint}\`` : hint} />
-              </small>
-            )}
-          </span>
+          <div class={hint ? 'advised' : ''}>
+            <Advice text={`${what}\n${hint ?? ''}`} />
+          </div>
         </li>
       ))}
     </ul>

@@ -2,6 +2,7 @@
 
 import type { RenderableProps } from 'preact'
 import { sentenceText } from '../format-text.ts'
+import { splitAdvice } from '../terminal-advice.ts'
 
 export function Loading({ text = 'Loading…' }: { readonly text?: string }) {
   return (
@@ -16,22 +17,43 @@ export function Message({ text }: { readonly text: string }) {
   return <>{text.split(/`([^`\n]+)`/).map((part, i) => (i % 2 === 1 ? <code key={i}>{part}</code> : part))}</>
 }
 
-export function Problem({ text }: { readonly text: string }) {
-  if (text === '') return null
+/** Closed at first, because many users of the page have no terminal. */
+export function InTerminal({ children }: RenderableProps<object>) {
   return (
-    <p class="notice problem" role="alert">
-      <Message text={sentenceText(text)} />
-    </p>
+    <details>
+      <summary>If you use a terminal</summary>
+      <div>{children}</div>
+    </details>
   )
 }
 
-export function Retry({ problem, reload }: { readonly problem: string; readonly reload: () => void }) {
+export function Advice({ text }: { readonly text: string }) {
+  const { plain, terminal } = splitAdvice(text)
   return (
-    <div class="stack">
-      <Problem text={problem} />
-      <button type="button" onClick={reload}>
-        Try again
-      </button>
+    <>
+      <Message text={plain} />
+      {terminal && (
+        <InTerminal>
+          <Message text={terminal} />
+        </InTerminal>
+      )}
+    </>
+  )
+}
+
+/** `retry` repeats the request that failed. */
+export function Problem({ text, retry }: { readonly text: string; readonly retry?: () => void }) {
+  if (text === '') return null
+  return (
+    <div class="notice problem wide" role="alert">
+      <Advice text={sentenceText(text)} />
+      {retry && (
+        <div class="buttons">
+          <button type="button" onClick={retry}>
+            Try again
+          </button>
+        </div>
+      )}
     </div>
   )
 }
@@ -40,9 +62,9 @@ export function Warnings({ texts }: { readonly texts: readonly string[] }) {
   return (
     <>
       {texts.map(text => (
-        <p key={text} class="notice">
-          <Message text={text} />
-        </p>
+        <div key={text} class="notice">
+          <Advice text={text} />
+        </div>
       ))}
     </>
   )

@@ -4,7 +4,7 @@ import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Copyable, Field } from '../controls/fields.tsx'
 import { Card, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { Badge, Empty, type Tone } from '../controls/states.tsx'
+import { Badge, Empty, InTerminal, type Tone } from '../controls/states.tsx'
 import { msText, timeText } from '../format-text.ts'
 import { applicationText, machineState } from '../hosting/application-state.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
@@ -42,7 +42,9 @@ function Application({ name }: { readonly name: string }) {
       <Card class="wide" title="Application">
         <Empty title="No application runs under this name">
           <p>An application runs the containers of a Compose file on machines of the network.</p>
-          <Copyable text="inxt app deploy compose.yaml NAME" />
+          <InTerminal>
+            <Copyable text="inxt app deploy compose.yaml NAME" />
+          </InTerminal>
         </Empty>
       </Card>
     )
@@ -148,8 +150,10 @@ function ServiceList({ name }: { readonly name: string }) {
       {services =>
         services.length === 0 ? (
           <Empty title="No service is registered">
-            <p>Run this on the machine that offers one:</p>
-            <Copyable text={`inxt service register demo --type http --port 8000 --under ${name}`} />
+            <InTerminal>
+              <p>Run this on the machine that offers one:</p>
+              <Copyable text={`inxt service register demo --type http --port 8000 --under ${name}`} />
+            </InTerminal>
           </Empty>
         ) : (
           <Table class="rows" heads={['Service', 'Address', 'State', 'Until:optional', 'Actions']}>

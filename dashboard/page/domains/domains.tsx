@@ -2,7 +2,7 @@
 
 import { useEffect, useRef } from 'preact/hooks'
 import { OnChange } from '../controls/on-change.tsx'
-import { Loading, Problem, Retry, Warnings } from '../controls/states.tsx'
+import { Loading, Problem, Warnings } from '../controls/states.tsx'
 import { useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import { DomainList } from './domain-list.tsx'
@@ -23,8 +23,7 @@ export function Domains({ route }: { readonly route: readonly string[] }) {
   // A failed refresh must not close a dialog, or discard the results of an import.
   const last = useRef(result)
   last.current = result ?? last.current
-  if (last.current === undefined)
-    return error ? <Retry problem={error.message} reload={reload} /> : <Loading />
+  if (last.current === undefined) return error ? <Problem text={error.message} retry={reload} /> : <Loading />
 
   const { domains, released, warnings } = last.current
   const { rights } = visitor!
@@ -36,7 +35,7 @@ export function Domains({ route }: { readonly route: readonly string[] }) {
   const isImport = wanted === 'import'
   return (
     <OnChange reload={reload}>
-      <Problem text={error?.message ?? ''} />
+      <Problem text={error?.message ?? ''} retry={reload} />
       <Warnings texts={warnings} />
       {isImport && mayAdd && <ImportPage domains={domains} />}
       {(isImport ? !mayAdd : wanted === '') && (

@@ -6,7 +6,7 @@ import { lineOf } from '../controls/command-line.ts'
 import { Copyable, submitting, valuesOf } from '../controls/fields.tsx'
 import { Card, Heading } from '../controls/layout.tsx'
 import { useOnChange } from '../controls/on-change.tsx'
-import { Badge, Message, type Tone, Warnings } from '../controls/states.tsx'
+import { Advice, Badge, type Tone, Warnings } from '../controls/states.tsx'
 import { countText, sentenceText } from '../format-text.ts'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { YesButton } from '../wallet/question.tsx'
@@ -179,9 +179,9 @@ function Lines({ tone, texts }: { readonly tone: string; readonly texts: readonl
   return (
     <>
       {texts.map((text, i) => (
-        <p key={i} class={tone}>
-          <Message text={sentenceText(text)} />
-        </p>
+        <div key={i} class={`line ${tone}`}>
+          <Advice text={sentenceText(text)} />
+        </div>
       ))}
     </>
   )

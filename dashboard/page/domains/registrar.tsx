@@ -5,7 +5,7 @@ import { lineOf } from '../controls/command-line.ts'
 import { Copyable } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
-import { Warnings } from '../controls/states.tsx'
+import { InTerminal, Warnings } from '../controls/states.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { DnssecButtons, useIsAdministrator } from './dnssec-buttons.tsx'
 import { domainLink, type ListedDomain } from './domain-state.tsx'
@@ -41,7 +41,11 @@ export function Registrar(listed: ListedDomain) {
 }
 
 function Command({ command, domain }: { readonly command: string; readonly domain: string }) {
-  return <Copyable text={lineOf({ command, arguments: [domain] })} />
+  return (
+    <InTerminal>
+      <Copyable text={lineOf({ command, arguments: [domain] })} />
+    </InTerminal>
+  )
 }
 
 function Delegation(props: ListedDomain & Pick<Entries, 'confirmation'>) {
@@ -76,7 +80,7 @@ function Delegation(props: ListedDomain & Pick<Entries, 'confirmation'>) {
       )}
       {delegation !== 'undelegated' && (
         <>
-          <p>Compare the answers of the edges with those of the current provider.</p>
+          <p>Compare the records on this page with those at the current provider.</p>
           <Command command="domain check" domain={domain} />
         </>
       )}
@@ -94,7 +98,7 @@ function Unsigned({ domain, dnssec, isSigned }: ListedDomain) {
   if (isSigned && dnssec !== 'bogus')
     return (
       <>
-        <p>The zone is signed. This command shows more.</p>
+        <p>The zone is signed.</p>
         <Command command="domain show" domain={domain} />
       </>
     )
@@ -106,7 +110,7 @@ function Unsigned({ domain, dnssec, isSigned }: ListedDomain) {
           answers of the edges. Sign the zone, or remove that record at the registrar.
         </p>
       )}
-      <p>To turn DNSSEC on, sign the zone.</p>
+      <p>To turn DNSSEC on, an administrator signs the zone.</p>
       <Command command="domain dns sign" domain={domain} />
     </>
   )

@@ -13,7 +13,7 @@ import type { SiteProps } from '../sites/site-state.tsx'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { Read, ReadCard, useOperation } from '../wallet/use-operation.tsx'
 
-const limitText = `Objects above ${bytesText(objectBytesMax)} need the command \`inxt bucket\`.`
+const limitText = `This page transfers objects of up to ${bytesText(objectBytesMax)}.`
 
 export function Objects({ site }: SiteProps) {
   const { data, choice } = useDataChoice(site.name)

@@ -121,7 +121,7 @@ function Doctor({ address, known }: { readonly address: string; readonly known: 
   const ofMachine =
     doctor.result?.checks.filter(({ name }) => known.every(check => check.name !== name)) ?? []
   return (
-    <Card title="Health" note="These are the checks of inxt doctor." tools={again}>
+    <Card title="Health" tools={again}>
       <Checks checks={[...known, ...ofMachine]} />
       <Read of={doctor} what="checks of the machine">
         {() => null}

@@ -20,12 +20,7 @@ export function NetworkPage() {
   const [selected, select] = useState<string>()
   const dns = useDnsAnswer(isDevnet ? devnetSite : `${suffix}.`)
   const rates = history.at(-1)?.rates ?? {}
-  const note = isSite && (
-    <>
-      This page is a site of the network, and reads public data only. <code>inxt dashboard</code> shows your
-      sites.
-    </>
-  )
+  const note = isSite && 'This page is a site of the network, and reads public data only.'
   return (
     <>
       <Heading title={`Network ${suffixText(suffix)}`} note={note} />

@@ -52,7 +52,7 @@ export function Earnings() {
           ))}
         </select>
       </Heading>
-      <Problem text={problem} />
+      <Problem text={problem} retry={reload} />
       {!earnings && !problem && <Loading text="Reading the bills of the edge…" />}
       {earnings && (
         <div class="grid">

@@ -31,7 +31,7 @@ export function Spending() {
           <button type="submit">Show</button>
         </form>
       </Heading>
-      <Problem text={problem} />
+      <Problem text={problem} retry={reload} />
       {!answer && !problem && <Loading text="Reading the account…" />}
       {answer && (
         <div class="grid">
@@ -80,7 +80,7 @@ function Account({ account }: { readonly account: AccountOverview }) {
       {(fundedUntil === null || isLow) && (
         <p class="notice">
           {fundedUntil === null ? 'This account pays no edges yet.' : 'The account is low.'} Deposit INXT here
-          with the wallet that owns it, or with <code>inxt account deposit</code>.
+          with the wallet that owns it.
         </p>
       )}
     </>

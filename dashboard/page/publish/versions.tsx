@@ -21,10 +21,10 @@ const heads = ['Version', 'Published', 'Size:number optional', 'Actions']
 const changesShown = 500
 
 export function Versions(props: SiteProps) {
-  const { answer, problem } = useVersions(props)
+  const { answer, problem, retry } = useVersions(props)
   const isTeam = useVisitor().visitor!.rights !== null
   if (answer === undefined)
-    return problem ? <Problem text={problem} /> : <Loading text="Reading the versions…" />
+    return problem ? <Problem text={problem} retry={retry} /> : <Loading text="Reading the versions…" />
   const { versions, previews } = answer
   const live = versions[0]?.cid ?? undefined
   const makeLive = (version: Version, isPreview: boolean) =>

@@ -10,6 +10,7 @@ import { Card, Choice, Table } from '../controls/layout.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
 import { clockText, timeText } from '../format-text.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
+import { useRound } from '../use-polling.tsx'
 import { Locked } from '../wallet/use-operation.tsx'
 import { hasBrowserWallet, useVisitor } from '../wallet/visitor.tsx'
 import { PastRequests } from './past-requests.tsx'
@@ -57,6 +58,7 @@ export function Logs({ site: { name }, below }: SiteProps) {
 /** The newest line is first. */
 function useLog(name: string, kind: Kind, isFollowed: boolean) {
   const { act } = useVisitor()
+  const [attempt, retry] = useRound()
   const [lines, setLines] = useState<readonly Line[]>([])
   const [state, setState] = useState({ isReady: false, warning: '', problem: '' })
   useEffect(() => {
@@ -92,14 +94,14 @@ function useLog(name: string, kind: Kind, isFollowed: boolean) {
       left.abort()
       clearInterval(timer)
     }
-  }, [isFollowed])
-  return { lines, ...state }
+  }, [isFollowed, attempt])
+  return { lines, ...state, retry }
 }
 
 function Log({ name, kind, tools }: { readonly name: string; readonly kind: Kind; readonly tools: VNode }) {
   const [wanted, setWanted] = useState<boolean | undefined>(hasBrowserWallet() ? undefined : true)
   const [search, setSearch] = useState('')
-  const { lines, isReady, warning, problem } = useLog(name, kind, wanted === true)
+  const { lines, isReady, warning, problem, retry } = useLog(name, kind, wanted === true)
   const textOf = (line: Line): string =>
     'url' in line
       ? [
@@ -132,7 +134,7 @@ function Log({ name, kind, tools }: { readonly name: string; readonly kind: Kind
           </button>
         </div>
       )}
-      <Problem text={problem} />
+      <Problem text={problem} retry={retry} />
       <Warnings texts={warning ? [warning] : []} />
       {wanted && !isReady && !problem && <Loading text="Connecting to the edges…" />}
       {isLive && shown.length === 0 && <Empty title={lines.length > 0 ? 'No line matches' : empty} />}

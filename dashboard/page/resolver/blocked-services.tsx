@@ -24,8 +24,8 @@ export function ServiceField({ ids, onChange }: ServiceFieldProps) {
 
 /** The request makes the resolver download the list. */
 function Services({ ids, onChange }: ServiceFieldProps) {
-  const { answer, problem } = useAnswer<ServiceChoice>('/services', '', 0, pollMs)
-  if (answer === undefined) return <Problem text={problem} />
+  const { answer, problem, retry } = useAnswer<ServiceChoice>('/services', '', 0, pollMs)
+  if (answer === undefined) return <Problem text={problem} retry={retry} />
   const chosen = new Set(ids.map(id => id.toLowerCase()))
   const unknown = [...chosen]
     .filter(id => !answer.services.some(service => service.id === id))

@@ -15,7 +15,7 @@ const addressesShown = 3
 
 export function Devices({ clients }: { readonly clients: Clients }) {
   const { status, round } = usePage()
-  const { answer, problem } = useAnswer<ResponseOf<typeof resolverApi.devices>>('/devices', '', round)
+  const { answer, problem, retry } = useAnswer<ResponseOf<typeof resolverApi.devices>>('/devices', '', round)
   const none =
     status.configuration.queryLog === 'clients'
       ? 'No device has sent a query yet.'
@@ -27,7 +27,7 @@ export function Devices({ clients }: { readonly clients: Clients }) {
   return (
     <section class="wide" aria-label="Devices">
       <h2>Devices that use this resolver</h2>
-      <Problem text={[problem, ...(answer?.problems ?? [])].filter(Boolean).join('; ')} />
+      <Problem text={[problem, ...(answer?.problems ?? [])].filter(Boolean).join('; ')} retry={retry} />
       <table>
         <thead>
           <tr>

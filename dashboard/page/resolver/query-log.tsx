@@ -86,7 +86,7 @@ function Queries() {
   // New rows would move the button that the visitor is about to click.
   const [round, setRound] = useState(0)
   const query = new URLSearchParams({ search, only, ...(before !== undefined && { before: `${before}` }) })
-  const { answer, problem } = useAnswer<Found>('/queries', `${query}`, round, 3_600_000)
+  const { answer, problem, retry } = useAnswer<Found>('/queries', `${query}`, round, 3_600_000)
   const showNewest = (): void => {
     setBefore(undefined)
     setRound(round + 1)
@@ -109,7 +109,7 @@ function Queries() {
         </label>
         <button type="submit">Refresh</button>
       </form>
-      <Problem text={problem} />
+      <Problem text={problem} retry={retry} />
       <table>
         <thead>
           <tr>

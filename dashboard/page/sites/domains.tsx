@@ -2,8 +2,7 @@
 
 import { useState } from 'preact/hooks'
 import type { DomainOverview } from '../../overviews/network-overview.ts'
-import { lineOf } from '../controls/command-line.ts'
-import { Copyable, Field } from '../controls/fields.tsx'
+import { Field } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
@@ -23,7 +22,8 @@ const ways = [
 ] as const
 
 export function Domains({ site: { name, domains } }: SiteProps) {
-  const all = useOperation('domain.list', {}).result?.domains ?? []
+  const { result, error, reload } = useOperation('domain.list', {})
+  const all = result?.domains ?? []
   const others = all.filter(({ domain, sites }) => sites.includes(name) && !domains.includes(domain))
   const add = (
     <OperationButton
@@ -47,7 +47,8 @@ export function Domains({ site: { name, domains } }: SiteProps) {
   return (
     <>
       <Card class="wide" title="Domains" note="A domain that you own can show this site." tools={add}>
-        {domains.length + others.length === 0 && <Empty title="No domain shows this site" />}
+        <Problem text={error?.message ?? ''} retry={reload} />
+        {!error && domains.length + others.length === 0 && <Empty title="No domain shows this site" />}
         {others.map(({ domain }) => (
           <p key={domain} class="breaks">
             <a href={domainLink(domain)}>{domain}</a> shows it by a SITE record.
@@ -109,8 +110,10 @@ function Missing({ domain, nameServers, records }: DomainOverview) {
       {way === 'servers' ? (
         <ol class="stack">
           <li>
-            <p>If the domain has records, such as those for mail, import them first.</p>
-            <Copyable text={lineOf({ command: 'domain import', arguments: [domain] })} />
+            <p>
+              If the domain has records, such as those for mail, <a href="#domains/import">import them</a>{' '}
+              first.
+            </p>
           </li>
           <li>
             <p>Enter these name servers at the registrar.</p>

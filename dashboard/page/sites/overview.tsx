@@ -30,7 +30,9 @@ export function Overview(props: SiteProps) {
       {isLive && (
         <Card title="Health">
           <Read of={health} what="checks">
-            {checks => <Checks checks={checks} />}
+            {checks => (
+              <Checks checks={checks.filter(({ name, state }) => name !== 'changes' || state !== 'ok')} />
+            )}
           </Read>
         </Card>
       )}
@@ -52,10 +54,10 @@ function LastWeek({ name }: { readonly name: string }) {
 
 function LiveVersion(props: SiteProps) {
   const { name, domains, expiresAt, actions, publishers = [] } = props.site
-  const { answer, problem } = useVersions(props)
+  const { answer, problem, retry } = useVersions(props)
   const { edges } = useNetwork()
   const nameOf = useAccountName()
-  if (answer === undefined) return problem ? <Problem text={problem} /> : <Loading />
+  if (answer === undefined) return problem ? <Problem text={problem} retry={retry} /> : <Loading />
   const [live] = answer.versions
   if (live === undefined || !isPublished(live))
     return (
@@ -76,7 +78,7 @@ function LiveVersion(props: SiteProps) {
         ],
         live.bytes !== null && ['Size', bytesText(live.bytes)],
         live.url !== null && ['Its own address', <SiteLink key="url" url={live.url} />],
-        live.cid !== null && ['Copies', `${answer.holders.length} of ${edges.length} edges store all of it`],
+        live.cid !== null && ['Storage', `${answer.holders.length} of ${edges.length} edges store all of it`],
         (domains.length > 0 || actions.includes('manage')) && [
           'Domains',
           <a key="domains" href={`#sites/${name}/domains`}>

@@ -33,15 +33,16 @@ export function WithHealth({ children }: RenderableProps<object>) {
 /** Explains why the badges cannot say what visitors get. */
 export function HealthNotice() {
   const { result, error, reload } = useHealth()
-  if (!hasBrowserWallet())
-    return <Problem text={error ? `The health of the sites is unknown: ${error.message}` : ''} />
+  if (error || !hasBrowserWallet())
+    return (
+      <Problem text={error ? `The health of the sites is unknown: ${error.message}` : ''} retry={reload} />
+    )
   return (
     <div class="notice info banner wide">
       <p>
-        {error?.message ??
-          (result
-            ? 'The health of your sites is as of your last signature.'
-            : 'Only you can see the health of your sites. Your wallet signs the request, which costs nothing.')}
+        {result
+          ? 'The health of your sites is as of your last signature.'
+          : 'Only you can see the health of your sites. Your wallet signs the request, which costs nothing.'}
       </p>
       <button type="button" onClick={reload}>
         {result ? 'Check again' : 'Show the health'}

@@ -7,7 +7,7 @@ import type { SitePage } from '../../overviews/site-pages.ts'
 import { Copyable, Search } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Heading, Pager, SiteLink } from '../controls/layout.tsx'
-import { Empty, Loading, Problem, Retry } from '../controls/states.tsx'
+import { Empty, InTerminal, Loading, Problem } from '../controls/states.tsx'
 import { agoText, countText, sentenceText, shortNumberText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
 import { useAnswer, useRound } from '../use-polling.tsx'
@@ -48,11 +48,7 @@ export function SiteList() {
     round + rightsRound,
     repeatMs,
   )
-  const waiting = problem ? (
-    <Retry problem={problem} reload={reload} />
-  ) : (
-    <Loading text="Reading your sites…" />
-  )
+  const waiting = problem ? <Problem text={problem} retry={reload} /> : <Loading text="Reading your sites…" />
   if (answer === undefined && typed === undefined) return waiting
   if (answer?.count === 0 && typed === undefined && !isViewer) return <FirstSteps />
   // The previous result stays until the new one arrives.
@@ -102,7 +98,10 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
           </button>
         </div>
       )}
-      <Problem text={traffic.error ? `The traffic is missing: ${traffic.error.message}` : ''} />
+      <Problem
+        text={traffic.error ? `The traffic is missing: ${traffic.error.message}` : ''}
+        retry={traffic.reload}
+      />
       <ul class="sites">
         {sites.map(site => {
           const at = times && Object.hasOwn(times, site.name) ? times[site.name] : undefined
@@ -200,9 +199,11 @@ function FirstSteps() {
           <Icon name="logs" />
           <h2>A project</h2>
           <p class="soft">
-            Astro, SvelteKit, Nuxt and others are built and published by a command in their folder.
+            Astro, SvelteKit, Nuxt and others need a build, which runs on your computer or in CI.
           </p>
-          <Copyable text="inxt init && inxt publish" />
+          <InTerminal>
+            <Copyable text="inxt init && inxt publish" />
+          </InTerminal>
         </section>
         <section class="stack step">
           <Icon name="origin" />

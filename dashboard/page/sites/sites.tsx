@@ -1,11 +1,12 @@
 // The pages below `#sites`: the list, a new site, and one site with its parts.
 
+import type { VNode } from 'preact'
 import type { ListedSite } from '../../overviews/network-overview.ts'
 import { Icon } from '../controls/icon.tsx'
-import { Heading, SiteLink } from '../controls/layout.tsx'
+import { Card, Heading, SiteLink } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { type SiteAction, SiteRights } from '../controls/site-rights.tsx'
-import { Empty, Loading, Retry } from '../controls/states.tsx'
+import { Empty, Loading, Problem } from '../controls/states.tsx'
 import { Services } from '../discovery/services.tsx'
 import { sentenceText } from '../format-text.ts'
 import { Objects } from '../functions/objects.tsx'
@@ -28,6 +29,7 @@ import { HealthNotice, WithHealth } from './site-health.tsx'
 import { SiteList } from './site-list.tsx'
 import { SiteRecords } from './site-records.tsx'
 import { isPublished, type SiteProps, SiteState, useServing } from './site-state.tsx'
+import { useUsedParts } from './used-parts.tsx'
 
 /** No label of a site has an underscore. */
 const newSite = '_new'
@@ -40,6 +42,7 @@ const parts = {
   logs: ['Logs', Logs],
   rules: ['Rules', Rules],
   domains: ['Domains', Domains],
+  settings: ['Settings', Settings],
   dns: ['DNS records', SiteRecords],
   origin: ['Origin and cache', Origin],
   secrets: ['Secrets and keys', Secrets],
@@ -47,10 +50,21 @@ const parts = {
   databases: ['Databases', Databases],
   objects: ['Objects', Objects],
   services: ['Apps and services', Services],
-  settings: ['Settings', Settings],
+  more: ['More', More],
   publish: ['Publish', NewVersion],
 } as const
 type PartName = keyof typeof parts
+
+/** The parts that have a tab only if the site uses them, and what "More" says about each. */
+const offers: Readonly<Record<string, string>> = {
+  dns: 'Edit the records of the domains that show this site.',
+  origin: 'Forward requests to a server of yours, and cache its responses.',
+  secrets: 'Give secrets to functions, and create keys that publish or purge.',
+  values: 'Read and change the values that functions store.',
+  databases: 'Query and restore SQL databases.',
+  objects: 'Upload and download the files in buckets.',
+  services: 'See the containers and services that run under this name.',
+}
 
 /** Permission needed to see each part. Unlisted parts show public data. */
 const partNeeds: Partial<Record<PartName, SiteAction>> = {
@@ -96,7 +110,7 @@ function Site({ name, route }: { readonly name: string; readonly route: readonly
     round + rightsRound,
     repeatMs,
   )
-  if (site === undefined) return problem ? <Retry problem={problem} reload={reload} /> : <Loading />
+  if (site === undefined) return problem ? <Problem text={problem} retry={reload} /> : <Loading />
   if (site !== null) {
     const known = partsOf(site).find(one => one === part) ?? 'overview'
     return (
@@ -119,9 +133,28 @@ function Site({ name, route }: { readonly name: string; readonly route: readonly
   )
 }
 
+function More({ site }: SiteProps): VNode {
+  const offered = partsOf(site).filter(name => offers[name])
+  return (
+    <Card class="wide" title="More" note="Not every site needs these features.">
+      <div class="stack">
+        {offered.map(name => (
+          <p key={name}>
+            <a href={`#sites/${site.name}/${name}`}>{parts[name][0]}</a>
+            <br />
+            {offers[name]}
+          </p>
+        ))}
+      </div>
+    </Card>
+  )
+}
+
 function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
   const { site } = props
   const [title, Part] = parts[part]
+  const { used, isBusy } = useUsedParts(site, part)
+  const tabs = partsOf(site).filter(name => (offers[name] ? used.includes(name) : name !== 'publish'))
   const note = (
     <>
       <SiteState site={site} /> {isPublished(site) && site.url && <SiteLink url={site.url} />}
@@ -137,19 +170,17 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
         )}
       </Heading>
       <div class="sided">
-        <nav aria-label="Parts of the site">
-          {partsOf(site)
-            .filter(name => name !== 'publish')
-            .map(name => (
-              <a
-                key={name}
-                href={`#sites/${site.name}/${name}`}
-                aria-current={name === part ? 'page' : undefined}
-                ref={name === part ? reveal : null}
-              >
-                <Icon name={name} /> {parts[name][0]}
-              </a>
-            ))}
+        <nav aria-label="Parts of the site" aria-busy={isBusy}>
+          {tabs.map(name => (
+            <a
+              key={name}
+              href={`#sites/${site.name}/${name}`}
+              aria-current={name === part ? 'page' : undefined}
+              ref={name === part ? reveal : null}
+            >
+              <Icon name={name} /> {parts[name][0]}
+            </a>
+          ))}
         </nav>
         <div class="grid">
           <RefusedNotice site={site} />

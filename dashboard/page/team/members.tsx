@@ -33,14 +33,9 @@ export function Members() {
   const address = members?.find(({ account }) => account === sequencer)?.address
   const server = isTeam ? undefined : servers.find(one => one === address)
   const powers = { server, canChange: rights?.role === 'administrator' || server !== undefined }
-  const note = isTeam ? (
-    'The team owns all sites and domains. Administrators invite and remove its members.'
-  ) : (
-    <>
-      Only <code>sudo inxt dashboard</code> on {address} invites and removes members, until{' '}
-      <code>inxt network convert</code> has run there.
-    </>
-  )
+  const note = isTeam
+    ? 'The team owns all sites and domains. Administrators invite and remove its members.'
+    : `Only the operator of ${address} invites and removes members, until the network is converted to a team.`
   return (
     <OnChange reload={list.reload}>
       <Heading title="Members" note={note}>

@@ -36,12 +36,7 @@ export function Monitoring() {
 }
 
 function Backups() {
-  const note = (
-    <>
-      A backup contains the keys of its server, so it is set up there:{' '}
-      <code>sudo inxt edge backup FOLDER --schedule daily</code>
-    </>
-  )
+  const note = 'A backup contains the keys of its server, so the operator sets it up there.'
   return (
     <ReadCard title="Backups" note={note} of={useOperation('backup.list', {})} what="backups">
       {edges => (

@@ -164,7 +164,7 @@ function MemberChoices({ attempt }: { readonly attempt: Attempt }) {
       </form>
       <small>
         <b>Already a member?</b> Create a link where you are signed in, and open it here: choose your name and
-        "Link a device", or run <code>inxt network device link</code>. You can also{' '}
+        "Link a device". You can also{' '}
         {!isTeamAddress && (
           <>
             open the address that <code>inxt dashboard</code> prints, or{' '}

@@ -8,7 +8,7 @@ import { useEffect, useState } from 'preact/hooks'
 import type { InputOf, OperationName, ResultOf } from '../../server/operations/all-operations.ts'
 import { Card, type CardProps } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
-import { Empty, Loading, Retry, Warnings } from '../controls/states.tsx'
+import { Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
 import { useRound } from '../use-polling.tsx'
 import { type ActionError, hasBrowserWallet, useVisitor } from './visitor.tsx'
 
@@ -96,7 +96,7 @@ export function Read<Result>({
   children,
 }: ReadProps<Result>) {
   if (isLocked) return <Locked what={what} unlock={reload} />
-  if (error !== undefined) return <Retry problem={error.message} reload={reload} />
+  if (error !== undefined) return <Problem text={error.message} retry={reload} />
   if (result === undefined) return <Loading text={`Reading the ${what}…`} />
   return (
     <>
