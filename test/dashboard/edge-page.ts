@@ -572,7 +572,6 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     const ofSites = [...parts.split(' ').map(part => `sites/shop/${part}`), 'sites/blog/origin']
     assert.deepEqual(await tabsOf('blog'), [...commonTabs, 'Origin and cache', 'More'])
     const size = owner.viewportSize()!
-    // The README shows the overview of this version.
     await writeFile(join(folder, 'site', 'index.html'), '<p>Winter offers\n'.repeat(500))
     await publishFrom(owner, join(folder, 'site'), 'shop', 'Add the winter offers')
     for (let i = 0; i < 40; i++) await textAt('shop')

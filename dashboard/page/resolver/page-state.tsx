@@ -48,10 +48,21 @@ export function useChange(): Change {
   return { isRunning, problem, run }
 }
 
-export function Problem({ text }: { readonly text: string | null | undefined }) {
+export function Problem({
+  text,
+  retry,
+}: {
+  readonly text: string | null | undefined
+  readonly retry?: () => void
+}) {
   return text ? (
     <p class="problem breaks" role="alert">
-      {text}
+      {text}{' '}
+      {retry && (
+        <button type="button" onClick={retry}>
+          Try again
+        </button>
+      )}
     </p>
   ) : null
 }

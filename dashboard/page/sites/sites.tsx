@@ -176,7 +176,6 @@ function SitePage({ part, ...props }: SiteProps & { readonly part: PartName }) {
               key={name}
               href={`#sites/${site.name}/${name}`}
               aria-current={name === part ? 'page' : undefined}
-              ref={name === part ? reveal : null}
             >
               <Icon name={name} /> {parts[name][0]}
             </a>
@@ -231,10 +230,4 @@ function FailureNotice({ site }: Pick<SiteProps, 'site'>) {
       </div>
     </div>
   )
-}
-
-/** On a phone the parts are one row, which scrolls sideways. */
-function reveal(link: HTMLElement | null): void {
-  const row = link?.parentElement
-  if (link && row) row.scrollLeft = link.offsetLeft - (row.clientWidth - link.offsetWidth) / 2
 }
