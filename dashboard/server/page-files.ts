@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { gzipSync } from 'node:zlib'
+import { brotliCompressSync, constants, gzipSync } from 'node:zlib'
 import { Fault } from '../../base/fault.ts'
 import { bytesResponse, type Field, type IngressResponse } from '../../edge/semantics/message.ts'
 
@@ -53,7 +53,16 @@ export async function readPageFiles(page: 'dashboard' | 'resolver' = 'dashboard'
   return new Map(names.map((name, i) => [`/${name === 'index.html' ? '' : name}`, files[i]!]))
 }
 
-const compressed = new WeakMap<Uint8Array, Uint8Array>()
+/** A higher quality would block the thread for longer, and save little. */
+const params = { [constants.BROTLI_PARAM_QUALITY]: 6 }
+const encodings = [
+  { name: 'br', compress: (bytes: Uint8Array) => brotliCompressSync(bytes, { params }) },
+  { name: 'gzip', compress: (bytes: Uint8Array) => gzipSync(bytes) },
+].map(encoding => ({
+  ...encoding,
+  accepted: new RegExp(String.raw`\b${encoding.name}\b(?!;\s*q=0(?![.\d]*[1-9]))`),
+  compressed: new WeakMap<Uint8Array, Uint8Array>(),
+}))
 
 /** Returns undefined if there is no such file. */
 export function fileResponse(
@@ -65,7 +74,9 @@ export function fileResponse(
   if (bytes === undefined) return undefined
   const type = types[path.slice(1) || 'index.html']!
   const fields: Field[] = [['Content-Type', type], ['Vary', 'Accept-Encoding'], ...fileFields]
-  if (!/\bgzip\b(?!;\s*q=0(?![.\d]*[1-9]))/.test(acceptEncoding)) return bytesResponse(200, fields, bytes)
-  if (!compressed.has(bytes)) compressed.set(bytes, gzipSync(bytes))
-  return bytesResponse(200, [...fields, ['Content-Encoding', 'gzip']], compressed.get(bytes)!)
+  const encoding = encodings.find(({ accepted }) => accepted.test(acceptEncoding))
+  if (encoding === undefined) return bytesResponse(200, fields, bytes)
+  const { name, compress, compressed } = encoding
+  if (!compressed.has(bytes)) compressed.set(bytes, compress(bytes))
+  return bytesResponse(200, [...fields, ['Content-Encoding', name]], compressed.get(bytes)!)
 }

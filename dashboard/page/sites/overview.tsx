@@ -30,9 +30,7 @@ export function Overview(props: SiteProps) {
       {isLive && (
         <Card title="Health">
           <Read of={health} what="checks">
-            {checks => (
-              <Checks checks={checks.filter(({ name, state }) => name !== 'changes' || state !== 'ok')} />
-            )}
+            {checks => <Checks checks={checks} />}
           </Read>
         </Card>
       )}
