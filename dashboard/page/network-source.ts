@@ -58,7 +58,7 @@ function chainReader({ rpc, addresses }: NetworkProfile) {
         if (chainId === addresses.chainId) return provider.request({ method, params })
       }
       throw new Error(
-        'No endpoint of the chain answers this page.\nInstall a wallet that knows the chain. `inxt dashboard` works without one.',
+        'No endpoint of the chain answers this page.\nInstall a wallet that knows the chain. Or use `inxt dashboard`.',
       )
     },
   }
