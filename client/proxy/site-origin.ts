@@ -2,7 +2,6 @@
 
 import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
-import { printableLines } from '../../base/text/printable-text.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { visitHost } from '../checks/visit-host.ts'
 import { liveEdges } from '../edges/status.ts'
@@ -12,10 +11,11 @@ import { planPublication } from '../publish/dry-run.ts'
 import { liveVersion } from '../publish/follow-source.ts'
 import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
-import { originHint, outcomeText, pageMs, requestPage, works } from '../smoke-test/request-page.ts'
+import { pageMs, requestPage } from '../smoke-test/request-page.ts'
 import { type OriginChange, type OriginSettings, RuleFiles } from './origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from './proxy-site.ts'
 import { publishRuleFiles, withFiles } from './publish-rule-files.ts'
+import { startPageWarning } from './start-page-warning.ts'
 
 export interface ProxyRequest extends SiteRequest, SessionOptions {
   readonly settings: ProxySite
@@ -82,9 +82,8 @@ async function warnOfFailure(
     return onWarning?.(
       `The origin was not tested, because ${hostname} has no certificate yet. Open ${url} later.`,
     )
-  if (works(page)) return
-  const hint = originHint(page)
-  onWarning?.(printableLines(`The start page ${outcomeText(page)} ${page.about}${hint ? ` ${hint}` : ''}`))
+  const warning = startPageWarning(page, hostname)
+  if (warning !== undefined) onWarning?.(warning)
 }
 
 /** The live version may have pages, or access rules without which the origin would be open to all. */
