@@ -20,14 +20,14 @@ test('only these files call the client for pages', () => {
     'client/checks/probe-client.ts',
     // Commands; its callers are below.
     'client/smoke-test/request-page.ts',
-    // The comparison of edges: start pages, named paths and checks of origins.
-    'services/reachability/io/check-path.ts',
     // The start page of an origin, or a named path.
     'edge/proxy/check-origin.ts',
     // The pages of a smoke test, in a version that is not live yet.
     'services/functions/smoke-test-route.ts',
     // Files of sites without functions and origins.
     'services/partners/io/open-wire.ts',
+    // The comparison of edges: start pages, named paths and checks of origins.
+    'services/reachability/io/check-path.ts',
   ])
 })
 
