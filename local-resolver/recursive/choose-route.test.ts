@@ -33,7 +33,12 @@ const rows: [findings: Findings, choices: Partial<RouteChoices>, kind: string, t
     'fallback',
     /q refuses/,
   ],
-  [{ first: 'unsigned' }, { forwarders: [{ label: '10.0.0.1' }] }, 'none', /does not forward DNSSEC/],
+  [
+    { first: 'unsigned' },
+    { forwarders: [{ label: '10.0.0.1' }] },
+    'none',
+    /does not forward DNSSEC.*`negativeTrustAnchor: \.` in resolver\.yaml/,
+  ],
   [{ first: 'silent', portalHosts: ['hotel.example'] }, {}, 'none', /open http:..hotel.example/],
   [
     { first: 'silent', portalHosts: [] },

@@ -83,11 +83,14 @@ export function chooseRoute(findings: Findings, choices: RouteChoices): Route {
   }
   if (first === 'silent' && !choices.isConnected) return stopped('this machine has no network connection')
   if (forwarders !== '') {
-    const advice = first === 'silent' ? '' : ': choose another one, or use --negative-trust-anchor .'
+    const advice =
+      first === 'silent'
+        ? ''
+        : ': choose another one, or set `negativeTrustAnchor: .` in resolver.yaml to switch validation off'
     return stopped(`${cause}${advice}`, router !== 'silent')
   }
   if (router === 'unsigned') {
-    const advice = 'use --fallback or --router always, or run `inxt resolver login`'
+    const advice = 'set `fallback` or `router: always` in resolver.yaml, or run `inxt resolver login`'
     return stopped(`${cause}, and its server ${routers} has no DNSSEC: ${advice}`, true)
   }
   if (router === 'works') return stopped(`${cause}, and --router never forbids its own server`, true)
