@@ -80,6 +80,13 @@ export class DeniedContent extends DenyChecks {
     return !this.isEmpty && this.list.deniesName(this.#registry.namesOf(label))
   }
 
+  /** Whether a part of the live version is denied. A path behind a double hash counts only after a request for it. */
+  hasPartOf(label: string): boolean {
+    const rules = this.pathRules.get(label)
+    if (rules?.byRoot || rules?.names.some(name => this.list.hasReadablePathsOf(name))) return true
+    return this.#partialRoots.has(this.#registry.rootOf(label) ?? '')
+  }
+
   hasRoot(root: string): boolean {
     const labels = this.#sites.labelsOf(root)
     if (labels.size === 0) return false

@@ -124,6 +124,21 @@ describe('denied content', () => {
       assert.deepEqual([...denied.partialRoots()], [v1])
     })
 
+  for (const rule of ['/ipns/shop.example/leak.txt', 'shop/old*', `/ipfs/${v1}/leak.txt`])
+    test(`${rule} denies a part of its site before any request, until it is removed`, () => {
+      const denied = contentOf(rule, { shop: v1, other: legacy })
+      assert.deepEqual([denied.hasPartOf('shop'), denied.hasPartOf('other')], [true, false])
+      finish(denied.setList(listOf('')))
+      assert.equal(denied.hasPartOf('shop'), false)
+    })
+
+  test('double hashes and exceptions deny no part of a site until a request is refused', () => {
+    const denied = contentOf(`//${hashed}\n!/ipns/shop/a\n!/ipfs/${v1}/b*`, { shop: v1, other: legacy })
+    assert.equal(denied.hasPartOf('shop'), false)
+    denied.refusesRequest('shop', v1, ['api', 'none'])
+    assert.deepEqual([denied.hasPartOf('shop'), denied.hasPartOf('other')], [true, false])
+  })
+
   test('a path below a domain is denied in the root of its site', () => {
     const denied = contentOf('/ipns/shop.example/old*', { shop: v1 })
     assert.deepEqual(

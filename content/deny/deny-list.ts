@@ -152,14 +152,14 @@ export class DenyList {
 
   /** Whether a rule may name a path below this name. A double hash may stand for any path. */
   hasPathsOf(name: string): boolean {
-    return (
-      this.#tables.hashed.size > 0 ||
-      this.#tables.legacy.size > 0 ||
-      this.#tables.subjectsWithPaths.get(`/ipns/${name}`) === true
-    )
+    return this.#tables.hashed.size > 0 || this.#tables.legacy.size > 0 || this.hasReadablePathsOf(name)
   }
 
-  /** Whether a readable rule names a path below this CID. */
+  hasReadablePathsOf(name: string): boolean {
+    return this.#tables.subjectsWithPaths.get(`/ipns/${name}`) === true
+  }
+
+  /** Whether a readable rule denies a path below this CID. */
   hasPathsBelow(cid: CID): boolean {
     return (
       this.#tables.subjectsWithPaths.size > 0 && this.#tables.subjectsWithPaths.get(subjectOf(cid)) === true
@@ -196,7 +196,7 @@ export class DenyList {
     const path = decodePath(rest)
     if (path === undefined) return 'the path is not valid percent-encoding'
     const subject = cid === undefined ? `/ipns/${host}` : subjectOf(cid)
-    if (path !== '') this.#draft.subjectsWithPaths.set(subject, true)
+    if (path !== '' && !isAllowed) this.#draft.subjectsWithPaths.set(subject, true)
     if (star === '') {
       this.#draft.exact.set(path === '' ? subject : `${subject}/${path}`, rule)
       return undefined

@@ -106,7 +106,7 @@ function ownContent(
     obstacleOf(label) {
       const { denied } = content
       if (siteRules.of(label) === 'unknown') return 'its rules are unknown'
-      if (denied.sites().has(label) || denied.partialRoots().has(host.sites.rootOf(label) ?? ''))
+      if (denied.sites().has(label) || denied.hasPartOf(label))
         return 'the deny list of this network names it'
       return undefined
     },
