@@ -67,7 +67,8 @@ export async function openDevnet(folder: string): Promise<Network> {
       hint:
         added === undefined
           ? 'Use `inxt network join INVITATION` or `inxt network add URL`, or start one here with `inxt devnet`. ' +
-            'On a server, run the command with sudo, after `inxt network create` or `inxt edge join`.'
+            'On a server, run the command with sudo, after `inxt network create` or `inxt edge join`. ' +
+            'If its edge runs without systemd, add --data with its data folder.'
           : `Run \`inxt network use ${added}\`, or add --network.`,
     })
   }

@@ -155,11 +155,13 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
     // Whoever asks for an older backup may not want the newer copies.
     lifted = await startAndReport(restored, options, skip === 0 ? await findId() : undefined)
   } finally {
+    // Only the service's network becomes the default of root.
+    const dataOption = isServiceFolder(data) ? '' : ` --data ${data}`
     for (const { site, reason, rule, dropped } of restored.closed ?? []) {
       if (!lifted?.includes(rule))
         printWarning(
           `${site} is blocked, because ${reason}. Publish, protect or unpublish it again, and then run: ` +
-            `sudo inxt rule remove ${site} ${rule}`,
+            `sudo inxt rule remove ${site} ${rule}${dataOption}`,
         )
       for (const summary of dropped)
         printWarning(`this rule of ${site} was not restored: ${printableText(summary)}`)
