@@ -2,15 +2,12 @@
 
 import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
-import { readName } from '../../registry-contract/io/read-name.ts'
 import { visitHost } from '../checks/visit-host.ts'
-import { liveEdges } from '../edges/status.ts'
-import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { planPublication } from '../publish/dry-run.ts'
-import { liveVersion } from '../publish/follow-source.ts'
-import { openChainOf, type SessionOptions } from '../publish/publication-session.ts'
+import type { SessionOptions } from '../publish/publication-session.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
+import { readLiveVersion } from '../publish/read-live-version.ts'
 import { pageMs, requestPage } from '../smoke-test/request-page.ts'
 import { type OriginChange, type OriginSettings, RuleFiles } from './origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from './proxy-site.ts'
@@ -43,12 +40,12 @@ export async function proxySite(request: ProxyRequest): Promise<Publication> {
 
 /** Returns the origins and the rules of the live version. Faults: chain/*, content/*. */
 export async function readOrigin(request: SiteRequest): Promise<OriginSettings> {
-  return (await readRuleFiles(request)).settings
+  return (await readLiveVersion(request, RuleFiles.read)).settings
 }
 
 /** Publishes a site of `proxySite` with another server or other rules. Faults as `proxySite`. */
 export async function changeOrigin(request: OriginRequest): Promise<Publication> {
-  const before = await readRuleFiles(request)
+  const before = await readLiveVersion(request, RuleFiles.read)
   request.onBefore?.(before.settings)
   const files = before.changed(request)
   const source = { message: 'Change the origin settings' }
@@ -56,15 +53,6 @@ export async function changeOrigin(request: OriginRequest): Promise<Publication>
   for (const note of published.ruleNotes) request.onWarning?.(note)
   await warnOfFailure(request, published)
   return published
-}
-
-async function readRuleFiles(request: SiteRequest): Promise<RuleFiles> {
-  const { network } = request
-  const name = await siteOf(request)
-  await using chain = await openChainOf(request, network.edges)
-  using blocks = readBlocksFrom(await liveEdges(network), chain)
-  const { contenthash } = await readName(chain.reader, chain.addresses, name)
-  return await RuleFiles.read(blocks.get, await liveVersion(network.edges, name, contenthash))
 }
 
 /** Only a request shows whether the edges may contact the origin, and whether it answers. */

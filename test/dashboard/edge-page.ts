@@ -300,13 +300,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await owner.getByRole('button', { name: 'Open' }).click()
     assert.equal(await owner.getByLabel('Value', { exact: true }).inputValue(), markup)
     await owner.getByRole('button', { name: 'Cancel' }).click()
-    assert.deepEqual(await tabsOf('shop'), [
-      ...commonTabs,
-      'DNS records',
-      'Secrets and keys',
-      'Stored values',
-      'More',
-    ])
+    assert.deepEqual(await tabsOf('shop'), [...commonTabs, 'DNS records', 'Secrets and keys', 'More'])
     assert.equal(
       await refusalOf(operator, { name: 'value.get', input: { site: 'shop', key: '--note' } }),
       undefined,
@@ -553,6 +547,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await writeFile(join(site, 'functions', 'order.js'), code)
     await publishFrom(owner, site, 'orders')
     assert.equal(await textAt('orders', '/order'), 'done')
+    assert.deepEqual(await tabsOf('orders'), [...commonTabs, 'Stored values', 'Databases', 'Objects', 'More'])
     await visit(owner, 'sites/orders/logs/output')
     assert.ok((await owner.getByRole('cell', { name: text }).boundingBox())!.width > 600)
     await inspectWithPhone(owner, 'output')

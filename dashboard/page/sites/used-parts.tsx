@@ -16,27 +16,25 @@ export function useUsedParts({ name: site, cid, domains, actions }: ListedSite, 
   // One request at a time, so that the open part still gets a connection.
   async function findAll(signal: AbortSignal): Promise<void> {
     async function find<Name extends OperationName>(
-      part: string,
+      parts: readonly string[],
       name: Name,
-      itemsOf: (result: ResultOf<Name>) => readonly unknown[],
+      showsUse: (result: ResultOf<Name>) => boolean,
     ): Promise<void> {
       const isUsed = await act<ResultOf<Name>>('operation', { name, input: { site } }, { signal }).then(
-        result => itemsOf(result).length > 0,
+        showsUse,
         ({ code }: ActionError) => code !== 'name/invalid' && !signal.aborted,
       )
-      if (isUsed) add(part)
+      if (isUsed) for (const part of parts) add(part)
     }
-    await find('origin', 'origin.read', ({ origins }) => origins)
-    await find('services', 'app.status', application => [application])
-    if (actions.includes('manage')) await find('services', 'service.list', services => services)
-    if (actions.includes('secretNames')) await find('secrets', 'deployKey.list', keys => keys)
-    // A wallet in the browser would ask for a signature for each of the others.
-    if (hasBrowserWallet()) return
-    if (actions.includes('secretNames')) await find('secrets', 'secret.list', secrets => secrets)
-    if (!actions.includes('values')) return
-    await find('values', 'value.list', ({ keys }) => keys)
-    await find('databases', 'database.list', databases => databases)
-    await find('objects', 'bucket.list', buckets => buckets)
+    await find(['origin'], 'origin.read', ({ origins }) => origins.length > 0)
+    // Listing a store would create it, and start its engine.
+    await find(['values', 'databases', 'objects'], 'site.functions', ({ hasFunctions }) => hasFunctions)
+    await find(['services'], 'app.status', () => true)
+    if (actions.includes('manage')) await find(['services'], 'service.list', services => services.length > 0)
+    if (!actions.includes('secretNames')) return
+    await find(['secrets'], 'deployKey.list', keys => keys.length > 0)
+    // A wallet in the browser would ask for a signature.
+    if (!hasBrowserWallet()) await find(['secrets'], 'secret.list', secrets => secrets.length > 0)
   }
   useEffect(() => {
     const left = new AbortController()

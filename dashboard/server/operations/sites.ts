@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { checkSite } from '../../../client/checks/check-site.ts'
 import { openForChecks } from '../../../client/checks/open-for-checks.ts'
+import { hasFunctions } from '../../../client/functions/has-functions.ts'
 import { readSitesHealth } from '../../../client/health/site-health.ts'
 import { renewName, transferName, unpublish } from '../../../client/names/change-name.ts'
 import { handOver } from '../../../client/names/hand-over.ts'
@@ -82,6 +83,10 @@ export const siteOperations = {
         input.site,
       )
     },
+  }),
+  'site.functions': operation({
+    input: { site },
+    run: async (input, { request }) => ({ hasFunctions: await hasFunctions({ ...input, ...request }) }),
   }),
   'site.health': operation({ input: {}, run: (_, { request }) => readSitesHealth(request) }),
 
