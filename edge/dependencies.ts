@@ -29,6 +29,7 @@ export interface Sites {
   readonly rulesOf?: (label: string) => PackedRules | 'unknown' | undefined
   /** Whether the operator refuses this path of a site. `segments` are decoded. */
   refusesPath?(label: string, root: string, segments: readonly string[]): boolean
+  refusesHost?(label: string, host: string, segments: readonly string[]): boolean
   /** Returns a promise for a moment after a publication, until it is known which version this edge can serve. */
   pending?(label: string): Promise<void> | undefined
   /** The preview or kept version that the first label of a host names (sites/version-hosts.ts). */

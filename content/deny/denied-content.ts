@@ -65,7 +65,8 @@ export class DeniedContent extends DenyChecks {
     const cid = parseCid(root)
     const isDenied = this.list.deniesName(names) || this.list.deniesCid(cid)
     if (isDenied) this.#sites.set(label, root)
-    const byName = !isDenied && names.some(name => this.list.hasPathsOf(name))
+    // If an exception overrides the rule for one name, `refusesHost` needs the names too.
+    const byName = !isDenied && names.some(name => this.list.hasPathsOf(name) || this.list.deniesName([name]))
     const byRoot = this.list.hasPathsBelow(cid)
     return byName || byRoot ? { root, names, byName, byRoot } : undefined
   }

@@ -18,6 +18,10 @@ export interface PathRules {
 
 const verdictsMax = 20_000
 
+/** An origin may decode a slash within a segment. */
+const pathOf = (segments: readonly string[]): string =>
+  segments.join('/').split('/').filter(Boolean).join('/')
+
 export abstract class DenyChecks {
   #list = new DenyList()
   readonly #verdicts = new LRUCache<string, boolean>(entriesUpTo(verdictsMax))
@@ -83,12 +87,20 @@ export abstract class DenyChecks {
     const rules = this.#rules.get(label)
     if (rules === undefined) return false
     const { names, byName, byRoot } = rules
-    // An origin may decode a slash within a segment.
-    const path = segments.join('/').split('/').filter(Boolean).join('/')
+    const path = pathOf(segments)
     const isDenied =
       (byName && this.#list.deniesName(names, path)) || (byRoot && this.#list.deniesCid(parseCid(root), path))
     if (isDenied) this.markPartial(root)
     return isDenied
+  }
+
+  /**
+   * Applies the rules for a host that is not among the names of its site, because it matches a wildcard or belongs to
+   * a stranger. They have no effect on the other hosts.
+   */
+  refusesHost(label: string, host: string, segments: readonly string[]): boolean {
+    if (this.isEmpty || this.#rules.get(label)?.names.includes(host)) return false
+    return this.#list.deniesName([host]) || this.#list.deniesName([host], pathOf(segments))
   }
 
   /** Records that a denied block or path belongs to `root`. */

@@ -159,6 +159,7 @@ export async function openContent(
     denied,
     denySources,
     onDenyListChange,
+    followHosts: domains => enforcer.followHosts(domains),
     setMirroredSites: sites => enforcer.setMirrored(sites),
     isResponsible,
   }

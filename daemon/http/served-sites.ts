@@ -21,6 +21,7 @@ export function servedSites({ edge, sites }: Pick<HttpSources, 'edge' | 'sites'>
       return name === undefined || payments.refusesVisitors(name) ? undefined : site
     },
     refusesPath: (label, root, segments) => content.denied.refusesRequest(label, root, segments),
+    refusesHost: (label, host, segments) => content.denied.refusesHost(label, host, segments),
     find(label) {
       const copy = mirrors?.table.sites.get(label)
       if (copy !== undefined)

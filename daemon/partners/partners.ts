@@ -1,10 +1,12 @@
 // Connects the partners of a private network (services/partners/) to the edge's domains, rules, store and webhooks.
 
-import { randomBytes } from 'node:crypto'
+import { randomBytes, randomUUID } from 'node:crypto'
 import { withoutFault } from '../../base/fault.ts'
 import { createHostResolver } from '../../base/io/host-addresses.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
+import { inSlice } from '../../base/io/yield.ts'
 import { memoize } from '../../base/memoize.ts'
+import { parseCid } from '../../content/dag/cid.ts'
 import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { sourceOf } from '../../resolver/replica/zone-sources.ts'
@@ -70,6 +72,10 @@ function ownContent(
     () => domainZones.zones(),
     all => new Map(all.map(zone => [nameText(zone.apex).slice(0, -1), zone])),
   )
+  const listId = memoize(
+    () => content.denied.list,
+    () => randomUUID(),
+  )
   const lookedUp = new Map<string, { readonly hosts: readonly string[]; readonly at: number }>()
   const zoneOf: OwnContent['zoneOf'] = domain => {
     if (claimsTo(host.registry.claims(), domain).length === 0) return 'released'
@@ -109,6 +115,16 @@ function ownContent(
       if (denied.sites().has(label) || denied.hasPartOf(label))
         return 'the deny list of this network names it'
       return undefined
+    },
+    deniedPathsOf(label, root) {
+      const { list, pathRules } = content.denied
+      const names = pathRules.get(label)?.names
+      if (names === undefined) return undefined
+      return {
+        revision: `${listId()} ${names}`,
+        has: path =>
+          inSlice().then(() => list.deniesName(names, path) || list.deniesCid(parseCid(root), path)),
+      }
     },
     hasUnknownRules: label => siteRules.of(label) === 'unknown',
     rulesOf: label => siteRules.inForce(label),

@@ -93,6 +93,7 @@ export async function openNaming(
       adviceFor: (domain, servers): string[] => partners?.owning.registrarAdvice(domain, servers) ?? [],
     },
   })
+  content.followHosts(domains)
   network.addReferences(() => ownerZones.roots())
   const labelOf = (name: string): string | undefined =>
     domains.labelOf(name) ?? labelBelow(suffix, name) ?? siteOfVersionHost(name, suffix)

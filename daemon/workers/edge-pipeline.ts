@@ -83,6 +83,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
       unpaidCause: hosts.unpaidCause,
       isStale: () => hosts.facts.isStale,
       refusesPath: stored.refusesPath,
+      refusesHost: stored.refusesHost,
     },
     privacy: { isTeam: () => hosts.facts.isTeam, accessTo },
     gateway: {

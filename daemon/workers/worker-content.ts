@@ -23,6 +23,7 @@ import { WorkerDenyList } from './worker-deny-list.ts'
 export interface WorkerContent extends Required<Pick<Sites, 'refusesPath'>> {
   readonly content: Content
   readonly variants: Variants
+  readonly refusesHost: DenyChecks['refusesHost']
   readonly denied: DenyChecks['has']
   readonly onDenyListChange: (action: () => void) => void
 }
@@ -69,6 +70,7 @@ export async function openWorkerContent({
     },
     variants: workerVariants(link, new VariantStore(shared.variants)),
     refusesPath: (label, root, segments) => denied.refusesRequest(label, root, segments),
+    refusesHost: (label, host, segments) => denied.refusesHost(label, host, segments),
     denied: (cid, path) => denied.has(cid, path),
     onDenyListChange: action => denied.onChange(action),
   }

@@ -32,7 +32,7 @@ export function findSite(sites: Sites, suffixes: readonly string[]): IngressStep
       return faultPage(new Fault('content/denied', `${host} is on the deny list of this edge`))
     const { root, sequence, unreachable } = found
     const { segments } = required(context, 'target')
-    if (sites.refusesPath?.(label, root, segments))
+    if (sites.refusesPath?.(label, root, segments) || sites.refusesHost?.(label, host, segments))
       return faultPage(new Fault('content/denied', `/${segments.join('/')} is on the deny list of this edge`))
     const answer = next({ ...context, site: { label, root, sequence } })
     return unreachable === undefined ? answer : andThen(answer, response => markStale(response, unreachable))

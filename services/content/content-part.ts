@@ -11,6 +11,9 @@ import type { PinnedSites } from '../../content/replication/pinned-sites.ts'
 import type { ReplicationController } from '../../content/replication/replication-controller.ts'
 import type { ServedVersions } from '../../content/replication/served-versions.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
+import type { ServedDomains } from '../domains/served-domains.ts'
+
+export type SiteHosts = Pick<ServedDomains, 'hostsBySite' | 'onLabelsChange'>
 
 /** The sites of partners, by labels that the registry cannot have. */
 export type MirroredSites = ReadonlyMap<string, { readonly root: string; readonly hosts: readonly string[] }>
@@ -30,6 +33,8 @@ export interface ContentPart {
   readonly denySources: () => DenySources
   /** Calls `action` when another deny list is in force, and awaits it. */
   readonly onDenyListChange: (action: () => unknown) => void
+  /** Makes the deny list apply to the hosts of zones. */
+  readonly followHosts: (domains: SiteHosts) => void
   /** Makes the deny list apply to the sites of partners. */
   readonly setMirroredSites: (sites: MirroredSites) => void
   /** Whether this edge is responsible for a root that a name refers to, and fetches its blocks for other edges. */

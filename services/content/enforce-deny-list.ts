@@ -1,19 +1,21 @@
 // Connects the deny list to the names of the registry and to the block store.
 
+import { isDeepStrictEqual } from 'node:util'
 import type { CID } from 'multiformats/cid'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { runInSlices } from '../../base/io/yield.ts'
-import { memoize } from '../../base/memoize.ts'
+import { memoize, onFirstUse } from '../../base/memoize.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { DeniedContent } from '../../content/deny/denied-content.ts'
 import type { DenyList } from '../../content/deny/deny-list.ts'
 import { erase, type Storage } from '../../content/deny/guard-blocks.ts'
 import type { ServedVersions } from '../../content/replication/served-versions.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { isOfSameTeam } from '../../registry-contract/names/domain-rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
-import type { MirroredSites } from './content-part.ts'
+import type { MirroredSites, SiteHosts } from './content-part.ts'
 
 export class DenyListEnforcer {
   readonly denied: DeniedContent
@@ -23,6 +25,7 @@ export class DenyListEnforcer {
   readonly #erasing = new Set<string>()
   readonly #subscribers: (() => unknown)[] = []
   readonly #mirrored = new Map<string, { readonly root: string; readonly hosts: readonly string[] }>()
+  #hostsBySite: SiteHosts['hostsBySite'] = () => new Map()
   #storage: (Storage & { readonly versions: ServedVersions }) | undefined
 
   constructor(context: EdgeContext, network: Network) {
@@ -43,15 +46,18 @@ export class DenyListEnforcer {
         const name = network.name(label)
         return name ? network.rootOf(name) : mirrored.get(label)?.root
       },
-      namesOf(label) {
+      namesOf: label => {
         if (mirrored.has(label)) return mirrored.get(label)!.hosts
         const name = network.name(label)
-        // Anybody can claim a domain for a site. Only the claims of its owner count.
+        // Anybody can claim a domain for a site. Only the domains of its owner or team count.
         const claims = (name && claimsBySite().get(name.node))?.filter(
           claim => holderOf(claim) === name?.owner,
         )
         const domains = claims?.flatMap(claim => [claim.name, `www.${claim.name}`]) ?? []
-        return [label, `${label}.${context.settings['edge.suffix']}`, ...domains]
+        for (const { host, claim } of this.#hostsBySite().get(label) ?? [])
+          if (name && (holderOf(claim) === name.owner || isOfSameTeam(network.team(), name.owner, claim)))
+            domains.push(host)
+        return [label, `${label}.${context.settings['edge.suffix']}`, ...new Set(domains)]
       },
       referencesTo: network.named.referencesTo,
     })
@@ -61,16 +67,29 @@ export class DenyListEnforcer {
       claims = registry.claims()
       if (this.denied.isEmpty) return
       const changed = before === claims ? [] : [...new Set(before).symmetricDifference(new Set(claims))]
-      for (const label of [...labels, ...changed.flatMap(({ site }) => registry.labelOf(site) ?? [])]) {
-        this.denied.check(label)
-        if (this.denied.sites().has(label)) this.#eraseSite(label)
-      }
+      for (const label of [...labels, ...changed.flatMap(({ site }) => registry.labelOf(site) ?? [])])
+        this.#check(label)
     })
   }
 
   /** Calls `subscriber` when other rules are in force. Responses that were kept must be dropped then. */
   onChange(subscriber: () => unknown): void {
     this.#subscribers.push(subscriber)
+  }
+
+  followHosts(domains: SiteHosts): void {
+    const update = (): void => {
+      const before = this.#hostsBySite
+      this.#hostsBySite = onFirstUse(domains.hostsBySite)
+      if (this.denied.isEmpty) return
+      const changed = [...new Set([...before().keys(), ...this.#hostsBySite().keys()])]
+        .filter(label => label !== undefined)
+        .filter(label => !isDeepStrictEqual(before().get(label), this.#hostsBySite().get(label)))
+      for (const label of changed) this.#check(label)
+      if (changed.length > 0) for (const subscriber of this.#subscribers) subscriber()
+    }
+    update()
+    domains.onLabelsChange(update)
   }
 
   setMirrored(sites: MirroredSites): void {
@@ -104,6 +123,11 @@ export class DenyListEnforcer {
       .then(blocks => blocks > 0 && log.info({ cid: key, blocks }, 'denied content was deleted'))
       .catch(error => log.error({ err: error, cid: key }, 'deleting denied content failed'))
       .finally(() => this.#erasing.delete(key))
+  }
+
+  #check(label: string): void {
+    this.denied.check(label)
+    if (this.denied.sites().has(label)) this.#eraseSite(label)
   }
 
   async #sweep(): Promise<void> {

@@ -154,6 +154,19 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
       const withZone = [...served.keys()].filter(domain => !awaitsZone(domain))
       return new Map(withZone.map(domain => [domain, sitesOf(domain)]))
     },
+    /** Returns the hosts that show each site, with the claim of their domain. */
+    hostsBySite() {
+      const hosts = [...served].flatMap(([domain, { confirmed }]) => {
+        const shown = sitesOf(domain)
+        const named = new Set([domain, `www.${domain}`, ...(shown.byHost?.keys() ?? [])])
+        return Array.from(named, host => ({
+          host,
+          claim: confirmed.claim,
+          site: siteInDomain(host, domain, shown),
+        }))
+      })
+      return Map.groupBy(hosts, ({ site }) => site)
+    },
     /** Returns the sites that the hosts of a served domain show. */
     shownSites(domain: string): string[] {
       const { label, byHost } = sitesOf(domain)

@@ -5,6 +5,8 @@ import type { CID } from 'multiformats/cid'
 import { Fault } from '../../base/fault.ts'
 import type { Block } from '../../content/dag/block.ts'
 import { dagPbCodec, formatCid, inlineBytes } from '../../content/dag/cid.ts'
+import { decodeNode } from '../../content/dag/decode-node.ts'
+import { listDirectory } from '../../content/dag/list-directory.ts'
 import { readFile } from '../../content/dag/read-file.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { walk } from '../../content/dag/walk-blocks.ts'
@@ -112,6 +114,35 @@ export async function obstacleIn(get: GetBlock, root: CID): Promise<string | und
     if ((await resolvePath(get, root, file)).kind !== 'missing') return obstacle
   const { origins } = await redirectsIn(get, root)
   return origins.length > 0 ? 'it has an origin or an application in _redirects' : undefined
+}
+
+export interface DeniedPaths {
+  /** Changes whenever `has` may answer differently. */
+  readonly revision: string
+  has(path: string): Promise<boolean>
+}
+
+const comparedPathsMax = 200_000
+
+/** Like `obstacleIn`. A double hash does not reveal its path, so every path of the version is tried. */
+export async function deniedPathIn(
+  get: GetBlock,
+  root: CID,
+  denied: DeniedPaths,
+): Promise<string | undefined> {
+  const queue = [{ cid: root, prefix: '' }]
+  for (const { cid, prefix } of queue) {
+    const kind = cid.code === dagPbCodec && decodeNode(cid, await get(cid)).kind
+    if (kind !== 'directory' && kind !== 'shard') continue
+    for await (const entry of listDirectory(get, cid, { entriesMax: comparedPathsMax })) {
+      const path = prefix + entry.name
+      for (const spelling of new Set([path, path.replace(/\.html$/, '')]))
+        if (await denied.has(spelling)) return 'the deny list of this network names one of its paths'
+      if (queue.push({ cid: entry.cid, prefix: `${path}/` }) > comparedPathsMax)
+        return 'it has too many files to compare with the deny list'
+    }
+  }
+  return undefined
 }
 
 export async function redirectsIn(get: GetBlock, root: CID): Promise<Redirects> {

@@ -14,7 +14,7 @@ import { nameText } from '../../resolver/wire/name.ts'
 import type { BaseHost } from '../host.ts'
 import type { SiteRule } from '../rules/api.ts'
 import { domainName, isMirrorable, partnerLimits } from './api.ts'
-import { type CopyStore, obstacleIn } from './copy-store.ts'
+import { type CopyStore, type DeniedPaths, deniedPathIn, obstacleIn } from './copy-store.ts'
 import { type OtherUse, otherUsesIn, outageWarning } from './other-uses.ts'
 import type { Owned, Partnerships } from './partnerships.ts'
 
@@ -46,6 +46,8 @@ export interface OwnContent {
   rootOf(label: string): string | undefined
   /** Returns what keeps any version of a site from partners, such as the deny list. */
   obstacleOf(label: string): string | undefined
+  /** Returns undefined if no deny rule can name a path of the site. */
+  deniedPathsOf(label: string, root: string): DeniedPaths | undefined
   /** Returns the rules in force. */
   rulesOf(label: string): readonly OwnRule[]
   /** Sets, by domain, the name servers of partners that its zone lists. */
@@ -101,7 +103,7 @@ export class Planner {
   readonly #own: OwnContent
   readonly #store: CopyStore
   readonly #partnerships: Partnerships
-  /** By root. Empty for a static version. */
+  /** By root and revision of the denied paths. Empty for a static version. */
   readonly #obstacles = new LRUCache<string, string>(entriesUpTo(10_000))
   readonly #reading = new Map<string, Promise<unknown>>()
   readonly #failedAt = new LRUCache<string, number>(entriesUpTo(1000))
@@ -179,7 +181,10 @@ export class Planner {
   /** Judges a site without its domains. */
   siteOf(id: string, name: string): PlannedSite {
     const root = this.#own.rootOf(name)
-    const ofVersion = root === undefined ? 'it has no version' : this.#knownObstacle(root)
+    const ofVersion =
+      root === undefined
+        ? 'it has no version'
+        : this.#knownObstacle(root, this.#own.deniedPathsOf(name, root))
     if (ofVersion === '') this.#wereStatic.add(name)
     else if (ofVersion !== undefined) this.#wereStatic.delete(name)
     const rules = this.#own.rulesOf(name)
@@ -227,22 +232,25 @@ export class Planner {
     return this.#reading.size === 0 ? undefined : Promise.all(this.#reading.values())
   }
 
-  #knownObstacle(root: string): string | undefined {
+  #knownObstacle(root: string, denied?: DeniedPaths): string | undefined {
     const { clock } = this.#host
-    const known = this.#obstacles.get(root)
-    const isPaused = clock.now() - (this.#failedAt.get(root) ?? Number.NEGATIVE_INFINITY) < readAgainMs
-    if (known !== undefined || this.#reading.has(root) || isPaused) return known
+    const key = root + (denied?.revision ?? '')
+    const known = this.#obstacles.get(key)
+    const isPaused = clock.now() - (this.#failedAt.get(key) ?? Number.NEGATIVE_INFINITY) < readAgainMs
+    if (known !== undefined || this.#reading.has(key) || isPaused) return known
     const read = async (): Promise<void> => {
-      this.#failedAt.set(root, clock.now())
+      this.#failedAt.set(key, clock.now())
       const cid = parseCid(root)
-      this.#obstacles.set(root, (await obstacleIn(this.#store.blocksOf(cid), cid)) ?? '')
-      this.#failedAt.delete(root)
+      const get = this.#store.blocksOf(cid)
+      const obstacle = (await obstacleIn(get, cid)) ?? (denied && (await deniedPathIn(get, cid, denied)))
+      this.#obstacles.set(key, obstacle ?? '')
+      this.#failedAt.delete(key)
     }
     this.#reading.set(
-      root,
+      key,
       read()
         .catch(withoutFault)
-        .finally(() => this.#reading.delete(root)),
+        .finally(() => this.#reading.delete(key)),
     )
     return undefined
   }

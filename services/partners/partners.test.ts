@@ -728,6 +728,17 @@ describe('a site that stops being static', () => {
   })
 })
 
+for (const path of ['img/a.txt', 'img', 'index'])
+  test(`a site leaves the partner while its path ${path} is denied, without a request for it`, async () => {
+    const { world, owner, host } = await partnered()
+    owner.deniedPath = path
+    await world.pass(140)
+    assert.equal(host.store.blocks.size, 0)
+    owner.deniedPath = 'a.txt'
+    await world.pass(30)
+    assert.equal(await textAt(host), 'first')
+  })
+
 describe('an owner with two edges', () => {
   async function withTwoEdges() {
     const { world, owner, host } = await partnered()

@@ -101,6 +101,7 @@ export class Team {
   readonly suffix: string
   /** By label. */
   readonly roots = new Map<string, string>()
+  deniedPath: string | undefined
   readonly withRules = new Set<string>()
   /** The rules of the site `shop`. */
   readonly rules: { id: string; rule: SiteRule }[] = []
@@ -350,6 +351,10 @@ export class Team {
       denySources: () => ({ own: [...this.store.denied].join('\n'), others: [] }),
       rootOf: label => this.roots.get(label),
       obstacleOf: label => (this.withRules.has(label) ? 'it has rules' : undefined),
+      deniedPathsOf: () =>
+        this.deniedPath === undefined
+          ? undefined
+          : { revision: this.deniedPath, has: async path => path === this.deniedPath },
       hasUnknownRules: label => this.withRules.has(label),
       rulesOf: label => (label === 'shop' ? this.rules : []),
       listServers: servers => {
