@@ -63,7 +63,7 @@ export const faultCodes = {
   ],
   'content/denied': [
     'The operator of this edge refuses to store and serve this content.',
-    'Use another edge. Operators list such content in content.denyLists.',
+    'Leave that content out, or ask the operator, who sees the rules with `inxt deny list`.',
   ],
   'content/unsupported': [
     'This type of content is not supported.',

@@ -173,7 +173,7 @@ async function requireLookups(page: ListenAddress | undefined): Promise<void> {
     `the resolver cannot look up names${problem ? `, because ${problem}` : ''}`,
     {
       meaning:
-        'The service is installed and runs, but this machine does not use it. Do not change the router yet.',
+        'The service is installed and runs, but this machine does not use it, and other devices should not yet.',
       hint:
         page === undefined
           ? 'Make sure that `dig @127.0.0.1 example.com` works and is not blocked. Then run this command again.'
