@@ -94,6 +94,7 @@ export class WatchedTargets {
       soak.log(`the nginx of the ${target.kind} ${target.name} ${outage}`)
       Object.assign(target, { isDown: true, awaited: 'began', failures: target.failures + 1 })
       await target.nginx.fail(outage)
+      await expectAnswer(soak, target)
     }
     await Promise.all([this.#requireMessages(soak, targets), soak.work()])
     await this.#requireStates(soak)
@@ -102,6 +103,7 @@ export class WatchedTargets {
       soak.log(`the nginx of the ${target.kind} ${target.name} is back`)
       Object.assign(target, { isDown: false, awaited: 'ended' })
       await target.nginx.recover()
+      await expectAnswer(soak, target)
     }
     await this.#requireMessages(soak, targets)
     await this.#requireAnswers(soak, targets)
@@ -128,8 +130,6 @@ export class WatchedTargets {
   /** DNS gives the backup exactly while the server of a record is down. */
   async #requireAnswers(soak: Soak, targets: readonly Target[]): Promise<void> {
     const records = targets.filter(({ kind }) => kind === 'record')
-    for (const { fact, isDown } of records)
-      await fact.change(isDown ? backupAddress : soak.network.bed.hub, async () => ({ result: 'confirmed' }))
     await requireServed(
       soak.network.edges,
       records.map(({ fact }) => fact),
@@ -175,6 +175,12 @@ export class WatchedTargets {
         )
     }
   }
+}
+
+/** Called at once, because other actions check the records of the zone during an outage. */
+async function expectAnswer(soak: Soak, { kind, fact, isDown }: Target): Promise<void> {
+  if (kind !== 'record') return
+  await fact.change(isDown ? backupAddress : soak.network.bed.hub, async () => ({ result: 'confirmed' }))
 }
 
 async function addOrigin(soak: Soak, nginx: Nginx): Promise<Pick<Target, 'kind' | 'name' | 'fact'>> {
