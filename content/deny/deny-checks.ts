@@ -95,8 +95,8 @@ export abstract class DenyChecks {
   }
 
   /**
-   * Applies the rules for a host that is not among the names of its site, because it matches a wildcard or belongs to
-   * a stranger. They have no effect on the other hosts.
+   * Applies the rules for a host that is not among the names of its site, because it matches a wildcard, belongs to a
+   * stranger, or is denied as a whole and has only a SITE record. They have no effect on the other hosts.
    */
   refusesHost(label: string, host: string, segments: readonly string[]): boolean {
     if (this.isEmpty || this.#rules.get(label)?.names.includes(host)) return false

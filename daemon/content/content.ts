@@ -160,6 +160,7 @@ export async function openContent(
     denySources,
     onDenyListChange,
     followHosts: domains => enforcer.followHosts(domains),
+    hasDeniedHost: label => enforcer.hasDeniedHost(label),
     setMirroredSites: sites => enforcer.setMirrored(sites),
     isResponsible,
   }

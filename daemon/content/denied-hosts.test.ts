@@ -47,11 +47,15 @@ for (const rule of [host, `/ipns/${host}/v.txt`]) {
       const { enforcer, denied, showAt, refuses } = await edgeWith(rule, owner)
       const dropResponses = t.mock.fn()
       enforcer.onChange(dropResponses)
-      assert.ok(denied.sites().has('shop') || denied.hasPartOf('shop'))
+      assert.ok(enforcer.hasDeniedHost('shop') || denied.hasPartOf('shop'))
       showAt('other.example.com')
       assert.equal(refuses('shop.inxt'), false)
       showAt(host)
-      assert.deepEqual([refuses(host), refuses('shop.inxt'), dropResponses.mock.callCount()], [true, true, 2])
+      assert.deepEqual(
+        [refuses(host), refuses('shop.inxt'), dropResponses.mock.callCount()],
+        [true, rule !== host, 2],
+      )
+      assert.equal(denied.sites().size, 0, 'a record must not delete a site')
     })
 
   for (const [owner, record] of [

@@ -112,7 +112,7 @@ function ownContent(
     obstacleOf(label) {
       const { denied } = content
       if (siteRules.of(label) === 'unknown') return 'its rules are unknown'
-      if (denied.sites().has(label) || denied.hasPartOf(label))
+      if (denied.sites().has(label) || denied.hasPartOf(label) || content.hasDeniedHost(label))
         return 'the deny list of this network names it'
       return undefined
     },

@@ -35,6 +35,8 @@ export interface ContentPart {
   readonly onDenyListChange: (action: () => unknown) => void
   /** Makes the deny list apply to the hosts of zones. */
   readonly followHosts: (domains: SiteHosts) => void
+  /** Whether the deny list refuses a site at one of its hosts only. */
+  readonly hasDeniedHost: (label: string) => boolean
   /** Makes the deny list apply to the sites of partners. */
   readonly setMirroredSites: (sites: MirroredSites) => void
   /** Whether this edge is responsible for a root that a name refers to, and fetches its blocks for other edges. */

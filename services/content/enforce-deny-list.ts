@@ -49,15 +49,15 @@ export class DenyListEnforcer {
       namesOf: label => {
         if (mirrored.has(label)) return mirrored.get(label)!.hosts
         const name = network.name(label)
-        // Anybody can claim a domain for a site. Only the domains of its owner or team count.
+        // Anybody can claim a domain for a site. Only the claims of its owner count.
         const claims = (name && claimsBySite().get(name.node))?.filter(
           claim => holderOf(claim) === name?.owner,
         )
         const domains = claims?.flatMap(claim => [claim.name, `www.${claim.name}`]) ?? []
-        for (const { host, claim } of this.#hostsBySite().get(label) ?? [])
-          if (name && (holderOf(claim) === name.owner || isOfSameTeam(network.team(), name.owner, claim)))
-            domains.push(host)
-        return [label, `${label}.${context.settings['edge.suffix']}`, ...new Set(domains)]
+        const names = [label, `${label}.${context.settings['edge.suffix']}`, ...domains]
+        // A denied name deletes its site, which a change of records must not do. Such a host is refused alone.
+        const hosts = this.#ownHostsOf(label).filter(host => !this.denied.list.deniesName([...names, host]))
+        return [...new Set([...names, ...hosts])]
       },
       referencesTo: network.named.referencesTo,
     })
@@ -92,6 +92,12 @@ export class DenyListEnforcer {
     domains.onLabelsChange(update)
   }
 
+  hasDeniedHost(label: string): boolean {
+    return (
+      !this.denied.isEmpty && this.#ownHostsOf(label).some(host => this.denied.refusesHost(label, host, []))
+    )
+  }
+
   setMirrored(sites: MirroredSites): void {
     const labels = new Set([...this.#mirrored.keys(), ...sites.keys()])
     this.#mirrored.clear()
@@ -123,6 +129,15 @@ export class DenyListEnforcer {
       .then(blocks => blocks > 0 && log.info({ cid: key, blocks }, 'denied content was deleted'))
       .catch(error => log.error({ err: error, cid: key }, 'deleting denied content failed'))
       .finally(() => this.#erasing.delete(key))
+  }
+
+  /** Returns the hosts that show a site in the zones of its owner or team. */
+  #ownHostsOf(label: string): string[] {
+    const owner = this.#network.name(label)?.owner
+    if (owner === undefined) return []
+    return (this.#hostsBySite().get(label) ?? [])
+      .filter(({ claim }) => holderOf(claim) === owner || isOfSameTeam(this.#network.team(), owner, claim))
+      .map(({ host }) => host)
   }
 
   #check(label: string): void {
