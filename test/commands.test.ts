@@ -72,17 +72,17 @@ function refusal(command: Command, words: readonly string[], isWhole: boolean): 
   const given = { positionals: 0, options: new Set<string>() }
   for (let i = 0; i < words.length; i++) {
     const word = words[i]!
-    if (word === '>' || word === '>>' || word === '--help' || word === '&&') break
+    if (['>', '>>', '2>', '--help', '&&'].includes(word)) break
     if (word === '…' || word === '|') continue
     if (word === '--') {
       given.positionals += words.length - i - 1
       break
     }
-    if (!word.startsWith('--')) given.positionals++
+    if (!/^-(-|[a-z]$)/.test(word)) given.positionals++
     else {
-      const option = command.options.find(({ long }) => long === word)
+      const option = command.options.find(({ long, short }) => long === word || short === word)
       if (option === undefined) return `no ${word}`
-      given.options.add(word)
+      given.options.add(option.long!)
       if (option.required || (option.optional && !words[i + 1]?.startsWith('-'))) i++
     }
   }
