@@ -1,5 +1,6 @@
 // A private network of one edge. A guest joins on the edge's page and runs a site there, and the operator uses
 // `inxt dashboard` on the server. The root server is an address at which nothing listens.
+// biome-ignore-all lint/performance/useDomNodeTextContent: folded text must not count as shown
 
 import assert from 'node:assert/strict'
 import { Resolver } from 'node:dns/promises'

@@ -3,7 +3,7 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { globSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
+import { readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs'
 import { cp, mkdir, rm, symlink, writeFile } from 'node:fs/promises'
 import { hostname, release as kernelVersion } from 'node:os'
 import { join } from 'node:path'
@@ -94,10 +94,9 @@ async function recordNetwork(commandNames: readonly string[]): Promise<void> {
 /** Packs the data folder and the members' profiles, without the names of this machine. */
 function packNetwork(): void {
   const parts = ['edge', 'ada', 'ben']
-  for (const path of globSync(
-    parts.map(part => `${part}/**`),
-    { cwd: folder },
-  )) {
+  // A glob would miss hidden folders, such as that of the upgrade note.
+  for (const path of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
+    if (!parts.some(part => path.startsWith(`${part}/`))) continue
     const file = join(folder, path)
     if (!statSync(file).isFile()) continue
     if (/(^|\/)lock$|\.log$/.test(path)) {
