@@ -4,7 +4,8 @@
 // Each answer belongs to a group of clients with the same rules. Only JavaScript knows who may use the resolver, and
 // with which rules, so it admits each client to its group for a short time.
 //
-// JavaScript fills and clears the table (local-resolver/recursive/io/repeated-answers.ts), and only its thread reads it.
+// JavaScript fills and clears the table, and only its thread reads it
+// (local-resolver/recursive/io/repeated-answers.ts).
 
 #pragma once
 
