@@ -384,7 +384,7 @@ describe('the library', () => {
       ...request,
       settings: { origin: `http://${team.rootAddress}` },
     })
-    assert.match(warnings.join(), /502 .*origin\.privateNetworks/)
+    assert.match(warnings.join(), /502: .*origin\.privateNetworks/)
     const checked = await inxt.verifyReceipts({
       network,
       receipts: [...receipts, { ...receipts[0]!, signedAt: 1 }],
