@@ -16,6 +16,7 @@ const machineTrouble = ['app/failed', 'publish/timeout', 'net/unreachable'] as c
 export const firstApplicationActions = [
   'deploy the application',
   'write notes',
+  'import a cut volume',
   'update the application',
   'restart the application',
   'stop and start the application',
