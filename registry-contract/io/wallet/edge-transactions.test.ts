@@ -115,10 +115,12 @@ describe('operator', () => {
     const data = calls.encodeFunctionData('slash', words)
     await chain.rpc.call('anvil_impersonateAccount', [SlashPolicy.address])
     await chain.rpc.call('anvil_setBalance', [SlashPolicy.address, '0xde0b6b3a7640000'])
-    await chain.rpc.call('eth_sendTransaction', [
+    const hash = await chain.rpc.call('eth_sendTransaction', [
       { from: SlashPolicy.address, to: EdgeRegistry.address, data },
     ])
-    await eventually('the stake is taken', async () => (await operator.edgeState(other.peerKey)).stake === 0n)
+    // While Anvil mines a block, a read can see its changes, and the next one miss them.
+    await eventually('the block is mined', () => chain.rpc.call('eth_getTransactionReceipt', [hash]))
+    assert.equal((await operator.edgeState(other.peerKey)).stake, 0n)
     await expectFault(
       operator.registerEdge(other, signOther),
       'wallet/refused',
