@@ -79,6 +79,9 @@ export async function checkOrigin(
   const { failure, status, headers, body } = await visitPage(send, { host, path, isSecure: true }, limits)
   if (unanswered !== undefined) return resultOfFailure(unanswered, check)
   if (status === null) return failure === 'timeout' ? timedOut(timeoutS) : brokenOff
+  const reason = `it answered ${status} for ${host}${path}`
+  // A wrong scheme or Host has this effect, but so has a working API that expects parameters.
+  if (isDefault && (status === 400 || status === 421)) return { ...healthy, reason }
   if (check.isForeign) return healthy
   const response = { status, location: headerOf(headers, 'location'), body: [body] }
   const visited = visitedHost(visit.fields, check)
@@ -92,7 +95,7 @@ export async function checkOrigin(
   if (isDefault) {
     // A server that does not know HEAD answers with 501.
     const isDown = failure === 'server-error' && status !== 501 && !(status === 500 && check.isUnvisited)
-    return isDown ? failing(`it answered ${status} for ${host}${path}`) : healthy
+    return isDown ? failing(reason) : healthy
   }
   const result = await judgeResponse(response, check, `${host}${path}`)
   if (result.state === 'healthy') return result

@@ -74,6 +74,12 @@ test('the default check fails only for an outage', async () => {
   )
 })
 
+test('an origin that rejects the default check stays healthy, and its status is shown', async () => {
+  for (const rule of [whole, api, folder])
+    for (const status of [400, 421])
+      assert.equal(await setUp(rule, undefined, () => status).probe(), `healthy it answered ${status} for /`)
+})
+
 test('the default check can be switched off, and an open network has none', () => {
   const count = (origin: object, defaultCheck: 'on' | 'off') =>
     setUp(whole, origin, () => 200, defaultCheck).targets.length
