@@ -29,7 +29,7 @@ import { edgeHomepage } from './pipeline/edge-homepage.ts'
 import { edgeHost, type Hosts } from './pipeline/edge-host.ts'
 import { edgeRoutes } from './pipeline/edge-routes.ts'
 import { fileOrRedirect } from './pipeline/file-or-redirect.ts'
-import { findSite } from './pipeline/find-site.ts'
+import { allowedFiles, findSite } from './pipeline/find-site.ts'
 import { finishResponse } from './pipeline/finish-response.ts'
 import { answerByFunction, functions } from './pipeline/functions.ts'
 import { handleFaults } from './pipeline/handle-faults.ts'
@@ -128,7 +128,7 @@ export function createIngress(options: IngressOptions): Handler {
   const byName = pullByName(options.pull, { isByHash, suffixes, atEdge })
   const pull = withFailurePage(
     isolateOrigins(limitPreviews(byName, sites, ruleCache), sites),
-    versions,
+    allowedFiles(sites, versions),
     content,
   )
   const { countryOf, httpsPort = 0, hasPlainDomains, hasCertificate, privacy } = options
@@ -177,7 +177,7 @@ export function createIngress(options: IngressOptions): Handler {
       functions(options.functions, isByHash, suffixes, rulesOf),
       originForOtherMethods(pull),
       allowedMethods(),
-      fileOrRedirect(versions, securityFields, pull),
+      fileOrRedirect(versions, allowedFiles(sites, versions), securityFields, pull),
       protectedFiles(rulesOf, guard, options.functions),
       chooseCompression(content, options.variants),
       preconditions(),

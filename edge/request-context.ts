@@ -5,7 +5,7 @@
 
 import { assert } from '../base/fault.ts'
 import type { Step } from '../base/pipeline.ts'
-import type { Site } from './dependencies.ts'
+import type { Resolved, Site } from './dependencies.ts'
 import type { Authority } from './semantics/host-and-port.ts'
 import type { Answer, IngressRequest, Representation } from './semantics/message.ts'
 import type { Target } from './semantics/request-target.ts'
@@ -74,6 +74,7 @@ export function requestedAddress(context: RequestContext): RequestedAddress {
   return { segments, directory, query, text, unfit, host: required(context, 'authority').host, scheme }
 }
 
+export type ResolveFile = (context: RequestContext, path: string) => Resolved | Promise<Resolved>
 export type IngressStep = Step<RequestContext, Answer>
 
 export function required<Key extends keyof RequestContext>(

@@ -71,19 +71,19 @@ export abstract class DenyChecks {
     return verdict
   }
 
+  /** Leaves out the rules for names, because several sites may have this root. */
   hasPath(root: string, path: string): boolean {
-    if (this.isEmpty) return false
-    const labels = [...this.#sitesWithPaths.labelsOf(root)]
-    const isDeniedBelow = (label: string): boolean =>
-      this.#list.deniesName(this.#rules.get(label)!.names, path)
-    return labels.some(isDeniedBelow) || this.#list.deniesCid(parseCid(root), path)
+    return !this.isEmpty && this.#list.deniesCid(parseCid(root), path)
   }
 
   /**
    * Whether a rule names the requested path of a site, be it that of a file, a function or an origin. Every request
-   * asks, so a site without rules for paths costs one look-up.
+   * asks, so a site without rules for paths costs one look-up. The host of a CID has that as its label, and follows
+   * the rules of all sites with this root.
    */
   refusesRequest(label: string, root: string, segments: readonly string[]): boolean {
+    const sites = label === root ? [...this.#sitesWithPaths.labelsOf(root)] : undefined
+    if (sites?.some(site => site !== label && this.refusesRequest(site, root, segments))) return true
     const rules = this.#rules.get(label)
     if (rules === undefined) return false
     const { names, byName, byRoot } = rules

@@ -139,13 +139,26 @@ describe('denied content', () => {
     assert.deepEqual([denied.hasPartOf('shop'), denied.hasPartOf('other')], [true, false])
   })
 
-  test('a path below a domain is denied in the root of its site', () => {
+  test('a path below a domain is denied at the host of its root', () => {
     const denied = contentOf('/ipns/shop.example/old*', { shop: v1 })
     assert.deepEqual(
-      [denied.hasPath(v1, 'old/a'), denied.hasPath(v1, 'new'), denied.sites().size],
+      [
+        denied.refusesRequest(v1, v1, ['old', 'a']),
+        denied.refusesRequest(v1, v1, ['new']),
+        denied.sites().size,
+      ],
       [true, false, 0],
     )
   })
+})
+
+test('double hashes may name a path of a site, unless a later exception covers all of it', () => {
+  const hashed = `//${hash('sha256', 'a')}`
+  const mayName = (...rules: string[]) => listOf(rules.join('\n')).hasHashesFor(['shop', 'shop.inxt'])
+  for (const rule of ['', '!shop', '!shop/a*', '!other/*']) assert.equal(mayName(hashed, rule), true, rule)
+  assert.equal(mayName('!shop/*', hashed), true)
+  assert.equal(mayName(hashed, '!shop/*'), false)
+  assert.equal(mayName('other', '//invalid', `!${hashed}`), false)
 })
 
 test('a list may end its lines in any way', () => {

@@ -51,6 +51,9 @@ const later = (a: Rule, b: Rule = 0): Rule => (Math.abs(b) > Math.abs(a) ? b : a
 /** 128 bits rule out collisions, and need a quarter of the memory of the digits. */
 const keyOf = (digits: string): string => Buffer.from(digits.slice(0, 32), 'hex').toString('latin1')
 
+/** The key in `exact` for the last double hash that denies. No subject has this form. */
+const anyHash = '//'
+
 type Prefixes = { readonly prefix: string; readonly rule: Rule }[]
 
 class Draft {
@@ -134,6 +137,7 @@ export class DenyList {
         const error = this.#addRule(item, hint)
         if (error === undefined) this.#size++
         else if (this.errors.length < errorsMax) this.errors.push(`${source}:${line}: ${error}`)
+        if (error === undefined && item.startsWith('//')) this.#draft.exact.set(anyHash, this.#size)
       }
       start = end + 1
       yield
@@ -152,7 +156,14 @@ export class DenyList {
 
   /** Whether a rule may name a path below this name. A double hash may stand for any path. */
   hasPathsOf(name: string): boolean {
-    return this.#tables.hashed.size > 0 || this.#tables.legacy.size > 0 || this.hasReadablePathsOf(name)
+    return this.#tables.exact.get(anyHash) !== undefined || this.hasReadablePathsOf(name)
+  }
+
+  /** Whether a double hash may deny a path of a site. It cannot if a later rule covers all its paths. */
+  hasHashesFor(names: readonly string[]): boolean {
+    const last = this.#tables.exact.get(anyHash)
+    const prefixes = names.flatMap(name => this.#tables.prefixes.get(`/ipns/${name}`) ?? [])
+    return last !== undefined && !prefixes.some(({ prefix, rule }) => prefix === '' && Math.abs(rule) > last)
   }
 
   hasReadablePathsOf(name: string): boolean {

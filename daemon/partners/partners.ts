@@ -122,6 +122,7 @@ function ownContent(
       if (names === undefined) return undefined
       return {
         revision: `${listId()} ${names}`,
+        areHashed: list.hasHashesFor(names),
         has: path =>
           inSlice().then(() => list.deniesName(names, path) || list.deniesCid(parseCid(root), path)),
       }

@@ -1,6 +1,7 @@
 // Two workers over real links, with a real store and a provider on loopback.
 
 import assert from 'node:assert/strict'
+import { hash } from 'node:crypto'
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
@@ -43,7 +44,7 @@ let fixture: Fixture
 let root: string
 let provider: Provider
 before(async () => {
-  fixture = await buildFixture(files, partBytes)
+  fixture = await buildFixture({ ...files, _redirects: '/alias /first.jpg 200' }, partBytes)
   root = formatCid(fixture.root)
   provider = await listenAsProvider((request, response) => {
     const block = fixture.blocks.get(/^\/ipfs\/(\w+)\?format=raw$/.exec(request.url!)?.[1] ?? '')
@@ -108,9 +109,13 @@ async function openThread(t: TestContext, group: ThreadGroup) {
   const versions = new SiteVersions(content)
   opened.onDenyListChange(() => versions.clear())
   const sites = { find: () => ({ root, sequence: 1 }), refusesPath }
-  const { port } = await start(ingressOf({ content, variants, versions, sites }))
+  const { port } = await start(
+    ingressOf({ content, variants, versions, sites, gateway: { isServed: () => true } }),
+  )
   const ask = (name: string, ...fields: string[]) => raw(port, get(`/${name}`, ...fields, last))
-  return { ...opened, report, ask }
+  const statusAt = async (host: string, path: string) =>
+    (await raw(port, get(path, last).replace('welcome.inxt', host))).split(' ')[1]
+  return { ...opened, report, ask, statusAt }
 }
 
 test('threads read stored files without the main thread, and share one memory', async t => {
@@ -171,6 +176,20 @@ test('a deny list holds in present and later threads once it is in force, until 
     if (rule === 'welcome') continue
     assert.match(await one.ask('second.jpg'), /^HTTP\/1.1 200/)
     if (rule.includes('/')) await eventually('the site is partial', () => denied.partialRoots().has(root))
+  }
+})
+
+test('a rule for a path of one site spares another site with the same root', async t => {
+  const { one, deny, labels } = await openEdge(t)
+  labels.push('stranger')
+  for (const rule of ['stranger/first.jpg', `//${hash('sha256', 'stranger/first.jpg')}`]) {
+    await deny(rule)
+    for (const path of ['/first.jpg', '/alias']) {
+      assert.equal(await one.statusAt('welcome.inxt', path), '200')
+      assert.equal(await one.statusAt('stranger.inxt', path), '451')
+      assert.equal(await one.statusAt(`${root}.ipfs.inxt`, path), '451')
+    }
+    assert.equal(await one.statusAt(`${root}.ipfs.inxt`, '/second.jpg'), '200')
   }
 })
 

@@ -6,7 +6,13 @@
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { errorPage } from '../error-page.ts'
 import type { OriginPull } from '../proxy/origin-pull.ts'
-import { type IngressStep, type RequestContext, requestedAddress, required } from '../request-context.ts'
+import {
+  type IngressStep,
+  type RequestContext,
+  type ResolveFile,
+  requestedAddress,
+  required,
+} from '../request-context.ts'
 import { detachedString } from '../semantics/detached-string.ts'
 import { emptyResponse, type IngressResponse } from '../semantics/message.ts'
 import type { Target } from '../semantics/request-target.ts'
@@ -19,6 +25,7 @@ import { unfitPath } from './validate-request.ts'
 
 export function fileOrRedirect(
   versions: SiteVersions,
+  resolveFile: ResolveFile,
   securityFieldsOf: SecurityFields,
   pull: OriginPull,
 ): IngressStep {
@@ -31,7 +38,7 @@ export function fileOrRedirect(
     const rules = required(context, 'rules')
     const requested = requestedAddress(context)
     const version = versions.versionOf(site)
-    const resolve = (path: string) => versions.resolve(site.root, path, request)
+    const resolve = (path: string) => resolveFile(context, path)
     // A sign-in service has rules of its own, and may guard "/admin/" but not "/admin".
     const hasDefaultStyle = context.hasAuthService
     return andThen(locate({ rules, resolve, hasDefaultStyle }, requested), located => {

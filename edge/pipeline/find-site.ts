@@ -8,9 +8,10 @@ import { Fault } from '../../base/fault.ts'
 import { unpaidText } from '../../services/payments/api/unpaid-text.ts'
 import type { Sites } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
-import { type IngressStep, required } from '../request-context.ts'
+import { type IngressStep, type ResolveFile, required } from '../request-context.ts'
 import type { IngressResponse } from '../semantics/message.ts'
 import { resolveHost } from '../sites/host-names.ts'
+import type { SiteVersions } from '../sites/site-versions.ts'
 import { faultPage } from './handle-faults.ts'
 
 export function findSite(sites: Sites, suffixes: readonly string[]): IngressStep {
@@ -38,6 +39,16 @@ export function findSite(sites: Sites, suffixes: readonly string[]): IngressStep
     return unreachable === undefined ? answer : andThen(answer, response => markStale(response, unreachable))
   }
   return step
+}
+
+/** A rewrite or a clean URL may lead from an allowed path to a refused file. Fault content/denied. */
+export function allowedFiles(sites: Sites, versions: SiteVersions): ResolveFile {
+  return (context, path) => {
+    const site = required(context, 'site')
+    if (sites.refusesPath?.(site.label, context.request.filesOf?.root ?? site.root, [path]))
+      throw new Fault('content/denied', `/${path} is on the deny list of this edge`)
+    return versions.resolve(site.root, path, context.request)
+  }
 }
 
 /** The representation is left out, because it lacks the field. */

@@ -3,18 +3,17 @@
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { Content } from '../dependencies.ts'
-import { type RequestContext, required } from '../request-context.ts'
+import { type RequestContext, type ResolveFile, required } from '../request-context.ts'
 import { exactly } from '../semantics/body.ts'
 import { fieldValue, type IngressResponse, isNamed } from '../semantics/message.ts'
 import { failurePageName } from '../sites/rule-files.ts'
-import type { SiteVersions } from '../sites/site-versions.ts'
 import type { OriginPull } from './origin-pull.ts'
 
 /** Errors that the origin sends itself stay as they are. */
-export function withFailurePage(pull: OriginPull, versions: SiteVersions, content: Content): OriginPull {
+export function withFailurePage(pull: OriginPull, resolveFile: ResolveFile, content: Content): OriginPull {
   const replace = async (context: RequestContext, response: IngressResponse): Promise<IngressResponse> => {
     const { root } = required(context, 'site')
-    const found = await versions.resolve(root, failurePageName, context.request)
+    const found = await resolveFile(context, failurePageName)
     if (found.kind !== 'file' || found.sizeBytes === 0) return response
     const { cid, sizeBytes } = found
     const body = exactly(

@@ -12,8 +12,9 @@ import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { walk } from '../../content/dag/walk-blocks.ts'
 import { siteBlocksMax } from '../../content/replication/pinned-sites.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { isStatic } from '../../edge/sites/path-pattern.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
-import { noRedirects, type Redirects, redirectsBytesMax } from '../../edge/sites/redirects.ts'
+import { isRewrite, noRedirects, type Redirects, redirectsBytesMax } from '../../edge/sites/redirects.ts'
 import { readRules } from '../../edge/sites/rule-files.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 
@@ -119,30 +120,52 @@ export async function obstacleIn(get: GetBlock, root: CID): Promise<string | und
 export interface DeniedPaths {
   /** Changes whenever `has` may answer differently. */
   readonly revision: string
+  /** Whether a double hash may stand for any path of the site. */
+  readonly areHashed: boolean
   has(path: string): Promise<boolean>
 }
 
 const comparedPathsMax = 200_000
+const unlisted = 'the double hashes of the deny list cannot be compared with all the paths of'
 
-/** Like `obstacleIn`. A double hash does not reveal its path, so every path of the version is tried. */
+/**
+ * Like `obstacleIn`. A double hash does not reveal its path, so a version passes only if all the paths that lead to its
+ * files can be listed, and none of them is denied.
+ */
 export async function deniedPathIn(
   get: GetBlock,
   root: CID,
   denied: DeniedPaths,
 ): Promise<string | undefined> {
+  const paths = new Set(['index.html'])
+  for (const { pattern, status, to, line } of (await redirectsIn(get, root)).rules) {
+    const segments = pattern.before.map(({ text }) => text)
+    if (isStatic(pattern)) paths.add(segments.join('/')).add(segments[0] ?? '')
+    else if (denied.areHashed && (status === 200 || (isRewrite(status) && to.length > 1)))
+      return `${unlisted} the rewrite in line ${line} of _redirects`
+  }
   const queue = [{ cid: root, prefix: '' }]
   for (const { cid, prefix } of queue) {
     const kind = cid.code === dagPbCodec && decodeNode(cid, await get(cid)).kind
+    if (kind === 'symlink' && denied.areHashed && (await resolvePath(get, root, prefix)).kind === 'directory')
+      return `${unlisted} a link to a folder`
     if (kind !== 'directory' && kind !== 'shard') continue
-    for await (const entry of listDirectory(get, cid, { entriesMax: comparedPathsMax })) {
-      const path = prefix + entry.name
-      for (const spelling of new Set([path, path.replace(/\.html$/, '')]))
-        if (await denied.has(spelling)) return 'the deny list of this network names one of its paths'
-      if (queue.push({ cid: entry.cid, prefix: `${path}/` }) > comparedPathsMax)
+    for await (const { name, cid: child } of listDirectory(get, cid, { entriesMax: comparedPathsMax })) {
+      paths.add(prefix + name)
+      if (queue.push({ cid: child, prefix: `${prefix}${name}/` }) > comparedPathsMax)
         return 'it has too many files to compare with the deny list'
     }
   }
+  for (const path of paths)
+    for (const spelling of spellingsOf(path))
+      if (await denied.has(spelling)) return 'the deny list of this network names one of its paths'
   return undefined
+}
+
+/** The paths that an edge tries for one page (edge/sites/find-file.ts). */
+function spellingsOf(path: string): Set<string> {
+  const spellings = ['', '.html', '/index.html'].map(end => path.replace(/\.html$/, '') + end)
+  return new Set(spellings.flatMap(one => [one, one.normalize('NFC'), one.normalize('NFD')]))
 }
 
 export async function redirectsIn(get: GetBlock, root: CID): Promise<Redirects> {

@@ -83,7 +83,6 @@ const startMs = 60_000
  * take the disk quota a second time.
  */
 const previousMs = 10 * 60_000
-const denied = 'it is on the deny list of the host'
 
 /** The edge may have moved since it got the copy. Throws a Fault for an invalid one. */
 export async function restoreZone(saved: SavedZone, { settings }: CopiesOptions['host']): Promise<HeldZone> {
@@ -164,7 +163,7 @@ export class HeldCopies {
     const givesWay = needsRoom && this.#trash.size === 0 ? largest : undefined
     for (const site of this.sites.values()) {
       const isOffered = this.offer?.sites.some(({ name }) => name === site.name)
-      if (isOffered && site !== givesWay && !store.denies(this.hostsOf(site.name), site.root)) continue
+      if (isOffered && site !== givesWay && !this.#isDenied(site.name, site.root)) continue
       this.sites.delete(site.name)
       this.#trash.add(site.root)
       onChange('sites')
@@ -200,12 +199,12 @@ export class HeldCopies {
   describe(): Pick<Holdings, 'zones' | 'sites'> {
     return {
       zones: (this.offer?.zones ?? []).map(({ name }) => {
-        const zone = this.isDenied(name) ? undefined : this.zones.get(name)
+        const zone = this.zones.get(name)
         const held = zone && { digest: zone.copy.digest, note: zone.copy.note, at: zone.at }
         return {
           name,
           held: held && { ...held, validUntilAt: zone?.validUntilAt },
-          refusal: this.#zoneRefusal(name),
+          refusal: this.#options.conflictOf(name),
         }
       }),
       sites: (this.offer?.sites ?? []).map(({ name }) => {
@@ -314,7 +313,7 @@ export class HeldCopies {
       this.#trash.add(root)
       onChange('sites')
     }
-    if (store.denies(this.hostsOf(name), root)) throw new Fault('content/denied', denied)
+    if (this.#isDenied(name, root)) throw new Fault('content/denied', 'it is on the deny list of the host')
     if (attempt.reached !== undefined) requireRoom(attempt.reached)
     return copyVersion(store, {
       root: parseCid(root),
@@ -334,22 +333,21 @@ export class HeldCopies {
     return targetOf(partnerApi.offeredBlock, { params: { site: name, cid }, query: { note: current?.note } })
   }
 
-  isDenied(domain: string): boolean {
-    return this.#options.store.denies([domain])
+  /** A rule for a domain refuses the sites in its zone. The zone still answers, because mail depends on it. */
+  #isDenied(site: string, root: string): boolean {
+    const hosts = this.hostsOf(site)
+    const domains = [...this.zones.keys()].filter(domain => hosts.some(host => isWithinDomain(host, domain)))
+    return this.#options.store.denies([...hosts, ...domains], root)
   }
 
   wantedOf(name: string): Offer['sites'][number]['current'] {
     return this.offer?.sites.find(site => site.name === name)?.current
   }
 
-  #zoneRefusal(name: string): string | undefined {
-    return this.isDenied(name) ? denied : this.#options.conflictOf(name)
-  }
-
   /** Throws the Fault of `putZone`. */
   #requireAdmitted({ name, sites }: ZoneCopy, bytes: number): void {
     const isOffered = this.offer?.zones.some(zone => zone.name === name)
-    const refusal = isOffered ? this.#zoneRefusal(name) : 'it is not offered'
+    const refusal = isOffered ? this.#options.conflictOf(name) : 'it is not offered'
     if (refusal !== undefined) throw new Fault('access/denied', refusal)
     const others = [...this.zones.values()].filter(zone => zone.copy.name !== name)
     const hosts = sites.flatMap(site => site.hosts)

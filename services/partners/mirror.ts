@@ -138,8 +138,7 @@ export class Mirror {
   zones(): Zone[] {
     const served = this.#options.isOverTraffic() ? [] : this.served().map(({ name }) => name)
     for (const name of this.#built.keys()) if (!this.copies.zones.has(name)) this.#built.delete(name)
-    const permitted = [...this.copies.zones].filter(([name]) => !this.copies.isDenied(name))
-    return permitted.map(([name, { copy, packed }]) => {
+    return [...this.copies.zones].map(([name, { copy, packed }]) => {
       const isOrphan = this.copies.offer?.zones.find(zone => zone.name === name)?.isOrphan === true
       const isAlone = this.isOwnerDown || isOrphan
       const named = isAlone ? copy.sites.map(site => site.name).filter(site => served.includes(site)) : []

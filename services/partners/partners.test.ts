@@ -205,10 +205,8 @@ describe('while both teams are healthy', () => {
     assert.deepEqual(['apps', 'own'].map(kindAt), ['error', 'answer'])
   })
 
-  test('the name server of a host that has dropped the zone is not recommended', async () => {
-    const { world, owner, host } = await partnered()
-    host.store.denied.add(domain)
-    await world.pass(10)
+  test('the name server of a host that lacks the zone is not recommended', async () => {
+    const { owner, host } = await partnered({ quota: { ...roomy, diskBytes: 1 } })
     assert.equal(host.addressesOf(domain), refusal)
     assert.deepEqual(owner.partners.owning.registrarAdvice(domain, [`a.ns.${owner.suffix}`]), [])
   })
@@ -728,7 +726,7 @@ describe('a site that stops being static', () => {
   })
 })
 
-for (const path of ['img/a.txt', 'img', 'index'])
+for (const path of ['img/a.txt', 'img', 'index', 'old'])
   test(`a site leaves the partner while its path ${path} is denied, without a request for it`, async () => {
     const { world, owner, host } = await partnered()
     owner.deniedPath = path
@@ -738,6 +736,26 @@ for (const path of ['img/a.txt', 'img', 'index'])
     await world.pass(30)
     assert.equal(await textAt(host), 'first')
   })
+
+test('a host that denies a domain refuses its sites, and still answers for its zone', async () => {
+  const { world, owner, host } = await partnered()
+  await owner.publish('blog', page('manual'))
+  await world.pass(30)
+  assert.equal(await textAt(host, blog), 'manual')
+  host.store.denied.add(domain)
+  await world.pass(80)
+  assert.equal(host.store.blocks.size, 0)
+  assert.match(`${owner.problems}`, /blog is not current .* deny list of the host/)
+  assert.deepEqual(
+    (await host.listed('host'))!.copies.map(({ name, state }) => `${name} ${state}`),
+    [`${domain} current`, 'blog refused', 'shop refused'],
+  )
+  assert.equal(host.addressesOf(`mail.${domain}`), '198.51.100.25')
+  await owner.stop()
+  await world.pass(60)
+  assert.equal(host.addressesOf(`mail.${domain}`), '198.51.100.25')
+  assert.equal(host.addressesOf(domain), owner.address)
+})
 
 describe('an owner with two edges', () => {
   async function withTwoEdges() {
@@ -836,7 +854,7 @@ describe('the host keeps control', () => {
     assert.equal(host.table.zones().length, 2)
   })
 
-  test('a domain that would hide a copy is refused, and neither a claim nor the deny list deletes one', async () => {
+  test('a domain that would hide a copy is refused, and neither a claim nor the deny list hides one', async () => {
     const { world, owner, host } = await partnered()
     await owner.stop()
     for (const name of [domain, blog, 'com'])
@@ -845,8 +863,6 @@ describe('the host keeps control', () => {
     host.network.claims = [{ name: blog } as ClaimEntry]
     host.store.denied.add(domain)
     await world.pass(30)
-    host.store.denied.clear()
-    await world.pass(2)
     assert.equal(host.addressesOf(`mail.${domain}`), '198.51.100.25')
   })
 

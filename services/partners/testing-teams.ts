@@ -354,7 +354,7 @@ export class Team {
       deniedPathsOf: () =>
         this.deniedPath === undefined
           ? undefined
-          : { revision: this.deniedPath, has: async path => path === this.deniedPath },
+          : { revision: this.deniedPath, areHashed: true, has: async path => path === this.deniedPath },
       hasUnknownRules: label => this.withRules.has(label),
       rulesOf: label => (label === 'shop' ? this.rules : []),
       listServers: servers => {
