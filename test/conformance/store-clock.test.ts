@@ -29,14 +29,12 @@ const everything = { prefix: '', after: '', countMax: 9 }
 /** Adds the seconds in /shift to the date. It allocates nothing, because Redis's allocator reads the clock too. */
 const shiftingLibrary = `#include <fcntl.h>
 #include <stdlib.h>
+#include <sys/mman.h>
 #include <sys/time.h>
 #include <time.h>
-#include <unistd.h>
 int gettimeofday(struct timeval *date, void *zone) {
-  char text[16] = {0};
-  int file = open("/shift", O_RDONLY);
-  read(file, text, 15);
-  close(file);
+  static char *text;
+  if (!text) text = mmap(0, 16, PROT_READ, MAP_SHARED, open("/shift", O_RDONLY), 0);
   struct timespec now;
   clock_gettime(CLOCK_REALTIME, &now);
   *date = (struct timeval){now.tv_sec + atol(text), now.tv_nsec / 1000};
@@ -61,7 +59,7 @@ async function shiftableEngine(folder: string, engine = redis) {
     input: shiftingLibrary,
   })
   writeFileSync(join(folder, 'ld.so.preload'), '/shift.so')
-  writeFileSync(join(folder, 'shift'), '0')
+  writeFileSync(join(folder, 'shift'), '0'.padEnd(15))
   const { path, libraries } = (await findEngine(engine))!
   const mounts = ['/shift.so', '/shift', '/etc/ld.so.preload'].map(
     to => ({ access: 'read', from: join(folder, to.replace('/etc', '')), to }) as const,
@@ -71,6 +69,7 @@ async function shiftableEngine(folder: string, engine = redis) {
   return {
     date,
     clockHistory,
+    settings,
     open: (content: Uint8Array[]) =>
       RedisEngine.open(program, settings, { content, onChange() {}, onEnd() {} }),
     shift(ms: number): void {
@@ -136,10 +135,11 @@ for (const days of [1, 365])
 /** Returns a store with a log, on a server that can start with a wrong date. */
 async function restartableStore(t: TestContext, engine = redis) {
   const folder = mkdtempDisposableSync(join(tmpdir(), 'inxt-clock-'))
-  const { date, clockHistory, open, shift } = await shiftableEngine(folder.path, engine)
+  const { date, clockHistory, settings, open, shift } = await shiftableEngine(folder.path, engine)
   let log: Uint8Array[] = []
   const store = {
     clockHistory,
+    settings,
     expiresAt: date() + hourMs,
     engine: await open([]),
     async send(...args: string[]): Promise<string> {
@@ -151,8 +151,8 @@ async function restartableStore(t: TestContext, engine = redis) {
       log = []
       for await (const part of await (await store.engine.snapshot()).parts) log.push(part)
     },
-    async restart(errorMs: number): Promise<void> {
-      log.push(await store.engine.changes())
+    async restart(errorMs: number, commits = true): Promise<void> {
+      if (commits) log.push(await store.engine.changes())
       store.engine.close()
       const saved = clockHistory.saved()
       shift(errorMs)
@@ -253,24 +253,134 @@ test('a burst of reads after downtime evicts nothing, and the limit still holds'
   assert.match(reply, /^-OOM/)
 })
 
-for (const reason of ['the date is confirmed', 'space is short', 'a command is too large to follow'])
-  test(`hidden keys are discarded when ${reason}`, shiftable, async t => {
+const put = (engine: Engine, key: string, value: Buffer, expiresAt?: number) =>
+  engine.run({ kind: 'put', key, value, metadata: undefined, expiresAt })
+const inDatabase15 = inDatabase1.map(arg => arg.replace('1', '15'))
+
+test('hidden keys are discarded when the date is confirmed', shiftable, async t => {
+  const { send, restart, clockHistory } = await restartableStore(t)
+  await send('SET', 'old', '1', 'EX', '3600')
+  await restart(yearMs)
+  assert.equal(await send('EXISTS', 'old'), ':0')
+  clockHistory.confirm()
+  await restart(0)
+  assert.equal(await send('EXISTS', 'old'), ':0')
+})
+
+test('260,000 hidden keys return', shiftable, async t => {
+  const { send, restart, settings } = await restartableStore(t)
+  settings.account = fixedAccount(1e8)
+  await restart(0)
+  for (let i = 0; i < 26; i++)
+    await send('EVAL', `for i = 1, 1e4 do redis.call('SET', '${i} ' .. i, 1, 'EX', 3600) end`, '0')
+  await restart(yearMs)
+  // SCAN makes the engine delete what has expired.
+  assert.equal(await send('SCAN', '0', 'COUNT', '1000000'), '*2\r\n$1\r\n0\r\n*0')
+  await restart(0)
+  assert.equal(await send('DBSIZE'), ':260000')
+})
+
+for (const policy of ['noeviction', 'allkeys-lru'])
+  test(`hidden keys take no room, and outlast a full store (${policy})`, shiftable, async t => {
     const store = await restartableStore(t)
     const { send, restart, expiresAt } = store
-    const put = (key: string, bytes: number, expiresAt?: number) =>
-      store.engine.run({ kind: 'put', key, value: randomBytes(bytes), metadata: undefined, expiresAt })
-    await put('old', 4e6, expiresAt)
+    store.settings.evictionPolicy = policy
+    const old = Array.from({ length: 16 }, (_, i) => `old ${i}`)
+    for (const key of old) await put(store.engine, key, randomBytes(5e5), expiresAt)
     await restart(yearMs)
+    assert.equal(await send('EXISTS', ...old), ':0')
+    const keys = Array.from({ length: 30 }, (_, i) => `${i}`)
+    for (const key of keys) {
+      const reply = await send('SET', key, 'v'.repeat(5e5))
+      if (policy !== 'noeviction') assert.equal(reply, '+OK')
+    }
+    assert.match(await send('EXISTS', ...keys), /^:(1[5-9]|2[0-2])$/)
     await restart(0)
-    assert.equal(await send('EXISTS', 'old'), ':1')
-    await restart(yearMs)
-    if (reason === 'the date is confirmed') store.clockHistory.confirm()
-    else if (reason === 'space is short')
-      for (let i = 0; i < 70; i++) await put(`${i}`, 1e5).then(() => send('PING'))
-    else await put('large', 2e6)
-    await restart(0)
-    assert.equal(await send('EXISTS', 'old'), ':0')
+    await send('PING')
+    assert.equal(await send('EXISTS', ...old), ':16')
   })
+
+test('a client gains no room by writing among the copies, and spoils no other copy', shiftable, async t => {
+  const { send, restart } = await restartableStore(t)
+  await send('SET', 'old', '1', 'EX', '3600')
+  await restart(yearMs)
+  assert.equal(await send('EXISTS', 'old'), ':0')
+  await send(...inDatabase15, 'SET', 'inxt:hidden:1', 'no hash')
+  let reply = ''
+  for (let i = 0; i < 26; i++)
+    reply = await send(...inDatabase15, 'HSET', 'inxt:hidden:0', `k${i}`, 'v'.repeat(5e5))
+  assert.match(reply, /OOM/)
+  await restart(0)
+  assert.equal(await send('KEYS', '*'), '*1\r\n$3\r\nold')
+})
+
+test('hidden keys move with SWAPDB', shiftable, async t => {
+  const { send, restart } = await restartableStore(t)
+  for (const key of ['moved', 'before', 'after']) await send('SET', key, '1', 'EX', '3600')
+  await send(...inDatabase1, 'SET', 'other', '1', 'EX', '3600')
+  await restart(yearMs)
+  assert.equal(await send('EXISTS', 'moved', 'before', 'after'), ':0')
+  await send('EVAL', "redis.call('DEL', 'before') redis.call('SWAPDB', 0, 1) redis.call('DEL', 'moved')", '0')
+  for (const pair of ['0 16', '0 01', '1 1', '2 15']) await send('SWAPDB', ...pair.split(' '))
+  await send(...inDatabase1, 'DEL', 'after')
+  await restart(0)
+  assert.equal(await send('KEYS', '*'), '*1\r\n$5\r\nother')
+  assert.equal(await send(...inDatabase1, 'KEYS', '*'), '*1\r\n$5\r\nmoved')
+})
+
+test('a large command discards only the keys that it writes', shiftable, async t => {
+  const store = await restartableStore(t)
+  const { send, restart } = store
+  const long = '\\"\0\\x\x07\b\r\té'.repeat(3e4)
+  for (const key of ['old', long]) await send('SET', key, '1', 'EX', '3600')
+  await restart(yearMs)
+  await put(store.engine, 'large', randomBytes(4e6))
+  const others = Array.from({ length: 25_000 }, (_, i) => `${i}`)
+  assert.equal(await send('DEL', 'first', long, ...others), ':0')
+  assert.equal(await send('COPY', 'old', 'new'), ':0')
+  await restart(0)
+  assert.equal(await send('EXISTS', 'old', 'large'), ':2')
+  assert.equal(await send('EXISTS', long), ':0')
+})
+
+test('an engine that cannot follow a write commits nothing, and loses no copy', shiftable, async t => {
+  const { send, restart } = await restartableStore(t)
+  await send('SET', 'old', '1', 'EX', '3600')
+  await restart(yearMs)
+  assert.equal(await send('EXISTS', 'old'), ':0')
+  const script = "redis.call('SET', 'new', 1) redis.call('SELECT', 15) redis.call('SET', 'inxt:hidden:0', 1)"
+  await assert.rejects(send('EVAL', script, '0'), { code: 'net/unreachable' })
+  await restart(0, false)
+  assert.equal(await send('KEYS', '*'), '*1\r\n$3\r\nold')
+})
+
+test('a write to a hash discards only the fields that it names', {
+  skip: toolsMissing('valkey', 'bwrap', 'g++'),
+}, async t => {
+  const { send, restart } = await restartableStore(t, valkeyProgram)
+  const run = async (...lines: string[]): Promise<void> => {
+    for (const line of lines) assert.doesNotMatch(await send(...line.split(' ')), /^-/)
+  }
+  const untilLength = (length: number) =>
+    eventually('the engine deletes the fields', async () => (await send('HLEN', 'user')) === `:${length}`)
+  for (const key of ['user', 'deleted', 'ended'])
+    await run(`HSET ${key} name 1`, `HSETEX ${key} EX 3600 FIELDS 4 a 1 b 1 c 1 d 1`)
+  await restart(dayMs)
+  await untilLength(1)
+  await run(
+    'HSET user name a',
+    'HDEL user b',
+    'HEXPIRE user 0 FIELDS 1 c',
+    'HSETEX user EX 3600 FIELDS 2 d a e a',
+  )
+  await run('EXPIRE user 99999999', 'DEL deleted', 'EXPIRE ended 0')
+  await restart(yearMs)
+  await untilLength(1)
+  await restart(0)
+  const values = await send('HMGET', 'user', 'name', ...'abcde')
+  assert.equal(values.replaceAll('\r\n', ' '), '*6 $1 a $1 1 $-1 $-1 $1 a $1 a')
+  assert.equal(await send('DBSIZE'), ':1')
+})
 
 for (const engine of ['off', redis])
   test(`a leader with a wrong clock passes the true expiry on (${engine})`, {

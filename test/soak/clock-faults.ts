@@ -77,6 +77,7 @@ export const clockFaults: Steps = {
       await list()
       await end()
     }
+    await startAhead(soak, list)
     await soak.check('some')
     if (!(await soak.insist(list)).keys.some(one => one.key === key))
       throw new Violation(29, `the value ${key} of ${site.name} is lost before its expiry`)
@@ -107,6 +108,21 @@ async function jump(soak: Soak, days: number, restarts: boolean): Promise<() => 
     await requireReport(edges, false)
     end()
   }
+}
+
+/** No edge sees the clock jump, so the year looks like downtime. */
+async function startAhead(soak: Soak, read: () => Promise<unknown>): Promise<void> {
+  const { edges, laptop } = soak.network
+  soak.log('all edges start with a date that is a year ahead')
+  const end = soak.troubles.begin({ codes, hosts: edges })
+  await Promise.all(edges.map(edge => edge.stopEdge('SIGTERM')))
+  shiftClocks([...edges, laptop], 365)
+  for (const edge of edges) await edge.startEdge()
+  for (const edge of edges) await edge.untilReady()
+  await read()
+  shiftClocks([...edges, laptop], 0)
+  await requireReport(edges, false)
+  end()
 }
 
 async function requireReport(edges: readonly Host[], isWanted: boolean): Promise<void> {

@@ -82,6 +82,9 @@ export class EmbeddedEngine implements Engine {
   readonly #undo = new Map<string, Value | undefined>()
   /** Keys in byte order. Built on demand; may include deleted keys. */
   #sorted: string[] | undefined
+  /** Values that expired in a gap of the clock. They are not swept, and take none of the store's room. */
+  readonly #hidden = new Set<Value>()
+  #gapCount = -1
   #bytes = 0
   #sweptAt = 0
   #last: Promise<unknown> = Promise.resolve()
@@ -89,8 +92,7 @@ export class EmbeddedEngine implements Engine {
   private constructor(options: EmbeddedEngineOptions, values: Map<string, Value>) {
     this.#options = options
     this.#values = values
-    for (const [key, value] of values) this.#bytes += bytesOf(key, value)
-    options.account.setUsed(this.#bytes)
+    this.#recount()
     const inOneStep = this.#inOneStep.bind(this)
     this.connect = embeddedServer(options, { values: this, site: options.space, inOneStep })
   }
@@ -133,7 +135,7 @@ export class EmbeddedEngine implements Engine {
     const expiresAt = (wanted.expiresAt === current?.expiresAt ? this.#values.get(key) : wanted)?.expiresAt
     const stored = value && { value, metadata, expiresAt }
     const { account } = this.#options
-    const growth = (): number => bytesOf(key, stored) - bytesOf(key, this.#values.get(key))
+    const growth = (): number => this.#bytesOf(key, stored) - this.#bytesOf(key, this.#values.get(key))
     const isTooMuch = (): boolean => growth() > 0 && this.#bytes + growth() > account.allowedBytes()
     if (isTooMuch()) this.#sweep()
     if (isTooMuch()) throw account.refuse()
@@ -168,6 +170,7 @@ export class EmbeddedEngine implements Engine {
   #inOneStep<Result>(command: () => Promise<Result>): Promise<Result> {
     const result = this.#last.then(async () => {
       try {
+        this.#recount()
         return await command()
       } catch (error) {
         for (const [key, value] of this.#undo) this.#set(key, value)
@@ -192,6 +195,7 @@ export class EmbeddedEngine implements Engine {
     const now = this.#options.now()
     const expiresAt = postponed(found.expiresAt, clockHistory?.skipped() ?? [])
     if (expiresAt > now) return { ...found, expiresAt, version: 0 }
+    if (this.#hidden.has(found)) return undefined
     if (expiresAt > now - 2 * clockToleranceMs || expiresAt <= (clockHistory?.sweepDate() ?? now))
       this.#set(key, undefined)
     return undefined
@@ -202,7 +206,7 @@ export class EmbeddedEngine implements Engine {
     if (before === value) return
     if (!this.#undo.has(key)) this.#undo.set(key, before)
     this.#changed.add(key)
-    this.#bytes += bytesOf(key, value) - bytesOf(key, before)
+    this.#bytes += this.#bytesOf(key, value) - this.#bytesOf(key, before)
     if (before === undefined) this.#sorted = undefined
     if (value === undefined) this.#values.delete(key)
     else this.#values.set(key, value)
@@ -212,8 +216,33 @@ export class EmbeddedEngine implements Engine {
     if (Math.abs(date - this.#sweptAt) < sweepMs) return
     this.#sweptAt = date
     const skipped = this.#options.clockHistory?.skipped() ?? []
-    for (const [key, { expiresAt = Infinity }] of this.#values)
-      if (postponed(expiresAt, skipped) <= date) this.#set(key, undefined)
+    for (const [key, value] of this.#values)
+      if (postponed(value.expiresAt ?? Infinity, skipped) <= date && !this.#hidden.has(value))
+        this.#set(key, undefined)
+  }
+
+  #recount(): void {
+    const { account, clockHistory } = this.#options
+    const gaps = clockHistory?.gaps() ?? []
+    if (gaps.length === this.#gapCount) return
+    this.#gapCount = gaps.length
+    this.#hidden.clear()
+    this.#bytes = 0
+    const skipped = clockHistory?.skipped() ?? []
+    // A client can write values with a date in a gap. A store is at most twice as full after a correction.
+    let roomBytes = 2 * gaps.length * account.bytesMax
+    for (const [key, value] of this.#values) {
+      const at = postponed(value.expiresAt ?? Infinity, skipped)
+      const bytes = this.#bytesOf(key, value)
+      if (gaps.some(({ from, to }) => at > from && at <= to) && (roomBytes -= bytes) >= 0)
+        this.#hidden.add(value)
+      else this.#bytes += bytes
+    }
+    account.setUsed(this.#bytes)
+  }
+
+  #bytesOf(key: string, value: Value | undefined): number {
+    return value === undefined || this.#hidden.has(value) ? 0 : Buffer.byteLength(key) + sizeOf(value)
   }
 
   #takeChanges(): Uint8Array {
@@ -222,10 +251,6 @@ export class EmbeddedEngine implements Engine {
     this.#changed.clear()
     return Buffer.concat(parts)
   }
-}
-
-function bytesOf(key: string, value: Value | undefined): number {
-  return value === undefined ? 0 : Buffer.byteLength(key) + sizeOf(value)
 }
 
 /** UTF-16 has the order of UTF-8, except that surrogates come before the last characters of the basic plane. */

@@ -84,3 +84,17 @@ test('a start with a wrong date hides values, which return unless they were dele
     assert.equal((await engine.get('site', 'first')) === undefined, isDeleted)
   }
 })
+
+test('hidden values take no room and outlast a full store, and count again when they return', async () => {
+  const { time, engine, history } = await openEngine()
+  const put = (key: string) => engine.run({ kind: 'put', key, ...expiring, expiresAt: undefined })
+  const saved = history.saved()
+  time.errorMs = 365 * dayMs
+  history.restore(saved)
+  await put('second')
+  await assert.rejects(put('third'), { code: 'store/full' })
+  await engine.run({ kind: 'delete', key: 'second' })
+  time.errorMs = 0
+  await assert.rejects(put('third'), { code: 'store/full' })
+  assert.ok(await engine.get('site', 'first'))
+})

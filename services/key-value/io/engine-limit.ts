@@ -8,7 +8,7 @@ import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import type { StoreAccount } from '../store-accounts.ts'
 import { type EngineClient, runInEngine } from './engine-keys.ts'
 import { bufferBytes } from './engine-process.ts'
-import { discardHiddenKeys, hasHiddenKeys } from './hidden-keys.ts'
+import type { HiddenKeys } from './hidden-keys.ts'
 import { KeptKeys } from './kept-keys.ts'
 
 /** Interval between measurements of the engine. Changes of `checkShare` of its limit trigger one sooner. */
@@ -19,8 +19,6 @@ const slackBytes = 1024 * 1024
 const evictionSlackShare = 1 / 8
 /** An eviction frees this part of the limit beyond what is needed. */
 const evictedShare = 1 / 32
-/** Hidden keys are discarded when less than this part of the store is free. */
-const hiddenFreeShare = 1 / 8
 /** Pause after an eviction that found nothing. It ends early if the store grows, because new keys may be evictable. */
 const fruitlessMs = 1000
 
@@ -30,8 +28,9 @@ export class EngineLimit {
   readonly #policy: string
   readonly #evictsAll: boolean
   readonly #kept: KeptKeys
+  readonly #hidden: HiddenKeys
   #usedBytes = 0
-  /** Memory of the empty engine. */
+  /** Memory of the empty engine, and of hidden keys. */
   #baseBytes = 0
   #changedBytes = 0
   /** Size of the values that functions are writing now. */
@@ -39,7 +38,6 @@ export class EngineLimit {
   /** Databases that had keys which the policy covers, at the last measurement. */
   #evictable: string[] = []
   #hasWrittenEvictable = false
-  #mayHaveHidden = true
   #oomErrors = 0
   #configuration = ''
   #checkAt = 0
@@ -48,7 +46,8 @@ export class EngineLimit {
   #timer: NodeJS.Timeout | undefined
 
   /** `client` must be allowed to configure the engine. Writes of functions share it, which keeps both in order. */
-  constructor(client: EngineClient, account: StoreAccount, policy: string) {
+  constructor(client: EngineClient, account: StoreAccount, policy: string, hidden: HiddenKeys) {
+    this.#hidden = hidden
     this.#client = client
     this.#account = account
     this.#policy = policy
@@ -105,7 +104,7 @@ export class EngineLimit {
     if (!fits()) {
       const oldBytes = (await this.#client.send<number>(['STRLEN', key]).catch(withoutFault)) ?? 0
       const growth = oldBytes > 0 ? value.length - oldBytes : bytes
-      await this.#measure(growth)
+      await this.#measure()
       await this.#evictFor(growth)
       if (growth > 0 && this.#usedBytes + this.#pendingBytes + growth > this.#account.allowedBytes())
         throw this.#account.refuse()
@@ -132,7 +131,7 @@ export class EngineLimit {
   }
 
   get #evictsItself(): boolean {
-    return this.#mayEvict && !this.#kept.hasKeys
+    return this.#mayEvict && !this.#kept.hasKeys && !this.#hidden.exist
   }
 
   async #evictFor(growth: number): Promise<void> {
@@ -158,8 +157,9 @@ export class EngineLimit {
     // The edge has admitted the pending values. The engine counts them beside those that they replace.
     const pendingBytes = 2 * slackBytes * Math.round(this.#pendingBytes / slackBytes)
     const slack = slackBytes + pendingBytes + (isEvictedHere ? evictionSlackShare * allowedBytes : 0)
-    // The engine also counts the unread output of the MONITOR that guards hidden keys.
-    const bytes = this.#baseBytes + allowedBytes + slack + (this.#mayHaveHidden ? bufferBytes : 0)
+    // The engine also counts the unread output of the MONITOR that guards hidden keys. A full store has no room for it.
+    const monitorBytes = this.#hidden.exist && this.#usedBytes <= allowedBytes + slack ? bufferBytes : 0
+    const bytes = this.#baseBytes + allowedBytes + slack + monitorBytes
     const args = ['maxmemory-policy', policy, 'maxmemory', `${Math.ceil(bytes)}`]
     if (this.#configuration === `${args}`) return
     this.#configuration = `${args}`
@@ -170,21 +170,14 @@ export class EngineLimit {
     })
   }
 
-  async #measure(growth = 0): Promise<void> {
-    this.#mayHaveHidden &&= await hasHiddenKeys(this.#client)
+  async #measure(): Promise<void> {
     const info = `${await this.#client.send<Buffer>(['INFO', 'memory', 'keyspace', 'errorstats'])}`
     const field = (name: string): number =>
       Number(new RegExp(`^${name}:\\D*(\\d+)`, 'm').exec(info)?.[1] ?? 0)
     const bufferedBytes = field('mem_clients_normal') + field('mem_total_replication_buffers')
-    this.#baseBytes = field('used_memory_startup')
+    this.#baseBytes = field('used_memory_startup') + this.#hidden.excusedBytes(this.#account.bytesMax)
     this.#usedBytes = Math.max(0, field('used_memory') - this.#baseBytes - bufferedBytes)
     this.#changedBytes = 0
-    const freeBytes = this.#account.allowedBytes() - this.#usedBytes - this.#pendingBytes - growth
-    if (this.#mayHaveHidden && freeBytes < hiddenFreeShare * this.#account.allowedBytes()) {
-      this.#mayHaveHidden = false
-      await discardHiddenKeys(this.#client)
-      return this.#measure()
-    }
     const lines = this.#evictsAll ? /^db(\d+):/gm : /^db(\d+):keys=\d+,expires=[1-9]/gm
     this.#evictable = [...info.matchAll(lines)].map(([, database]) => database!)
     this.#account.setUsed(this.#usedBytes)

@@ -1,89 +1,135 @@
-// Keeps the copies of keys that may have expired only because the clock is wrong, and restores them when it returns
-// (decision 0111). postponed-expiry.ts makes the copies. A client's write to such a key discards its copy.
+// Applies the writes of clients to the copies of keys that may have expired only because the clock is wrong
+// (decision 0111). postponed-expiry.ts makes the copies, and describes their names.
 
+import { hash } from 'node:crypto'
 import type { SkippedDates } from '../../../base/clock-history.ts'
-import { withoutFault } from '../../../base/fault.ts'
-import { metadataDatabase } from '../embedded/engine-commands.ts'
+import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
 import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
-import { gapFunctions, hiddenKey, unloggedKey } from './postponed-expiry.ts'
-import { type CommandInfo, WriteMonitor } from './write-monitor.ts'
+import { bufferBytes } from './engine-process.ts'
+import { hiddenKeys, hiddenPrefix, scratchKey, unloggedKey } from './postponed-expiry.ts'
+import { restoreHidden } from './restore-hidden.ts'
+import { type CommandInfo, type Write, WriteMonitor } from './write-monitor.ts'
 
-const scratchKey = 'inxt:restored-hash'
+/** Copies can be larger than their keys. A client can forge them, so each gap excuses at most this many full stores. */
+const storesPerGap = 4
+/** The least memory of an entry beside its text, and the padding that MEMORY USAGE omits. */
+const entryBytes = 24
+const paddingBytes = 8
 
-/** Takes the gaps. Writes the new copies again, so that they reach the log. Returns the names of those that stay. */
-const script = `${gapFunctions}local function restore(key, at, dump)
-  if redis.call('EXISTS', key) == 0 then return redis.pcall('RESTORE', key, at, dump, 'ABSTTL') end
-  if not canFieldsExpire(key) or redis.pcall('RESTORE', '${scratchKey}', 0, dump).err then return end
-  for _, field in ipairs(redis.pcall('HKEYS', '${scratchKey}')) do
-    local ends = redis.call('HPEXPIRETIME', '${scratchKey}', 'FIELDS', 1, field)[1]
-    if ends > now and redis.call('HSETNX', key, field, redis.call('HGET', '${scratchKey}', field)) == 1 then
-      redis.call('HPEXPIREAT', key, string.format('%.0f', ends), 'FIELDS', 1, field)
-    end
-  end
-  redis.call('DEL', '${scratchKey}')
-end
-redis.call('SELECT', ${metadataDatabase})
-for _, name in ipairs(redis.call('HKEYS', '${unloggedKey}')) do
-  redis.call('HSETNX', '${hiddenKey}', name, redis.call('HGET', '${unloggedKey}', name))
-end
-redis.call('DEL', '${unloggedKey}')
-for _, name in ipairs(redis.call('HKEYS', '${hiddenKey}')) do
-  local hiddenAt, at, dump = cmsgpack.unpack(redis.call('HGET', '${hiddenKey}', name))
-  if hiddenAt > now or not isInGap(hiddenAt) then redis.call('HDEL', '${hiddenKey}', name) end
-  if hiddenAt > now then
-    local database, key = string.match(name, '^(%d+) (.*)')
-    redis.call('SELECT', database)
-    restore(key, at, dump)
-    redis.call('SELECT', ${metadataDatabase})
-  end
-end
-return redis.call('HKEYS', '${hiddenKey}')`
+/** Takes the hashes, and brings them back after a SWAPDB of their own database. */
+const gatherScript = `for database = 0, ${metadataDatabase - 1} do
+  redis.call('SELECT', database)
+  for _, key in ipairs(KEYS) do redis.call('MOVE', key, ${metadataDatabase}) end
+end`
+const swapScript = `redis.pcall('RENAME', KEYS[1], '${scratchKey}')
+redis.pcall('RENAME', KEYS[2], KEYS[1])
+redis.pcall('RENAME', '${scratchKey}', KEYS[2])`
 
-export async function hasHiddenKeys({ send }: EngineClient): Promise<boolean> {
-  const [, count] = await Promise.all(inMetadataDatabase(['EXISTS', hiddenKey, unloggedKey]).map(send))
-  return count !== 0
-}
+export class HiddenKeys {
+  readonly #control: EngineClient
+  readonly #gaps: () => SkippedDates[]
+  #monitor: WriteMonitor | undefined
+  /** By database. Measured only at the start, so that a client gains no room by writing to the hashes. */
+  readonly #sizes = hiddenKeys.map(() => ({ bytes: 0 }))
 
-export async function discardHiddenKeys({ send }: EngineClient): Promise<void> {
-  await Promise.all(inMetadataDatabase(['DEL', hiddenKey, unloggedKey]).map(send))
-}
-
-/** Returns a function that discards outdated copies. It must run before each group of replies. */
-export async function openHiddenKeys(
-  control: EngineClient,
-  { socket, password }: { readonly socket: string; readonly password: string },
-  gaps: () => SkippedDates[],
-): Promise<() => Promise<void>> {
-  const { send } = control
-  if (!(await hasHiddenKeys(control))) return async () => {}
-  // A client may have overwritten the copies. That must not keep the store from starting.
-  const found = await send<Buffer[]>(['EVAL', script, '0', JSON.stringify(gaps())]).catch(withoutFault)
-  if (found === undefined) await discardHiddenKeys(control)
-  // Redis 8 counts the garbage of scripts as used memory.
-  await send(['SCRIPT', 'FLUSH', 'SYNC'])
-  const names = new Set(found?.map(name => name.toString('latin1')))
-  if (names.size === 0) return async () => {}
-  const written: Buffer[] = []
-  const monitor = new WriteMonitor(
-    socket,
-    password,
-    await send<CommandInfo[]>(['COMMAND']),
-    (command, database, keys) => {
-      if (['flushall', 'swapdb'].includes(command) || (command === 'del' && keys[0] === hiddenKey))
-        monitor.close()
-      for (const name of command === 'flushdb' ? names : keys.map(key => `${database} ${key}`))
-        if (name.startsWith(`${database} `) && names.delete(name)) written.push(Buffer.from(name, 'latin1'))
-    },
-  )
-  await monitor.catchUp()
-  return async () => {
-    if (names.size + written.length === 0) return
-    if (!(await monitor.catchUp()) || names.size === 0 || gaps().length === 0) {
-      monitor.close()
-      names.clear()
-      written.length = 0
-      await discardHiddenKeys(control)
-    } else if (written.length > 0)
-      await Promise.all(inMetadataDatabase(['HDEL', hiddenKey, ...written.splice(0)]).map(send))
+  constructor(control: EngineClient, gaps: () => SkippedDates[]) {
+    this.#control = control
+    this.#gaps = gaps
   }
+
+  async start(socket: string, password: string): Promise<void> {
+    if ((await this.#send(['EXISTS', unloggedKey, ...hiddenKeys])) === 0) return
+    // Valkey would free deleted copies in the background, and evict keys for them meanwhile.
+    await this.#send(['CONFIG', 'SET', 'lazyfree-lazy-user-del', 'no'])
+    await restoreHidden(this.#control, this.#gaps())
+    for (const [database, key] of hiddenKeys.entries())
+      this.#sizes[database]!.bytes =
+        Number(await this.#send(['MEMORY', 'USAGE', key, 'SAMPLES', '0'])) +
+        paddingBytes * (await this.#send<number>(['HLEN', key]))
+    // MONITOR quotes a byte as up to four, and shows the arguments of a script twice.
+    await this.#send(['CONFIG', 'SET', 'maxmemory-clients', `${3 * bufferBytes}`])
+    const commands = await this.#send<CommandInfo[]>(['COMMAND'])
+    this.#monitor = new WriteMonitor(socket, password, commands, writes => this.#apply(writes))
+    await this.update()
+  }
+
+  get exist(): boolean {
+    return this.#monitor !== undefined
+  }
+
+  /** Returns the memory that does not count against a store's limit of `bytesMax`. */
+  excusedBytes(bytesMax: number): number {
+    const bytes = this.#sizes.reduce((sum, { bytes }) => sum + bytes, 0)
+    return this.exist ? Math.min(bytes, storesPerGap * bytesMax * Math.max(1, this.#gaps().length)) : 0
+  }
+
+  /** Must run before each group of replies. Fault net/unreachable, after which nothing may be committed. */
+  async update(): Promise<void> {
+    if (this.#monitor === undefined) return
+    await this.#monitor.catchUp()
+    if (this.#gaps().length > 0 && this.#sizes.some(({ bytes }) => bytes > 0)) return
+    this.#monitor.close()
+    await this.#send(['DEL', ...hiddenKeys])
+    this.#monitor = undefined
+    await this.#send(['CONFIG', 'SET', 'maxmemory-clients', `${bufferBytes}`])
+  }
+
+  async #apply(writes: readonly Write[]): Promise<void> {
+    if (writes.some(({ command }) => command === 'swapdb'))
+      await this.#send(['EVAL', gatherScript, `${hiddenKeys.length}`, ...hiddenKeys])
+    const names = new Map<number, string[]>()
+    for (const write of writes) {
+      const { command, database, args } = write
+      if (command === 'flushall') for (const size of this.#sizes) size.bytes = 0
+      else if (command === 'flushdb') {
+        await this.#send(['DEL', hiddenKeys[database]!])
+        this.#sizes[database]!.bytes = 0
+      } else if (command === 'swapdb') {
+        await this.#discard(names)
+        await this.#swap(args)
+      } else if (database !== metadataDatabase || !args[0]?.startsWith(hiddenPrefix)) {
+        if (!names.has(database)) names.set(database, [])
+        for (const name of namesOf(write)) names.get(database)!.push(name)
+      }
+    }
+    await this.#discard(names)
+  }
+
+  async #discard(namesByDatabase: Map<number, string[]>): Promise<void> {
+    for (const [database, names] of namesByDatabase) {
+      const size = this.#sizes[database]!
+      if (size.bytes === 0 || names.length === 0) continue
+      const key = hiddenKeys[database]!
+      const fields = [...new Set(names)].map(name => Buffer.from(name, 'latin1'))
+      const copies = await this.#send<(Buffer | null)[]>(['HMGET', key, ...fields])
+      if (copies.every(copy => copy === null)) continue
+      await this.#send(['HDEL', key, ...fields])
+      for (const [i, copy] of copies.entries())
+        if (copy) size.bytes -= entryBytes + fields[i]!.length + copy.length
+      size.bytes = (await this.#send(['EXISTS', key])) === 0 ? 0 : Math.max(1, size.bytes)
+    }
+    namesByDatabase.clear()
+  }
+
+  async #swap(databases: readonly string[]): Promise<void> {
+    const [a = -1, b = -1] = databases.map(database => hiddenKeys.indexOf(hiddenPrefix + database))
+    // MONITOR also shows a command that has failed.
+    if (a < 0 || b < 0) return
+    await this.#send(['EVAL', swapScript, '2', hiddenKeys[a]!, hiddenKeys[b]!])
+    ;[this.#sizes[a], this.#sizes[b]] = [this.#sizes[b]!, this.#sizes[a]!]
+  }
+
+  async #send<Reply>(command: Args): Promise<Reply> {
+    return (await Promise.all(inMetadataDatabase(command).map(this.#control.send)))[1] as Reply
+  }
+}
+
+function namesOf({ command, args }: Write): string[] {
+  const [key = '', ...fields] = args
+  if (command.startsWith('h')) {
+    const digest = hash('sha1', Buffer.from(key, 'latin1'))
+    return [`k${key}`, ...fields.map(field => `f${digest}${field}`)]
+  }
+  if (/^(p?expire(at)?|persist)$/.test(command)) return [`k${key}`, `e${key}`]
+  return args.flatMap(key => [`k${key}`, `h${key}`])
 }

@@ -6,9 +6,8 @@
 
 import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
 import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
-import { hiddenKey, originalsKey } from './postponed-expiry.ts'
+import { listKey, originalsKey } from './postponed-expiry.ts'
 
-const listKey = 'inxt:kept'
 /** Scores of the member "", by the values that the list covers. Both are later than any expiry. */
 const marks = { expiring: '+inf', all: '1e18' }
 /** First line of each script, which lets it run in a full store. */
@@ -33,7 +32,6 @@ return {page[1], count}`
 /** Takes a mark, and sets it. Drops expired members, and a sample of those that Redis clients have deleted. */
 const tidyScript = `${head}redis.call('SELECT', ${metadataDatabase})
 redis.call('ZADD', '${listKey}', ARGV[1], '')
-if redis.call('EXISTS', '${hiddenKey}') == 1 then return 0 end
 for _, key in ipairs(redis.call('ZRANDMEMBER', '${listKey}', 100)) do
   redis.call('SELECT', 0)
   local isGone = key ~= '' and redis.call('EXISTS', key) == 0

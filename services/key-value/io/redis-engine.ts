@@ -13,8 +13,8 @@ import type { StoreAccount } from '../store-accounts.ts'
 import { connectEngine, type EngineClient } from './engine-keys.ts'
 import { EngineLimit } from './engine-limit.ts'
 import { EngineOffsets } from './engine-offsets.ts'
-import { type EngineProcess, type EngineProgram, startEngine } from './engine-process.ts'
-import { openHiddenKeys } from './hidden-keys.ts'
+import { bufferBytes, type EngineProcess, type EngineProgram, startEngine } from './engine-process.ts'
+import { HiddenKeys } from './hidden-keys.ts'
 import { withPostponedExpiry } from './postponed-expiry.ts'
 import { ReplicationStream } from './replication-stream.ts'
 
@@ -31,12 +31,14 @@ interface Parts {
   readonly offsets: EngineOffsets
   readonly control: EngineClient
   readonly stream: ReplicationStream
-  readonly updateHidden: () => Promise<void>
+  readonly hidden: HiddenKeys
   /** Version of the RDB files that the engine writes. */
   readonly format: number
 }
 
 const startMsMax = 120_000
+/** A larger store gets more time, in proportion. */
+const startBytes = 64 * 1024 * 1024
 const pollMs = 10
 const clockCheckMs = 250
 const clockChanged = 'the clock has jumped, so the values are loaded again'
@@ -78,14 +80,15 @@ export class RedisEngine implements Engine {
       folder = await makeProcessFolder('inxt-store-')
       process = await startEngine(
         program,
-        { label, bytesMax: account.bytesMax },
+        // Hidden keys and their monitor need memory beyond the limit.
+        { label, bytesMax: gaps().length > 0 ? 2 * (account.bytesMax + bufferBytes) : account.bytesMax },
         join(folder, 'data'),
         withPostponedExpiry(content, skipped, gaps()),
       )
       void process.ended.then(end)
-      const timer = setTimeout(process.kill, startMsMax)
+      const timer = setTimeout(process.kill, startMsMax * Math.max(1, account.bytesMax / startBytes))
       const parts = await takeOver(process, folder, onChange, gaps).finally(() => clearTimeout(timer))
-      const limit = new EngineLimit(parts.control, account, evictionPolicy)
+      const limit = new EngineLimit(parts.control, account, evictionPolicy, parts.hidden)
       await limit.start()
       return new RedisEngine(parts, limit, hasClockChanged)
     } catch (cause) {
@@ -116,15 +119,15 @@ export class RedisEngine implements Engine {
 
   /** A script that runs for five seconds makes this fail, which ends the engine with all that is not committed. */
   async changes(): Promise<Uint8Array> {
-    await this.#parts.updateHidden()
+    await this.#parts.hidden.update()
     const changes = await this.#changesUpTo(await this.#parts.offsets.next())
     await this.#limit.afterChanges(changes.length)
     return changes
   }
 
   async snapshot(): ReturnType<Engine['snapshot']> {
-    const { socket, process, control, updateHidden } = this.#parts
-    await updateHidden()
+    const { socket, process, control, hidden } = this.#parts
+    await hidden.update()
     // By default, Valkey 9 writes the format that older engines read, and fails at a field with an expiry.
     const hasExpiringFields = /keys_with_volatile_items=[1-9]/.test(
       `${await control.send(['INFO', 'keyspace'])}`,
@@ -191,9 +194,10 @@ async function takeOver(
   const format = Number(/^[A-Z]+(\d{3,4})/.exec(`${head?.subarray(0, 9)}`)?.[1])
   if (!(format > 0)) throw new Error('its snapshot has an unknown format')
   await control.send(['CLIENT', 'NO-EVICT', 'on'])
-  const updateHidden = await openHiddenKeys(control, { socket, password: process.password }, gaps)
+  const hidden = new HiddenKeys(control, gaps)
+  await hidden.start(socket, process.password)
   const offsets = new EngineOffsets(socket, process.password)
-  return { socket, process, offsets, stream, format, control, updateHidden }
+  return { socket, process, offsets, stream, format, control, hidden }
 }
 
 /** Returns true for an error of an engine that is still starting, and throws all others. */

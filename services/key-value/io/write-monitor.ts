@@ -4,6 +4,7 @@
 //   +1700000000.000000 [0 lua] "DEL" "caf\xc3\xa9"
 
 import { connect, type Socket } from 'node:net'
+import { Fault } from '../../../base/fault.ts'
 import { bytesOf } from '../redis-protocol.ts'
 
 /** An element of the reply to COMMAND. */
@@ -15,72 +16,116 @@ export type CommandInfo = [
   last: number,
   step: number,
 ]
-/** Keys are in Latin-1. */
-type OnWrite = (command: string, database: string, keys: string[]) => void
 
-/** A longer line ends the monitor, because quoting large values costs the engine much time and memory. */
-const lineBytesMax = 4 * 1024 * 1024
-const escapes: Record<string, string> = { n: '\n', r: '\r', t: '\t', a: '\x07', b: '\b' }
+export interface Write {
+  readonly command: string
+  readonly database: number
+  /** The keys, the key and fields of a hash, or the databases of SWAPDB, in Latin-1. */
+  readonly args: string[]
+}
+
+/** A longer command is reported in parts, which all begin with its first key. */
+const argsMax = 10_000
 
 export class WriteMonitor {
   readonly #socket: Socket
-  readonly #writes: Map<string, CommandInfo>
-  readonly #onWrite: OnWrite
+  readonly #commands: Map<string, CommandInfo>
   #onPong = (): void => {}
 
-  constructor(path: string, password: string, commands: CommandInfo[], onWrite: OnWrite) {
-    this.#writes = new Map(
+  /** Reading pauses during `onWrites`, and ends if that fails. */
+  constructor(
+    path: string,
+    password: string,
+    commands: CommandInfo[],
+    onWrites: (writes: Write[]) => Promise<void>,
+  ) {
+    this.#commands = new Map(
       commands.filter(info => info[2].includes('write')).map(info => [`${info[0]}`, info]),
     )
-    this.#onWrite = onWrite
     this.#socket = connect(path).setEncoding('latin1')
     this.#socket.write(Buffer.concat([['AUTH', '_edge', password], ['MONITOR']].map(bytesOf)))
     this.#socket.on('error', () => {}).once('close', () => this.#onPong())
-    let rest = ''
-    this.#socket.on('data', (text: string) => {
-      const lines = text.split('\n')
-      lines[0] = rest + lines[0]
-      rest = lines.pop()!
-      for (const line of lines) this.#read(line)
-      if (rest.length > lineBytesMax) this.close()
-    })
+    this.#read(onWrites).catch(() => this.close())
   }
 
-  /** Waits for the reports of all commands so far. Returns false if some are missing. Calls must not overlap. */
-  async catchUp(): Promise<boolean> {
-    if (this.#socket.destroyed) return false
+  /** Waits until all writes so far are handled. Calls must not overlap. Fault net/unreachable. */
+  async catchUp(): Promise<void> {
     this.#socket.write(bytesOf(['PING']))
-    await new Promise<void>(resolve => (this.#onPong = resolve))
-    return !this.#socket.destroyed
+    if (!this.#socket.destroyed) await new Promise<void>(resolve => (this.#onPong = resolve))
+    if (this.#socket.destroyed) throw new Fault('net/unreachable', 'the engine no longer reports its writes')
   }
 
   close(): void {
     this.#socket.destroy()
   }
 
-  #read(line: string): void {
-    if (line.startsWith('+PONG')) this.#onPong()
-    if (line.startsWith('-')) this.close()
-    const [, database = '', name = ''] = /^\S+ \[(\d+) \S+ "(\w+)"/.exec(line) ?? []
-    const info = this.#writes.get(name.toLowerCase())
-    if (info === undefined) return
-    const [command, , flags, first, last, step] = info
-    const args = argumentsOf(line)
-    const end = last < 0 ? args.length + last : last
-    const isKey = (i: number): boolean =>
-      flags.includes('movablekeys') || (i >= first && i <= end && (i - first) % step === 0)
-    this.#onWrite(`${command}`, database, args.filter((_, i) => isKey(i)).map(unescaped))
+  /** Keeps no values. `rest` is an escape that the end of a chunk has cut. */
+  async #read(onWrites: (writes: Write[]) => Promise<void>): Promise<void> {
+    const newLine = () => ({
+      head: '',
+      command: '',
+      text: '',
+      quotes: 0,
+      fieldsAt: Infinity,
+      args: [] as string[],
+    })
+    let line = newLine()
+    let rest = ''
+    for await (const chunk of this.#socket) {
+      const text = `${rest}${chunk}`.replaceAll('\\\\', '\\x5c').replaceAll('\\"', '\\x22')
+      rest = /\\(x.?)?$/.exec(text.slice(-3))?.[0] ?? ''
+      const writes: Write[] = []
+      const report = ({ head, command, args } = line): void => {
+        writes.push({ command, database: Number(/\[(\d+)/.exec(head)![1]), args: [...args] })
+        args.length = 1
+      }
+      let hasPong = false
+      for (const part of text.slice(0, text.length - rest.length).split(/(["\n])/)) {
+        const { head, command, args, quotes } = line
+        const info = this.#commands.get(command)
+        const index = quotes >> 1
+        const isWanted = index === 0 || (info !== undefined && isName(command, info, index, line.fieldsAt))
+        if (args.length >= argsMax) report()
+        if (part === '\n') {
+          if (head.startsWith('-')) return this.close()
+          hasPong ||= head.startsWith('+PONG')
+          if (info) report()
+          line = newLine()
+        } else if (part !== '"') {
+          if (quotes === 0) line.head += part
+          else if (quotes % 2 === 1 && (isWanted || line.text.length <= 'FIELDS'.length))
+            line.text += unescaped(part)
+        } else if (line.quotes++ % 2 === 1) {
+          if (index === 0) line.command = line.text.toLowerCase()
+          else if (isWanted) args.push(line.text)
+          else if (/^FIELDS$/i.test(line.text)) line.fieldsAt = Math.min(line.fieldsAt, index + 2)
+          line.text = ''
+        }
+      }
+      await onWrites(writes)
+      if (hasPong) this.#onPong()
+    }
   }
 }
 
-function argumentsOf(line: string): string[] {
-  const parts = line.replaceAll('\\\\', '\\x5c').replaceAll('\\"', '\\x22').split('"')
-  return parts.filter((_, i) => i % 2 === 1)
+/** Whether the argument `i` belongs in a `Write`. `fieldsAt` is the index after "FIELDS count". */
+function isName(
+  command: string,
+  [, , flags, first, last, step]: CommandInfo,
+  i: number,
+  fieldsAt: number,
+): boolean {
+  if (/store$|^pfmerge$/.test(command)) return i === 1
+  if (/^(copy|bitop)$/.test(command)) return i === 2
+  if (/^(swapdb|hdel)$/.test(command) || flags.includes('movablekeys')) return true
+  if (i === 1 || !command.startsWith('h'))
+    return i >= first && (last < 0 || i <= last) && (i - first) % step === 0
+  if (/^h(m?set|setnx|incrby.*)$/.test(command)) return i % 2 === 0
+  return i >= fieldsAt && (command !== 'hsetex' || (i - fieldsAt) % 2 === 0)
 }
 
 function unescaped(text: string): string {
-  return text.replace(
-    /\\(?:x(..)|(.))/g,
-    (_, hex, letter) => escapes[letter] ?? String.fromCharCode(Number(`0x${hex}`)),
-  )
+  if (!text.includes('\\')) return text
+  const json = text.replaceAll('\\x', '\\u00').replaceAll('\\a', '\\u0007')
+  return JSON.parse(`"${json}"`)
 }
