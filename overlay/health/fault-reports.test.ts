@@ -2,12 +2,11 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
 import { Fault } from '../../base/fault.ts'
-import type { Report } from '../reputation/port-observers.ts'
 import { FaultReports } from './fault-reports.ts'
 import { type Faults, noFaults } from './verdicts.ts'
 
 /** Edges `e10`, `e11`, … on a virtual clock. `sees` says what one edge gets from another. A closed port takes 4 s. */
-function createNetwork(count: number, earlier: readonly string[] = []) {
+function createNetwork(count: number) {
   const all = Array.from({ length: count }, (_, i) => `e${10 + i}`)
   let members = all
   const saved = new Map<string, ReturnType<FaultReports['save']>>()
@@ -17,7 +16,6 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
   let now = 0
   const network = {
     sees: (_from: string, _to: string): Partial<Faults> => ({}),
-    records: new Map<string, Report[]>(),
     ownSites: new Map<string, string[]>(),
     probes: 0,
     reports: 0,
@@ -58,7 +56,6 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
       draw: () => draw,
       now: () => now,
       ownSites: () => network.ownSites.get(self) ?? [],
-      recordedPorts: () => network.records,
       proberOf: peer => ({
         ports: () => probe(self, peer).then(({ closed, failing }) => ({ closed, failing })),
         site: async label => ((await probe(self, peer)).sites.includes(label) ? 'failed' : 'passed'),
@@ -72,7 +69,7 @@ function createNetwork(count: number, earlier: readonly string[] = []) {
     })
     edges.set(self, reports)
   }
-  for (const self of members) if (!earlier.includes(self)) start(self)
+  for (const self of members) start(self)
   return network
 }
 
@@ -102,10 +99,6 @@ test('three of seven edges cannot push one out, even if they are all of its obse
   const network = createNetwork(7)
   const liars = ['e11', 'e12', 'e13']
   network.sees = from => (liars.includes(from) ? { closed: ['HTTP', 'HTTP'] } : {})
-  network.records.set(
-    'e10',
-    liars.map(publisher => ({ publisher, closed: ['HTTP'] })),
-  )
   for (let i = 0; i < 100; i++) {
     await network.pass(1)
     for (const honest of ['e10', 'e14', 'e15', 'e16'])
@@ -208,17 +201,4 @@ test('short outages are not reported, and the probes of an edge do not grow with
     await network.pass(4)
   }
   assert.equal(network.reports, 0)
-})
-
-test('among edges of release 0.4.0, a closed port counts once this edge has seen it too', async () => {
-  const network = createNetwork(7, ['e10', 'e11', 'e12', 'e13', 'e14', 'e15'])
-  network.records.set(
-    'e10',
-    ['e11', 'e12'].map(publisher => ({ publisher, closed: ['DNS'] })),
-  )
-  await network.pass(30)
-  network.assertVerdicts({})
-  network.sees = (_, to) => (to === 'e10' ? { closed: ['DNS'] } : {})
-  await network.pass(30)
-  network.assertVerdicts({ e10: { closed: ['DNS'] } })
 })

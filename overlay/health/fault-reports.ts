@@ -11,7 +11,7 @@ import { memoize } from '../../base/memoize.ts'
 import type { Infer } from '../../base/schema.ts'
 import type { Draw } from '../daily-draw.ts'
 import type { PeerId } from '../peer-id.ts'
-import { closedPorts, createRing, type Report as PortReport } from '../reputation/port-observers.ts'
+import { createRing } from '../reputation/port-observers.ts'
 import { EdgeProbes, type Prober } from './edge-probes.ts'
 import {
   type Faults,
@@ -51,8 +51,6 @@ export interface FaultReportsOptions {
   readonly proberOf: (peer: PeerId) => Prober
   /** Passes a report to `receive` of another edge. Throws Faults. */
   readonly send: (peer: PeerId, report: FaultReport) => Promise<unknown>
-  /** Returns the closed ports in `trust/` records, by the edge that they concern. Release 0.4.0 reports only these. */
-  readonly recordedPorts: () => ReadonlyMap<PeerId, readonly PortReport[]>
   /** Returns the sites that this edge has found to fail here. An edge needs no jury to give up a site. */
   readonly ownSites: () => readonly string[]
   /** The result of `save` in the last run. */
@@ -139,8 +137,6 @@ export class FaultReports {
     const { ring } = this.#roles()
     this.#followMembers()
     const observed = new Set(ring.observedBy(this.#options.self))
-    for (const peer of this.#options.recordedPorts().keys())
-      if (peer !== this.#options.self && this.#closedByRecords(peer).length > 0) observed.add(peer)
     for (const peer of observed) this.#probesOf(peer)
     const all = Array.from(this.#probes, ([peer, probes]) => ({ peer, faults: probes.faults() }))
     all.unshift({ peer: this.#options.self, faults: { ...noFaults, sites: this.#options.ownSites() } })
@@ -153,31 +149,25 @@ export class FaultReports {
 
   /** Returns the edges with faults, this one included. */
   verdicts(): ReadonlyMap<PeerId, Faults> {
-    const { self, now, recordedPorts } = this.#options
+    const { self, now } = this.#options
     const reports = new Map<PeerId, Received['faults']>()
     for (const [from, { faults, expiresAt }] of this.#received)
       if (now() < expiresAt) reports.set(from, faults)
     const own = new Map(this.#own.map(one => [one.peer, one.faults]))
     reports.set(self, own)
     const assumed = this.#assumptions()
-    const accused = new Set([...reports.values(), recordedPorts(), assumed].flatMap(all => [...all.keys()]))
+    const accused = new Set([...reports.values(), assumed].flatMap(all => [...all.keys()]))
     const verdicts = new Map<PeerId, Faults>()
     for (const peer of accused) {
       // An absent edge keeps its verdict, so that it is not named in the second after its return.
       if (!this.#roles().members.has(peer) && !this.#absent.has(peer)) continue
       const voteOf = (juror: PeerId): Faults => {
         if (juror === self || this.#received.has(juror)) return reports.get(juror)?.get(peer) ?? noFaults
-        if (assumed.has(peer)) return assumed.get(peer)!.faults
-        const record = recordedPorts()
-          .get(peer)
-          ?.find(({ publisher }) => publisher === juror)
-        return { ...noFaults, closed: record?.closed ?? [] }
+        return assumed.get(peer)?.faults ?? noFaults
       }
       const verdict = verdictOf(this.#juryOf(peer).map(voteOf))
-      // Among edges of release 0.4.0 only the observers vote, so this edge's own probe replaces the jury.
-      const confirmed = this.#closedByRecords(peer).filter(port => own.get(peer)?.closed.includes(port))
       const sites = [...new Set([...verdict.sites, ...this.#sitesLeftBy(peer)])]
-      const faults = { ...verdict, closed: verdict.closed.length > 0 ? verdict.closed : confirmed, sites }
+      const faults = { ...verdict, sites }
       if (hasFaults(faults)) verdicts.set(peer, faults)
     }
     return verdicts
@@ -237,12 +227,6 @@ export class FaultReports {
     }
   }
 
-  #closedByRecords(peer: PeerId): Faults['closed'] {
-    const records = this.#options.recordedPorts().get(peer) ?? []
-    const hasEarlier = records.some(({ publisher }) => !this.#received.has(publisher))
-    return hasEarlier ? closedPorts(this.#roles().ring.observersOf(peer), records) : []
-  }
-
   #dueReceivers(): PeerId[] {
     const { self, members, receivers = members, isReady, now } = this.#options
     for (const [peer, sent] of this.#sent) {
@@ -267,7 +251,7 @@ export class FaultReports {
     const isRepeated = this.#sent.get(peer)?.report === this.#own
     const sent = { report: this.#own, dueAt: now(), isRunning: true, wasReady: isReady(peer) }
     this.#sent.set(peer, sent)
-    // Edges of release 0.4.0 never accept a report, so there is only one early retry.
+    // An edge may stay unreachable, so there is only one early retry.
     const isDone = (await send(peer, sent.report).then(() => true, withoutFault)) ?? isRepeated
     sent.isRunning = false
     sent.dueAt = now() + (isDone ? repeatMs : retryMs)

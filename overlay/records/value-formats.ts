@@ -40,7 +40,7 @@ export type PeerReport = {
   readonly unanswered: number
   /** Number of answers with wrong data, capped at 3. */
   readonly wrong: number
-  /** Bit mask of the ports that clients need and cannot reach (`reputation/port-observers.ts`). */
+  /** Three bits that edges of release 0.6.0 still set. They have no effect here. */
   readonly closedPorts: number
   /** Committed first and revealed later (`reputation/audit-rounds.ts`). */
   readonly audit?: AuditResult | undefined

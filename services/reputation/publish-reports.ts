@@ -4,9 +4,8 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Records } from '../../overlay/records/records.ts'
 import { encodeReport, type PeerReport } from '../../overlay/records/value-formats.ts'
 
-/** Lifetime of a report, which is renewed halfway. Ports are checked often, so reports on them may expire soon. */
+/** Lifetime of a report, which is renewed halfway. */
 const reportTtlMs = 600_000
-const portsTtlMs = 120_000
 const reportsMax = 256
 
 export interface Reports {
@@ -30,7 +29,7 @@ export function createReports(records: Pick<Records, 'publish' | 'withdraw'>): R
         published.delete(peer)
         await records.withdraw(`trust/${peer}`)
       } else {
-        await records.publish(`trust/${peer}`, value, report.closedPorts > 0 ? portsTtlMs : reportTtlMs)
+        await records.publish(`trust/${peer}`, value, reportTtlMs)
       }
     },
   }

@@ -10,15 +10,14 @@ import { realRandom } from '../../base/io/secure-random.ts'
 import { type Faults, failsVisitors, noFaults } from '../../overlay/health/verdicts.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { AuditRounds, auditorsOf } from '../../overlay/reputation/audit-rounds.ts'
-import type { CombinedReport, Report } from '../../overlay/reputation/combine-reports.ts'
+import type { CombinedReport } from '../../overlay/reputation/combine-reports.ts'
 import { createOwnResults } from '../../overlay/reputation/own-audit-results.ts'
 import { type Evidence, type EvidenceKind, LocalEvidence } from '../../overlay/reputation/own-experience.ts'
-import { closedPortsIn, type Report as PortReport } from '../../overlay/reputation/port-observers.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
 import type { Standings } from '../selection/named-edges.ts'
 import { type Assessment, createAssessment, scoreWith, standingsOf } from './edge-scores.ts'
-import { createReports, type Reports } from './publish-reports.ts'
+import { createReports } from './publish-reports.ts'
 import type { Draws } from './read-draw.ts'
 import { createReportReader } from './read-reports.ts'
 
@@ -48,9 +47,6 @@ export interface Reputation {
   faultsOf(edge: PeerId): Faults
   /** Returns what verdicts and scores mean for DNS answers, as the same object until that changes. */
   standings(): Standings
-  /** Returns the closed ports in the records of other edges, by the edge that they concern. */
-  recordedPorts(): ReadonlyMap<PeerId, readonly PortReport[]>
-  readonly reports: Reports
   readonly draws: Draws
   /**
    * Edges that this one must audit now and has no proof against: suspects, and edges that others accuse of wrong data,
@@ -99,7 +95,6 @@ export function openReputation(
     network.exclude('reputation', assessment.excluded())
     refresh()
   }
-  let recordedPorts = portsIn([])
 
   const update = async (): Promise<void> => {
     const now = realClock.now()
@@ -118,7 +113,6 @@ export function openReputation(
         'other edges received wrong data from this edge, so DNS does not list it: check disk and memory',
       )
     applyExclusions()
-    recordedPorts = portsIn(received)
     for (const peer of knownPeers()) await reports.update(peer, reportOf(peer, edges, now))
   }
   const pauseMs = (): number => (results.isPending() ? auditUpdateMs : updateMs)
@@ -131,7 +125,6 @@ export function openReputation(
   }
   return {
     ...verdicts,
-    recordedPorts: () => recordedPorts,
     of: edge => reputationOf(edge, evidence, assessment, verdicts.faultsOf(edge)),
     observe(edge, kind) {
       const now = realClock.now()
@@ -144,7 +137,6 @@ export function openReputation(
       addResult(edge, true, now)
     },
     suspect: edge => void suspects.add(edge),
-    reports,
     draws,
     accused() {
       const now = realClock.now()
@@ -187,13 +179,6 @@ function followVerdicts(network: Network, assessment: Assessment) {
     refresh()
   }
   return { faultsOf, refresh, setVerdicts, standings: () => standings }
-}
-
-function portsIn(reports: readonly Report[]): ReturnType<Reputation['recordedPorts']> {
-  const found = reports
-    .filter(({ closedPorts }) => closedPorts > 0)
-    .map(({ publisher, about, closedPorts }) => ({ publisher, about, closed: closedPortsIn(closedPorts) }))
-  return Map.groupBy(found, ({ about }) => about)
 }
 
 function reputationOf(

@@ -15,7 +15,6 @@ import type { Handler } from '../../../edge/semantics/message.ts'
 import type { Prober } from '../../../overlay/health/edge-probes.ts'
 import type { FailingPaths, PathCheck } from '../../../overlay/health/failing-paths.ts'
 import {
-  type FaultReport,
   FaultReports,
   type FaultReportsOptions,
   faultReportSchema,
@@ -25,7 +24,7 @@ import { RealAnswers } from '../../../overlay/health/real-answers.ts'
 import { type Faults, noFaults } from '../../../overlay/health/verdicts.ts'
 import { openJsonRequests } from '../../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
-import { bitsOf, type CheckedPort } from '../../../overlay/reputation/port-observers.ts'
+import type { CheckedPort } from '../../../overlay/reputation/port-observers.ts'
 import type { EdgeContext, StorageContext } from '../../../services/edge-context.ts'
 import { lostIpv6Hint, type Problems } from '../../../services/health/problems.ts'
 import type { LiveEdge } from '../../../services/live-edges.ts'
@@ -80,7 +79,6 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
         nextSite: sitesInTurn(network),
         sequenceOf: label => expectedSequence(parts, peer, label),
       }),
-    recordedPorts: reputation.recordedPorts,
     ownSites: () => failing().map(({ label }) => label),
     restored: restored.ipv4,
   })
@@ -89,7 +87,6 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
     addressOf: ({ ipv6 }) => ipv6,
     edgesMin: ipv6EdgesMin,
     proberOf: (_, target) => ipv6Prober({ suffix, target, isPrivate, ownAddress: settings['edge.ipv6'] }),
-    recordedPorts: () => new Map(),
     ownSites: () => [],
     restored: restored.ipv6,
   })
@@ -98,7 +95,7 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
     for (const label of labels.slice(0, skippedMax)) reports.siteChanged(label)
   })
   const onError = (err: unknown): void => log.error({ err }, 'probing other edges failed')
-  let recorded: FaultReport = reports.own
+  let counted = reports.own
   let own = noFaults
   let logged = own.closed
   let logsFrom = Number.POSITIVE_INFINITY
@@ -124,10 +121,9 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
       logClosedPorts(context, logged)
     }
     setProblems(parts, verdicts, failingPath)
-    if (recorded === reports.own) return
+    if (counted === reports.own) return
     meter.count('reachability.reports')
-    recordPorts(reputation, recorded, reports.own).catch(onError)
-    recorded = reports.own
+    counted = reports.own
   }
   // The restored verdicts must apply before DNS answers.
   await turn()
@@ -141,7 +137,7 @@ export async function probeOtherEdges(context: StorageContext, parts: Parts): Pr
   return { own: () => own.closed, failingPath, connect }
 }
 
-interface AddressFamily extends Pick<FaultReportsOptions, 'recordedPorts' | 'ownSites' | 'restored'> {
+interface AddressFamily extends Pick<FaultReportsOptions, 'ownSites' | 'restored'> {
   /** Name of the reports on the channel. */
   readonly name: string
   /** Returns '' for an edge that has no such address. It only receives reports. */
@@ -227,13 +223,6 @@ function expectedSequence({ network, content }: Parts, peer: PeerId, label: stri
   if ([peer, network.overlay.peer].some(edge => network.withdrawals.hasLeft(edge, label))) return undefined
   const version = content.versions.find(label)
   return version?.unreachable === undefined ? version?.sequence : undefined
-}
-
-/** Edges of release 0.4.0 read only the closed ports in `trust/` records. */
-async function recordPorts({ reports }: Reputation, before: FaultReport, after: FaultReport): Promise<void> {
-  const bits = new Map(before.map(({ peer }) => [peer, 0]))
-  for (const { peer, faults } of after) bits.set(peer, bitsOf([...faults.closed, ...faults.failing]))
-  await Promise.all(Array.from(bits, ([peer, closedPorts]) => reports.update(peer, { closedPorts })))
 }
 
 function setProblems(
