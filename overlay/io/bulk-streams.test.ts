@@ -14,16 +14,18 @@ function greet({ channel, peer }: TestEdge): void {
   channel.listen('greeting', { accept: from => stream => stream.end(`${from.peer} ${peer}`) })
 }
 
-test('a bulk stream uses TLS if both edges have it, and admits only edges', async () => {
+test('a bulk stream uses TLS, and admits only edges', async () => {
   await using edges = new TestEdges()
-  const [a, b, earlier] = [await edges.add(), await edges.add(), await edges.add({ hasTls: false })]
-  for (const edge of [a, b, earlier]) greet(edge)
-  for (const from of [a, b, earlier])
-    for (const to of [a, b, earlier].filter(edge => edge !== from)) {
-      const stream = await open(from, to)
-      assert.equal(stream instanceof TLSSocket, from !== earlier && to !== earlier)
-      assert.equal(await text(stream), `${from.peer} ${to.peer}`)
-    }
+  const [a, b] = [await edges.add(), await edges.add()]
+  for (const to of [a, b]) {
+    const from = to === a ? b : a
+    greet(to)
+    const stream = await open(from, to)
+    assert.ok(stream instanceof TLSSocket)
+    assert.equal(await text(stream), `${from.peer} ${to.peer}`)
+  }
+  // Release 0.6.0 asks this before it uses TLS.
+  await (await a.host.node.dialProtocol(b.host.node.peerId, '/inxt/channel-tls/1')).close()
   edges.addresses.delete(a.peer)
   await assert.rejects(open(a, b), /is not a registered edge/)
 })

@@ -5,7 +5,7 @@ import type { Connection } from '@libp2p/interface'
 import type { Address } from '../peer-address.ts'
 import type { OverlayPort } from './overlay-port.ts'
 
-/** Carries no data: by accepting it, an edge says that its overlay port takes TLS. */
+/** Carries no data. An edge of release 0.6.0 uses TLS only with peers that accept this protocol. */
 export const tlsProtocol = '/inxt/channel-tls/1'
 
 /** Half of the time for opening a stream, so that libp2p can still take over. */
@@ -13,8 +13,7 @@ const dialMs = 2000
 
 export class BulkStreams {
   readonly #port: OverlayPort
-  /** The sockets beside each connection; undefined for an edge of release 0.4.0. */
-  readonly #sockets = new WeakMap<Connection, Promise<Set<TLSSocket> | undefined>>()
+  readonly #sockets = new WeakMap<Connection, Set<TLSSocket>>()
 
   constructor(port: OverlayPort) {
     this.#port = port
@@ -23,25 +22,19 @@ export class BulkStreams {
   /** Returns undefined if the stream has to use `connection`, which is as secure but slower. */
   async open(connection: Connection, address: Address): Promise<TLSSocket | undefined> {
     const signal = AbortSignal.timeout(dialMs)
-    if (!this.#sockets.has(connection)) this.#sockets.set(connection, this.#negotiate(connection, signal))
-    const sockets = await this.#sockets.get(connection)
-    if (sockets === undefined) return undefined
     const socket = await this.#port
       .dialTls(`${connection.remotePeer}`, address, signal)
       .catch(() => undefined)
     if (socket === undefined || connection.status !== 'open') return void socket?.destroy()
-    sockets.add(socket)
+    const sockets = this.#socketsBeside(connection).add(socket)
     return socket.once('close', () => sockets.delete(socket))
   }
 
-  async #negotiate(connection: Connection, signal: AbortSignal): Promise<Set<TLSSocket> | undefined> {
-    try {
-      await (await connection.newStream(tlsProtocol, { signal })).close({ signal })
-    } catch (error) {
-      if ((error as Error).name !== 'UnsupportedProtocolError') this.#sockets.delete(connection)
-      return undefined
-    }
+  #socketsBeside(connection: Connection): Set<TLSSocket> {
+    const known = this.#sockets.get(connection)
+    if (known !== undefined) return known
     const sockets = new Set<TLSSocket>()
+    this.#sockets.set(connection, sockets)
     // The pings of libp2p find a broken path, where TCP would retry for minutes.
     connection.addEventListener('close', () => {
       for (const socket of sockets) socket.destroy(new Error('the connection to the peer was closed'))

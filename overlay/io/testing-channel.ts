@@ -19,7 +19,7 @@ export class TestEdges implements AsyncDisposable {
   readonly addresses = new Map<PeerId, Address>()
   readonly #hosts: Host[] = []
 
-  async add({ isEarlier = false, hasTls = true } = {}): Promise<TestEdge> {
+  async add({ isEarlier = false } = {}): Promise<TestEdge> {
     const identity = await freshIdentity()
     const channel = new PeerChannel({
       addressOf: peer => this.addresses.get(peer),
@@ -31,8 +31,7 @@ export class TestEdges implements AsyncDisposable {
     const host = await openHost({
       identity,
       ...address,
-      prepare: async (node, port) =>
-        isEarlier ? undefined : channel.attach(node, hasTls ? port : undefined),
+      prepare: async (node, port) => (isEarlier ? undefined : channel.attach(node, port)),
     })
     this.#hosts.push(host)
     this.addresses.set(identity.id, host.address)
