@@ -54,7 +54,7 @@ test('elsewhere the default limits are named with the keys that change them', ()
   assert.equal(notes.at(-1), 'on 192.0.2.1 it can reach no other servers (see hosting.internet)')
 })
 
-test('sealed services open as they were written, also those of release 0.3.0', () => {
+test('sealed services open as they were written, also those of earlier releases', () => {
   const services = servicesOn(own)
   const text = formatSealedServices({ owner: 'o', hasPrivateImages: false, services })
   const opened = parseSealedServices(text, { services: services.map(publicPartOf) }).services
@@ -62,7 +62,9 @@ test('sealed services open as they were written, also those of release 0.3.0', (
     { restart: 'unless-stopped', unlimited: ['processors', 'memoryBytes'] },
     { restart: 'no', unlimited: ['processors'] },
   ])
-  const earlier = JSON.parse(text).services2
+  const earlier = JSON.parse(text).services
+  const renamed = JSON.stringify({ version: 2, services2: earlier })
+  assert.deepEqual(parseSealedServices(renamed, { services: opened }).services, opened)
   const stored = parseSealedServices(JSON.stringify({ services: earlier }), { services: opened })
   assert.equal(stored.services[1]!.restart, 'on-failure', 'what 0.3.0 deployed is restarted as before')
 })

@@ -127,22 +127,8 @@ export function publicPartOf({
   }
 }
 
-/** Whether a machine of release 0.3.0 would run a service in another way than it says. */
-function needsNewerMachine({
-  unlimited = [],
-  seeds = [],
-  restart,
-  restartsMax,
-  health,
-}: FullService): boolean {
-  const hasNewPolicy = restart === 'unless-stopped' || restartsMax !== undefined
-  return unlimited.length + seeds.length > 0 || hasNewPolicy || health?.startIntervalMs !== undefined
-}
-
-/** Machines of release 0.3.0 refuse a text without `services`. */
-export function formatSealedServices({ services, ...rest }: SealedServices): string {
-  const key = services.some(needsNewerMachine) ? 'services2' : 'services'
-  return JSON.stringify({ version: 2, ...rest, [key]: services })
+export function formatSealedServices(sealed: SealedServices): string {
+  return JSON.stringify({ version: 2, ...sealed })
 }
 
 /** The public part decides about resources and volumes, because machines were chosen by it. Fault bytes/malformed. */
@@ -155,6 +141,7 @@ export function parseSealedServices(
   try {
     const sealed = JSON.parse(text) as SealedServices & {
       version?: 2
+      /** Releases 0.4.0 to 0.6.0 wrote some lists under this name. */
       services2?: SealedServices['services']
     }
     const { owner, hasPrivateImages, services2: services = sealed.services } = sealed
