@@ -27,8 +27,6 @@ export interface FinalityOptions {
   /** Trust anchor: root of a beacon block from the last two weeks, as 0x and 64 digits. */
   readonly checkpoint: string
   readonly endpoints: readonly BeaconEndpoint[]
-  /** Minimum interval between requests of the same kind. */
-  readonly refreshMs?: number
   readonly onWarning?: HeaderWarning
 }
 
@@ -42,8 +40,8 @@ export interface Finality {
   checkpoint(): string | undefined
 }
 
-/** One slot; a new block is final every 32 slots. */
-const refreshMsDefault = 12_000
+/** Minimum interval between requests of the same kind: one slot. A new block is final every 32 slots. */
+const refreshMs = 12_000
 /**
  * Weak subjectivity period, after which validators may have exited and can sign another history without penalty. The
  * Glamsterdam fork halves it (EIP-8061).
@@ -151,7 +149,7 @@ export function createFinality(options: FinalityOptions): Finality {
 
   return {
     async finalHash(now) {
-      if (now - askedAt >= (options.refreshMs ?? refreshMsDefault)) {
+      if (now - askedAt >= refreshMs) {
         asking ??= refresh(now).finally(() => {
           asking = undefined
         })
