@@ -5,7 +5,7 @@
 //
 // The size is a key for all attributes that machines are chosen by (z-order.ts), so a question for machines reads a few
 // ranges. The id is a hash of the peer, since peer ids begin alike and would all be in one partition. The second record
-// is for edges of earlier releases, which read all offers at once (services/hosting/io/publish-offer.ts).
+// has a fixed key. It says whether a given peer is for hire, also while the first one moves to another key.
 //
 // What a machine says of itself is compared with what others measured (measurement.ts).
 

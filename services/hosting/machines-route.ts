@@ -150,7 +150,7 @@ function distanceFrom({ peers, sites }: MachineHost, site: string | null): (peer
   }
 }
 
-/** Most offers to read from machines of earlier releases. Their order is useless, so they are read in bulk. */
+/** Limit on the offers under fixed keys. Their order is useless, so they are read in bulk. */
 const earlierMax = 1000
 const earlierPerS = 100
 
