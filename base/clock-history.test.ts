@@ -124,3 +124,30 @@ test('a clock that keeps jumping has a bounded history, and a small step is not 
   }
   assert.deepEqual([machine.history.saved().jumps.length, machine.history.recentJumpMs()], [1000, 0])
 })
+
+for (const way of ways)
+  for (const days of [1, 200])
+    test(`a correction from a year to ${days} days ahead leaves a gap of that length (${way})`, () => {
+      const machine = new Machine()
+      const rightDate = machine.date + hourMs
+      machine[way](365 * dayMs)
+      machine.run(hourMs)
+      machine.jump((days - 365) * dayMs)
+      const gap = { from: rightDate, to: machine.date }
+      machine.run(hourMs)
+      assert.deepEqual(machine.history.gaps(), [gap])
+      machine.jump(-days * dayMs)
+      assert.deepEqual(machine.history.gaps(), [])
+    })
+
+test('an error that is corrected leaves the gap of earlier downtime as it was', () => {
+  const machine = new Machine()
+  machine.restart(hourMs)
+  const gaps = machine.history.gaps()
+  for (const ms of [weekMs, -weekMs, -dayMs, dayMs]) {
+    machine.run(hourMs)
+    machine.jump(ms)
+    if (ms === -weekMs) assert.deepEqual(machine.history.gaps(), gaps)
+  }
+  assert.deepEqual(machine.history.skipped(), [])
+})

@@ -124,12 +124,12 @@ export class ClockHistory {
 
   /** Returns the dates that doubtful jumps of the last day have skipped, oldest first. */
   skipped(): SkippedDates[] {
-    return this.#skippedBy(this.#within(dayMs).filter(({ isDowntime }) => !isDowntime))
+    return this.#within(dayMs).flatMap(one => (one.isDowntime || one.openMs === 0 ? [] : this.#gapOf(one)))
   }
 
-  /** Works like `skipped`, but includes long downtime. */
+  /** Works like `skipped`, but includes long downtime, and what is left of a jump after a rough correction. */
   gaps(): SkippedDates[] {
-    return this.#skippedBy(this.#within(dayMs))
+    return this.#within(dayMs).flatMap(one => this.#gapOf(one))
   }
 
   /** Whether this clock may confirm the jump of another. A long downtime can hide the same jump. */
@@ -137,10 +137,18 @@ export class ClockHistory {
     return this.gaps().length === 0
   }
 
-  #skippedBy(jumps: readonly Jump[]): SkippedDates[] {
-    return jumps.flatMap(({ skippedTo: to, byMs, openMs }) =>
-      to !== undefined && to <= this.#date + jumpMsMin && openMs === byMs ? { from: to - byMs, to } : [],
-    )
+  /** A step back shortens a gap to the dates that have passed only if the rest of the jump was right. */
+  #gapOf(jump: Jump): SkippedDates[] {
+    if (jump.skippedTo === undefined) return []
+    let { skippedTo: to, byMs: gapMs } = jump
+    let aheadMs = 0
+    for (const { at, byMs } of this.#jumps.slice(this.#jumps.lastIndexOf(jump))) {
+      aheadMs += byMs
+      if (aheadMs < largeMsMin) return []
+      gapMs = Math.min(gapMs, aheadMs)
+      to = Math.min(to, jump.skippedTo - jump.byMs + aheadMs + Math.round(at - jump.at))
+    }
+    return [{ from: to - gapMs, to }]
   }
 
   /** Call it when a clock that has skipped nothing shows the same date: the skipped time has really passed. */
@@ -188,7 +196,7 @@ export class ClockHistory {
     )
     const earlier = this.#jumps.map(one => (one === corrected ? { ...one, openMs: 0 } : one))
     const openMs = byMs + (corrected?.openMs ?? 0)
-    const skip = byMs >= largeMsMin && { skippedTo: this.#date }
+    const skip = byMs >= largeMsMin && !corrected && { skippedTo: this.#date }
     this.#jumps = [...earlier, { at, byMs, isDowntime, openMs, ...skip }].slice(-jumpsMax)
     this.#count++
   }

@@ -12,6 +12,7 @@ import { ClockHistory } from '../../base/clock-history.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { findEngine } from '../../services/key-value/io/engine-process.ts'
+import { HiddenKeys } from '../../services/key-value/io/hidden-keys.ts'
 import { RedisEngine } from '../../services/key-value/io/redis-engine.ts'
 import { openTestStores } from '../../services/key-value/io/testing-stores.ts'
 import type { Engine } from '../../services/key-value/leader/engine.ts'
@@ -228,6 +229,7 @@ for (const source of ['log', 'snapshot'])
       async () => (await send('HLEN', 'mixed')) === ':1' && (await send('EXISTS', 'whole')) === ':0',
     )
     await send('HDEL', 'deleted', 'token')
+    await restart(dayMs)
     await restart(0)
     await restart(0)
     for (const [key, at] of Object.entries({ mixed: expiresAt, whole: expiresAt, deleted: -2 }))
@@ -326,6 +328,81 @@ test('hidden keys move with SWAPDB', shiftable, async t => {
   await restart(0)
   assert.equal(await send('KEYS', '*'), '*1\r\n$5\r\nother')
   assert.equal(await send(...inDatabase1, 'KEYS', '*'), '*1\r\n$5\r\nmoved')
+})
+
+for (const source of ['log', 'snapshot'])
+  test(`a ${source} never ends between a SWAPDB and the move of its copies`, shiftable, async t => {
+    const store = await restartableStore(t)
+    await store.send('SET', 'old', '1', 'EX', '3600')
+    await store.restart(yearMs)
+    assert.equal(await store.send('EXISTS', 'old'), ':0')
+    // The swap arrives just before the offset is read. The deletions keep the monitor behind.
+    const script = "for i = 1, 5e4 do redis.call('DEL', i) end redis.call('SWAPDB', 0, 1)"
+    const { cut } = HiddenKeys.prototype
+    let swap: Promise<string> | undefined
+    t.mock.method(HiddenKeys.prototype, 'cut', function (this: HiddenKeys, next: () => Promise<number>) {
+      return cut.call(this, () => (swap ??= send(store.engine, 'EVAL', script, '0')).then(next))
+    })
+    await (source === 'log' ? store.send('PING') : store.compact())
+    await store.restart(0, false)
+    assert.equal(await store.send(...inDatabase1, 'EXISTS', 'old'), ':1')
+  })
+
+test(
+  'copies outlast a partial correction, and expire only for a release that ignores them',
+  shiftable,
+  async t => {
+    const { send, restart, compact } = await restartableStore(t)
+    await send('SET', 'hour', '1', 'EX', '3600')
+    await send('SET', 'week', '1', 'EX', '604800')
+    for (const days of [30, 100, 365]) {
+      await restart(days * dayMs)
+      assert.equal(await send('EXISTS', 'hour', 'week'), ':0')
+      assert.match(await send(...inDatabase15, 'TTL', 'inxt:hidden:0'), /^:(89...|90000)$/)
+      if (days === 100) await compact()
+    }
+    await restart(dayMs)
+    assert.equal(await send('KEYS', '*'), '*1\r\n$4\r\nweek')
+    await restart(0)
+    assert.equal(await send('EXISTS', 'hour', 'week'), ':2')
+  },
+)
+
+test('after downtime, a cache accepts writes after a burst of small keys', shiftable, async t => {
+  const { send, restart, settings } = await restartableStore(t)
+  settings.account = fixedAccount(1e6)
+  await send('SET', 'old', '1', 'EX', '600')
+  await restart(hourMs)
+  await send('PING')
+  await send('EVAL', "for i = 1, 9e4 do redis.call('SET', i, 'value', 'EX', 600) end", '0')
+  assert.equal(await send('SET', 'new', '1', 'EX', '600'), '+OK')
+})
+
+test('FLUSHDB of the copies gains no room', shiftable, async t => {
+  const store = await restartableStore(t)
+  await put(store.engine, 'old', randomBytes(4e6), store.expiresAt)
+  await store.restart(dayMs)
+  assert.equal(await store.send('EXISTS', 'old'), ':0')
+  await store.send(...inDatabase15, 'FLUSHDB', 'SYNC')
+  await put(store.engine, 'large', Buffer.alloc(8e6))
+  await assert.rejects(put(store.engine, 'more', Buffer.alloc(3e6)), { code: 'store/full' })
+})
+
+test('while keys are hidden, a script has the room and the time for a large value', shiftable, async t => {
+  const { send, restart } = await restartableStore(t)
+  await send('SET', 'old', '1', 'EX', '600')
+  await restart(hourMs)
+  await send('SET', 'session', '1', 'EX', '600')
+  await send(
+    'EVAL',
+    "redis.call('SET', 'large', ARGV[1]) redis.call('SET', 'next', 1)",
+    '0',
+    '\0'.repeat(2e6),
+  )
+  assert.equal(await send('EXISTS', 'session', 'large', 'next'), ':3')
+  assert.match(await send('CONFIG', 'GET', 'lua-time-limit'), /\n30000$/)
+  await send('DEL', 'old')
+  assert.match(await send('CONFIG', 'GET', 'lua-time-limit'), /\n5000$/)
 })
 
 test('a large command discards only the keys that it writes', shiftable, async t => {

@@ -84,7 +84,7 @@ export class EmbeddedEngine implements Engine {
   #sorted: string[] | undefined
   /** Values that expired in a gap of the clock. They are not swept, and take none of the store's room. */
   readonly #hidden = new Set<Value>()
-  #gapCount = -1
+  #countedGaps = ''
   #bytes = 0
   #sweptAt = 0
   #last: Promise<unknown> = Promise.resolve()
@@ -224,8 +224,8 @@ export class EmbeddedEngine implements Engine {
   #recount(): void {
     const { account, clockHistory } = this.#options
     const gaps = clockHistory?.gaps() ?? []
-    if (gaps.length === this.#gapCount) return
-    this.#gapCount = gaps.length
+    if (JSON.stringify(gaps) === this.#countedGaps) return
+    this.#countedGaps = JSON.stringify(gaps)
     this.#hidden.clear()
     this.#bytes = 0
     const skipped = clockHistory?.skipped() ?? []

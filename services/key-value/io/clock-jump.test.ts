@@ -39,6 +39,27 @@ test('values.sqlite hides what seems expired, and sweeps it only after a day', a
   assert.deepEqual([await countAfterJump(100_000), await countAfterJump(dayMs)], [2, 0])
 })
 
+test('a full space of values.sqlite deletes no hidden value, and has all its room after downtime', async t => {
+  const { time, ...clock } = createClock()
+  const file = { path: ':memory:', bytesMax: 1e7, siteBytesMax: 1000, onBroken() {} }
+  const store = await openSqliteStore({ ...file, ...clock })
+  t.after(() => store.close())
+  const put = async (site: string, key: string, expiresAt?: number) =>
+    store.put(site, key, { ...expiring, expiresAt, version: 1 })
+  for (const site of ['full', 'other', 'full responses']) await put(site, 'old', 7 * dayMs)
+  const saved = clock.clockHistory.saved()
+  time.errorMs = 365 * dayMs
+  clock.clockHistory.restore(saved)
+  await put('full', 'brief', clock.now() + 1000)
+  time.steady += 1000
+  await put('full', 'new')
+  for (const key of ['more', 'old']) await assert.rejects(put('full', key), { code: 'store/full' })
+  time.errorMs = 0
+  assert.ok(store.get('full', 'old') && store.get('other', 'old'))
+  assert.equal(store.get('full responses', 'old'), undefined)
+  await assert.rejects(put('other', 'new'), { code: 'store/full' })
+})
+
 async function openEngine() {
   const { time, ...clock } = createClock()
   const rest = { memory: new FairShare(1e6), random: Math.random, onBug: assert.ifError, space: 'site' }
@@ -93,8 +114,12 @@ test('hidden values take no room and outlast a full store, and count again when 
   history.restore(saved)
   await put('second')
   await assert.rejects(put('third'), { code: 'store/full' })
-  await engine.run({ kind: 'delete', key: 'second' })
-  time.errorMs = 0
+  time.errorMs = 30 * dayMs
   await assert.rejects(put('third'), { code: 'store/full' })
-  assert.ok(await engine.get('site', 'first'))
+  await engine.run({ kind: 'delete', key: 'second' })
+  for (const errorMs of [dayMs, 0]) {
+    time.errorMs = errorMs
+    await assert.rejects(put('third'), { code: 'store/full' })
+    assert.ok(await engine.get('site', 'first'))
+  }
 })

@@ -142,8 +142,11 @@ export class EngineLimit {
     // The script needs the idle times of keys, which an LFU policy does not keep.
     if (this.#evictsItself) await this.#configure('noeviction')
     const evicting = this.#kept.evictOthers(this.#evictable, Math.ceil(excess + evictedShare * bytesMax))
-    if (await evicting.catch(withoutFault)) await this.#measure()
-    else
+    if (await evicting.catch(withoutFault)) {
+      await this.#measure()
+      // A burst may have filled the monitor's room, which is more than one eviction frees.
+      if (this.#hidden.exist) await this.#evictFor(growth)
+    } else
       this.#pause = {
         until: performance.now() + fruitlessMs,
         usedBytesMax: this.#usedBytes + checkShare * bytesMax,

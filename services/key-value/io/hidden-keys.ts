@@ -3,6 +3,7 @@
 
 import { hash } from 'node:crypto'
 import type { SkippedDates } from '../../../base/clock-history.ts'
+import { Fault } from '../../../base/fault.ts'
 import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
 import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
 import { bufferBytes } from './engine-process.ts'
@@ -15,6 +16,7 @@ const storesPerGap = 4
 /** The least memory of an entry beside its text, and the padding that MEMORY USAGE omits. */
 const entryBytes = 24
 const paddingBytes = 8
+const cutsMax = 100
 
 /** Takes the hashes, and brings them back after a SWAPDB of their own database. */
 const gatherScript = `for database = 0, ${metadataDatabase - 1} do
@@ -29,6 +31,7 @@ export class HiddenKeys {
   readonly #control: EngineClient
   readonly #gaps: () => SkippedDates[]
   #monitor: WriteMonitor | undefined
+  #swapCount = 0
   /** By database. Measured only at the start, so that a client gains no room by writing to the hashes. */
   readonly #sizes = hiddenKeys.map(() => ({ bytes: 0 }))
 
@@ -46,11 +49,11 @@ export class HiddenKeys {
       this.#sizes[database]!.bytes =
         Number(await this.#send(['MEMORY', 'USAGE', key, 'SAMPLES', '0'])) +
         paddingBytes * (await this.#send<number>(['HLEN', key]))
-    // MONITOR quotes a byte as up to four, and shows the arguments of a script twice.
-    await this.#send(['CONFIG', 'SET', 'maxmemory-clients', `${3 * bufferBytes}`])
+    // MONITOR quotes a byte as up to four, and shows the arguments of a script twice. That takes time too.
+    await this.#send(['CONFIG', 'SET', 'maxmemory-clients', `${3 * bufferBytes}`, 'lua-time-limit', '30000'])
     const commands = await this.#send<CommandInfo[]>(['COMMAND'])
     this.#monitor = new WriteMonitor(socket, password, commands, writes => this.#apply(writes))
-    await this.update()
+    await this.#update()
   }
 
   get exist(): boolean {
@@ -63,15 +66,29 @@ export class HiddenKeys {
     return this.exist ? Math.min(bytes, storesPerGap * bytesMax * Math.max(1, this.#gaps().length)) : 0
   }
 
-  /** Must run before each group of replies. Fault net/unreachable, after which nothing may be committed. */
-  async update(): Promise<void> {
+  /**
+   * Returns an offset up to which changes may be committed: it is never between a SWAPDB and the move of its copies.
+   * Fault net/unreachable, after which nothing may be committed.
+   */
+  async cut(nextOffset: () => Promise<number>): Promise<number> {
+    await this.#update()
+    for (let i = 0; i < cutsMax; i++) {
+      const swapCount = this.#swapCount
+      const offset = await nextOffset()
+      await this.#monitor?.catchUp()
+      if (swapCount === this.#swapCount) return offset
+    }
+    throw new Fault('net/unreachable', 'a client keeps swapping databases')
+  }
+
+  async #update(): Promise<void> {
     if (this.#monitor === undefined) return
     await this.#monitor.catchUp()
     if (this.#gaps().length > 0 && this.#sizes.some(({ bytes }) => bytes > 0)) return
     this.#monitor.close()
     await this.#send(['DEL', ...hiddenKeys])
     this.#monitor = undefined
-    await this.#send(['CONFIG', 'SET', 'maxmemory-clients', `${bufferBytes}`])
+    await this.#send(['CONFIG', 'SET', 'maxmemory-clients', `${bufferBytes}`, 'lua-time-limit', '5000'])
   }
 
   async #apply(writes: readonly Write[]): Promise<void> {
@@ -80,13 +97,15 @@ export class HiddenKeys {
     const names = new Map<number, string[]>()
     for (const write of writes) {
       const { command, database, args } = write
-      if (command === 'flushall') for (const size of this.#sizes) size.bytes = 0
+      if (command === 'flushall' || (command === 'flushdb' && database === metadataDatabase))
+        for (const size of this.#sizes) size.bytes = 0
       else if (command === 'flushdb') {
         await this.#send(['DEL', hiddenKeys[database]!])
         this.#sizes[database]!.bytes = 0
       } else if (command === 'swapdb') {
         await this.#discard(names)
         await this.#swap(args)
+        this.#swapCount++
       } else if (database !== metadataDatabase || !args[0]?.startsWith(hiddenPrefix)) {
         if (!names.has(database)) names.set(database, [])
         for (const name of namesOf(write)) names.get(database)!.push(name)

@@ -42,14 +42,14 @@ if redis.call('EXISTS', '${originalsKey}') == 1 then return 0 end
 return redis.call('ZREMRANGEBYSCORE', '${listKey}', 0, redis.call('TIME')[1] .. '000')`
 
 /**
- * Takes a database, a cursor, the bytes wanted, and whether keys without an expiry may go. Of one page of keys, it
- * evicts up to half of those that may go, the least recently used first. Returns the cursor and the bytes freed.
+ * Takes a database, a cursor, the bytes wanted, whether keys without an expiry may go, and `hasKeys`. Of one page, it
+ * evicts up to half of the keys that may go, the least recently used first. Returns the cursor and the bytes freed.
  */
 const evictScript = `${head}redis.call('SELECT', ARGV[1])
 local page, found, freed = redis.call('SCAN', ARGV[2], 'COUNT', 500), {}, 0
 local function isKept(key)
   if ARGV[1] == '${metadataDatabase}' then return string.sub(key, 1, 5) == 'inxt:' end
-  if ARGV[1] ~= '0' then return false end
+  if ARGV[1] ~= '0' or ARGV[5] == 'false' then return false end
   redis.call('SELECT', ${metadataDatabase})
   local score = redis.call('ZSCORE', '${listKey}', key)
   redis.call('SELECT', 0)
@@ -145,7 +145,13 @@ export class KeptKeys {
     for (let pages = 0; pages < pagesMax && emptyEnds.size > 0 && freedBytes < wantedBytes; )
       for (const [database, ends] of emptyEnds) {
         const cursor = this.#cursors.get(database) ?? '0'
-        const args = [database, cursor, `${wantedBytes - freedBytes}`, `${this.#evictsAll}`]
+        const args = [
+          database,
+          cursor,
+          `${wantedBytes - freedBytes}`,
+          `${this.#evictsAll}`,
+          `${this.hasKeys}`,
+        ]
         const [next, bytes] = await this.#send<[Buffer, number]>(['EVAL', evictScript, '0', ...args])
         this.#cursors.set(database, `${next}`)
         emptyEnds.set(database, bytes > 0 ? 0 : ends + Number(`${next}` === '0'))

@@ -28,11 +28,7 @@ export const scratchKey = `${hiddenPrefix}scratch`
 /** The beginning of a script whose first argument is the gaps. */
 export const gapFunctions = `local gaps, time = cjson.decode(ARGV[1]), redis.call('TIME')
 local now = time[1] * 1000 + time[2] / 1000
-local function isInGap(at)
-  for _, dates in ipairs(gaps) do
-    if at > dates.from and at <= dates.to then return true end
-  end
-end
+local function mayReturn(at) return #gaps > 0 and at > gaps[1].from end
 local function callIn(database, current, ...)
   redis.call('SELECT', database)
   local reply = redis.pcall(...)
@@ -50,11 +46,17 @@ local function fieldName(key, field) return 'f' .. redis.sha1hex(key) .. field e
 const script = `${gapFunctions}local skipped, database = cjson.decode(ARGV[2]), 0
 local function metadata(...) return callIn(${metadataDatabase}, database, ...) end
 metadata('DEL', '${unloggedKey}', '${scratchKey}')
+for number = 0, ${metadataDatabase} do metadata('PERSIST', '${hiddenPrefix}' .. number) end
 local hasOriginals = metadata('EXISTS', '${originalsKey}') == 1
 if #gaps == 0 and not hasOriginals then return end
 local canFieldsExpire = not metadata('HTTL', '${scratchKey}', 'FIELDS', 1, '').err
 local listed = metadata('ZCARD', '${listKey}')
 local batch, batchBytes = {}, 0
+local function isInGap(at)
+  for _, dates in ipairs(gaps) do
+    if at > dates.from and at <= dates.to then return true end
+  end
+end
 local function flush()
   if #batch == 0 then return end
   metadata('RPUSH', '${unloggedKey}', cmsgpack.pack({'${hiddenPrefix}' .. database, unpack(batch)}))
@@ -74,7 +76,7 @@ local function hideFields(key, expiry)
   if #visible == count then return end
   pcall(function()
     for earlier, dump in pairs(cmsgpack.unpack(metadata('HGET', '${hiddenPrefix}' .. database, 'h' .. key))) do
-      if isInGap(cmsgpack.unpack(earlier)) then dumps[earlier] = dump end
+      if mayReturn(cmsgpack.unpack(earlier)) then dumps[earlier] = dump end
     end
   end)
   redis.call('COPY', key, '${scratchKey}')

@@ -117,27 +117,28 @@ export class RedisEngine implements Engine {
     return this.#limit.run(request)
   }
 
-  /** A script that runs for five seconds makes this fail, which ends the engine with all that is not committed. */
+  /** A script that runs for too long makes this fail, which ends the engine with all that is not committed. */
   async changes(): Promise<Uint8Array> {
-    await this.#parts.hidden.update()
-    const changes = await this.#changesUpTo(await this.#parts.offsets.next())
+    const { hidden, offsets } = this.#parts
+    const changes = await this.#changesUpTo(await hidden.cut(() => offsets.next()))
     await this.#limit.afterChanges(changes.length)
     return changes
   }
 
   async snapshot(): ReturnType<Engine['snapshot']> {
     const { socket, process, control, hidden } = this.#parts
-    await hidden.update()
-    // By default, Valkey 9 writes the format that older engines read, and fails at a field with an expiry.
-    const hasExpiringFields = /keys_with_volatile_items=[1-9]/.test(
-      `${await control.send(['INFO', 'keyspace'])}`,
-    )
-    const copy = new ReplicationStream(socket, process.password, {
-      version: hasExpiringFields ? '9.0.0' : undefined,
+    let copy!: ReplicationStream
+    const offset = await hidden.cut(async () => {
+      copy?.close()
+      // By default, Valkey 9 writes the format that older engines read, and fails at a field with an expiry.
+      const info = `${await control.send(['INFO', 'keyspace'])}`
+      const version = /keys_with_volatile_items=[1-9]/.test(info) ? '9.0.0' : undefined
+      copy = new ReplicationStream(socket, process.password, { version })
+      return copy.offset
     })
     const parts = copy.snapshot.finally(() => copy.close())
     parts.catch(() => {})
-    return { changes: await this.#changesUpTo(await copy.offset), parts }
+    return { changes: await this.#changesUpTo(offset), parts }
   }
 
   /** The connections end with the process. */

@@ -10,7 +10,7 @@ const restoreScript = `${gapFunctions}local database, copies = ARGV[2], KEYS[1]
 local function inDatabase(...) return callIn(database, ${metadataDatabase}, ...) end
 local function restoreKey(key, copy)
   local hiddenAt, at, dump, isKept = cmsgpack.unpack(copy)
-  if hiddenAt <= now then return isInGap(hiddenAt) end
+  if hiddenAt <= now then return mayReturn(hiddenAt) end
   local isRestored = inDatabase('RESTORE', key, whole(at), dump, 'ABSTTL').ok
   if isRestored and isKept and redis.call('EXISTS', '${listKey}') == 1 then
     redis.call('ZADD', '${listKey}', at, key)
@@ -36,10 +36,10 @@ end
 local function settle(kind, key, copy)
   if kind == 'k' then return restoreKey(key, copy) end
   local first, stays = cmsgpack.unpack(copy), false
-  if kind ~= 'h' then return first > now or isInGap(first) end
+  if kind ~= 'h' then return first > now or mayReturn(first) end
   for mark, dump in pairs(first) do
     if cmsgpack.unpack(mark) > now then restoreFields(key, mark, dump) end
-    stays = stays or isInGap(cmsgpack.unpack(mark))
+    stays = stays or mayReturn(cmsgpack.unpack(mark))
   end
   return stays
 end
@@ -57,6 +57,10 @@ const logScript = `redis.call('SELECT', ${metadataDatabase})
 local batch = redis.call('LPOP', '${unloggedKey}')
 return batch and redis.call('HSET', unpack(cmsgpack.unpack(batch)))`
 
+/** Longer than a gap lasts. The expiry is for 0.6.0, which would keep the copies for ever. Our own start removes it. */
+const expireScript = `redis.call('SELECT', ${metadataDatabase})
+for _, key in ipairs(KEYS) do redis.call('EXPIRE', key, 25 * 3600) end`
+
 /** Works in pages, so that the engine can send its changes in between. */
 export async function restoreHidden({ send }: EngineClient, gaps: readonly SkippedDates[]): Promise<void> {
   for (const [database, key] of hiddenKeys.entries()) {
@@ -66,6 +70,7 @@ export async function restoreHidden({ send }: EngineClient, gaps: readonly Skipp
     while (cursor !== '0')
   }
   while ((await send(['EVAL', logScript, '0'])) !== null);
+  await send(['EVAL', expireScript, `${hiddenKeys.length}`, ...hiddenKeys])
   // Redis 8 counts the garbage of scripts as used memory.
   await send(['SCRIPT', 'FLUSH', 'SYNC'])
 }

@@ -74,7 +74,7 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
   )
   const transaction = new GroupCommit(database)
   const disk = new GroupFlush(database, options.path)
-  const space = measureSpace(database)
+  const space = measureSpace(database, clockHistory)
   // Requests find damage and start its salvage, which closes this connection. A count must not fail other sites.
   const ifReadable = <T>(read: () => T): T | undefined => {
     try {
@@ -162,22 +162,34 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
   return file
 }
 
-/** Counts the bytes of a site when they are first needed, and then keeps the count up to date. */
-function measureSpace(database: DatabaseSync) {
-  const all = database.prepare(`SELECT total(${bytesOfRow}) AS bytes FROM value1 WHERE site = ?`)
+/**
+ * Counts the bytes of a site when they are first needed, and then keeps the count up to date. A value that expired in a
+ * gap of the clock is hidden: it stays, and takes no room (decision 0111).
+ */
+function measureSpace(database: DatabaseSync, clockHistory: ClockHistory | undefined) {
+  let gaps = clockHistory?.gaps() ?? []
+  database.function('is_hidden', (site, at) =>
+    Number(gaps.some(({ from, to }) => Number(at) > from && Number(at) <= to) && !isCachedSpace(`${site}`)),
+  )
+  const counts = '(expires IS NULL OR NOT is_hidden(site, expires))'
+  const all = database.prepare(
+    `SELECT total(${bytesOfRow}) AS bytes FROM value1 WHERE site = ? AND (? = 0 OR ${counts})`,
+  )
   const one = database.prepare(
-    `SELECT ${bytesOfRow} AS bytes, version, ifnull(expires, 9e999) AS expires FROM value1 WHERE site = ? AND key = ?`,
+    `SELECT iif(${counts}, ${bytesOfRow}, 0) AS bytes, version, ifnull(expires, 9e999) AS expires
+     FROM value1 WHERE site = ? AND key = ?`,
   )
   const missing = { bytes: 0, version: 0, expires: 0 }
   const expired = database.prepare(
-    `DELETE FROM value1 WHERE (site, key) IN (SELECT site, key FROM value1 WHERE expires <= ? LIMIT ${removedMax})
+    `DELETE FROM value1 WHERE (site, key) IN
+     (SELECT site, key FROM value1 WHERE expires <= ? AND NOT is_hidden(site, expires) LIMIT ${removedMax})
      RETURNING site, ${bytesOfRow} AS bytes`,
   )
   const known = new Map<string, number>()
   let written = 0
   const space = {
     of(site: string): number {
-      const bytes = known.get(site) ?? Number(all.get(site)!['bytes'])
+      const bytes = known.get(site) ?? Number(all.get(site, gaps.length)!['bytes'])
       known.set(site, bytes)
       return bytes
     },
@@ -189,6 +201,9 @@ function measureSpace(database: DatabaseSync) {
     },
     forget: (): void => known.clear(),
     countWrite(sweepDate: () => number): void {
+      const counted = JSON.stringify(gaps)
+      gaps = clockHistory?.gaps() ?? []
+      if (JSON.stringify(gaps) !== counted) known.clear()
       if (written++ % cleaningInterval === 0) space.removeExpired(sweepDate())
     },
     removeExpired(now: number): void {

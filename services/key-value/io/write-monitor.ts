@@ -26,6 +26,7 @@ export interface Write {
 
 /** A longer command is reported in parts, which all begin with its first key. */
 const argsMax = 10_000
+const wholeLines = /(?<=\n)[^"\n]*"(\w+)"[^\n]*\n/g
 
 export class WriteMonitor {
   readonly #socket: Socket
@@ -72,7 +73,10 @@ export class WriteMonitor {
     let line = newLine()
     let rest = ''
     for await (const chunk of this.#socket) {
-      const text = `${rest}${chunk}`.replaceAll('\\\\', '\\x5c').replaceAll('\\"', '\\x22')
+      const text = `${rest}${chunk}`
+        .replace(wholeLines, (whole, name) => (this.#commands.has(name.toLowerCase()) ? whole : ''))
+        .replaceAll('\\\\', '\\x5c')
+        .replaceAll('\\"', '\\x22')
       rest = /\\(x.?)?$/.exec(text.slice(-3))?.[0] ?? ''
       const writes: Write[] = []
       const report = ({ head, command, args } = line): void => {
