@@ -91,8 +91,8 @@ const kindBytesMax = 64 * 1024 * 1024
 const shareBytes = 8 * 1024
 const savedFile = v.object({ version: v.literal(1), statements: v.array(v.tuple([v.string(), v.unknown()])) })
 
-const parseSaved = (json: unknown) => (v.is(savedFile, json) ? json.statements : undefined)
-const fileOf = (kind: string): string => `statements/${kind}.json`
+export const parseSaved = (json: unknown) => (v.is(savedFile, json) ? json.statements : undefined)
+export const fileOf = (kind: string): string => `statements/${kind}.json`
 const digestOf = (text: string): string => hash('sha256', text).slice(0, 24)
 const bucketOf = (id: string): number => Number.parseInt(id.slice(0, 2), 16)
 

@@ -95,6 +95,7 @@ export const problemKinds = [
   'partner',
   'engine',
   'jump',
+  'restore',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 

@@ -112,7 +112,10 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const isCutOff = isFault(chain) && !(isPrivate && changes.state === 'failed')
   return {
     checks: [
-      ...ofEdges,
+      // Edges do not tell everybody which sites are blocked.
+      ...ofEdges.map(one =>
+        one.name === 'restore' && !isWhole ? { ...one, state: 'warning' as const } : one,
+      ),
       ...targets,
       ...checks,
       ...unlisted,

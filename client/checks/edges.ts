@@ -13,7 +13,7 @@ import { isLeftOut } from './named-edges.ts'
 import { changesFail, summarise, visitorsFail } from './verdict.ts'
 
 /** An edge knows all its certificates, zones and files, of which the visitor's path takes only a sample. */
-const kindsForVisitors = ['certificate', 'signature', 'damage']
+const kindsForVisitors = ['certificate', 'signature', 'damage', 'restore']
 /** Other checks cover these kinds of problems. */
 const coveredKinds = ['changes', 'split', 'edge', 'delegation']
 

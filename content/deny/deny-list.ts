@@ -22,8 +22,8 @@ export const appliedDenyFile = 'deny-lists/own.deny'
 export interface DenySources {
   /** Text of `ownDenyFile`. */
   readonly own: string
-  /** `sourceDigest` of each URL in `content.denyLists`, and of the text of each file. */
-  readonly others: readonly string[]
+  /** For each entry of `content.denyLists`, the `sourceDigest` of its URL or path, and that of its text. */
+  readonly others: readonly string[][]
 }
 
 export const sourceDigest = (text: string): string => hash('sha256', text)

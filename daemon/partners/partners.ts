@@ -19,6 +19,7 @@ import type { BaseHost } from '../../services/host.ts'
 import type { Network } from '../../services/live-network.ts'
 import { callReceiver } from '../../services/notifications/io/call-receiver.ts'
 import { webhookRequest } from '../../services/notifications/webhook-request.ts'
+import { versionTag } from '../../services/partners/backups/access-list.ts'
 import type { BackUp } from '../../services/partners/backups/backup-schedule.ts'
 import type { HostSideOptions } from '../../services/partners/host-side.ts'
 import { openWire } from '../../services/partners/io/open-wire.ts'
@@ -26,6 +27,8 @@ import { partnerAddresses } from '../../services/partners/io/partner-addresses.t
 import { StoredBackups } from '../../services/partners/io/stored-backups.ts'
 import type { OwnContent } from '../../services/partners/mirror-plan.ts'
 import { Partners } from '../../services/partners/partners.ts'
+import type { Previews } from '../../services/publish/io/previews.ts'
+import type { KeptVersions } from '../../services/publish/kept-versions.ts'
 import type { RuleStore } from '../../services/rules/rules.ts'
 import { storeForCopies } from './store-for-copies.ts'
 
@@ -35,6 +38,8 @@ interface Parts {
   readonly domains: Domains
   readonly domainZones: DomainZones
   readonly siteRules: RuleStore
+  readonly previews: Previews | undefined
+  readonly kept: KeptVersions
   readonly backUp: BackUp | undefined
 }
 
@@ -66,7 +71,7 @@ export async function openPartners(host: BaseHost, parts: Parts): Promise<Partne
 
 function ownContent(
   host: BaseHost,
-  { network, content, domains, domainZones, siteRules }: Parts,
+  { network, content, domains, domainZones, siteRules, previews, kept }: Parts,
 ): OwnContent {
   const zones = memoize(
     () => domainZones.zones(),
@@ -107,6 +112,12 @@ function ownContent(
           return { label, state: 'denied' }
         return { label, state: contenthash === '0x' ? 'unpublished' : 'live' }
       }),
+    versionsOf: label => [
+      ...kept
+        .notesOf(label)
+        .flatMap(note => note.versions.map(({ root }) => versionTag(root, note.isPreview))),
+      ...(previews?.of(label) ?? []).map(({ root }) => versionTag(root, true)),
+    ],
     denySources: content.denySources,
     rootOf: host.sites.rootOf,
     obstacleOf(label) {

@@ -101,7 +101,16 @@ export async function openNaming(
   const isPending = createPendingCheck(context.settings, domains, ownerZones)
   const isPrivate = isPrivateNetwork(chain.addresses)
   const partners = isPrivate
-    ? await openPartners(host, { network, content, domains, domainZones, siteRules, backUp })
+    ? await openPartners(host, {
+        network,
+        content,
+        domains,
+        domainZones,
+        siteRules,
+        backUp,
+        previews,
+        kept: otherVersions.kept,
+      })
     : undefined
   chain.builtIn?.checkDomains(domain => partners?.hosting.requireFree(domain))
   const certificates = await openCertificates(context, network, {

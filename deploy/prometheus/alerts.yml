@@ -32,7 +32,7 @@ groups:
           summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
           description: Visitors or changes are affected. `inxt doctor` names the cause and the solution.
       - alert: EdgeNeedsAttention
-        expr: inxt_warning{kind=~"space|limit|backup|endpoint|stalled|sandbox|engine|application|partner|webhook|pages|ipv6|slow|repaired|file|account|jump"} == 1 or inxt_problem{kind=~"stale"} == 1
+        expr: inxt_warning{kind=~"space|limit|backup|endpoint|stalled|sandbox|engine|application|partner|webhook|pages|ipv6|slow|repaired|file|account|jump|restore"} == 1 or inxt_problem{kind=~"stale"} == 1
         for: 5m
         labels: { severity: warning }
         annotations:

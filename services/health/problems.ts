@@ -210,6 +210,11 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'all partnerships work again',
     isWarning: true,
   },
+  restore: {
+    effect: 'visitors get status 403',
+    hint: '`inxt rule list SITE` shows why. Repeat the lost change, and then run `inxt rule remove SITE ID`.',
+    end: 'all blocks of the restore are removed',
+  },
   webhook: {
     effect: 'notifications wait',
     hint: 'Check the receiver, or set another URL with `inxt network notify set`.',
@@ -273,7 +278,8 @@ export class Problems {
     const causes = described.slice(0, causesMax).map(({ cause }) => cause)
     const rest = described.slice(causesMax).map(({ subject }) => subject)
     // Each further site causes a message, which must name it.
-    const names = kind === 'errors' && rest.length <= namesMax ? ` (${rest.join(' ')})` : ''
+    const names =
+      ['errors', 'restore'].includes(kind) && rest.length <= namesMax ? ` (${rest.join(' ')})` : ''
     if (rest.length > 0) causes.push(`and ${rest.length} more${names}`)
     const separator = causes.some(cause => cause.includes(', ')) ? '; ' : ', '
     this.set(kind, causes.join(separator), first.hint, first.isFailing)

@@ -42,6 +42,8 @@ export interface OwnContent {
   hasUnknownRules(label: string): boolean
   /** Includes those without a live version, which may have previews. */
   sites(): { readonly label: string; readonly state: 'live' | 'unpublished' | 'denied' }[]
+  /** Returns the `versionTag` of each preview and kept version. */
+  versionsOf(label: string): string[]
   denySources(): DenySources
   rootOf(label: string): string | undefined
   /** Returns what keeps any version of a site from partners, such as the deny list. */

@@ -348,6 +348,7 @@ export class Team {
           label,
           state: this.store.denied.has(label) ? 'denied' : 'live',
         })),
+      versionsOf: () => [],
       denySources: () => ({ own: [...this.store.denied].join('\n'), others: [] }),
       rootOf: label => this.roots.get(label),
       obstacleOf: label => (this.withRules.has(label) ? 'it has rules' : undefined),

@@ -38,6 +38,7 @@ const previewsMax = 20
 /** Tolerated clock skew between publishers and edges. */
 const aheadMsMax = 300_000
 const note = publisherApi.keepVersions.body
+export const noteSchema = v.object({ owner: v.string(), by: v.string(), note })
 const releasedFile = v.object({
   version: v.literal(1),
   names: v.array(v.object({ label: v.string(), owner: v.string(), notes: v.array(note) })),
@@ -57,7 +58,7 @@ export function noteKind(rules: NoteRules, onAdded: (label: string, added: Store
   const { network, nameOf, now } = rules
   return {
     name: 'versions',
-    schema: v.object({ owner: v.string(), by: v.string(), note }),
+    schema: noteSchema,
     subjectOf: ({ note }) =>
       note.isPreview ? `${note.versions[0]!.root} ${branchOf(note) ?? ''}` : listSubject,
     judge(label, { owner, by, note }, known) {

@@ -7,7 +7,7 @@ import { ClientLimits } from '../../edge/rules/client-limits.ts'
 import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import type { BaseHost } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
-import { isInForce, keepsOut, type RuleChange, type SiteRule } from './api.ts'
+import { isInForce, keepsOut, restoreNote, type RuleChange, type SiteRule } from './api.ts'
 import { FirstComparison } from './first-comparison.ts'
 import { type AnyChange, isUnderstood, isUnknownProtection, type StoredChange } from './later-rules.ts'
 import { MissingRules } from './missing-rules.ts'
@@ -82,6 +82,8 @@ export class RuleStore {
     const begun = attempt()
     host.every(turnMs, 'fetching the rules of sites', () => begun.then(attempt))
     host.every(turnMs, 'applying the rules of sites', async () => this.#announce())
+    if (host.isPrivateNetwork)
+      host.every(1000, 'finding the blocks of a restore', async () => this.#reportBlocks())
     await (this.#first.isRegistered ? this.pending() : begun)
   }
 
@@ -153,6 +155,16 @@ export class RuleStore {
       verdict === 'new' && this.#statements.spread(label, change),
       change.rule?.action === 'password' && this.onPassword(label).catch(withoutFault),
     ])
+  }
+
+  #reportBlocks(): void {
+    const findings = this.#statements.labels().flatMap(site => {
+      const block = this.#snapshotOf(site)?.changes.find(({ rule }) => rule!.note?.startsWith(restoreNote))
+      if (block === undefined) return []
+      const hint = `\`inxt rule list ${site}\` shows why. Repeat the lost change, and then run \`inxt rule remove ${site} ${block.id}\`.`
+      return { subject: site, cause: `a restore has blocked ${site}`, hint }
+    })
+    this.#host.setProblem('restore', findings)
   }
 
   #knows(label: string): boolean {

@@ -42,18 +42,20 @@ const example = async (section: string) => (await stepsIn('operating/recovery.md
 /** Compares output with the manual, which has other addresses and another name for the partner. */
 const assertShown = (step: Step, text: string): void =>
   assertOutput(step, text.replaceAll(partner, 'cdn.example.net').replaceAll('198.18.0.', '203.0.113.'))
-const publish = (page: string) =>
-  run(lost, `mkdir -p site && echo ${page} >site/index.html && inxt publish site shop --yes`)
+const publish = (page: string, flags = '') =>
+  run(lost, `mkdir -p site && echo ${page} >site/index.html && inxt publish site shop --yes ${flags}`)
 const page = ({ address }: Server): string => `curl -s -H 'Host: shop.example.org' http://${address}/`
 
 const networks = [lost, host, empty].map(({ address }) => `${address}/32`)
 const options = `--authority local --set domains.roots=${world.root} --set origin.privateNetworks=${networks}`
 await run(lost, 'echo badsite >/etc/company.deny')
+const serveList = "http.createServer((_, response) => response.end(fs.readFileSync('list'))).listen(8099)"
+await run(host, `echo worse >list; setsid node -e "${serveList}" </dev/null >/dev/null 2>&1 &`)
 const [create] = await stepsIn('operating/tutorial.md', 'Create the network')
 const [enter, publication] = await stepsIn('operating/tutorial.md', 'Publish')
 const created = await run(
   lost,
-  `inxt network create --domain cdn.example.org ${options} --set content.denyLists=/etc/company.deny`,
+  `inxt network create --domain cdn.example.org ${options} --set content.denyLists=/etc/company.deny,http://${host.address}:8099/`,
 )
 assertShown(create!, created)
 await run(host, `inxt network create --domain ${partner} ${options}`)
@@ -61,7 +63,26 @@ assertShown(publication!, (await publish('first')).replaceAll('shop', 'mysite'))
 await run(lost, "echo 'note 300 TXT first' >zone && inxt domain add shop.example.org zone --unsigned --yes")
 await run(lost, 'inxt domain dns set shop.example.org @ SITE shop')
 await run(lost, 'inxt publish site staff --yes && inxt domain dns set shop.example.org staff SITE staff')
-await run(lost, 'echo private >site/leak.txt')
+
+const version = async (site: string, name: string, flags = '') => {
+  await run(
+    lost,
+    `mkdir -p ${name}/assets && echo ${name} | tee ${name}/index.html >${name}/assets/${name}-4f9c2d1a.js`,
+  )
+  return JSON.parse(await run(lost, `inxt publish ${name} ${site} --yes --json ${flags} 2>/dev/null`)).root
+}
+const hostsOf = (site: string, root: string) => [`${root}.ipfs`, `${root.slice(-8)}--${site}.ipfs`]
+const statusOf = (site: string, path = '', { address } = empty): string =>
+  `curl -sI -H 'Host: ${site}.cdn.example.org' http://${address}/${path}`
+const kept = hostsOf('blog', await version('blog', 'kept'))
+const dropped = [
+  ...hostsOf('docs', await version('docs', 'old')),
+  ...hostsOf('shop', await version('shop', 'sale')),
+]
+await version('docs', 'new')
+for (const site of dropped) await prints(lost, statusOf(site, '', lost), /^HTTP\S+ 200/)
+await prints(lost, statusOf('docs', 'assets/old-4f9c2d1a.js', lost), /^HTTP\S+ 200/)
+await run(lost, 'echo private | tee site/listed.txt >site/leak.txt')
 // These have no domain, so the partner never mirrors them.
 for (const site of ['blog', 'draft', 'news', 'wiki']) await run(lost, `inxt publish site ${site} --yes`)
 await run(lost, "inxt rule add draft allow --path '/*' --yes")
@@ -106,7 +127,9 @@ await run(lost, 'inxt unpublish draft --yes')
 await run(lost, "inxt rule add wiki block --path '/*' --yes")
 await run(lost, 'inxt deny add /ipns/blog/leak.txt')
 await run(lost, 'rm site/leak.txt && inxt publish site news --yes')
-await publish('second')
+await run(host, 'echo /ipns/blog/listed.txt >>list')
+await version('docs', 'new', '--drop-earlier')
+await publish('second', '--drop-earlier')
 await run(lost, 'inxt domain dns set shop.example.org note TXT second')
 await prints(host, `dig +short @${host.address} note.shop.example.org TXT`, /second/)
 await prints(host, page(host), /second/)
@@ -116,13 +139,27 @@ await run(lost, 'kill -9 $(cat /run/edge.pid) && rm -rf /var/lib/inxt')
 await run(empty, `echo ${key} >recovery.key`)
 const restored = await run(empty, `inxt edge restore --partner a.ns.${partner} --key recovery.key`)
 assertShown(await example('Restore a lost server'), restored)
-const statusOf = (site: string, path = ''): string =>
-  `curl -sI -H 'Host: ${site}.cdn.example.org' http://${empty.address}/${path}`
 assert.deepEqual(restored.match(/\w+(?= is blocked)/g)?.sort(), ['draft', 'news', 'staff', 'wiki'])
 assert.match(restored, /this rule of draft was not restored: allow/)
 for (const site of ['draft', 'staff', 'wiki']) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 403/)
 for (const site of ['blog', 'shop']) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 200/)
-assert.match(await run(empty, statusOf('blog', 'leak.txt')), /^HTTP\S+ 451/)
+for (const path of ['leak.txt', 'listed.txt'])
+  assert.match(await run(empty, statusOf('blog', path)), /^HTTP\S+ 451/)
+for (const site of ['docs', ...kept]) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 200/)
+for (const site of dropped) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 404/)
+for (const [site, name, status] of [
+  ['blog', 'kept', 200],
+  ['docs', 'old', 404],
+  ['shop', 'sale', 404],
+] as const)
+  assert.match(
+    await run(empty, statusOf(site, `assets/${name}-4f9c2d1a.js`)),
+    new RegExp(`^HTTP\\S+ ${status}`),
+  )
+assert.match(
+  await run(empty, '! inxt doctor'),
+  /Visitors fail: .*blocked draft.*news.*staff.*wiki[^]*inxt rule remove draft/,
+)
 assert.match(restored, /news is blocked, because the backup lacks its version/)
 assert.match(await run(empty, statusOf('news', 'leak.txt')), /^HTTP\S+ 403/)
 await run(empty, 'mkdir -p news && echo again >news/index.html && inxt publish news news --yes')
@@ -134,7 +171,7 @@ await prints(empty, statusOf('staff'), /^HTTP\S+ 30[178]/)
 await prints(empty, statusOf('draft'), /^HTTP\S+ 404/)
 await prints(empty, statusOf('wiki'), /^HTTP\S+ 200/)
 await prints(empty, statusOf('news', 'leak.txt'), /^HTTP\S+ 404/)
-await prints(empty, 'inxt doctor', /a backup has left this disk/)
+await prints(empty, 'inxt doctor', /Visitors are served[^]*a backup has left this disk/)
 assert.ok(restored.includes(`IN A ${empty.address}`))
 await prints(empty, page(empty), /second/)
 await prints(empty, `inxt edge backup --partner ${partner} 2>&1`, /is stored at/)

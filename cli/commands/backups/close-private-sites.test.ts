@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
-import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { mirrorOf } from '../../../base/io/state-file.ts'
-import { readSavedRules, reasonToClose, waitsFor } from './close-private-sites.ts'
+import { reasonToClose, waitsFor, wasDropped } from './close-private-sites.ts'
+import { readStatements } from './saved-statements.ts'
 
 const signed = { at: 1, summary: '', by: '', signature: '', owner: '' }
 const saved = [
@@ -13,9 +14,15 @@ const saved = [
   { ...signed, id: 'expired', rule: { action: 'allow', expiresAt: 2 } },
 ]
 const shop = { site: 'shop', saved, root: 'first', wasLive: true, denyLists: ['company'] }
-const listWith = (closing: string[], allowing: string[], state = 'live', root = 'first') => ({
-  sites: new Map([['shop', { state, root, closing, allowing }]]),
-  deny: { own: '', others: ['company'] },
+const listWith = (
+  closing: string[],
+  allowing: string[],
+  state = 'live',
+  root = 'first',
+  versions = ['first'],
+) => ({
+  sites: new Map([['shop', { state, root, closing, allowing, versions }]]),
+  deny: { own: '', others: [['its URL', 'company']] },
 })
 const unchanged = listWith(['password'], ['office'])
 
@@ -49,6 +56,8 @@ test('an older version is closed, and the newest one opens it only if nothing el
   assert.ok(waitsFor(blockFor(unchanged, second, second), 'second'))
   assert.ok(!waitsFor(blockFor(second), 'first'))
   assert.ok(!waitsFor(blockFor(second, listWith([], [], 'live', 'third')), 'second'))
+  const dropping = blockFor(listWith([], [], 'live', 'second', ['second']))
+  assert.ok(waitsFor(dropping, 'second', wasDropped) && !waitsFor(dropping, 'second'))
   const both = blockFor(listWith(['admin'], [], 'live', 'second'))
   assert.match(both.rule.note, /access rule.*lacks its version second/)
   assert.ok(!waitsFor(both, 'second'))
@@ -61,10 +70,11 @@ test('a site is closed if the backup lacks a deny list, and not if it has one mo
 
 test('the mirror replaces a missing or damaged file of rules, and unknown statements stay', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-saved-rules-'))
-  const file = join(folder.path, 'rules.json')
+  await mkdir(join(folder.path, 'statements'))
+  const file = join(folder.path, 'statements', 'rules.json')
   const statements = [...saved, { later: true }].map(one => ['shop', one])
   await writeFile(mirrorOf(file), JSON.stringify({ version: 1, statements }))
-  assert.deepEqual(await readSavedRules(file), statements)
+  assert.deepEqual(await readStatements(folder.path, 'rules'), statements)
   await writeFile(file, '{"vers')
-  assert.deepEqual(await readSavedRules(file), statements)
+  assert.deepEqual(await readStatements(folder.path, 'rules'), statements)
 })

@@ -4,27 +4,19 @@ import { randomBytes } from 'node:crypto'
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
-import { withChecksum } from '../../../base/checksummed-json.ts'
-import { isFault } from '../../../base/fault.ts'
-import { writeWhole } from '../../../base/io/file.ts'
 import { keyAt } from '../../../base/io/pinned/dial.ts'
-import { checkMirrored } from '../../../base/io/state-file.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
 import { ruleSummary } from '../../../client/rules/describe-rule.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
-import { type Addresses, networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
-import { privateKeySigner } from '../../../registry-contract/io/wallet/key-signer.ts'
-import { privateKeyOf } from '../../../registry-contract/io/wallet/private-key.ts'
-import { readWalletKey } from '../../../registry-contract/io/wallet/wallet-file.ts'
 import { ruleChangeText } from '../../../registry-contract/signed/rule-change.ts'
 import { readSavedVersions } from '../../../services/content/follow-versions.ts'
 import { decodeRoot } from '../../../services/live-network.ts'
-import type { AccessList } from '../../../services/partners/backups/access-list.ts'
-import { isInForce } from '../../../services/rules/api.ts'
+import { type AccessList, isWanted } from '../../../services/partners/backups/access-list.ts'
+import { isInForce, restoreNote } from '../../../services/rules/api.ts'
 import { type StoredChange, storedChange } from '../../../services/rules/later-rules.ts'
 import { readSavedNames } from '../../backups/saved-names.ts'
-import { readPassphrase } from '../../passphrase-prompt.ts'
-import { keyFileIn } from '../edge/server-files.ts'
+import { dropVersions } from './drop-versions.ts'
+import { type EdgeKey, readEdgeKey, readStatements, writeStatements } from './saved-statements.ts'
 
 export interface ClosedSite {
   readonly site: string
@@ -35,17 +27,17 @@ export interface ClosedSite {
   readonly dropped: readonly string[]
 }
 
-/** The table also keeps statements of later releases. */
-const tableFile = v.object({ statements: v.array(v.tuple([v.string(), v.unknown()])) })
 const isAllowing = (change: StoredChange): boolean =>
   change.rule?.action === 'allow' && isInForce(change, Date.now())
 
-const noteOf = (reason: string): string => `added by a restore: ${reason}`
 const lacksVersion = (root: string): string => `the backup lacks its version ${root}`
+/** Ends a reason. The next publication must not keep the restored version as an earlier one. */
+export const wasDropped = ', and the restored one was dropped'
 
 /** Whether `change` is a block whose only reason ends when the site has the version `root`. */
-export const waitsFor = (change: unknown, root: string): change is StoredChange =>
-  v.is(storedChange, change) && v.is(v.object({ note: v.literal(noteOf(lacksVersion(root))) }), change.rule)
+export const waitsFor = (change: unknown, root: string, ending = ''): change is StoredChange =>
+  v.is(storedChange, change) &&
+  v.is(v.object({ note: v.literal(restoreNote + lacksVersion(root) + ending) }), change.rule)
 
 /** `lists` has one list for each edge of the partner. `denyLists` has the digests of those in the backup. */
 export async function closePrivateSites(
@@ -53,35 +45,35 @@ export async function closePrivateSites(
   lists: readonly AccessList[],
   denyLists: readonly string[],
 ): Promise<ClosedSite[]> {
+  const addresses = (await readNetwork(data)).addresses!
+  const key = await readEdgeKey(data, addresses)
+  const served = new Map(await readSavedVersions(data))
+  const names = [...(await readSavedNames(data, addresses)).registry.names()]
+  const live = names.filter(({ contenthash }) => contenthash !== '0x')
+  const roots = new Map(
+    live.map(one => [one.label, decodeRoot(one.contenthash) ?? served.get(one.label)?.root]),
+  )
+  await dropVersions(data, lists, roots, key)
   // A surviving edge has the later changes, and a block would spread to it.
   const { peers } = await readRole(join(data, 'chain', 'role.json'))
   if ((await Promise.all(peers.map(async peer => (await keyAt(peer)) === peer.peerKey))).includes(true))
     return []
-  const file = join(data, 'statements', 'rules.json')
-  let statements = await readSavedRules(file)
-  const addresses = (await readNetwork(data)).addresses!
-  const served = new Map(await readSavedVersions(data))
+  let statements = await readStatements(data, 'rules')
   const closed: ClosedSite[] = []
-  for (const { label: site, contenthash } of (await readSavedNames(data, addresses)).registry.names()) {
+  for (const { label: site, contenthash } of names) {
     const saved = statements.flatMap(([label, one]) =>
       label === site && v.is(storedChange, one) ? [one] : [],
     )
-    const root = contenthash === '0x' ? undefined : (decodeRoot(contenthash) ?? served.get(site)?.root)
+    const root = roots.get(site)
     const reason = reasonToClose({ site, saved, root, wasLive: contenthash !== '0x', denyLists }, lists)
     if (reason === undefined) continue
-    const block = await signBlock(data, addresses, site, reason)
+    const block = await signBlock(key, site, reason)
     const dropped = saved.filter(isAllowing)
     statements = [...statements.filter(([, change]) => !dropped.some(one => one === change)), [site, block]]
     closed.push({ site, reason, rule: block.id, dropped: dropped.map(({ summary }) => summary) })
   }
-  await writeWhole(file, withChecksum(JSON.stringify({ version: 1, statements })), { file: 0o600 })
+  await writeStatements(data, 'rules', statements)
   return closed
-}
-
-export async function readSavedRules(file: string): Promise<[label: string, statement: unknown][]> {
-  const table = await checkMirrored(file, json => (v.is(tableFile, json) ? json.statements : undefined))
-  if (isFault(table)) throw table
-  return table?.state ?? []
 }
 
 interface SavedSite {
@@ -95,7 +87,9 @@ interface SavedSite {
 export function reasonToClose(backup: SavedSite, lists: readonly AccessList[]): string | undefined {
   const roots = new Set(lists.flatMap(({ sites }) => sites.get(backup.site)?.root ?? []))
   const lacking = [...roots].filter(root => root !== backup.root).map(lacksVersion)
-  return [lostProtection(backup, lists), ...lacking].filter(Boolean).join(', and ') || undefined
+  const reason = [lostProtection(backup, lists), ...lacking].filter(Boolean).join(', and ')
+  const isDropped = lacking.length > 0 && backup.root && !isWanted(lists, backup.site, backup.root, false)
+  return isDropped ? reason + wasDropped : reason || undefined
 }
 
 function lostProtection(
@@ -111,22 +105,14 @@ function lostProtection(
     if (last.closing.length > 0 && saved.some(one => isAllowing(one) && !last.allowing.includes(one.id)))
       return 'it lost an allow rule after the backup'
   }
-  if (lists.some(({ deny }) => deny.others.some(digest => !denyLists.includes(digest))))
+  if (lists.some(({ deny }) => deny.others.some(digests => !digests.some(one => denyLists.includes(one)))))
     return 'a list of content.denyLists was added or changed after the backup'
   return lists.length === 0 ? 'the partner cannot tell whether it has stayed public' : undefined
 }
 
-async function signBlock(
-  data: string,
-  addresses: Addresses,
-  site: string,
-  reason: string,
-): Promise<StoredChange> {
-  const file = keyFileIn(data)
-  const key = await readWalletKey(file, { ...addresses, passphrase: () => readPassphrase({}, file) })
-  const signer = privateKeySigner(`0x${toHex(await privateKeyOf(key))}`)
-  const rule = { action: 'block', note: noteOf(reason).slice(0, 200) } as const
+async function signBlock({ signer, network }: EdgeKey, site: string, reason: string): Promise<StoredChange> {
+  const rule = { action: 'block', note: (restoreNote + reason).slice(0, 200) } as const
   const terms = { id: toHex(randomBytes(4)), at: Date.now(), summary: ruleSummary(rule), rule }
-  const signature = await signer.signMessage(ruleChangeText(networkIdOf(addresses), site, terms))
+  const signature = await signer.signMessage(ruleChangeText(network, site, terms))
   return { ...terms, by: signer.address.toLowerCase(), signature, owner: '' }
 }

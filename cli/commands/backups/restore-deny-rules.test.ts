@@ -1,11 +1,14 @@
 import assert from 'node:assert/strict'
+import { once } from 'node:events'
 import { mkdtempDisposable, writeFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { readOptionalText } from '../../../base/io/file.ts'
-import { ownDenyFile } from '../../../content/deny/deny-list.ts'
-import { restoreDenyRules } from './restore-deny-rules.ts'
+import { ownDenyFile, sourceDigest } from '../../../content/deny/deny-list.ts'
+import { restoreDenyRules, updateDenyLists } from './restore-deny-rules.ts'
 
 async function restored(saved: string | undefined, ...later: string[]): Promise<string | undefined> {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-restored-deny-'))
@@ -28,4 +31,18 @@ test('later rules come back with their reasons, and in their order', async () =>
 
 test('a refusal in any version stays, and an exception only if all lists have it', async () => {
   assert.equal(await restored('a\n !b\n', 'c\n!d\n', '!c\n!d\n'), 'a\nc\n!d\n')
+})
+
+test('a list at a URL counts as current only after a valid download, and otherwise keeps its copy', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-restored-deny-'))
+  let answer = { status: 200, text: 'badsite\n' }
+  await using server = createServer((_, response) => response.writeHead(answer.status).end(answer.text))
+  await once(server.listen(0, '127.0.0.1'), 'listening')
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/list`
+  const update = () => updateDenyLists(url, folder.path, folder.path)
+  assert.deepEqual(await update(), [url, 'badsite\n'].map(sourceDigest))
+  for (const status of [503, 200]) {
+    answer = { status, text: '{"error":"later"}' }
+    assert.deepEqual(await update(), [sourceDigest('badsite\n')])
+  }
 })

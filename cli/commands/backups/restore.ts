@@ -56,12 +56,12 @@ import { rememberNetwork, writeServerFiles } from '../edge/server-files.ts'
 import { readSettingsFile, usualConfig, writeSettings } from '../edge/settings-file.ts'
 import { prepareService, type ServicePaths, startService } from '../edge/systemd-service.ts'
 import { installBackupTimer, publicCommand, scheduleCommand } from './backup-timer.ts'
-import { type ClosedSite, closePrivateSites } from './close-private-sites.ts'
+import { type ClosedSite, closePrivateSites, wasDropped } from './close-private-sites.ts'
 import { downloadBackup } from './download-backup.ts'
 import { requireOriginalGone } from './find-original.ts'
 import { finishRecovery, printRecovery } from './finish-recovery.ts'
 import { newerAtPartners } from './newer-at-partners.ts'
-import { denyListDigests, restoreDenyRules } from './restore-deny-rules.ts'
+import { updateDenyLists, restoreDenyRules } from './restore-deny-rules.ts'
 import { confirmMissingEngine, findMissingEngine, installedFormat } from './restored-stores.ts'
 import { savedPartners } from './saved-partners.ts'
 
@@ -148,7 +148,7 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
   await fs.rm(file)
   await recordDestination(data, undefined, restored.without.length === 0, Date.parse(restored.createdAt))
   printWarning(
-    'members, tokens, passwords, previews and versions that were removed after the backup are back. Remove them again.',
+    'members, tokens and passwords that were removed after the backup are back. Remove them again.',
   )
   let lifted: readonly string[] | undefined
   try {
@@ -160,7 +160,8 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
     for (const { site, reason, rule, dropped } of restored.closed ?? []) {
       if (!lifted?.includes(rule))
         printWarning(
-          `${site} is blocked, because ${reason}. Publish, protect or unpublish it again, and then run: ` +
+          `${site} is blocked, because ${reason}. Repeat the lost change` +
+            `${reason.endsWith(wasDropped) ? ', publish with --drop-earlier' : ''}, and then run: ` +
             `sudo inxt rule remove ${site} ${rule}${dataOption}`,
         )
       for (const summary of dropped)
@@ -366,7 +367,7 @@ async function unpack(
     const unpacked = join(stage, 'data')
     const sources = changes['content.denyLists'] ?? settings['content.denyLists']
     const ownRules = accessLists.map(({ deny }) => deny.own)
-    closed = await closePrivateSites(unpacked, accessLists, await denyListDigests(sources, data, unpacked))
+    closed = await closePrivateSites(unpacked, accessLists, await updateDenyLists(sources, data, unpacked))
     await restoreDenyRules(unpacked, ownRules)
   }
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])

@@ -52,7 +52,10 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
     const additional = own.filter(
       one => one !== cause && !isAmong(network.checks, one, settings['edge.address']),
     )
-    const checks = [...network.checks, ...additional.map(asWarning)]
+    // Only the edge of this machine names the blocked sites.
+    const blocks = own.find(({ name }) => name === 'restore')
+    const named = network.checks.map(one => (one.name === blocks?.name ? { ...one, ...blocks } : one))
+    const checks = [...named, ...additional.map(asWarning)]
     const role = await readRole(join(data, 'chain', 'role.json')).catch(withoutFault)
     const isOnlyServer = (role?.peers.length || opened.network.edges.length) <= 1
     const backups = await checkBackups(data, isOnlyServer, Date.now())

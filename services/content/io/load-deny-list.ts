@@ -111,7 +111,7 @@ export async function loadDenyList(
     // The rules must also apply on a full disk.
     await keepCopies(copies, texts).catch(withoutFault)
     reportDenyCopies?.(unusable)
-    const others = wanted.map(source => sourceDigest(isUrl(source) ? source : texts.get(copyOf(source))!))
+    const others = wanted.map(source => [source, texts.get(copyOf(source))!].map(sourceDigest))
     inEffect = { own: texts.get(applied) ?? '', others }
     await apply(list)
     if (all.length > 0) log.info({ rules: list.size }, 'the deny list is in effect')

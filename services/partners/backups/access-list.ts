@@ -2,17 +2,38 @@
 
 import type { DenySources } from '../../../content/deny/deny-list.ts'
 import { keepsOut } from '../../rules/api.ts'
-import { isMirrorable, partnerLimits } from '../api.ts'
+import { partnerLimits } from '../api.ts'
 import type { OwnContent } from '../mirror-plan.ts'
 import type { PartnerKey } from '../partner-key.ts'
 
+interface ListedSite {
+  readonly state: string
+  readonly root?: string
+  /** Ids of the rules that keep visitors out. */
+  readonly closing: readonly string[]
+  /** Ids of the `allow` rules. */
+  readonly allowing: readonly string[]
+  /** The `versionTag` of each preview and kept version. */
+  readonly versions: readonly string[]
+}
+
 export interface AccessList {
-  /** By site, its state, its live version, and the ids of the rules that make it private, and of its `allow` rules. */
-  readonly sites: ReadonlyMap<string, { state: string; root?: string; closing: string[]; allowing: string[] }>
+  readonly sites: ReadonlyMap<string, ListedSite>
   readonly deny: DenySources
 }
 
 const subject = 'access list'
+
+/** The end of a CID is enough to tell the versions of one site apart. */
+export const versionTag = (root: string, isPreview: boolean): string =>
+  (isPreview ? '?' : '') + root.slice(-10)
+
+export const isWanted = (
+  lists: readonly AccessList[],
+  site: string,
+  root: string,
+  isPreview: boolean,
+): boolean => lists.every(({ sites }) => sites.get(site)?.versions.includes(versionTag(root, isPreview)))
 
 /** Returns undefined if the list is too long for an offer. */
 export function sealAccessList(key: PartnerKey, own: OwnContent): string | undefined {
@@ -20,11 +41,11 @@ export function sealAccessList(key: PartnerKey, own: OwnContent): string | undef
   if (deny.own.length > partnerLimits.accessListBytesMax) return undefined
   const sites = own.sites().map(({ label: site, state }) => {
     const rules = own.rulesOf(site)
-    const closing = rules.filter(({ rule }) => keepsOut(rule) && !isMirrorable(rule)).map(({ id }) => id)
+    const closing = rules.filter(({ rule }) => keepsOut(rule)).map(({ id }) => id)
     const allowing = rules.filter(({ rule }) => rule.action === 'allow').map(({ id }) => id)
     // No backup has this id, so a restore blocks the site.
     if (own.hasUnknownRules(site)) closing.push('unknown')
-    return [site, { state, root: own.rootOf(site), closing, allowing }]
+    return [site, { state, root: own.rootOf(site), closing, allowing, versions: own.versionsOf(site) }]
   })
   const sealed = key.seal(subject, JSON.stringify({ sites, deny }))
   return sealed.length <= partnerLimits.accessListBytesMax ? sealed : undefined

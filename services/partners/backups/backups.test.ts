@@ -147,7 +147,8 @@ test('the host keeps a current list of all sites and their access rules, which i
   const shop = {
     state: 'denied',
     root: owner.roots.get('shop'),
-    closing: ['password', 'office'],
+    closing: ['password', 'office', 'ban'],
+    versions: [],
     allowing: ['health'],
   }
   assert.deepEqual(openAccessList(key, await sealed()), {

@@ -32,6 +32,7 @@ export interface PreviewList {
   roots(): Iterable<string>
   /** Includes expired previews, because the clock may be ahead. */
   all(): Iterable<Preview>
+  of(name: string): readonly Preview[]
 }
 
 /** The previews of one name use as much space together as its uploads may (upload-quota.ts). */
@@ -57,6 +58,7 @@ export function createPreviews(
       names.set(name, [...others, preview].slice(-previewsMax))
       return preview
     },
+    of: name => current(names.peek(name) ?? []),
     *roots() {
       for (const previews of names.values()) for (const { root } of current(previews)) yield root
     },
@@ -73,7 +75,7 @@ const savedFile = v.object({
   ),
 })
 
-function parsePreviews(json: unknown): Preview[] | undefined {
+export function parsePreviews(json: unknown): Preview[] | undefined {
   if (!v.is(savedFile, json)) return undefined
   try {
     return json.previews.map(preview => ({ ...preview, root: formatCid(parseCid(preview.root)) }))
@@ -85,6 +87,7 @@ function parsePreviews(json: unknown): Preview[] | undefined {
 export interface Previews {
   readonly add: (name: string, root: string, by: string) => Promise<Preview>
   readonly has: (root: string) => boolean
+  readonly of: PreviewList['of']
 }
 
 /** Opens the previews, which survive a restart. Returns undefined if they or the hosts of CIDs are switched off. */
@@ -102,6 +105,7 @@ export async function openPreviews(
   network.addReferences(list.roots)
   stack.defer(() => state.close())
   return {
+    of: list.of,
     has: root => [...list.roots()].includes(root),
     async add(name, root, by) {
       const preview = list.add(name, root, undefined, by)
