@@ -22,16 +22,23 @@ export async function readSavedNames(
   data: string,
   addresses: Addresses,
 ): Promise<{ readonly registry: Registry; readonly team?: Team }> {
-  const { builtIn, chainId, contracts } = addresses
-  if (builtIn === undefined) {
+  if (addresses.builtIn === undefined) {
     const registry = createRegistry(followedContracts(addresses))
     registry.restore(await readWholeFile(join(data, 'registry.bin'), fileLimits.large))
     return { registry }
   }
   await using stack = new AsyncDisposableStack()
+  const { registry, team } = await openSavedChain(data, addresses, stack)
+  return { registry, team }
+}
+
+export type SavedChain = Awaited<ReturnType<typeof openSavedChain>>
+
+export async function openSavedChain(data: string, addresses: Addresses, stack: AsyncDisposableStack) {
+  const { builtIn, chainId, contracts } = addresses
   const folder = join(data, 'chain')
   const { key } = await identityIn(data)
-  const { genesis, members } = builtIn
+  const { genesis, members } = builtIn!
   const ledger = openLedger({
     folder,
     chainId,
@@ -56,5 +63,5 @@ export async function readSavedNames(
   const follower = await followChain({ rpc, addresses, claimsAt: at => teams.at(at).claims() })
   stack.defer(() => follower.stop())
   await follower.caughtUp(progressMs, { whileReading: true, untilFault: true })
-  return { registry: follower.registry, team: teams.at(height) }
+  return { registry: follower.registry, team: teams.at(height), addresses, ledger, rpc, tip, height }
 }

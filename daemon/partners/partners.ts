@@ -11,16 +11,21 @@ import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { sourceOf } from '../../resolver/replica/zone-sources.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
+import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
+import { logKey } from '../../services/domains/change-logs.ts'
 import { hostText } from '../../services/domains/confirm-claims.ts'
 import type { DomainZones } from '../../services/domains/domain-zones.ts'
 import type { Domains } from '../../services/domains/domains.ts'
 import type { BaseHost } from '../../services/host.ts'
+import type { StatementPart } from '../../services/io/open-statements.ts'
 import type { Network } from '../../services/live-network.ts'
 import { callReceiver } from '../../services/notifications/io/call-receiver.ts'
+import type { Notice } from '../../services/notifications/notices.ts'
 import { webhookRequest } from '../../services/notifications/webhook-request.ts'
 import { versionTag } from '../../services/partners/backups/access-list.ts'
 import type { BackUp } from '../../services/partners/backups/backup-schedule.ts'
+import { type ChainRights, readChainRights } from '../../services/partners/backups/chain-rights.ts'
 import type { HostSideOptions } from '../../services/partners/host-side.ts'
 import { openWire } from '../../services/partners/io/open-wire.ts'
 import { partnerAddresses } from '../../services/partners/io/partner-addresses.ts'
@@ -38,6 +43,8 @@ interface Parts {
   readonly domains: Domains
   readonly domainZones: DomainZones
   readonly siteRules: RuleStore
+  readonly chain: ChainPart
+  readonly statements: StatementPart
   readonly previews: Previews | undefined
   readonly kept: KeptVersions
   readonly backUp: BackUp | undefined
@@ -69,9 +76,28 @@ export async function openPartners(host: BaseHost, parts: Parts): Promise<Partne
   return partners
 }
 
+/** Begins to read at the first call, so a network without a partner does no work. */
+function followRights(host: BaseHost, chain: ChainPart): OwnContent['rights'] {
+  let isWanted = false
+  let rights: ChainRights | undefined
+  host.every(500, 'reading the rights for partners', async () => {
+    const height = chain.teamHeight()
+    if (!isWanted || rights?.height === height) return
+    const state = { registry: host.registry, team: chain.team(), height }
+    rights = await readChainRights(
+      { rpc: chain.endpoints[0]!, addresses: chain.addresses, ...state },
+      rights,
+    ).catch(withoutFault)
+  })
+  return () => {
+    isWanted = true
+    return rights
+  }
+}
+
 function ownContent(
   host: BaseHost,
-  { network, content, domains, domainZones, siteRules, previews, kept }: Parts,
+  { network, content, domains, domainZones, siteRules, chain, previews, kept, statements }: Parts,
 ): OwnContent {
   const zones = memoize(
     () => domainZones.zones(),
@@ -112,6 +138,22 @@ function ownContent(
           return { label, state: 'denied' }
         return { label, state: contenthash === '0x' ? 'unpublished' : 'live' }
       }),
+    rights: followRights(host, chain),
+    dnsRevocations: () =>
+      Object.fromEntries(
+        host.registry.claims().flatMap(({ name: domain, owner }) => {
+          const changes =
+            domains.logs.find({ domain, owner })?.keyChanges.filter(({ revoke }) => revoke) ?? []
+          return changes.length === 0
+            ? []
+            : [[logKey({ domain, owner }), changes.map(({ signed }) => signed)]]
+        }),
+      ),
+    statements: () =>
+      [
+        ...[...host.registry.names()].flatMap(({ label }) => statements.rowsOf('orders', label)),
+        ...statements.rowsOf('notifications', '*').filter(row => (row.statement as Notice).type !== 'told'),
+      ].map(({ kind, label, statement }) => ({ kind, label, statement })),
     versionsOf: label => [
       ...kept
         .notesOf(label)

@@ -108,8 +108,10 @@ export async function openNaming(
         domainZones,
         siteRules,
         backUp,
+        chain,
         previews,
         kept: otherVersions.kept,
+        statements: core.statements,
       })
     : undefined
   chain.builtIn?.checkDomains(domain => partners?.hosting.requireFree(domain))

@@ -13,7 +13,9 @@ import type { Network } from '../live-network.ts'
 import { StatementExchange, statementMessages, tickMs } from '../statement-exchange.ts'
 import { StatementTable, type TableFiles } from '../statement-table.ts'
 
-export interface StatementPart extends Pick<StatementExchange, 'open' | 'compareSoon'> {
+export interface StatementPart
+  extends Pick<StatementExchange, 'open' | 'compareSoon'>,
+    Pick<StatementTable, 'rowsOf'> {
   /** Call it when all kinds are open. Statements also end by dates, so none is deleted while the clock is wrong. */
   start(isClockRight: () => boolean): void
 }
@@ -64,6 +66,7 @@ export function openStatements(context: StorageContext, network: Network, isPriv
   })
   return {
     open: kind => exchange.open(kind),
+    rowsOf: (kind, label) => table.rowsOf(kind, label),
     compareSoon: () => exchange.compareSoon(),
     start(isClockRight) {
       const prune = async (): Promise<void> => {

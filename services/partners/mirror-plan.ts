@@ -14,6 +14,7 @@ import { nameText } from '../../resolver/wire/name.ts'
 import type { BaseHost } from '../host.ts'
 import type { SiteRule } from '../rules/api.ts'
 import { domainName, isMirrorable, partnerLimits } from './api.ts'
+import type { AccessList } from './backups/access-list.ts'
 import { type CopyStore, type DeniedPaths, deniedPathIn, obstacleIn } from './copy-store.ts'
 import { type OtherUse, otherUsesIn, outageWarning } from './other-uses.ts'
 import type { Owned, Partnerships } from './partnerships.ts'
@@ -44,6 +45,10 @@ export interface OwnContent {
   sites(): { readonly label: string; readonly state: 'live' | 'unpublished' | 'denied' }[]
   /** Returns the `versionTag` of each preview and kept version. */
   versionsOf(label: string): string[]
+  /** Returns undefined while the chain cannot be read. */
+  rights(): AccessList['rights'] | undefined
+  dnsRevocations(): AccessList['dnsRevocations']
+  statements(): AccessList['statements']
   denySources(): DenySources
   rootOf(label: string): string | undefined
   /** Returns what keeps any version of a site from partners, such as the deny list. */

@@ -161,7 +161,9 @@ export class RuleStore {
     const findings = this.#statements.labels().flatMap(site => {
       const block = this.#snapshotOf(site)?.changes.find(({ rule }) => rule!.note?.startsWith(restoreNote))
       if (block === undefined) return []
-      const hint = `\`inxt rule list ${site}\` shows why. Repeat the lost change, and then run \`inxt rule remove ${site} ${block.id}\`.`
+      const hint =
+        `\`inxt rule list ${site}\` shows why. Repeat the lost change, ` +
+        `and then run \`inxt rule remove ${site} ${block.id}\`.`
       return { subject: site, cause: `a restore has blocked ${site}`, hint }
     })
     this.#host.setProblem('restore', findings)

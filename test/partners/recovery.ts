@@ -51,11 +51,12 @@ const options = `--authority local --set domains.roots=${world.root} --set origi
 await run(lost, 'echo badsite >/etc/company.deny')
 const serveList = "http.createServer((_, response) => response.end(fs.readFileSync('list'))).listen(8099)"
 await run(host, `echo worse >list; setsid node -e "${serveList}" </dev/null >/dev/null 2>&1 &`)
+const denyLists = `/etc/company.deny,http://${host.address}:8099/`
 const [create] = await stepsIn('operating/tutorial.md', 'Create the network')
 const [enter, publication] = await stepsIn('operating/tutorial.md', 'Publish')
 const created = await run(
   lost,
-  `inxt network create --domain cdn.example.org ${options} --set content.denyLists=/etc/company.deny,http://${host.address}:8099/`,
+  `inxt network create --domain cdn.example.org ${options} --set content.denyLists=${denyLists}`,
 )
 assertShown(create!, created)
 await run(host, `inxt network create --domain ${partner} ${options}`)
@@ -86,6 +87,27 @@ await run(lost, 'echo private | tee site/listed.txt >site/leak.txt')
 // These have no domain, so the partner never mirrors them.
 for (const site of ['blog', 'draft', 'news', 'wiki']) await run(lost, `inxt publish site ${site} --yes`)
 await run(lost, "inxt rule add draft allow --path '/*' --yes")
+await run(lost, 'inxt publish site votes --yes && echo yes | inxt kv put ada votes')
+const as = (name: string, words: string) => `mkdir -p ${name} && HOME=$PWD/${name} inxt ${words}`
+const invite = async () => JSON.parse(await run(lost, 'inxt network invite administrator --json')).invitation
+for (const name of ['bob', 'eve']) await run(empty, as(name, `network join ${await invite()} --as ${name}`))
+await run(lost, `inxt network notify set --webhook http://${host.address}:8099/hook`)
+const lateInvitation = await invite()
+for (const name of ['good', 'leaked'])
+  await run(
+    lost,
+    `inxt key new ${name} --site blog && inxt key dns add shop.example.org dns-${name} --name ${name} --type TXT`,
+  )
+await run(lost, 'inxt key deploy new blog --yes')
+const preview = async (site: string) => {
+  const text = await run(
+    lost,
+    `mkdir -p next && echo next-${site} >next/index.html && inxt publish --preview next ${site} --yes`,
+  )
+  const [link] = /https:\S+inxt-preview=\S+/.exec(text)!
+  return `curl -skL -b '' --connect-to ::${empty.address}: -o /dev/null -w '%{http_code}' '${link}'`
+}
+const [goodLink, leakedLink] = [await preview('blog'), await preview('docs')]
 const { invitation } = JSON.parse(await run(host, 'inxt partner invite --json'))
 const added = await run(lost, `script -qec 'inxt partner add ${invitation} --yes' /dev/null`)
 const [oldKey] = /AGE-SECRET-KEY-\w+/.exec(added)!
@@ -96,10 +118,10 @@ await until('the list shows the first backup', 90_000, async () => {
   return true
 })
 await prints(lost, 'inxt doctor', /has a backup that was made/)
+await run(lost, 'inxt domain add gone.example.org zone --unsigned --yes')
 
-const asAda = (words: string) => run(empty, `mkdir -p ada && HOME=$PWD/ada inxt ${words}`)
-const invited = JSON.parse(await run(lost, 'inxt network invite administrator --json'))
-assertShown(enter!, await asAda(`network join ${invited.invitation} --as ada`))
+const asAda = (words: string) => run(empty, as('ada', words))
+assertShown(enter!, await asAda(`network join ${await invite()} --as ada`))
 assertShown(
   await example('Store the recovery key'),
   await asAda(`partner key ${partner} >old.key && cat old.key`),
@@ -123,6 +145,20 @@ assert.match(await run(host, `! ${decrypt(oldKey)}`), /no identity matched/)
 await run(host, `${decrypt(key)} >/dev/null`)
 
 await run(lost, 'echo a-long-password | inxt rule add staff password')
+await run(empty, as('max', `network join ${lateInvitation} --as max`))
+for (const words of [
+  'network remove max --yes',
+  'network remove eve --yes',
+  'network role bob viewer',
+  'key revoke leaked --yes',
+  'key deploy revoke blog --yes',
+  'key dns revoke shop.example.org dns-leaked',
+  'preview-link docs --revoke --yes',
+  'domain release gone.example.org --force --yes',
+  'network notify remove',
+  'kv delete ada votes',
+])
+  await run(lost, `inxt ${words}`)
 await run(lost, 'inxt unpublish draft --yes')
 await run(lost, "inxt rule add wiki block --path '/*' --yes")
 await run(lost, 'inxt deny add /ipns/blog/leak.txt')
@@ -139,7 +175,19 @@ await run(lost, 'kill -9 $(cat /run/edge.pid) && rm -rf /var/lib/inxt')
 await run(empty, `echo ${key} >recovery.key`)
 const restored = await run(empty, `inxt edge restore --partner a.ns.${partner} --key recovery.key`)
 assertShown(await example('Restore a lost server'), restored)
-assert.deepEqual(restored.match(/\w+(?= is blocked)/g)?.sort(), ['draft', 'news', 'staff', 'wiki'])
+assert.deepEqual(restored.match(/\w+(?= is blocked)/g)?.sort(), ['draft', 'news', 'staff', 'votes', 'wiki'])
+const rights = await run(
+  empty,
+  'inxt network members && inxt key list && inxt key dns list shop.example.org && inxt domain list',
+)
+assert.doesNotMatch(await run(empty, 'inxt network notify show'), new RegExp(host.address))
+assert.match(await run(empty, goodLink), /200/)
+assert.match(await run(empty, leakedLink), /40[13]/)
+for (const wanted of [/bob.*viewer|viewer.*bob/, /\sgood\s/, /dns-good/]) assert.match(rights, wanted)
+assert.doesNotMatch(rights.replace(/.*revoked.*/g, ''), /\beve\b|leaked|deploy:blog/)
+// Only the three invitations of `network create` are still open.
+assert.equal(rights.match(/^ +[0-9a-f]{8} /gm)?.length, 3)
+assert.doesNotMatch(rights.replace(/.*released.*/gi, ''), /gone\.example/)
 assert.match(restored, /this rule of draft was not restored: allow/)
 for (const site of ['draft', 'staff', 'wiki']) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 403/)
 for (const site of ['blog', 'shop']) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 200/)

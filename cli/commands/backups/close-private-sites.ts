@@ -1,22 +1,22 @@
 // Blocks each site of an unpacked backup that has changed or become private since (docs/decisions/0117).
 
 import { randomBytes } from 'node:crypto'
-import { join } from 'node:path'
 import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
 import { keyAt } from '../../../base/io/pinned/dial.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
 import { ruleSummary } from '../../../client/rules/describe-rule.ts'
-import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { ruleChangeText } from '../../../registry-contract/signed/rule-change.ts'
 import { readSavedVersions } from '../../../services/content/follow-versions.ts'
 import { decodeRoot } from '../../../services/live-network.ts'
-import { type AccessList, isWanted } from '../../../services/partners/backups/access-list.ts'
+import { type AccessList, isWanted, type SiteLists } from '../../../services/partners/backups/access-list.ts'
 import { isInForce, restoreNote } from '../../../services/rules/api.ts'
 import { type StoredChange, storedChange } from '../../../services/rules/later-rules.ts'
-import { readSavedNames } from '../../backups/saved-names.ts'
+import { openSavedChain } from '../../backups/saved-names.ts'
 import { dropVersions } from './drop-versions.ts'
 import { type EdgeKey, readEdgeKey, readStatements, writeStatements } from './saved-statements.ts'
+import { sitesWithData } from './sites-with-data.ts'
+import { revokeDnsKeys, withdrawRights } from './withdraw-rights.ts'
 
 export interface ClosedSite {
   readonly site: string
@@ -44,20 +44,35 @@ export async function closePrivateSites(
   data: string,
   lists: readonly AccessList[],
   denyLists: readonly string[],
+  withVolumes: readonly string[],
 ): Promise<ClosedSite[]> {
   const addresses = (await readNetwork(data)).addresses!
   const key = await readEdgeKey(data, addresses)
   const served = new Map(await readSavedVersions(data))
-  const names = [...(await readSavedNames(data, addresses)).registry.names()]
+  await using stack = new AsyncDisposableStack()
+  const chain = await openSavedChain(data, addresses, stack)
+  const names = [...chain.registry.names()]
   const live = names.filter(({ contenthash }) => contenthash !== '0x')
   const roots = new Map(
     live.map(one => [one.label, decodeRoot(one.contenthash) ?? served.get(one.label)?.root]),
   )
   await dropVersions(data, lists, roots, key)
+  await revokeDnsKeys(data, lists, key.network)
+  const [newest] = lists.toSorted((a, b) => b.rights.height - a.rights.height)
+  const rights = newest?.rights
+  // Of two statements with the same subject, the table loads the last.
+  for (const [kind, rows] of Map.groupBy(newest?.statements ?? [], row => row.kind)) {
+    const later = rows.map(({ label, statement }) => [label, statement] as const)
+    await writeStatements(data, kind, [...(await readStatements(data, kind)), ...later])
+  }
   // A surviving edge has the later changes, and a block would spread to it.
-  const { peers } = await readRole(join(data, 'chain', 'role.json'))
+  const peers = chain.tip.edges.filter(
+    edge => rights?.members.some(one => one.account === edge.account) ?? true,
+  )
   if ((await Promise.all(peers.map(async peer => (await keyAt(peer)) === peer.peerKey))).includes(true))
     return []
+  const hasOldRights = rights !== undefined && !(await withdrawRights(chain, rights, roots, key))
+  const withData = new Set([...sitesWithData(data), ...withVolumes])
   let statements = await readStatements(data, 'rules')
   const closed: ClosedSite[] = []
   for (const { label: site, contenthash } of names) {
@@ -65,7 +80,8 @@ export async function closePrivateSites(
       label === site && v.is(storedChange, one) ? [one] : [],
     )
     const root = roots.get(site)
-    const reason = reasonToClose({ site, saved, root, wasLive: contenthash !== '0x', denyLists }, lists)
+    const outdated = { denyLists, hasOldRights, hasData: withData.has(site) }
+    const reason = reasonToClose({ site, saved, root, wasLive: roots.has(site), ...outdated }, lists)
     if (reason === undefined) continue
     const block = await signBlock(key, site, reason)
     const dropped = saved.filter(isAllowing)
@@ -81,10 +97,12 @@ interface SavedSite {
   readonly saved: readonly StoredChange[]
   readonly root: string | undefined
   readonly wasLive: boolean
+  readonly hasData?: boolean
+  readonly hasOldRights?: boolean
   readonly denyLists: readonly string[]
 }
 
-export function reasonToClose(backup: SavedSite, lists: readonly AccessList[]): string | undefined {
+export function reasonToClose(backup: SavedSite, lists: SiteLists): string | undefined {
   const roots = new Set(lists.flatMap(({ sites }) => sites.get(backup.site)?.root ?? []))
   const lacking = [...roots].filter(root => root !== backup.root).map(lacksVersion)
   const reason = [lostProtection(backup, lists), ...lacking].filter(Boolean).join(', and ')
@@ -93,8 +111,8 @@ export function reasonToClose(backup: SavedSite, lists: readonly AccessList[]): 
 }
 
 function lostProtection(
-  { site, saved, wasLive, denyLists }: SavedSite,
-  lists: readonly AccessList[],
+  { site, saved, wasLive, denyLists, hasData, hasOldRights }: SavedSite,
+  lists: SiteLists,
 ): string | undefined {
   for (const last of lists.map(({ sites }) => sites.get(site))) {
     if (last === undefined || (wasLive && last.state === 'unpublished'))
@@ -107,7 +125,9 @@ function lostProtection(
   }
   if (lists.some(({ deny }) => deny.others.some(digests => !digests.some(one => denyLists.includes(one)))))
     return 'a list of content.denyLists was added or changed after the backup'
-  return lists.length === 0 ? 'the partner cannot tell whether it has stayed public' : undefined
+  if (lists.length === 0) return 'the partner cannot tell whether it has stayed public'
+  if (hasOldRights) return 'rights that were withdrawn after the backup are back'
+  return hasData ? 'it may have passwords, secrets or data that were removed after the backup' : undefined
 }
 
 async function signBlock({ signer, network }: EdgeKey, site: string, reason: string): Promise<StoredChange> {

@@ -6,7 +6,7 @@ import * as v from 'valibot'
 import { withoutFault } from '../../../base/fault.ts'
 import { fileLimits, readJson, writeWhole } from '../../../base/io/file.ts'
 import { noteText } from '../../../registry-contract/signed/version-note.ts'
-import { type AccessList, isWanted } from '../../../services/partners/backups/access-list.ts'
+import { isWanted, type SiteLists } from '../../../services/partners/backups/access-list.ts'
 import { parsePreviews } from '../../../services/publish/io/previews.ts'
 import { noteSchema } from '../../../services/publish/note-statements.ts'
 import { type EdgeKey, readStatements, writeStatements } from './saved-statements.ts'
@@ -14,7 +14,7 @@ import { type EdgeKey, readStatements, writeStatements } from './saved-statement
 /** `roots` has the live versions of the backup. They stay, because a list of kept versions counts only with them. */
 export async function dropVersions(
   data: string,
-  lists: readonly AccessList[],
+  lists: SiteLists,
   roots: ReadonlyMap<string, string | undefined>,
   { signer, network }: EdgeKey,
 ): Promise<void> {

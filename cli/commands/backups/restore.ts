@@ -147,9 +147,10 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
   const restored = await restoreBackup(file, { ...options, keys: [recoveryKeyOf(seed)], accessLists })
   await fs.rm(file)
   await recordDestination(data, undefined, restored.without.length === 0, Date.parse(restored.createdAt))
-  printWarning(
-    'members, tokens and passwords that were removed after the backup are back. Remove them again.',
-  )
+  if (accessLists.length === 0)
+    printWarning(
+      'members, keys, previews and versions that were removed after the backup are back. Remove them again.',
+    )
   let lifted: readonly string[] | undefined
   try {
     // Whoever asks for an older backup may not want the newer copies.
@@ -362,12 +363,14 @@ async function unpack(
   const text = server?.derived.text ?? withSettings(placed, addresses)
   await fs.rm(join(stage, 'data', 'edge.json'), { force: true })
   await writeRestoreMark(join(stage, 'data'), options.originalIsGone ? undefined : original)
+  const volumes = manifest.volumes.map(({ tenure }) => labelOfTenure(tenure))
   let closed: ClosedSite[] | undefined
   if (accessLists !== undefined) {
     const unpacked = join(stage, 'data')
     const sources = changes['content.denyLists'] ?? settings['content.denyLists']
     const ownRules = accessLists.map(({ deny }) => deny.own)
-    closed = await closePrivateSites(unpacked, accessLists, await updateDenyLists(sources, data, unpacked))
+    const denyLists = await updateDenyLists(sources, data, unpacked)
+    closed = await closePrivateSites(unpacked, accessLists, denyLists, volumes)
     await restoreDenyRules(unpacked, ownRules)
   }
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
@@ -381,7 +384,6 @@ async function unpack(
   if (server !== undefined) await writeServerFiles({ data, config }, server.derived, server.addresses)
   const dropIns = data === service.data && process.getuid?.() === 0 ? await placeDropIns(stage) : []
   const { createdAt, without, lost } = manifest
-  const volumes = manifest.volumes.map(({ tenure }) => labelOfTenure(tenure))
   const otherEdges = (await otherEdgesIn(data).catch(withoutFault)) ?? []
   return {
     data,

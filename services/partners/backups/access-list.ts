@@ -1,10 +1,12 @@
-// Each offer has a sealed list of all sites. It tells a restore what has become private since its backup.
+// Each offer has a sealed list of all sites and rights. It tells a restore what was withdrawn since its backup.
 
 import type { DenySources } from '../../../content/deny/deny-list.ts'
+import type { SignedChange } from '../../domains/api/domains.ts'
 import { keepsOut } from '../../rules/api.ts'
 import { partnerLimits } from '../api.ts'
 import type { OwnContent } from '../mirror-plan.ts'
 import type { PartnerKey } from '../partner-key.ts'
+import type { ChainRights } from './chain-rights.ts'
 
 interface ListedSite {
   readonly state: string
@@ -20,7 +22,14 @@ interface ListedSite {
 export interface AccessList {
   readonly sites: ReadonlyMap<string, ListedSite>
   readonly deny: DenySources
+  readonly rights: ChainRights
+  /** By `logKey`, the changes that have revoked DNS keys. */
+  readonly dnsRevocations: Readonly<Record<string, readonly SignedChange[]>>
+  /** The stops and starts of applications, and the receivers of notifications. */
+  readonly statements: readonly { kind: string; label: string; statement: unknown }[]
 }
+
+export type SiteLists = readonly Pick<AccessList, 'sites' | 'deny'>[]
 
 const subject = 'access list'
 
@@ -28,17 +37,14 @@ const subject = 'access list'
 export const versionTag = (root: string, isPreview: boolean): string =>
   (isPreview ? '?' : '') + root.slice(-10)
 
-export const isWanted = (
-  lists: readonly AccessList[],
-  site: string,
-  root: string,
-  isPreview: boolean,
-): boolean => lists.every(({ sites }) => sites.get(site)?.versions.includes(versionTag(root, isPreview)))
+export const isWanted = (lists: SiteLists, site: string, root: string, isPreview: boolean): boolean =>
+  lists.every(({ sites }) => sites.get(site)?.versions.includes(versionTag(root, isPreview)))
 
-/** Returns undefined if the list is too long for an offer. */
+/** Returns undefined if the list is too long for an offer, or if the rights are unknown. */
 export function sealAccessList(key: PartnerKey, own: OwnContent): string | undefined {
   const deny = own.denySources()
-  if (deny.own.length > partnerLimits.accessListBytesMax) return undefined
+  const rights = own.rights()
+  if (rights === undefined || deny.own.length > partnerLimits.accessListBytesMax) return undefined
   const sites = own.sites().map(({ label: site, state }) => {
     const rules = own.rulesOf(site)
     const closing = rules.filter(({ rule }) => keepsOut(rule)).map(({ id }) => id)
@@ -47,12 +53,21 @@ export function sealAccessList(key: PartnerKey, own: OwnContent): string | undef
     if (own.hasUnknownRules(site)) closing.push('unknown')
     return [site, { state, root: own.rootOf(site), closing, allowing, versions: own.versionsOf(site) }]
   })
-  const sealed = key.seal(subject, JSON.stringify({ sites, deny }))
+  const sealed = key.seal(
+    subject,
+    JSON.stringify({
+      sites,
+      deny,
+      rights,
+      dnsRevocations: own.dnsRevocations(),
+      statements: own.statements(),
+    }),
+  )
   return sealed.length <= partnerLimits.accessListBytesMax ? sealed : undefined
 }
 
 /** Returns undefined for a missing or altered list. */
 export function openAccessList(key: PartnerKey, sealed = ''): AccessList | undefined {
-  const { sites, deny } = JSON.parse(key.open(subject, sealed) ?? '{}')
-  return sites && { sites: new Map(sites), deny }
+  const { sites, ...rest } = JSON.parse(key.open(subject, sealed) ?? '{}')
+  return rest.rights && { ...rest, sites: new Map(sites) }
 }

@@ -154,6 +154,9 @@ test('the host keeps a current list of all sites and their access rules, which i
   assert.deepEqual(openAccessList(key, await sealed()), {
     sites: new Map([['shop', shop]]),
     deny: { own: 'shop', others: [] },
+    rights: { height: 0, grants: [], members: [], requiresKeys: false, generations: [], recordsVersion: '' },
+    dnsRevocations: {},
+    statements: [],
   })
   assert.equal(openAccessList(key, `AAAA${await sealed()}`), undefined)
   assert.doesNotMatch(host.received.join(), /next-prices/)
