@@ -39,14 +39,22 @@ const warmEngineShare = 0.06
 /** Duration of a round that follows a restart. */
 const coldS = 5
 
-/** Keeps JIT compilation out of the measurement. It runs per thread, so a fixed time would penalise more threads. */
-async function warmUp(contender: Contender): Promise<void> {
+/**
+ * Keeps JIT compilation out of the measurement. It runs per thread, so a fixed time would penalise more threads. The
+ * contenders take turns, because an edge that waits idle collects its garbage, and then compiles its code again.
+ */
+async function warmUp(contenders: readonly (Contender | undefined)[]): Promise<void> {
   for (let s = warmUpS.step; s <= warmUpS.max; s += warmUpS.step) {
-    const engineBefore = engineTimeUs(contender)
-    const allBefore = ownTimeUs(contender)
-    await contender.drive(warmUpS.step)
-    const engineUs = engineTimeUs(contender) - engineBefore
-    if (s >= warmUpS.min && engineUs <= warmEngineShare * (ownTimeUs(contender) - allBefore)) return
+    let areWarm = s >= warmUpS.min
+    for (const contender of contenders) {
+      if (contender === undefined || contender.restart) continue
+      const engineBefore = engineTimeUs(contender)
+      const allBefore = ownTimeUs(contender)
+      await contender.drive(warmUpS.step)
+      const engineUs = engineTimeUs(contender) - engineBefore
+      areWarm &&= engineUs <= warmEngineShare * (ownTimeUs(contender) - allBefore)
+    }
+    if (areWarm) return
   }
 }
 
@@ -69,14 +77,16 @@ async function measureRound(row: Row, contender: Contender, seconds: number) {
 /** Returns the edge's CPU time relative to another build's. `other` is the same row in that build's network. */
 export async function compareRow(row: Row, other: Row, { rounds, seconds }: Rounds): Promise<PairedRatio> {
   const [{ edge: ours }, { edge: theirs }] = await Promise.all([row.prepare(), other.prepare()])
-  for (const edge of [ours, theirs]) if (!edge.restart) await warmUp(edge)
+  await warmUp([ours, theirs])
   const costOf = (edge: Contender) => async () => (await measureRound(row, edge, seconds)).us
   return pairedRatio(costOf(ours), costOf(theirs), rounds)
 }
 
 export async function measureRow(row: Row, { rounds, seconds }: Rounds): Promise<Figures> {
   const { edge, peer, caddy } = await row.prepare()
-  for (const contender of [edge, peer, caddy]) if (contender && !contender.restart) await warmUp(contender)
+  // The edge comes last, so that it has no pause before the rounds.
+  await warmUp([peer, caddy])
+  await warmUp([edge])
   const measure = (contender: Contender) => measureRound(row, contender, seconds)
   const found: Figures[] = []
   while (found.length < rounds) {
