@@ -32,10 +32,18 @@ export function watchAnswers(
   hosts: Pick<HostTable, 'labelOfDomain' | 'mayExist'>,
 ) {
   const failures = new Map<string, FailedSite>()
-  const events = new Map<string, Event>()
+  /** By host and origin. */
+  const events = new Map<string, Map<string, Set<OriginEvent>>>()
   const send = (): void => {
-    if (failures.size + events.size > 0)
-      link.send(watched, { failures: [...failures.values()], events: [...events.values()] })
+    const ofSites = new Map<string, Event>()
+    for (const [host, origins] of events) {
+      const label = liveLabelOf(host)
+      if (label === undefined) continue
+      for (const [origin, seen] of origins)
+        for (const event of seen) ofSites.set(`${label} ${origin} ${event}`, [label, origin, event])
+    }
+    if (failures.size + ofSites.size > 0)
+      link.send(watched, { failures: [...failures.values()], events: [...ofSites.values()] })
     failures.clear()
     events.clear()
   }
@@ -45,19 +53,22 @@ export function watchAnswers(
     const site = resolveHost(host, [suffix], hosts.labelOfDomain)
     return site.kind === 'site' && hosts.mayExist(site.label) ? site.label : undefined
   }
-  const add = (label: string, origin: string, event: OriginEvent): void => {
-    events.set(`${label} ${origin} ${event}`, [label, origin, event])
+  const add = (host: string, origin: string, event: OriginEvent): void => {
+    const origins = events.get(host) ?? events.set(host, new Map()).get(host)!
+    const seen = origins.get(origin)
+    if (seen === undefined) origins.set(origin, new Set([event]))
+    else seen.add(event)
   }
   const addResponse = (
-    label: string,
+    host: string,
     origin: string,
     response: IngressResponse,
     trace?: RequestTrace,
   ): void => {
     const { status, isOriginUnreachable } = response
-    if (isOriginUnreachable) add(label, origin, 'unreachable')
-    else if (status >= 502) add(label, origin, 'asked')
-    else if (trace?.origin !== undefined && trace.failure === undefined) add(label, origin, 'answered')
+    if (isOriginUnreachable) add(host, origin, 'unreachable')
+    else if (status >= 502) add(host, origin, 'asked')
+    else if (trace?.origin !== undefined && trace.failure === undefined) add(host, origin, 'answered')
   }
   return {
     onFailure(field: string): void {
@@ -70,15 +81,15 @@ export function watchAnswers(
       (context, target) => {
         const answer = pull(context, target)
         const { check, trace } = context.request
-        const label = check === undefined ? liveLabelOf(required(context, 'authority').host) : undefined
-        if (label === undefined) return answer
+        if (check !== undefined) return answer
+        const { host } = required(context, 'authority')
         if (!(answer instanceof Promise)) {
-          addResponse(label, target.origin, answer, trace)
+          addResponse(host, target.origin, answer, trace)
           return answer
         }
-        add(label, target.origin, 'asked')
+        add(host, target.origin, 'asked')
         return answer.then(response => {
-          addResponse(label, target.origin, response, trace)
+          addResponse(host, target.origin, response, trace)
           return response
         })
       },

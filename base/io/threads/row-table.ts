@@ -7,7 +7,7 @@
 
 import { randomInt } from 'node:crypto'
 import { assert } from '../../fault.ts'
-import { seededHash } from '../../seeded-hash.ts'
+import { wideHash } from '../../seeded-hash.ts'
 import { allocateMutex, type MutexMemory, SharedMutex } from './robust-mutex.ts'
 
 interface Shape {
@@ -70,8 +70,7 @@ export class SharedTable {
   /** Returns a secret hash of 52 bits. The same name has another key below each `parent`. */
   keyOf(name: string, parent = 0): number {
     const { seeds } = this.#memory
-    const high = seededHash(name, seeds[0] ^ (parent / 2 ** 32)) >>> 12
-    return high * 2 ** 32 + (seededHash(name, seeds[1] ^ parent) >>> 0) || keySpace
+    return wideHash(name, seeds[0] ^ (parent / 2 ** 32), seeds[1] ^ parent) || keySpace
   }
 
   /** Runs `action`, and rolls back if it throws. A nested call joins the outer transaction. */

@@ -49,7 +49,9 @@ export class SendQueue {
 
   /** Whether a body may skip the queue, by `sendWhole`. */
   hasRoomFor(stream: number, sizeBytes: number): boolean {
-    return this.isEmpty && sizeBytes <= Math.min(this.#room(), this.#session.room(stream))
+    if (!this.isEmpty || sizeBytes > Math.min(this.#socketRoom(), this.#session.room(stream))) return false
+    if (sizeBytes > this.#room()) this.#limit.renew('page')
+    return sizeBytes <= this.#room()
   }
 
   sendWhole(stream: number, body: Uint8Array): void {
