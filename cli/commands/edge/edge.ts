@@ -25,6 +25,8 @@ import { checkSuffix } from './check-suffix.ts'
 
 /** Time for closing files and connections after the delay and the drain that the settings state. */
 const closeMs = 10_000
+/** The first visitors need the main thread, and new threads, which `limitHeapGrowth` would both hold up. */
+const firstVisitorsMs = 3000
 
 /** What the set-up has done and needs, when it runs the edge in its own process. */
 interface AfterSetup {
@@ -61,7 +63,7 @@ export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<vo
     await deleteOldSavedData(data, log).catch(err => log.warn({ err }, 'the old saved data is not deleted'))
     // Otherwise the cache is written at the exit, which an edge that is killed never reaches.
     flushCompileCache()
-    limitHeapGrowth()
+    realClock.after(firstVisitorsMs, limitHeapGrowth)
     const why = await stopped
     notifySystemd('stopping')
     const leaveMs = node.settings['edge.shutdownDelayMs']

@@ -20,11 +20,11 @@ test('files are compressed on other threads, which are not those that read files
   assert.deepEqual([resources.has('WORKER'), resources.has('ZLIB')], [true, false])
 })
 
-test('only the first page does not wait for the thread, which makes the same bytes', async () => {
+test('only the first 512 KiB do not wait for the thread, which makes the same bytes', async () => {
   const compress = createCompressor()
-  const page = utf8('to be or not to be '.repeat(1000))
-  const [first, second] = [1, 2].map(() => compress(page, 'br', 'quick'))
-  assert.notEqual(await Promise.race([first, 'pending']), 'pending')
-  assert.equal(await Promise.race([second, 'pending']), 'pending')
-  assert.equal(Buffer.compare(await first!, await second!), 0)
+  const page = utf8('to be or not to '.repeat(8192))
+  const files = [1, 2, 3, 4, 5].map(() => compress(page, 'br', 'quick'))
+  const states = await Promise.all(files.map(file => Promise.race([file, 'pending'])))
+  assert.equal(states.indexOf('pending'), 4)
+  assert.equal(Buffer.compare(await files[0]!, await files[4]!), 0)
 })

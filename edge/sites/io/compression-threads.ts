@@ -17,21 +17,29 @@ export interface Job {
 }
 
 const idleMs = 10_000
-/** A quick compression of this size is far shorter than the start of a thread. */
-const inlineBytesMax = 128 * 1024
+/**
+ * While the thread starts, the first visitor's page and style sheets are compressed without it. Otherwise pictures
+ * would overtake them, and fill the link. Such a file takes a few milliseconds.
+ */
+const inline = { fileBytesMax: 128 * 1024, totalBytesMax: 512 * 1024 }
 
 export function createCompressor(): Compress {
   const threads = { quick: createThread(), best: createThread() }
   const inTurn = createKeyedMutex()
   const run = (job: Job) => inTurn(job.effort, () => threads[job.effort](job))
   let quickAt = Number.NEGATIVE_INFINITY
+  let inlineBytes = 0
   return async (bytes, coding, effort) => {
     if (effort === 'best') return run({ bytes, coding, effort })
-    const wasIdle = realClock.now() - quickAt > idleMs
+    if (realClock.now() - quickAt > idleMs) {
+      inlineBytes = 0
+      // The thread starts for the scripts that follow a page. Their jobs report a failure.
+      run({ bytes: new Uint8Array(), coding, effort }).catch(() => {})
+    }
     quickAt = realClock.now()
-    if (!wasIdle || bytes.length > inlineBytesMax) return run({ bytes, coding, effort })
-    // The thread starts for the scripts that follow a page. Their jobs report a failure.
-    run({ bytes: new Uint8Array(), coding, effort }).catch(() => {})
+    if (bytes.length > inline.fileBytesMax || inlineBytes + bytes.length > inline.totalBytesMax)
+      return run({ bytes, coding, effort })
+    inlineBytes += bytes.length
     return compressSync(bytes, coding, effort)
   }
 }
