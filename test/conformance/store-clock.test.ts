@@ -316,6 +316,32 @@ test('a client gains no room by writing among the copies, and spoils no other co
   assert.equal(await send('KEYS', '*'), '*1\r\n$3\r\nold')
 })
 
+test('a field outlasts a partial correction that brings back its hash', {
+  skip: toolsMissing('valkey', 'bwrap', 'g++'),
+}, async t => {
+  const { send, restart, expiresAt } = await restartableStore(t, valkeyProgram)
+  await send('HSET', 'user', 'token', '1', 'name', '2')
+  await send('HPEXPIREAT', 'user', `${expiresAt}`, 'FIELDS', '1', 'token')
+  await send('EXPIRE', 'user', '604800')
+  await restart(yearMs)
+  assert.equal(await send('EXISTS', 'user'), ':0')
+  await restart(dayMs)
+  await eventually('the engine deletes the field', async () => (await send('HLEN', 'user')) === ':1')
+  await restart(0)
+  assert.equal(await send('HPEXPIRETIME', 'user', 'FIELDS', '1', 'token'), `*1\r\n:${expiresAt}`)
+})
+
+test('a deletion counts if the copies are swapped away before it is reported', shiftable, async t => {
+  const { send, restart } = await restartableStore(t)
+  for (const key of ['kept', 'deleted']) await send('SET', key, '1', 'EX', '3600')
+  await restart(yearMs)
+  assert.equal(await send('EXISTS', 'kept', 'deleted'), ':0')
+  const delay = "for i = 1, 2e4 do redis.call('GET', i) end"
+  await send('EVAL', `redis.call('DEL', 'deleted') ${delay} redis.call('SWAPDB', 2, 15)`, '0')
+  await restart(0)
+  assert.equal(await send('KEYS', '*'), '*1\r\n$4\r\nkept')
+})
+
 test('hidden keys move with SWAPDB', shiftable, async t => {
   const { send, restart } = await restartableStore(t)
   for (const key of ['moved', 'before', 'after']) await send('SET', key, '1', 'EX', '3600')

@@ -23,6 +23,15 @@ const gatherScript = `for database = 0, ${metadataDatabase - 1} do
   redis.call('SELECT', database)
   for _, key in ipairs(KEYS) do redis.call('MOVE', key, ${metadataDatabase}) end
 end`
+/** Takes a hash and names. Returns the freed bytes, or -1 if no copy is left. A SWAPDB may not be reported yet. */
+const discardScript = `if redis.call('EXISTS', KEYS[1]) == 0 then ${gatherScript} end
+redis.call('SELECT', ${metadataDatabase})
+local bytes = 0
+for _, name in ipairs(ARGV) do
+  local length = redis.call('HSTRLEN', KEYS[1], name)
+  if length > 0 then bytes = bytes + redis.call('HDEL', KEYS[1], name) * (${entryBytes} + #name + length) end
+end
+return redis.call('EXISTS', KEYS[1]) == 0 and -1 or bytes`
 const swapScript = `redis.pcall('RENAME', KEYS[1], '${scratchKey}')
 redis.pcall('RENAME', KEYS[2], KEYS[1])
 redis.pcall('RENAME', '${scratchKey}', KEYS[2])`
@@ -120,12 +129,8 @@ export class HiddenKeys {
       if (size.bytes === 0 || names.length === 0) continue
       const key = hiddenKeys[database]!
       const fields = [...new Set(names)].map(name => Buffer.from(name, 'latin1'))
-      const copies = await this.#send<(Buffer | null)[]>(['HMGET', key, ...fields])
-      if (copies.every(copy => copy === null)) continue
-      await this.#send(['HDEL', key, ...fields])
-      for (const [i, copy] of copies.entries())
-        if (copy) size.bytes -= entryBytes + fields[i]!.length + copy.length
-      size.bytes = (await this.#send(['EXISTS', key])) === 0 ? 0 : Math.max(1, size.bytes)
+      const freed = await this.#send<number>(['EVAL', discardScript, '1', key, ...fields])
+      size.bytes = freed < 0 ? 0 : Math.max(1, size.bytes - freed)
     }
     namesByDatabase.clear()
   }

@@ -99,7 +99,8 @@ local function adjust(key)
   if isInGap(at) then
     local isKept = database == 0 and (listed == 0 or listed ~= 1 and metadata('ZSCORE', '${listKey}', key) ~= false)
     hide('k' .. key, cmsgpack.pack(at, original, redis.call('DUMP', key), isKept))
-  elseif #gaps > 0 and canFieldsExpire and redis.call('TYPE', key).ok == 'hash' then
+  end
+  if #gaps > 0 and canFieldsExpire and redis.call('TYPE', key).ok == 'hash' then
     if not key:find('^${hiddenPrefix}') then hideFields(key, original) end
   end
 end
