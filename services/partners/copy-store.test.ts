@@ -31,7 +31,7 @@ test('a denied path is found if only a rule, a link or another spelling leads to
 })
 
 test('a version whose paths cannot be listed is mirrored only if no double hash applies to it', async () => {
-  const rewrites = ['/* /a.html 200', '/v1/:page /:page 200', '/v1/* /:splat 404'].map(withRule)
+  const rewrites = ['/v1/:page /:page 200', '/v1/* /:splat 404'].map(withRule)
   for (const site of await Promise.all([...rewrites, withLinkTo('docs'), withLinkTo('.')])) {
     assert.match(await obstacleOf(site), /cannot be compared/)
     assert.equal(await obstacleOf(site, { areHashed: false }), 'none')
@@ -39,7 +39,9 @@ test('a version whose paths cannot be listed is mirrored only if no double hash 
 })
 
 test('unrelated double hashes spare fixed rewrites, redirects, error pages and links to files', async () => {
-  const rules = ['', '/old /a.html 200', '/v1/* /:splat 301', '/* /a.html 404'].map(withRule)
+  const rules = ['', '/old /a.html 200', '/v1/* /:splat 301', '/* /a.html 404', '/* /a.html 200'].map(
+    withRule,
+  )
   for (const site of await Promise.all([...rules, withLinkTo('docs/a.html'), withLinkTo('nothing')]))
     assert.equal(await obstacleOf(site), 'none')
 })

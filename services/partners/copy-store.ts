@@ -141,7 +141,8 @@ export async function deniedPathIn(
   for (const { pattern, status, to, line } of (await redirectsIn(get, root)).rules) {
     const segments = pattern.before.map(({ text }) => text)
     if (isStatic(pattern)) paths.add(segments.join('/')).add(segments[0] ?? '')
-    else if (denied.areHashed && (status === 200 || (isRewrite(status) && to.length > 1)))
+    // A fixed target is the same public file for every path, and its own path is compared below.
+    else if (denied.areHashed && isRewrite(status) && to.length > 1)
       return `${unlisted} the rewrite in line ${line} of _redirects`
   }
   const queue = [{ cid: root, prefix: '' }]
