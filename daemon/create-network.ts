@@ -2,6 +2,7 @@
 // clock, so an edge that started with a wrong clock recovers as soon as the clock is set.
 
 import { realClock } from '../base/io/clock.ts'
+import { realClockHistory } from '../base/io/real-clock-history.ts'
 import { realRandom } from '../base/io/secure-random.ts'
 import { memoize } from '../base/memoize.ts'
 import { rendezvous } from '../base/rendezvous-hash.ts'
@@ -23,7 +24,10 @@ import {
 } from '../services/live-edges.ts'
 import { decodeRoot, type Network, providerKey } from '../services/live-network.ts'
 import { askServing, Outsiders } from '../services/monitoring/outsiders.ts'
+import { watchReturnedNames } from '../services/names/returned-names.ts'
 import { isListening, StartingEdges } from '../services/selection/starting-edges.ts'
+
+const clockCheckMs = 1000
 
 /** Keeps its lists current by the events of `events`, before later subscribers run. */
 export function createNetwork(
@@ -82,6 +86,10 @@ export function createNetwork(
     named.namesChanged(labels)
     events.emit('network')
   })
+  const checkClock = watchReturnedNames(registry, realClockHistory, labels =>
+    events.emit('chain', { labels, edges: false, claims: false, gaps: 0 }),
+  )
+  stack.use(setInterval(checkClock, clockCheckMs).unref())
   const network: Network = {
     follower,
     standing,
