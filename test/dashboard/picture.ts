@@ -2,7 +2,7 @@
 // requests, while its clock is stepped through the last seven days.
 
 import assert from 'node:assert/strict'
-import { appendFile, cp } from 'node:fs/promises'
+import { appendFile, cp, rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { chromium } from 'playwright-core'
 import { delay } from '../../base/io/clock.ts'
@@ -12,9 +12,15 @@ import { withRegisteredEdges } from '../../client/edges/registry-from-edges.ts'
 import { findNetwork } from '../../client/io/find-network.ts'
 import { readStatistics } from '../../client/usage/site-statistics.ts'
 import { inspect, visit } from '../e2e/owner-pages.ts'
-import { invitationFor, runInxt, startInxt, startPrivateEdge } from '../harness/launcher.ts'
+import {
+  invitationFor,
+  resumePrivateEdge,
+  runInxt,
+  startInxt,
+  startPrivateEdge,
+} from '../harness/launcher.ts'
 import { temporaryFolder } from '../harness/place.ts'
-import { outputOf, projectRoot, until } from '../harness/processes.ts'
+import { outputOf, projectRoot, stopProcess, until } from '../harness/processes.ts'
 import { loadPage } from '../harness/visitor.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { useBuild } from '../use-build.ts'
@@ -108,6 +114,12 @@ for (let at = startAt; at < realNow(); at += hourMs) {
 await setClock(realNow())
 await storeLatestHour()
 
+// The edge would warn of the simulated clock jumps for an hour.
+await stopProcess(edge.child)
+await rm(join(data, 'clock.json'))
+stack.use(await resumePrivateEdge(data, { home: join(folder, 'server') }))
+await storeLatestHour()
+
 const dashboard = stack.use(startInxt(['dashboard'], { home: join(folder, 'laptop'), cwd: folder }))
 const browser = stack.use(
   await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] }),
@@ -124,5 +136,6 @@ await page.getByRole('heading', { name: site }).waitFor()
 await visit(page, `sites/${site}`)
 for (const text of ['edges store all of it', 'send the start page', 'Show as a table'])
   await page.getByText(text).waitFor()
+assert.deepEqual(await page.locator('.checks .advised').allTextContents(), [])
 process.env['SCREENSHOTS'] = join(projectRoot, 'docs', 'images')
 await inspect(page, 'dashboard')
