@@ -63,7 +63,7 @@ export const faultCodes = {
   ],
   'content/denied': [
     'The operator of this edge refuses to store and serve this content.',
-    'Leave that content out, or ask the operator, who sees the rules with `inxt deny list`.',
+    'Leave that content out, or ask the operator. `inxt deny list` shows the rules.',
   ],
   'content/unsupported': [
     'This type of content is not supported.',

@@ -246,7 +246,7 @@ export class Addition {
   async #addClaims(adder: ClaimAdder): Promise<void> {
     const fresh = this.#pending().filter(({ wanted }) => wanted)
     if (fresh.length === 0) return
-    let failure: unknown = new Fault('chain/unreachable', 'the chain does not show the new domain yet', {
+    let failure: unknown = new Fault('chain/unreachable', 'the registry does not show the new domain yet', {
       hint: 'Run the command again.',
     })
     await adder.add(fresh.map(({ wanted }) => wanted!)).catch(error => {

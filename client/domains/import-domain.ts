@@ -123,7 +123,7 @@ const keepRulesHint =
 
 const unsignedWarning = (domain: string): string =>
   `${domain} has a DS record, so validating resolvers will reject its unsigned zone. ` +
-  `Before you change the name servers, run \`inxt domain dns sign ${domain}\`.`
+  `Before you change the name servers, sign it: run \`inxt domain dns sign ${domain}\`.`
 
 /** Imports the records of a claimed domain. Faults: input/invalid, dns/*, config/*, and those of `addRecord`. */
 export async function importDomain(request: ImportRequest): Promise<DomainImport> {

@@ -132,7 +132,7 @@ export async function unsignZone(session: DomainSession, request: Choices): Prom
     if (!parent.wasNeverFound) throw error
     request.onWarning?.(
       `The edges have never reached the parent of ${domain}. If it has a DS record, validating resolvers now ` +
-        `reject the domain, until you run \`inxt domain dns sign ${domain}\`.`,
+        `reject the domain, until you sign it again: run \`inxt domain dns sign ${domain}\`.`,
     )
   }
   await requireDsExpired(session)

@@ -80,7 +80,8 @@ function Dashboard() {
   const [wanted, ...below] = useRoute()
   const visitor = useVisitorState()
   const isOutside = isTeamAddress && visitor.visitor === undefined
-  const { network, problem } = useNetworkState(wanted === 'network' || isSite ? 2000 : 10_000, !isOutside)
+  const pollMs = wanted === 'network' || isSite ? 2000 : 10_000
+  const { network, problem, retry } = useNetworkState(pollMs, !isOutside)
   const pages = pagesOf(network)
   const page = pages.find(name => name === wanted) ?? pages[0]!
   if (isOutside)
@@ -108,7 +109,7 @@ function Dashboard() {
           {network && !isSite && <VisitorAccount />}
         </header>
         <main>
-          <Problem text={problem} />
+          <Problem text={problem} retry={retry} />
           {network ? <Content page={page} below={below} /> : !problem && <Loading />}
           <Toasts />
         </main>

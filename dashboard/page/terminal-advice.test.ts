@@ -8,6 +8,7 @@ test('separates advice that names a command, an option or a variable', () => {
     'Check that this machine has HTTPS_PROXY set.',
     '`inxt sites` lists your sites.',
     'inxt name renew shop',
+    'Run `timedatectl` on this server.',
     '--copies 1 accepts a single copy.',
     'Run `sudo inxt doctor`. Then try again.',
   ])
@@ -19,9 +20,29 @@ test('separates advice that names a command, an option or a variable', () => {
   })
 })
 
+test('keeps the part of a sentence that needs no terminal', () => {
+  for (const [terminal, plain] of [
+    ['Renew it: inxt name renew shop', 'Renew it.'],
+    ['Change the name servers first, or use --drop-mx.', 'Change the name servers first.'],
+    ['DNS does not list 192.0.2.1; see `inxt why shop`', 'DNS does not list 192.0.2.1.'],
+    ['To withdraw it: inxt name hand-over shop none', ''],
+    ['Follow it with: inxt app status shop', ''],
+    ['Use --keys, or add --from-team.', ''],
+  ] as const)
+    assert.deepEqual(splitAdvice(terminal, true), { plain, terminal })
+})
+
+test('asks for another attempt instead of another command', () => {
+  assert.deepEqual(splitAdvice('It failed.\nRun the same command again. Or wait, and repeat this command.'), {
+    plain: 'It failed.\nTry again. Or wait, and try again.',
+    terminal: '',
+  })
+})
+
 test('keeps what happened, and names that only resemble a command', () => {
   for (const plain of [
     'The key --note has no value.',
+    'The function failed: INXT_KEY is undefined',
     'These files are public:\n--draft.html\nINXT_KEY.txt\nRemove them.',
     'It failed.\nOpen shop.inxt or main--shop.inxt again. Add the secret API_KEY. Deposit INXT first.',
   ])
@@ -31,6 +52,6 @@ test('keeps what happened, and names that only resemble a command', () => {
 test('no standard hint leaves a command, an option or a variable in view', () => {
   for (const code of Object.keys(faultCodes) as FaultCode[]) {
     const [what, , hint] = new Fault(code, 'It failed.').responseLines()
-    assert.doesNotMatch(splitAdvice(`${what}\n${hint}`).plain, /`inxt|--|[A-Z]_[A-Z]/, code)
+    assert.doesNotMatch(splitAdvice(`${what}\n${hint}`).plain, /`inxt|--|command again|[A-Z]_[A-Z]/, code)
   }
 })

@@ -24,7 +24,7 @@ const texts: Record<ProblemKind, Kind> = {
   },
   jump: {
     effect: 'if the new time is wrong, commands are refused, and keys and values expire at the wrong time',
-    hint: 'Check the time with `timedatectl`. If it is correct, this warning ends within an hour.',
+    hint: 'Run `timedatectl` on this server. If the time is correct, this warning ends within an hour.',
     end: 'the clock has jumped back, or has run steadily for an hour',
     isWarning: true,
   },

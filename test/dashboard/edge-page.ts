@@ -617,6 +617,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   test('the operator checks the edge and refuses a site', async () => {
     await visit(operator, `network/${edge.address}`)
     await operator.getByText('the built-in chain answers').waitFor()
+    assert.doesNotMatch(await operator.innerText('.checks'), /chain\s+block/i)
     await confirm(operator, 'Refuse content', { 'Name, domain or CID': 'blog' }, 'Refuse')
     await operator.getByRole('cell', { name: 'blog' }).waitFor()
     await until(

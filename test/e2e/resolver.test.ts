@@ -230,7 +230,15 @@ test('a household edits rules and clients on the page', { skip }, async t => {
   await page.getByRole('columnheader', { name: 'Clients' }).waitFor()
   await expectAccessible(page)
 
+  // Only the click ends the failure, so the page's own polling cannot remove the button first.
+  await page.evaluate("onclick = ({ target }) => { window.isRetried ||= target.textContent === 'Try again' }")
+  await page.route(/\/settings\?/, async route =>
+    (await page.evaluate('window.isRetried')) ? route.continue() : route.abort(),
+  )
   await page.getByRole('link', { name: 'Lists' }).click()
+  await page.getByRole('button', { name: 'Try again' }).click()
+  await page.getByRole('textbox', { name: 'Your rules' }).waitFor()
+  await page.unrouteAll({ behavior: 'wait' })
   await page.getByRole('textbox', { name: 'Your rules' }).fill('/^ads\\d\\./')
   await page.getByRole('button', { name: 'Save your rules' }).click()
   await page.getByText('Saved and applied.').waitFor()

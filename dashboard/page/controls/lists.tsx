@@ -63,16 +63,18 @@ export function Difference({ lines }: { readonly lines: readonly string[] }) {
 const marks = { ok: ['good', '✓'], warning: ['warning', '!'], failed: ['bad', '✕'] } as const
 
 export function Checks({ checks }: { readonly checks: readonly CheckResult[] }) {
+  // A block number gives the user nothing to act on.
+  const shown = checks.filter(({ name, state }) => name !== 'chain' || state !== 'ok')
   return (
     <ul class="checks">
-      {checks.map(({ name, state, what, hint }) => (
+      {shown.map(({ name, state, what, hint }) => (
         <li key={`${name} ${what}`}>
           <span class={`badge ${marks[state][0]}`} role="img" aria-label={state}>
             {marks[state][1]}
           </span>
           <b>{name}</b>
           <div class={hint ? 'advised' : ''}>
-            <Advice text={`${what}\n${hint ?? ''}`} />
+            <Advice text={hint ? `${what}\n${hint}` : what} />
           </div>
         </li>
       ))}

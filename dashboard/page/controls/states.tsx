@@ -18,22 +18,22 @@ export function Message({ text }: { readonly text: string }) {
 }
 
 /** Closed at first, because many users of the page have no terminal. */
-export function InTerminal({ children }: RenderableProps<object>) {
+export function InTerminal({ isOnServer, children }: RenderableProps<{ readonly isOnServer?: boolean }>) {
   return (
     <details>
-      <summary>If you use a terminal</summary>
+      <summary>{isOnServer ? 'For the operator of the server' : 'If you use a terminal'}</summary>
       <div>{children}</div>
     </details>
   )
 }
 
-export function Advice({ text }: { readonly text: string }) {
-  const { plain, terminal } = splitAdvice(text)
+export function Advice({ text, isHint }: { readonly text: string; readonly isHint?: boolean }) {
+  const { plain, terminal } = splitAdvice(text, isHint)
   return (
     <>
       <Message text={plain} />
       {terminal && (
-        <InTerminal>
+        <InTerminal isOnServer={/\bsudo\b|on (this server|the sequencer)/.test(terminal)}>
           <Message text={terminal} />
         </InTerminal>
       )}
@@ -42,8 +42,8 @@ export function Advice({ text }: { readonly text: string }) {
 }
 
 /** `retry` repeats the request that failed. */
-export function Problem({ text, retry }: { readonly text: string; readonly retry?: () => void }) {
-  if (text === '') return null
+export function Problem({ text, retry }: Readonly<{ text: string | null | undefined; retry?: () => void }>) {
+  if (!text) return null
   return (
     <div class="notice problem wide" role="alert">
       <Advice text={sentenceText(text)} />

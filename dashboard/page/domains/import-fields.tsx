@@ -36,7 +36,7 @@ export function ChoiceFields({ proxied, dropMx }: ImportChoices) {
     <details>
       <summary>Proxied hosts and mail</summary>
       <Field label="Hosts behind Cloudflare's proxy" name="proxied" choices={proxyChoices} value={proxied} />
-      <Check name="dropMx" label="Import even if a domain loses its mail (--drop-mx)" isOn={dropMx} />
+      <Check name="dropMx" label="Import even if a domain loses its mail" isOn={dropMx} />
     </details>
   )
 }

@@ -163,7 +163,11 @@ function OutcomeLine({ outcome, listed, file, choices }: OutcomeProps) {
         )}
       </div>
       {failure && <Lines tone="bad" texts={failure.message.split('\n', errorLinesShown)} />}
-      {failure && <Lines tone="soft" texts={[failure.hint]} />}
+      {failure && (
+        <div class="line soft">
+          <Advice text={failure.hint} isHint />
+        </div>
+      )}
       <Lines tone="warning" texts={warnings} />
       {changed.length > 0 && (
         <details>

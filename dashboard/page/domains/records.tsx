@@ -50,9 +50,7 @@ const linesShown = 12
 /** The edges make the SOA record, and the list of records leaves it out too. */
 const withoutSoa = (lines: readonly string[]): string[] => lines.filter(line => !/^. @ \d+ SOA /.test(line))
 
-const DropMx = () => (
-  <Check name="dropMx" label="Continue even if a name loses its last MX record (--drop-mx)" />
-)
+const DropMx = () => <Check name="dropMx" label="Continue even if a name loses its last MX record" />
 const dropsMx = ({ dropMx }: FormValues): boolean => dropMx !== undefined
 
 /** `choice` selects another domain. */
@@ -119,6 +117,7 @@ export function Records({ domain, choice }: ZoneProps & { readonly choice?: Comp
         )}
       </Card>
       <Targets matches={target => target.domain === domain} />
+      {list.result && <Problem text={history.error?.message ?? ''} retry={history.reload} />}
       {history.result && history.result.changes.length > 0 && (
         <Card class="wide" title="History">
           <History domain={domain} changes={history.result.changes} />

@@ -5,7 +5,7 @@ import { lineOf } from '../controls/command-line.ts'
 import { Copyable } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
-import { InTerminal, Warnings } from '../controls/states.tsx'
+import { Advice, InTerminal, Warnings } from '../controls/states.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { DnssecButtons, useIsAdministrator } from './dnssec-buttons.tsx'
 import { domainLink, type ListedDomain } from './domain-state.tsx'
@@ -120,11 +120,11 @@ function Signed(props: ListedDomain & { readonly signer: NonNullable<Entries['si
   const { domain, dnssec, parent, signer } = props
   const { by, hasLeft, ds = [] } = signer.facts
   const lines = signer.lines.map(line => (
-    <p key={line} class="breaks">
-      {line}
-    </p>
+    <div key={line} class="breaks">
+      <Advice text={line} isHint />
+    </div>
   ))
-  if (by === 'file' || hasLeft) return <div class="notice">{lines}</div>
+  if (by === 'file' || hasLeft) return <div class="notice stack">{lines}</div>
   const step = dnssec === 'secure' && ds.length > 1 ? rolloverStep : dsSteps[dnssec]
   return (
     <>

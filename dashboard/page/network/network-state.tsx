@@ -20,8 +20,8 @@ export const useNetwork = (): NetworkState => useContext(NetworkContext)!
 export function useNetworkState(
   pollMs: number,
   isWanted: boolean,
-): { network: NetworkState | undefined; problem: string } {
-  const { answer: overview, problem } = useAnswer<NetworkOverview>(
+): { network: NetworkState | undefined; problem: string; retry: () => void } {
+  const { answer: overview, ...failure } = useAnswer<NetworkOverview>(
     '/network',
     isWanted ? '' : undefined,
     0,
@@ -38,5 +38,5 @@ export function useNetworkState(
     last.current = { ...sample, history, pollMs }
     return { ...overview, history }
   }, [overview])
-  return { network, problem }
+  return { ...failure, network }
 }

@@ -2,8 +2,8 @@
 
 import { useState } from 'preact/hooks'
 import type { ServiceChoice } from '../../../local-resolver/api/rules.ts'
+import { Problem } from '../controls/states.tsx'
 import { useAnswer } from '../use-polling.tsx'
-import { Problem } from './page-state.tsx'
 
 interface ServiceFieldProps {
   readonly ids: readonly string[]

@@ -10,7 +10,7 @@ export function ClientField({
   readonly label: string
   readonly placeholder: string
 }) {
-  const clients = useSettings()?.clients ?? []
+  const clients = useSettings().answer?.clients ?? []
   const id = useId()
   return (
     <label class="fills">

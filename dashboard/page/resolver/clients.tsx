@@ -2,10 +2,11 @@
 
 import { useState } from 'preact/hooks'
 import type { Client } from '../../../local-resolver/api/settings.ts'
+import { Problem } from '../controls/states.tsx'
 import { ServiceField } from './blocked-services.tsx'
 import { Devices } from './devices.tsx'
 import { useSettings } from './lists.tsx'
-import { linesIn, onForm, Problem, useChange } from './page-state.tsx'
+import { linesIn, onForm, useChange } from './page-state.tsx'
 import { PauseForm } from './pause.tsx'
 import { ScheduleFields, schedulesToSave, unlessEmpty } from './schedule-fields.tsx'
 import { PasswordForm } from './sign-in.tsx'
@@ -13,8 +14,9 @@ import { PasswordForm } from './sign-in.tsx'
 const safeSearchChoices = { '': 'As for all clients', true: 'On', false: 'Off' }
 
 export function Clients() {
-  const clients = useSettings()?.clients
-  if (clients === undefined) return null
+  const { answer: settings, problem, retry } = useSettings()
+  if (settings === undefined) return <Problem text={problem} retry={retry} />
+  const { clients } = settings
   return (
     <div class="grid">
       <Devices clients={clients} />

@@ -4,9 +4,10 @@ import type { ResponseOf } from '../../../base/api/route.ts'
 import type { Device } from '../../../local-resolver/api/history.ts'
 import type { resolverApi } from '../../../local-resolver/api/routes.ts'
 import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
+import { Problem } from '../controls/states.tsx'
 import { agoText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
-import { onForm, Problem, useChange, usePage } from './page-state.tsx'
+import { onForm, useChange, usePage } from './page-state.tsx'
 
 type Clients = EditableSettings['clients']
 

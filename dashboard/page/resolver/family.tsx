@@ -3,17 +3,18 @@
 import { useState } from 'preact/hooks'
 import { scheduleText } from '../../../local-resolver/api/rule-text.ts'
 import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
+import { Problem } from '../controls/states.tsx'
 import { ServiceField } from './blocked-services.tsx'
 import { useSettings } from './lists.tsx'
-import { onForm, Problem, useChange, usePage } from './page-state.tsx'
+import { onForm, useChange, usePage } from './page-state.tsx'
 import { ScheduleFields, schedulesToSave } from './schedule-fields.tsx'
 import { TimeZoneField } from './time-zone.tsx'
 
 type Changes = Partial<Pick<EditableSettings, 'safeSearch' | 'blockServices' | 'schedules' | 'timeZone'>>
 
 export function Family() {
-  const settings = useSettings()
-  if (settings === undefined) return null
+  const { answer: settings, problem, retry } = useSettings()
+  if (settings === undefined) return <Problem text={problem} retry={retry} />
   return (
     <div class="grid">
       <FamilyForm settings={settings} />

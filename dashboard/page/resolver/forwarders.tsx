@@ -1,9 +1,10 @@
 // The servers that answer for other names: their state, and a form that tests new ones before it saves them.
 
 import { useState } from 'preact/hooks'
+import { Problem } from '../controls/states.tsx'
 import { msText } from '../format-text.ts'
 import { useSettings } from './lists.tsx'
-import { linesIn, onForm, Problem, type Status, useChange, usePage } from './page-state.tsx'
+import { linesIn, onForm, type Status, useChange, usePage } from './page-state.tsx'
 
 type Reports = Status['forwarders']
 
@@ -29,8 +30,8 @@ const forOneDomain = /^([^=/:]+=|\[\/|\/.+\/(\d+\.\d|[\da-f]*:))/i
 
 export function Forwarders() {
   const { forwarders, route } = usePage().status
-  const settings = useSettings()
-  if (settings === undefined) return null
+  const { answer: settings, problem, retry } = useSettings()
+  if (settings === undefined) return <Problem text={problem} retry={retry} />
   const hasForwarder = forwarders.some(({ domain, isFallback }) => domain === '' && !isFallback)
   return (
     <div class="grid">

@@ -3,8 +3,9 @@
 import { useState } from 'preact/hooks'
 import type { ListState, ListUpdate } from '../../../local-resolver/api/lists.ts'
 import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
+import { Problem } from '../controls/states.tsx'
 import { agoText, bytesText, countText } from '../format-text.ts'
-import { type Change, onForm, Problem, useChange, usePage } from './page-state.tsx'
+import { type Change, onForm, useChange, usePage } from './page-state.tsx'
 
 const kinds: Readonly<Record<string, string>> = {
   block: 'blocks',

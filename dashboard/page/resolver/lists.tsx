@@ -3,18 +3,19 @@
 import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type { EditableSettings } from '../../../local-resolver/api/settings.ts'
+import { Problem } from '../controls/states.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { ListTable } from './list-table.tsx'
-import { linesIn, onForm, Problem, useChange, usePage } from './page-state.tsx'
+import { linesIn, onForm, useChange, usePage } from './page-state.tsx'
 
-export function useSettings(): EditableSettings | undefined {
-  return useAnswer<EditableSettings>('/settings', '', usePage().round).answer
+export function useSettings() {
+  return useAnswer<EditableSettings>('/settings', '', usePage().round)
 }
 
 export function Lists() {
   const { file } = usePage().status.configuration
-  const settings = useSettings()
-  if (settings === undefined) return null
+  const { answer: settings, problem, retry } = useSettings()
+  if (settings === undefined) return <Problem text={problem} retry={retry} />
   return (
     <div class="grid">
       <ListTable settings={settings} />

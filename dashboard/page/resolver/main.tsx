@@ -2,13 +2,15 @@
 
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
+import { Problem } from '../controls/states.tsx'
+import { splitAdvice } from '../terminal-advice.ts'
 import { useAnswer } from '../use-polling.tsx'
 import { Clients } from './clients.tsx'
 import { Family } from './family.tsx'
 import { Forwarders } from './forwarders.tsx'
 import { Lists } from './lists.tsx'
 import { Overview } from './overview.tsx'
-import { PageContext, Problem, type Status, useChange, usePage } from './page-state.tsx'
+import { PageContext, type Status, useChange, usePage } from './page-state.tsx'
 import { PauseForm, RunningPauses } from './pause.tsx'
 import { QueryLog } from './query-log.tsx'
 import { SignIn, SignOut } from './sign-in.tsx'
@@ -32,7 +34,7 @@ function currentPage(): PageName {
 function ResolverPage() {
   const [page, setPage] = useState(currentPage)
   const [round, setRound] = useState(0)
-  const { answer: status, problem } = useAnswer<Status>('/status', '', round, pollMs)
+  const { answer: status, problem, retry } = useAnswer<Status>('/status', '', round, pollMs)
   useEffect(() => {
     const changed = (): void => setPage(currentPage())
     addEventListener('hashchange', changed)
@@ -58,7 +60,7 @@ function ResolverPage() {
         {status && <SignOut />}
       </header>
       <main>
-        <Problem text={problem && 'The resolver does not answer. Is it still running?'} />
+        <Problem text={problem && 'The resolver does not answer. Is it still running?'} retry={retry} />
         {status && <Banner />}
         {status && <Content />}
       </main>
@@ -81,7 +83,7 @@ function Banner() {
   const text = route.kind === 'forwarder' && !isWeak ? 'Names are resolved by forwarders.' : route.text
   return (
     <section class="banner" aria-label="State">
-      <p class={isWeak ? 'bad breaks' : 'breaks'}>{text.replaceAll('`', '')}</p>
+      <p class={isWeak ? 'bad breaks' : 'breaks'}>{splitAdvice(text).plain.replaceAll('`', '')}</p>
       {access.isAdmitted && (
         <>
           {logIn !== null && button('Validate again', '/login?minutes=0')}

@@ -5,6 +5,7 @@ import { useState } from 'preact/hooks'
 import type { ResponseOf } from '../../../base/api/route.ts'
 import type { resolverApi } from '../../../local-resolver/api/routes.ts'
 import { Chart } from '../controls/chart.tsx'
+import { Problem } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { bytesText, dayText, durationText, msText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
@@ -23,7 +24,7 @@ const shareText = (part: number, whole: number): string =>
 export function Overview() {
   const { status, round } = usePage()
   const [period, setPeriod] = useState('1')
-  const { answer: history } = useAnswer<History>('/history', `days=${period}`, round)
+  const { answer: history, problem, retry } = useAnswer<History>('/history', `days=${period}`, round)
   const { statistics, cache, startedAt, network, access, configuration } = status
   const { queries, cached, blocked, failed } = statistics
   const hasLog = configuration.queryLog !== 'off'
@@ -43,6 +44,7 @@ export function Overview() {
       </section>
       <section class="wide">
         <h2>Last 24 hours</h2>
+        <Problem text={problem} retry={retry} />
         {history?.steps && (
           <QueryChart label="Queries in each ten minutes" step="tenMinutes" bars={history.steps} />
         )}

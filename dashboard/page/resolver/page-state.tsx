@@ -48,25 +48,6 @@ export function useChange(): Change {
   return { isRunning, problem, run }
 }
 
-export function Problem({
-  text,
-  retry,
-}: {
-  readonly text: string | null | undefined
-  readonly retry?: () => void
-}) {
-  return text ? (
-    <p class="problem breaks" role="alert">
-      {text}{' '}
-      {retry && (
-        <button type="button" onClick={retry}>
-          Try again
-        </button>
-      )}
-    </p>
-  ) : null
-}
-
 /** Returns a handler that gets the texts of the form's fields by their names. */
 export function onForm(submit: (field: (name: string) => string, form: HTMLFormElement) => unknown) {
   return (event: Event): void => {

@@ -1,8 +1,9 @@
 // The running pauses of blocking, and the form that begins one.
 
 import { pauseText } from '../../../local-resolver/api/rule-text.ts'
+import { Problem } from '../controls/states.tsx'
 import { ClientField } from './client-field.tsx'
-import { onForm, Problem, useChange, usePage } from './page-state.tsx'
+import { onForm, useChange, usePage } from './page-state.tsx'
 
 const lengths = { 5: '5 minutes', 30: '30 minutes', 60: '1 hour', 240: '4 hours' }
 

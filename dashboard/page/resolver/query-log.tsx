@@ -6,10 +6,11 @@ import type { resolverApi } from '../../../local-resolver/api/routes.ts'
 import { pauseText, scheduleText } from '../../../local-resolver/api/rule-text.ts'
 import type { Explanation } from '../../../local-resolver/api/rules.ts'
 import { ask } from '../api.ts'
+import { Problem } from '../controls/states.tsx'
 import { dayText, msText } from '../format-text.ts'
 import { useAnswer } from '../use-polling.tsx'
 import { ClientField } from './client-field.tsx'
-import { hostText, onForm, Problem, useChange, usePage } from './page-state.tsx'
+import { hostText, onForm, useChange, usePage } from './page-state.tsx'
 import { RuleButton, RuleRow } from './rule-button.tsx'
 
 type Found = ResponseOf<typeof resolverApi.queries>
@@ -59,7 +60,7 @@ export function LogSwitch() {
     <div>
       <p class="soft">
         {isLogFixed
-          ? 'The option --query-log has set this.'
+          ? 'Only the operator can change this, because the resolver was started with --query-log.'
           : 'The log shows who looked up which name. It stays on this machine.'}
       </p>
       <select

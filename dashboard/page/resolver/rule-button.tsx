@@ -4,7 +4,8 @@ import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
 import type { ResponseOf } from '../../../base/api/route.ts'
 import type { resolverApi } from '../../../local-resolver/api/routes.ts'
-import { hostText, Problem, useChange } from './page-state.tsx'
+import { Problem } from '../controls/states.tsx'
+import { hostText, useChange } from './page-state.tsx'
 
 type Saved = ResponseOf<typeof resolverApi.setRule>
 

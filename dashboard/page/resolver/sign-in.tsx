@@ -1,8 +1,9 @@
 // The sign-in, and the form that sets its password.
 
 import { useState } from 'preact/hooks'
+import { Problem } from '../controls/states.tsx'
 import { keepSession, readSession } from '../wallet/session.ts'
-import { onForm, Problem, useChange, usePage } from './page-state.tsx'
+import { onForm, useChange, usePage } from './page-state.tsx'
 
 export function SignIn() {
   const { status, refresh } = usePage()
@@ -28,7 +29,8 @@ export function SignIn() {
         </form>
       ) : (
         <p>
-          There is none yet. Run <code>inxt resolver password</code> on the machine of the resolver.
+          There is none yet. Only the operator can set it, on the resolver's machine: on this page, or with{' '}
+          <code>inxt resolver password</code>.
         </p>
       )}
       <Problem text={change.problem} />

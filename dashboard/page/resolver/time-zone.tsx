@@ -1,6 +1,7 @@
 // The choice of the time zone of schedules. A server often runs in UTC, and would move bedtime by hours.
 
-import { Problem, useChange, usePage } from './page-state.tsx'
+import { Problem } from '../controls/states.tsx'
+import { useChange, usePage } from './page-state.tsx'
 
 interface TimeZoneFieldProps {
   readonly timeZone: string
