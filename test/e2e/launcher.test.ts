@@ -10,6 +10,7 @@ import { delimiter, join } from 'node:path'
 import { describe, test } from 'node:test'
 import packageJson from '../../package.json' with { type: 'json' }
 import { inxtPath, ran } from '../harness/processes.ts'
+import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { removeFolder } from '../remove-folder.ts'
 
 /** Every Node.js in the PATH, including that of the project. */
@@ -32,6 +33,8 @@ describe('launcher', () => {
       const { code, stdout, stderr } = await ran(node, [inxtPath, '--version'])
       assert.equal(stderr, '')
       assert.equal(stdout.trim().replace(/ \(commit \w{7}\)$/, ''), packageJson.version)
+      const [example] = await stepsIn('installation.md', 'Check the installation')
+      assertOutput(example!, stdout)
       assert.equal(code, 0)
     })
 

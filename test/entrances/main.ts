@@ -2,15 +2,16 @@
 // folders, its limits, and the mail that it sends. It needs root.
 
 import assert from 'node:assert/strict'
-import { copyFile, mkdir, mkdtempDisposable, symlink, writeFile } from 'node:fs/promises'
+import { copyFile, mkdir, mkdtempDisposable, readFile, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { dirname, join } from 'node:path'
 import { after, test } from 'node:test'
 import type { DeployedApplication } from '../../client/hosting/deploy-application.ts'
 import { copyProgram, packImage } from '../e2e/container-image.ts'
 import { startTeamNetwork } from '../e2e/team-network.ts'
-import { processesNaming, until } from '../harness/processes.ts'
+import { processesNaming, type Ran, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
+import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
 import { mailAddresses, mailHost, openOutsideServers } from './outside-servers.ts'
 
@@ -65,14 +66,34 @@ stack.defer(async () => {
   await until('the containers have ended', 60_000, async () => {
     return (await processesNaming(join(folder, 'edge1', 'hosting', 'store'))).length === 0 || undefined
   })
+  await until('the volumes are unmounted', 60_000, async () => {
+    const mounts = await readFile('/proc/self/mountinfo', 'utf8')
+    return !mounts.includes(join(folder, 'edge1', 'hosting', 'volumes')) || undefined
+  })
 })
 
 const options = 'callers: [front], entrances: { api: api }, folders: { ./uploads: volume }'
 const exec = (line: string) => run('ada', `app exec shop -- ${line}`)
 
+/** Runs the first command of a section, and compares its output, or its error if it fails. */
+async function follow(page: string, section: string): Promise<Ran> {
+  const [step] = await stepsIn(page, section)
+  const result = await run('ada', step!.command.replace('inxt ', ''))
+  const printed = (result.code === 0 ? result.stdout : result.stderr)
+    .replaceAll(edges[0]!.address, '203.0.113.1')
+    .replaceAll(`${suffix}:${edges[0]!.httpPort}`, 'cdn.example.org')
+    .replaceAll('http://', 'https://')
+  assertOutput(step!, printed)
+  return result
+}
+
+test('the machine is listed as in the guide', async () => {
+  await follow('operating/hosting.md', 'Check the offer')
+})
+
 test('deploy names its choices and limits, and refuses to lose what a service writes', async () => {
   await write({ 'compose.yaml': composeWith('') })
-  const refused = await run('ada', 'app deploy compose.yaml shop')
+  const refused = await follow('publishing/compose.md', 'Files and folders')
   assert.match(refused.stderr, /visitors reach web:8000, and not api:8000.*it can write to .\/uploads.*:ro/s)
   await write({ 'compose.yaml': composeWith(options) })
   const { entrances, notes } = await json<DeployedApplication>('ada', 'app deploy compose.yaml shop')
@@ -84,6 +105,9 @@ test('deploy names its choices and limits, and refuses to lose what a service wr
     'web: no limit of its own for memory or CPU',
     'api: at most 32 MiB of memory',
   ])
+  await until('the status is that of the guide', 60_000, () =>
+    follow('publishing/hosting.md', 'Check an application'),
+  )
 })
 
 test('each ingress gets the host and scheme of the visitor, at every edge and behind a site', async () => {
@@ -101,7 +125,7 @@ test('a volume begins with its folder, and keeps what was written', async () => 
   assert.equal((await exec('cat /uploads/first.txt')).stdout, 'from the folder\n')
   assert.equal((await exec('touch /uploads/new /data/new')).code, 0)
   await write({ 'compose.yaml': composeWith(options).replace('WHO=web', 'WHO=next') })
-  await json('ada', 'app deploy compose.yaml shop')
+  await follow('publishing/compose.md', 'Ingresses')
   assert.match(`${(await fetchSite(edges[0]!, `shop.${suffix}`, '/cgi-bin/who')).body}`, /^next /)
   assert.equal((await exec('cat /uploads/new /data/new')).code, 0)
 })

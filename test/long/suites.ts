@@ -351,7 +351,12 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'hosts, folders and outgoing mail of an application',
     command: 'test/entrances/main.ts',
     usualS: 98,
-    covers: hosting,
+    covers: [
+      ...hosting,
+      'docs/operating/hosting.md',
+      'docs/publishing/hosting.md',
+      'docs/publishing/compose.md',
+    ],
   },
   recipes: {
     summary: 'docs/publishing/recipes.md word for word, on two edges',
