@@ -9,6 +9,7 @@ import type { ListedDomain } from '../../client/domains/domain-overview.ts'
 import type { CheckedCertificate } from '../../client/domains/early-certificates.ts'
 import { labMissing } from '../conformance/tools.ts'
 import { projectRoot, until } from '../harness/processes.ts'
+import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { toolsMissing } from '../tools.ts'
 import { AnswerWatcher } from './answer-watcher.ts'
 import {
@@ -190,7 +191,9 @@ describe('moving a signed domain to the edges', { skip }, () => {
     await lab.type('inxt dns set example.com www.store CNAME store')
     // With the old address in this cache, only DNS-01 can succeed.
     await lab.answered(authorityResolver, '+short www.store.example.com A', new RegExp(providerAddress))
-    await lab.type('inxt dns set example.com store SITE mysite')
+    const [move] = await stepsIn('operating/certificates.md', 'Move a host to a site')
+    const printed = await lab.type(move!.command)
+    assertOutput(move!, printed.replace(providerAddress, '192.0.2.10'))
     for (const { address } of lab.network.edges)
       for (const host of ['store.example.com', 'www.store.example.com']) {
         const visit = `curl -fsS --noproxy '*' --cacert roots.pem --resolve ${host}:443:${address} https://${host}/`
@@ -201,9 +204,10 @@ describe('moving a signed domain to the edges', { skip }, () => {
   test('a host keeps its address if CAA records forbid its certificate', async () => {
     await lab.type(`inxt dns set example.com bank A ${providerAddress}`)
     await lab.type('inxt dns set example.com bank CAA 0 issue other.example')
-    const { code, stderr } = await lab.try('inxt dns set example.com bank SITE mysite')
+    const [, refused] = await stepsIn('operating/certificates.md', 'Move a host to a site')
+    const { code, stderr } = await lab.try(refused!.command)
     assert.equal(code, 1)
-    assert.match(stderr, /CAA records of bank\.example\.com allow no certificates/)
+    assertOutput(refused!, stderr)
     await lab.atEdges('+short bank.example.com A', new RegExp(providerAddress))
   })
 
