@@ -35,6 +35,7 @@ export async function openServices(
   addRule: AddRule | undefined,
 ): Promise<Service> {
   const keyValue = await openKeyValueService(host, secretsInStore(host))
+  rules.secretStore = keyValue.store
   return combineServices({
     payments,
     discovery,

@@ -26,6 +26,7 @@ import { webhookRequest } from '../../services/notifications/webhook-request.ts'
 import { versionTag } from '../../services/partners/backups/access-list.ts'
 import type { BackUp } from '../../services/partners/backups/backup-schedule.ts'
 import { type ChainRights, readChainRights } from '../../services/partners/backups/chain-rights.ts'
+import { type SecretDigests, updateDigests } from '../../services/functions/secret-digests.ts'
 import type { HostSideOptions } from '../../services/partners/host-side.ts'
 import { openWire } from '../../services/partners/io/open-wire.ts'
 import { partnerAddresses } from '../../services/partners/io/partner-addresses.ts'
@@ -77,17 +78,17 @@ export async function openPartners(host: BaseHost, parts: Parts): Promise<Partne
 }
 
 /** Begins to read at the first call, so a network without a partner does no work. */
-function followRights(host: BaseHost, chain: ChainPart): OwnContent['rights'] {
+function followRights(host: BaseHost, chain: ChainPart, rules: RuleStore, secrets: SecretDigests) {
   let isWanted = false
   let rights: ChainRights | undefined
   host.every(500, 'reading the rights for partners', async () => {
+    if (!isWanted || rules.secretStore === undefined) return
+    await updateDigests(secrets, rules.secretStore).catch(withoutFault)
     const height = chain.teamHeight()
-    if (!isWanted || rights?.height === height) return
-    const state = { registry: host.registry, team: chain.team(), height }
-    rights = await readChainRights(
-      { rpc: chain.endpoints[0]!, addresses: chain.addresses, ...state },
-      rights,
-    ).catch(withoutFault)
+    if (rights?.height === height) return
+    const { endpoints, addresses } = chain
+    const state = { rpc: endpoints[0]!, addresses, registry: host.registry, team: chain.team(), height }
+    rights = (await readChainRights(state, rights).catch(withoutFault)) ?? rights
   })
   return () => {
     isWanted = true
@@ -107,6 +108,7 @@ function ownContent(
     () => content.denied.list,
     () => randomUUID(),
   )
+  const secrets: SecretDigests = new Map()
   const lookedUp = new Map<string, { readonly hosts: readonly string[]; readonly at: number }>()
   const zoneOf: OwnContent['zoneOf'] = domain => {
     if (claimsTo(host.registry.claims(), domain).length === 0) return 'released'
@@ -138,7 +140,8 @@ function ownContent(
           return { label, state: 'denied' }
         return { label, state: contenthash === '0x' ? 'unpublished' : 'live' }
       }),
-    rights: followRights(host, chain),
+    rights: followRights(host, chain, siteRules, secrets),
+    secretsOf: label => secrets.get(label)?.digest,
     dnsRevocations: () =>
       Object.fromEntries(
         host.registry.claims().flatMap(({ name: domain, owner }) => {

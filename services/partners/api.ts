@@ -41,7 +41,7 @@ const date = v.pipe(wholeNumber, v.maxValue(8.64e15))
 const note = about(text(1024), 'Identifies the copy. Only its owner can read or write it.')
 const accessList = about(
   v.optional(text(partnerLimits.accessListBytesMax)),
-  'The sites, their versions, the ids of their access rules, and the deny rules, encrypted for the owner.',
+  'The sites, rights and deny rules, encrypted for the owner. An empty text keeps the last list.',
 )
 const reason = v.optional(text(500))
 

@@ -139,7 +139,8 @@ export class HeldCopies {
   }
 
   /** Without an offer, all copies are deleted. */
-  follow(next: Offer | undefined): void {
+  follow(offer: Offer | undefined): void {
+    const next = offer?.accessList === '' ? { ...offer, accessList: this.offer?.accessList } : offer
     const isSame = JSON.stringify(next) === JSON.stringify(this.offer)
     this.offer = next
     for (const { name, current } of next?.sites ?? []) {

@@ -45,7 +45,8 @@ export interface OwnContent {
   sites(): { readonly label: string; readonly state: 'live' | 'unpublished' | 'denied' }[]
   /** Returns the `versionTag` of each preview and kept version. */
   versionsOf(label: string): string[]
-  /** Returns undefined while the chain cannot be read. */
+  secretsOf(label: string): string | undefined
+  /** Returns undefined until the chain and the digests of secrets have been read. */
   rights(): AccessList['rights'] | undefined
   dnsRevocations(): AccessList['dnsRevocations']
   statements(): AccessList['statements']

@@ -51,15 +51,15 @@ export class PartnerKey {
   }
 
   /** The nonce follows from the text, so the same text always gives the same result. */
-  seal(subject: string, text: string): string {
+  seal(subject: string, text: string, encoding: 'utf8' | 'base64' = 'utf8'): string {
     const nonce = this.#derive(`nonce\n${subject}\n${text}`).subarray(0, nonceBytes)
     const cipher = createCipheriv('aes-256-gcm', this.#derive(`key\n${subject}`), nonce)
-    const body = Buffer.concat([cipher.update(text, 'utf8'), cipher.final()])
+    const body = Buffer.concat([cipher.update(text, encoding), cipher.final()])
     return Buffer.concat([nonce, cipher.getAuthTag(), body]).toString('base64')
   }
 
   /** Returns undefined unless this key has sealed the text for the same subject. */
-  open(subject: string, sealed: string): string | undefined {
+  open(subject: string, sealed: string, encoding: 'utf8' | 'base64' = 'utf8'): string | undefined {
     const bytes = Buffer.from(sealed, 'base64')
     if (bytes.length < nonceBytes + tagBytes) return undefined
     const decipher = createDecipheriv(
@@ -70,7 +70,7 @@ export class PartnerKey {
     decipher.setAuthTag(bytes.subarray(nonceBytes, nonceBytes + tagBytes))
     const body = decipher.update(bytes.subarray(nonceBytes + tagBytes))
     try {
-      return Buffer.concat([body, decipher.final()]).toString('utf8')
+      return Buffer.concat([body, decipher.final()]).toString(encoding)
     } catch {
       return undefined
     }

@@ -131,6 +131,14 @@ export class Team {
   backups: BackupParts | undefined
   clockErrorMs = 0
   isReady = true
+  rights: ReturnType<OwnContent['rights']> = {
+    height: 0,
+    grants: [],
+    members: [],
+    requiresKeys: false,
+    generations: [],
+    recordsVersion: '',
+  }
   /** Whether its edge can build the zone. */
   hasZone = true
   /** Whether other teams reach its edge. */
@@ -348,14 +356,8 @@ export class Team {
           label,
           state: this.store.denied.has(label) ? 'denied' : 'live',
         })),
-      rights: () => ({
-        height: 0,
-        grants: [],
-        members: [],
-        requiresKeys: false,
-        generations: [],
-        recordsVersion: '',
-      }),
+      rights: () => this.rights,
+      secretsOf: () => undefined,
       dnsRevocations: () => ({}),
       statements: () => [],
       versionsOf: () => [],

@@ -6,6 +6,7 @@ import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
 import { ClientLimits } from '../../edge/rules/client-limits.ts'
 import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../../edge/rules/packed-rules.ts'
 import type { BaseHost } from '../host.ts'
+import type { ValueStore } from '../key-value/value-store.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import { isInForce, keepsOut, restoreNote, type RuleChange, type SiteRule } from './api.ts'
 import { FirstComparison } from './first-comparison.ts'
@@ -25,6 +26,8 @@ const turnMs = 250
 const waitMs = 10_000
 
 export class RuleStore {
+  /** Has the passwords and other secrets of sites. It opens later than the rules. */
+  secretStore: ValueStore | undefined
   readonly limits = new ClientLimits()
   readonly #host: BaseHost
   readonly #first: FirstComparison

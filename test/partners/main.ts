@@ -154,19 +154,12 @@ describe('two teams keep each other online', () => {
   async function recover(team: Team): Promise<void> {
     const { domain, suffix } = team
     const hidden = hiddenOf(team)
-    const warnings = await restore(team, `--key ${team.data}.key 2>&1`)
-    console.log(warnings)
+    console.log(await restore(team))
     team.address = team.spareAddress
     await teams.resume(team)
     const output = await restore(team)
     console.log(output)
     assert.match(output, new RegExp(`site shop: taken\n +zone ${domain}: taken`))
-    for (const site of ['app', 'staff']) {
-      const [, words] = new RegExp(`${site} is blocked, because it may have .* sudo inxt (.*)`).exec(
-        warnings,
-      )!
-      await teams.on(team, `${words} --yes`)
-    }
     const [glue, server] = new RegExp(`(\\S+) \\d+ IN A ${team.address}\n`).exec(output)!
     await teams.register(suffix, `${suffix}. NS ${server}\n${glue.replace(/ \d+ IN/, '')}`)
     await visitor.requireServed(expect(team, { isDown: false }))

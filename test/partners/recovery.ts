@@ -88,6 +88,9 @@ await run(lost, 'echo private | tee site/listed.txt >site/leak.txt')
 for (const site of ['blog', 'draft', 'news', 'wiki']) await run(lost, `inxt publish site ${site} --yes`)
 await run(lost, "inxt rule add draft allow --path '/*' --yes")
 await run(lost, 'inxt publish site votes --yes && echo yes | inxt kv put ada votes')
+await run(lost, 'echo unchanged | inxt secret set TOKEN votes')
+await run(lost, 'inxt publish site board --yes && echo the-first-password | inxt rule add board password')
+await run(lost, 'echo leaked | inxt secret set TOKEN board')
 const as = (name: string, words: string) => `mkdir -p ${name} && HOME=$PWD/${name} inxt ${words}`
 const invite = async () => JSON.parse(await run(lost, 'inxt network invite administrator --json')).invitation
 for (const name of ['bob', 'eve']) await run(empty, as(name, `network join ${await invite()} --as ${name}`))
@@ -159,6 +162,7 @@ for (const words of [
   'kv delete ada votes',
 ])
   await run(lost, `inxt ${words}`)
+await run(lost, 'echo replaced | inxt secret set TOKEN board')
 await run(lost, 'inxt unpublish draft --yes')
 await run(lost, "inxt rule add wiki block --path '/*' --yes")
 await run(lost, 'inxt deny add /ipns/blog/leak.txt')
@@ -175,7 +179,9 @@ await run(lost, 'kill -9 $(cat /run/edge.pid) && rm -rf /var/lib/inxt')
 await run(empty, `echo ${key} >recovery.key`)
 const restored = await run(empty, `inxt edge restore --partner a.ns.${partner} --key recovery.key`)
 assertShown(await example('Restore a lost server'), restored)
-assert.deepEqual(restored.match(/\w+(?= is blocked)/g)?.sort(), ['draft', 'news', 'staff', 'votes', 'wiki'])
+assert.deepEqual(restored.match(/\w+(?= is blocked)/g)?.sort(), ['board', 'draft', 'news', 'staff', 'wiki'])
+assert.match(restored, /board is blocked, because its password or secrets changed/)
+assert.match(await run(empty, statusOf('votes')), /^HTTP\S+ 200/)
 const rights = await run(
   empty,
   'inxt network members && inxt key list && inxt key dns list shop.example.org && inxt domain list',
@@ -206,7 +212,7 @@ for (const [site, name, status] of [
   )
 assert.match(
   await run(empty, '! inxt doctor'),
-  /Visitors fail: .*blocked draft.*news.*staff.*wiki[^]*inxt rule remove draft/,
+  /Visitors fail: .*blocked draft.*news.*staff.*wiki[^]*inxt rule remove (board|draft)/,
 )
 assert.match(restored, /news is blocked, because the backup lacks its version/)
 assert.match(await run(empty, statusOf('news', 'leak.txt')), /^HTTP\S+ 403/)

@@ -13,7 +13,7 @@ const saved = [
   { ...signed, id: 'office', rule: { action: 'allow' } },
   { ...signed, id: 'expired', rule: { action: 'allow', expiresAt: 2 } },
 ]
-const shop = { site: 'shop', saved, root: 'first', wasLive: true, denyLists: ['company'] }
+const shop = { site: 'shop', saved, root: 'first', wasLive: true, denyLists: ['company'], secrets: ['old'] }
 const listWith = (
   closing: string[],
   allowing: string[],
@@ -36,6 +36,15 @@ test('a site is closed if any edge of the partner knows it as more private, or n
   assert.match(reasonToClose(shop, [listWith(['password', 'admin'], ['office'])])!, /access rule/)
   assert.match(reasonToClose(shop, [listWith(['password'], [])])!, /lost an allow rule/)
   assert.match(reasonToClose(shop, [])!, /cannot tell/)
+})
+
+test('a site with secrets is closed only if they have changed', () => {
+  const reasonFor = (secrets: string) =>
+    reasonToClose(shop, [
+      { ...unchanged, sites: new Map([['shop', { ...unchanged.sites.get('shop')!, secrets }]]) },
+    ])
+  assert.equal(reasonFor('old'), undefined)
+  assert.match(reasonFor('new')!, /secrets changed/)
 })
 
 test('a denied site is closed, and one with only previews if it got a password', () => {

@@ -13,10 +13,12 @@ import { type AccessList, isWanted, type SiteLists } from '../../../services/par
 import { isInForce, restoreNote } from '../../../services/rules/api.ts'
 import { type StoredChange, storedChange } from '../../../services/rules/later-rules.ts'
 import { openSavedChain } from '../../backups/saved-names.ts'
+import { printWarning } from '../../terminal.ts'
 import { dropVersions } from './drop-versions.ts'
+import { restoreDenyRules } from './restore-deny-rules.ts'
+import { savedSecretDigests } from './saved-secrets.ts'
 import { type EdgeKey, readEdgeKey, readStatements, writeStatements } from './saved-statements.ts'
-import { sitesWithData } from './sites-with-data.ts'
-import { revokeDnsKeys, withdrawRights } from './withdraw-rights.ts'
+import { repeatStatements, revokeDnsKeys, withdrawRights } from './withdraw-rights.ts'
 
 export interface ClosedSite {
   readonly site: string
@@ -39,18 +41,24 @@ export const waitsFor = (change: unknown, root: string, ending = ''): change is 
   v.is(storedChange, change) &&
   v.is(v.object({ note: v.literal(restoreNote + lacksVersion(root) + ending) }), change.rule)
 
-/** `lists` has one list for each edge of the partner. `denyLists` has the digests of those in the backup. */
+/** `offered` has one list for each edge of the partner. `denyLists` has the digests of those in the backup. */
 export async function closePrivateSites(
   data: string,
-  lists: readonly AccessList[],
+  offered: readonly AccessList[],
   denyLists: readonly string[],
-  withVolumes: readonly string[],
 ): Promise<ClosedSite[]> {
   const addresses = (await readNetwork(data)).addresses!
   const key = await readEdgeKey(data, addresses)
   const served = new Map(await readSavedVersions(data))
   await using stack = new AsyncDisposableStack()
   const chain = await openSavedChain(data, addresses, stack)
+  // A list from before the backup lacks sites, versions and rights that nobody has withdrawn.
+  const lists = offered.filter(({ rights }) => rights.height >= chain.height)
+  if (lists.length === 0)
+    printWarning('the partner does not know what you removed or protected after the backup. Repeat that.')
+  if (lists.length === 0 && offered.length > 0) return []
+  const ownRules = lists.map(({ deny }) => deny.own)
+  await restoreDenyRules(data, ownRules)
   const names = [...chain.registry.names()]
   const live = names.filter(({ contenthash }) => contenthash !== '0x')
   const roots = new Map(
@@ -60,11 +68,7 @@ export async function closePrivateSites(
   await revokeDnsKeys(data, lists, key.network)
   const [newest] = lists.toSorted((a, b) => b.rights.height - a.rights.height)
   const rights = newest?.rights
-  // Of two statements with the same subject, the table loads the last.
-  for (const [kind, rows] of Map.groupBy(newest?.statements ?? [], row => row.kind)) {
-    const later = rows.map(({ label, statement }) => [label, statement] as const)
-    await writeStatements(data, kind, [...(await readStatements(data, kind)), ...later])
-  }
+  await repeatStatements(data, newest?.statements ?? [], roots)
   // A surviving edge has the later changes, and a block would spread to it.
   const peers = chain.tip.edges.filter(
     edge => rights?.members.some(one => one.account === edge.account) ?? true,
@@ -72,16 +76,17 @@ export async function closePrivateSites(
   if ((await Promise.all(peers.map(async peer => (await keyAt(peer)) === peer.peerKey))).includes(true))
     return []
   const hasOldRights = rights !== undefined && !(await withdrawRights(chain, rights, roots, key))
-  const withData = new Set([...sitesWithData(data), ...withVolumes])
+  const common = { denyLists, hasOldRights, secrets: await savedSecretDigests(data) }
   let statements = await readStatements(data, 'rules')
   const closed: ClosedSite[] = []
-  for (const { label: site, contenthash } of names) {
+  for (const { label: site } of names) {
     const saved = statements.flatMap(([label, one]) =>
       label === site && v.is(storedChange, one) ? [one] : [],
     )
-    const root = roots.get(site)
-    const outdated = { denyLists, hasOldRights, hasData: withData.has(site) }
-    const reason = reasonToClose({ site, saved, root, wasLive: roots.has(site), ...outdated }, lists)
+    const reason = reasonToClose(
+      { site, saved, root: roots.get(site), wasLive: roots.has(site), ...common },
+      lists,
+    )
     if (reason === undefined) continue
     const block = await signBlock(key, site, reason)
     const dropped = saved.filter(isAllowing)
@@ -97,7 +102,7 @@ interface SavedSite {
   readonly saved: readonly StoredChange[]
   readonly root: string | undefined
   readonly wasLive: boolean
-  readonly hasData?: boolean
+  readonly secrets: readonly (string | undefined)[]
   readonly hasOldRights?: boolean
   readonly denyLists: readonly string[]
 }
@@ -111,7 +116,7 @@ export function reasonToClose(backup: SavedSite, lists: SiteLists): string | und
 }
 
 function lostProtection(
-  { site, saved, wasLive, denyLists, hasData, hasOldRights }: SavedSite,
+  { site, saved, wasLive, denyLists, secrets, hasOldRights }: SavedSite,
   lists: SiteLists,
 ): string | undefined {
   for (const last of lists.map(({ sites }) => sites.get(site))) {
@@ -122,12 +127,13 @@ function lostProtection(
       return 'it got a password or an access rule after the backup'
     if (last.closing.length > 0 && saved.some(one => isAllowing(one) && !last.allowing.includes(one.id)))
       return 'it lost an allow rule after the backup'
+    if (last.secrets !== undefined && !secrets.includes(last.secrets))
+      return 'its password or secrets changed after the backup'
   }
   if (lists.some(({ deny }) => deny.others.some(digests => !digests.some(one => denyLists.includes(one)))))
     return 'a list of content.denyLists was added or changed after the backup'
   if (lists.length === 0) return 'the partner cannot tell whether it has stayed public'
-  if (hasOldRights) return 'rights that were withdrawn after the backup are back'
-  return hasData ? 'it may have passwords, secrets or data that were removed after the backup' : undefined
+  return hasOldRights ? 'rights that were withdrawn after the backup are back' : undefined
 }
 
 async function signBlock({ signer, network }: EdgeKey, site: string, reason: string): Promise<StoredChange> {

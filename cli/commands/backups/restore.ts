@@ -61,7 +61,7 @@ import { downloadBackup } from './download-backup.ts'
 import { requireOriginalGone } from './find-original.ts'
 import { finishRecovery, printRecovery } from './finish-recovery.ts'
 import { newerAtPartners } from './newer-at-partners.ts'
-import { updateDenyLists, restoreDenyRules } from './restore-deny-rules.ts'
+import { updateDenyLists } from './restore-deny-rules.ts'
 import { confirmMissingEngine, findMissingEngine, installedFormat } from './restored-stores.ts'
 import { savedPartners } from './saved-partners.ts'
 
@@ -147,10 +147,6 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
   const restored = await restoreBackup(file, { ...options, keys: [recoveryKeyOf(seed)], accessLists })
   await fs.rm(file)
   await recordDestination(data, undefined, restored.without.length === 0, Date.parse(restored.createdAt))
-  if (accessLists.length === 0)
-    printWarning(
-      'members, keys, previews and versions that were removed after the backup are back. Remove them again.',
-    )
   let lifted: readonly string[] | undefined
   try {
     // Whoever asks for an older backup may not want the newer copies.
@@ -196,10 +192,12 @@ async function startAndReport(
   // The timer of a test restore would delete archives of the real server.
   const schedule = isStarted ? await resumeSchedule(restored) : undefined
   const command = schedule === undefined ? restored.scheduleCommand : undefined
-  const recovery = partnership && isStarted ? await finishRecovery(restored, partnership) : undefined
+  // With other servers, changes may have to wait for a takeover.
+  const canChange = isStarted && restored.otherEdges.length === 0
+  const recovery = partnership && canChange ? await finishRecovery(restored, partnership) : undefined
   const partnerNotes =
-    partnership && !isStarted
-      ? ['Repeat this command when the edge runs. It then takes and serves what is newer at the partner.']
+    partnership && !canChange
+      ? ['Repeat this command when the edge runs and accepts changes. It takes what is newer at the partner.']
       : await newerAtPartners(restored, isStarted)
   if (options.json) {
     printJson({ ...restored, scheduleCommand: command, schedule, isStarted, partnerNotes, recovery })
@@ -211,6 +209,10 @@ async function startAndReport(
   )
   for (const [name, value] of Object.entries(changes))
     line(`  ${name} is now ${printableText(value) || 'empty'}`)
+  if (restored.closed !== undefined) {
+    line('  Databases, stored values, buckets, volumes, service registrations, other partnerships and the')
+    line('  zones that the partner does not mirror are as of the backup, so repeat later deletions there.')
+  }
   if (restored.volumes.length > 0) line(`  The volumes of ${restored.volumes.join(', ')} are back.`)
   for (const path of restored.dropIns) line(`  ${printableText(path)} is back.`)
   for (const part of restored.without) line(`  The backup did not contain ${printableText(part)}.`)
@@ -368,10 +370,7 @@ async function unpack(
   if (accessLists !== undefined) {
     const unpacked = join(stage, 'data')
     const sources = changes['content.denyLists'] ?? settings['content.denyLists']
-    const ownRules = accessLists.map(({ deny }) => deny.own)
-    const denyLists = await updateDenyLists(sources, data, unpacked)
-    closed = await closePrivateSites(unpacked, accessLists, denyLists, volumes)
-    await restoreDenyRules(unpacked, ownRules)
+    closed = await closePrivateSites(unpacked, accessLists, await updateDenyLists(sources, data, unpacked))
   }
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
   const scheduleCommand = await suspendSchedule(join(stage, 'data'), { data, config })

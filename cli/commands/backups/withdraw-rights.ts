@@ -14,7 +14,8 @@ import { releaseCall } from '../../../registry-contract/io/wallet/domain-claim-t
 import { builtInFees } from '../../../registry-contract/io/wallet/fees.ts'
 import { noSite } from '../../../registry-contract/names/domain-claims.ts'
 import { nameOf } from '../../../registry-contract/names/rights.ts'
-import { listMax } from '../../../registry-contract/names/team-change.ts'
+import type { TeamMember } from '../../../registry-contract/names/roster.ts'
+import { listMax, teamRoles } from '../../../registry-contract/names/team-change.ts'
 import { readChange } from '../../../resolver/changes/change.ts'
 import { logKey } from '../../../services/domains/change-logs.ts'
 import { LogFile, logFilesIn } from '../../../services/domains/io/log-file.ts'
@@ -26,7 +27,7 @@ import {
 } from '../../../services/partners/backups/chain-rights.ts'
 import type { SavedChain } from '../../backups/saved-names.ts'
 import { printWarning } from '../../terminal.ts'
-import type { EdgeKey } from './saved-statements.ts'
+import { type EdgeKey, readStatements, writeStatements } from './saved-statements.ts'
 
 /** By site, the live version of the backup. */
 type Roots = ReadonlyMap<string, string | undefined>
@@ -38,19 +39,19 @@ export async function withdrawRights(
   roots: Roots,
   { signer }: EdgeKey,
 ): Promise<boolean> {
-  // A list from before the backup lacks rights that nobody has withdrawn.
-  if (last.height < chain.height) return true
   const { ledger, rpc, addresses, tip } = chain
   const terms = { ...builtInFees, type: 2, chainId: addresses.chainId, gasLimit: 2_000_000 } as const
-  let nonce = Number(await rpc.call('eth_getTransactionCount', [signer.address.toLowerCase(), 'latest']))
+  const self = signer.address.toLowerCase()
+  let nonce = Number(await rpc.call('eth_getTransactionCount', [self, 'latest']))
+  const saved = await readChainRights({ ...chain, date: Date.now() })
   let isComplete = true
-  for (const [what, call] of withdrawals(chain, await readChainRights(chain), last, roots)) {
+  for (const [what, call] of withdrawals(chain, saved, last, roots, self)) {
     const transaction = await signer.signTransaction({ ...call, ...terms, nonce })
     // Other edges may only be silent, and blocks that they have not confirmed would split the chain.
     const sealed =
       tip.edges.length === 1 && (await ledger.seal(tip.terms.at(-1)!, [transaction]).catch(withoutFault))
     if (sealed && 'hash' in sealed) nonce++
-    else {
+    else if (what !== undefined) {
       printWarning(`the restore could not withdraw ${what}. Do that before you unblock any site.`)
       isComplete = false
     }
@@ -58,16 +59,24 @@ export async function withdrawRights(
   return isComplete
 }
 
-/** Members come last, because their keys and devices end with them, and cannot be revoked twice. */
+/** A call without `what` withdraws nothing. Members come last, because their keys and devices end with them. */
 function* withdrawals(
   chain: SavedChain,
   saved: ChainRights,
   last: ChainRights,
   roots: Roots,
-): Generator<[what: string, Call]> {
+  self: string,
+): Generator<[what: string | undefined, Call]> {
   const { team, addresses } = chain
   const named = (subject: string) => (subject.startsWith('0x') ? nameOf(team.people, subject) : subject)
   const granted = new Set(last.grants.map(String))
+  const stays = (account: string): boolean =>
+    last.members.some(one => one.account === account) ||
+    last.grants.some(([, subject, terms]) => (terms ?? subject).startsWith(account))
+  // A key that has outlasted its sponsor was adopted by an administrator.
+  for (const { account, sponsor, isRevoked } of [...team.people.keys(), ...team.people.deployKeys()])
+    if (!isRevoked && stays(account) && !stays(sponsor))
+      yield [undefined, teamCall({ kind: 'adopted', account })]
   for (const grant of saved.grants)
     if (!granted.has(String(grant)))
       yield [`the ${grant[0]} ${named(grant[1])}`, callToEnd(chain, grant, roots)]
@@ -79,21 +88,30 @@ function* withdrawals(
       yield [`the ${key.replace('inxt.', '')} of ${site}`, setTextCall(addresses, site, key, `${count}`)]
   if (last.requiresKeys && !saved.requiresKeys)
     yield ['access without a key', teamCall({ kind: 'keysRequired' })]
-  for (const member of saved.members) {
+  for (const member of saved.members.filter(({ account }) => account !== self)) {
     const { account } = member
     const now = last.members.find(one => one.account === account)
     if (now === undefined) yield [`the member ${named(account)}`, membersCall(chain, 'remove', account)]
     else if (!isDeepStrictEqual(now, member)) {
-      const what = `the former role of ${named(account)}`
       const { role, sites, domains } = now
-      yield [
-        what,
-        teamCall({ kind: 'role', account, role, sites: sites === 'all' ? sites : sites.slice(0, listMax) }),
-      ]
-      if (domains.length > 0)
-        yield [what, teamCall({ kind: 'granted', account, sites: [], domains: domains.slice(0, listMax) })]
+      const what = hasLost(member, now) ? `the former role of ${named(account)}` : undefined
+      const labels = sites === 'all' ? [] : sites
+      const part = (all: readonly string[], from: number) => all.slice(from, from + listMax)
+      yield [what, teamCall({ kind: 'role', account, role, sites: sites === 'all' ? sites : part(sites, 0) })]
+      for (let i = 0; i < Math.max(labels.length, domains.length); i += listMax)
+        yield [
+          undefined,
+          teamCall({ kind: 'granted', account, sites: part(labels, i), domains: part(domains, i) }),
+        ]
     }
   }
+}
+
+function hasLost(before: TeamMember, { role, sites, domains }: TeamMember): boolean {
+  if (teamRoles.indexOf(role) > teamRoles.indexOf(before.role)) return true
+  if (sites === 'all') return false
+  if (before.sites === 'all') return true
+  return before.sites.some(one => !sites.includes(one)) || before.domains.some(one => !domains.includes(one))
 }
 
 function callToEnd(chain: SavedChain, [kind, subject]: Grant, roots: Roots): Call {
@@ -144,5 +162,18 @@ export async function revokeDnsKeys(
       ({ grant }) => later.find(one => grant && one.revoke?.id === grant.id && !log.has(one.id)) ?? [],
     )
     if (needed.length > 0) await file.write(log, await runInSlices(log.withVerified(needed)))
+  }
+}
+
+/** Of two statements with the same subject, the table loads the last. An order applies to one version only. */
+export async function repeatStatements(data: string, listed: AccessList['statements'], roots: Roots) {
+  type Row = [label: string, { version?: number; at?: number; root?: string }]
+  const rank = ([, { version, at }]: Row): number => version ?? at ?? 0
+  for (const [kind, rows] of Map.groupBy(listed, row => row.kind)) {
+    const later = rows
+      .map(({ label, statement }) => [label, statement] as Row)
+      .filter(([label, { root }]) => root === roots.get(label))
+    const all = [...((await readStatements(data, kind)) as Row[]), ...later].sort((a, b) => rank(a) - rank(b))
+    await writeStatements(data, kind, all)
   }
 }

@@ -1,5 +1,6 @@
 // Each offer has a sealed list of all sites and rights. It tells a restore what was withdrawn since its backup.
 
+import { deflateSync, inflateSync } from 'node:zlib'
 import type { DenySources } from '../../../content/deny/deny-list.ts'
 import type { SignedChange } from '../../domains/api/domains.ts'
 import { keepsOut } from '../../rules/api.ts'
@@ -17,6 +18,8 @@ interface ListedSite {
   readonly allowing: readonly string[]
   /** The `versionTag` of each preview and kept version. */
   readonly versions: readonly string[]
+  /** The `digestOfSecrets`. */
+  readonly secrets?: string
 }
 
 export interface AccessList {
@@ -31,7 +34,7 @@ export interface AccessList {
 
 export type SiteLists = readonly Pick<AccessList, 'sites' | 'deny'>[]
 
-const subject = 'access list'
+const subject = 'compressed access list'
 
 /** The end of a CID is enough to tell the versions of one site apart. */
 export const versionTag = (root: string, isPreview: boolean): string =>
@@ -40,34 +43,37 @@ export const versionTag = (root: string, isPreview: boolean): string =>
 export const isWanted = (lists: SiteLists, site: string, root: string, isPreview: boolean): boolean =>
   lists.every(({ sites }) => sites.get(site)?.versions.includes(versionTag(root, isPreview)))
 
-/** Returns undefined if the list is too long for an offer, or if the rights are unknown. */
+/** Returns undefined if the list is too long for an offer, and an empty text if it is not known yet. */
 export function sealAccessList(key: PartnerKey, own: OwnContent): string | undefined {
   const deny = own.denySources()
   const rights = own.rights()
-  if (rights === undefined || deny.own.length > partnerLimits.accessListBytesMax) return undefined
+  if (rights === undefined) return ''
+  if (deny.own.length > partnerLimits.accessListBytesMax) return undefined
   const sites = own.sites().map(({ label: site, state }) => {
     const rules = own.rulesOf(site)
     const closing = rules.filter(({ rule }) => keepsOut(rule)).map(({ id }) => id)
     const allowing = rules.filter(({ rule }) => rule.action === 'allow').map(({ id }) => id)
+    const versions = own.versionsOf(site)
     // No backup has this id, so a restore blocks the site.
     if (own.hasUnknownRules(site)) closing.push('unknown')
-    return [site, { state, root: own.rootOf(site), closing, allowing, versions: own.versionsOf(site) }]
+    return [
+      site,
+      { state, root: own.rootOf(site), closing, allowing, versions, secrets: own.secretsOf(site) },
+    ]
   })
+  const list = { sites, deny, rights, dnsRevocations: own.dnsRevocations(), statements: own.statements() }
   const sealed = key.seal(
     subject,
-    JSON.stringify({
-      sites,
-      deny,
-      rights,
-      dnsRevocations: own.dnsRevocations(),
-      statements: own.statements(),
-    }),
+    deflateSync(JSON.stringify(list), { level: 1 }).toString('base64'),
+    'base64',
   )
   return sealed.length <= partnerLimits.accessListBytesMax ? sealed : undefined
 }
 
 /** Returns undefined for a missing or altered list. */
 export function openAccessList(key: PartnerKey, sealed = ''): AccessList | undefined {
-  const { sites, ...rest } = JSON.parse(key.open(subject, sealed) ?? '{}')
-  return rest.rights && { ...rest, sites: new Map(sites) }
+  const packed = key.open(subject, sealed, 'base64')
+  if (packed === undefined) return undefined
+  const { sites, ...rest } = JSON.parse(inflateSync(Buffer.from(packed, 'base64')).toString())
+  return { ...rest, sites: new Map(sites) }
 }

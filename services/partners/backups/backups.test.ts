@@ -160,9 +160,14 @@ test('the host keeps a current list of all sites and their access rules, which i
   })
   assert.equal(openAccessList(key, `AAAA${await sealed()}`), undefined)
   assert.doesNotMatch(host.received.join(), /next-prices/)
+  const [before, { rights }] = [await sealed(), owner]
+  owner.rights = undefined
+  await owner.start()
+  await world.pass(10)
+  assert.equal(await sealed(), before)
+  owner.rights = rights
   // A list that is too long must not leave an outdated one in its place.
   owner.store.denied.add('a'.repeat(300_000))
-  await owner.start()
   await world.pass(10)
   assert.equal(await sealed(), undefined)
 })

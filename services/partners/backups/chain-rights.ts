@@ -1,6 +1,6 @@
 // Reads all that the chain of a private network grants. A restore compares it with the same reading of its backup.
 
-import { addressAt, selector, tailAt } from '../../../registry-contract/built-in/call-data.ts'
+import { addressAt, numberAt, selector, tailAt } from '../../../registry-contract/built-in/call-data.ts'
 import type { Addresses } from '../../../registry-contract/deployment/contract-addresses.ts'
 import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
 import { textRecordsAt } from '../../../registry-contract/io/text-records.ts'
@@ -34,6 +34,8 @@ interface Chain {
   readonly addresses: Addresses
   readonly registry: Pick<Registry, 'names'>
   readonly team: Team
+  /** Invitations that have expired by then are left out. */
+  readonly date?: number
   readonly height: number
 }
 
@@ -54,16 +56,15 @@ export async function readChainRights(chain: Chain, last?: ChainRights): Promise
   return { height, grants: await readGrants(chain), members, requiresKeys, generations, recordsVersion }
 }
 
-async function readGrants({ rpc, addresses, registry, team }: Chain): Promise<Grant[]> {
+async function readGrants({ rpc, addresses, registry, team, date = 0 }: Chain): Promise<Grant[]> {
   const view = async (to: string, data: string) =>
     `${await rpc.call('eth_call', [{ to, data }, 'latest'])}`.slice(2)
   const { people } = team
   const grants: Grant[] = []
   const invitations = tailAt(await view(addresses.builtIn!.members, selector('invitations()')), 0)
-  // An entry ends with the number of uses that are left.
   for (const entry of invitations.slice(64).match(/.{256}/g) ?? [])
-    if (!people.invitation(addressAt(entry, 0))?.isEnded)
-      grants.push(['invitation', addressAt(entry, 0), entry.slice(-8)])
+    if (1000 * numberAt(entry, 2) > date && !people.invitation(addressAt(entry, 0))?.isEnded)
+      grants.push(['invitation', addressAt(entry, 0)])
   for (const { account, isRevoked } of people.keys()) if (!isRevoked) grants.push(['key', account])
   for (const { account, isRevoked } of people.devices.all()) if (!isRevoked) grants.push(['device', account])
   for (const { label, account } of people.deployKeys().filter(({ isRevoked }) => !isRevoked)) {

@@ -1,0 +1,112 @@
+import assert from 'node:assert/strict'
+import { mkdir, mkdtempDisposable } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { newPrivateKey, TestNetwork } from '../../../registry-contract/built-in/io/testing-network.ts'
+import { teamCall } from '../../../registry-contract/built-in/team-changes.ts'
+import { readTeam } from '../../../registry-contract/io/read-team.ts'
+import { privateKeySigner } from '../../../registry-contract/io/wallet/key-signer.ts'
+import type { TeamChange } from '../../../registry-contract/names/team-change.ts'
+import { resultOf } from '../../../registry-contract/built-in/io/edge-rpc.ts'
+import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
+import { followedContracts } from '../../../registry-contract/names/event-signatures.ts'
+import { createRegistry } from '../../../registry-contract/names/registry.ts'
+import { type ChainRights, readChainRights } from '../../../services/partners/backups/chain-rights.ts'
+import { readStatements, writeStatements } from './saved-statements.ts'
+import { repeatStatements, withdrawRights } from './withdraw-rights.ts'
+
+/** Ada publishes one site, and Eve has made the key `ci`. */
+async function teamOn(network: TestNetwork) {
+  const { addresses } = network
+  const edge = network.edges[0]!
+  const server = await edge.wallet()
+  const change = (fields: TeamChange, by = server) => by.send(teamCall(fields))
+  const admit = async (name: string) => {
+    const wallet = await edge.wallet(newPrivateKey())
+    await network.members(wallet).join(wallet, network.invitations.publisher, 'publisher', name)
+    return wallet
+  }
+  const [ada, eve] = [await admit('ada'), await admit('eve')]
+  await change({ kind: 'founded', administrators: [eve.address] })
+  await change({ kind: 'role', account: ada.address, role: 'publisher', sites: ['shop'] })
+  const ci = `0x${'c'.repeat(40)}`
+  await change({ kind: 'key', account: ci, name: 'ci', sites: 'all', domains: [], scopes: ['publish'] }, eve)
+  const open = async () => {
+    const { ledger } = edge
+    const tip = (await ledger.tip())!
+    const request: Rpc['request'] = (method, params) => ledger.query(method, params, tip.number)
+    const call: Rpc['call'] = async (method, params) => resultOf(await request(method, params), method)
+    const rpc = { ...edge.rpc, request, call }
+    const registry = createRegistry(followedContracts(addresses))
+    return {
+      ledger,
+      tip,
+      rpc,
+      addresses,
+      registry,
+      team: (await readTeam(rpc, addresses))!,
+      height: tip.number,
+    }
+  }
+  const key = { signer: privateKeySigner(edge.privateKey), network: '' }
+  const withdraw = async (chain: Awaited<ReturnType<typeof open>>, last: ChainRights) =>
+    withdrawRights(chain as unknown as Parameters<typeof withdrawRights>[0], last, new Map(), key)
+  const removeEve = () => network.members(server).remove(server, eve.address)
+  return { edge, ada: ada.address, ci, change, admit, open, withdraw, removeEve }
+}
+
+test('with three servers, only rights that were withdrawn are named, and the chain stays', async t => {
+  await using network = await TestNetwork.withEdges(3)
+  const { ada, change, admit, open, withdraw, removeEve } = await teamOn(network)
+  const backup = await open()
+  await change({ kind: 'granted', account: ada, sites: ['blog'], domains: [] })
+  await admit('max')
+  const wider = await readChainRights(await open())
+  await change({ kind: 'role', account: ada, role: 'viewer', sites: 'all' })
+  await removeEve()
+  const narrower = await readChainRights(await open())
+  const seal = t.mock.method(backup.ledger, 'seal')
+  const write = t.mock.method(process.stderr, 'write', () => true)
+  assert.equal(await withdraw(backup, wider), true)
+  assert.equal(await withdraw(backup, narrower), false)
+  assert.match(
+    write.mock.calls.map(call => call.arguments[0]).join(),
+    /the invitation .*the key .*ci.*former role of ada.*the member eve/s,
+  )
+  assert.equal(seal.mock.callCount(), 0)
+})
+
+test('an adopted key outlasts its maker, and a publisher keeps more sites than one change holds', async () => {
+  await using network = await TestNetwork.found()
+  const { edge, ada, ci, change, open, withdraw, removeEve } = await teamOn(network)
+  const restore = await edge.snapshot()
+  const sites = Array.from({ length: 100 }, (_, i) => `site-${i}`)
+  await change({ kind: 'granted', account: ada, sites, domains: ['shop.example'] })
+  await change({ kind: 'adopted', account: ci })
+  await change({ kind: 'keysRequired' })
+  await removeEve()
+  const last = await readChainRights(await open())
+  await restore()
+  edge.ledger = await edge.openLedger()
+  try {
+    assert.equal(await withdraw(await open(), last), true)
+    assert.deepEqual({ ...(await readChainRights(await open())), height: last.height }, last)
+  } finally {
+    await edge.ledger.close()
+  }
+})
+
+test('an order in the backup gives way only to a later one for the same version', async () => {
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-saved-orders-'))
+  await mkdir(join(folder.path, 'statements'))
+  const lastAfter = async (root: string, at: number) => {
+    await writeStatements(folder.path, 'orders', [['shop', { root: 'first', at: 2 }]])
+    const listed = [{ kind: 'orders', label: 'shop', statement: { root, at } }]
+    await repeatStatements(folder.path, listed, new Map([['shop', 'first']]))
+    return (await readStatements(folder.path, 'orders')).at(-1)![1]
+  }
+  assert.deepEqual(await lastAfter('first', 1), { root: 'first', at: 2 })
+  assert.deepEqual(await lastAfter('second', 3), { root: 'first', at: 2 })
+  assert.deepEqual(await lastAfter('first', 3), { root: 'first', at: 3 })
+})
