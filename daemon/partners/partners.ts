@@ -157,11 +157,12 @@ function ownContent(
         ...[...host.registry.names()].flatMap(({ label }) => statements.rowsOf('orders', label)),
         ...statements.rowsOf('notifications', '*').filter(row => (row.statement as Notice).type !== 'told'),
       ].map(({ kind, label, statement }) => ({ kind, label, statement })),
+    // Time 0 includes expired previews, because the clock may be ahead.
     versionsOf: label => [
       ...kept
-        .notesOf(label)
+        .notesOf(label, 0)
         .flatMap(note => note.versions.map(({ root }) => versionTag(root, note.isPreview))),
-      ...(previews?.of(label) ?? []).map(({ root }) => versionTag(root, true)),
+      ...(previews?.of(label, 0) ?? []).map(({ root }) => versionTag(root, true)),
     ],
     denySources: content.denySources,
     rootOf: host.sites.rootOf,

@@ -174,6 +174,8 @@ test('notes end with a sale, and the list with an unpublish', async () => {
   addAll(noteOf(owner, false, live, earlier), preview)
   name.root = draft
   assert.deepEqual(kept.notesOf('shop'), [preview])
+  assert.deepEqual(kept.notesOf('shop', 0), [preview])
+  assert.deepEqual(kept.notesOf('shop', Number.MAX_SAFE_INTEGER), [])
   name.owner = accountOf(builder)
   assert.deepEqual(kept.notesOf('shop'), [])
 })

@@ -81,19 +81,19 @@ export class KeptVersions {
   }
 
   /** Returns the notes that count now, the newest first. */
-  notesOf(label: string): readonly VersionNote[] {
-    return this.signedNotesOf(label).map(({ note }) => note)
+  notesOf(label: string, date?: number): readonly VersionNote[] {
+    return this.signedNotesOf(label, date).map(({ note }) => note)
   }
 
   /** As `notesOf`, with the signers. */
-  signedNotesOf(label: string): readonly StoredNote[] {
+  signedNotesOf(label: string, date = this.#options.now()): readonly StoredNote[] {
     const { notes, nameOf } = this.#options
     const counting = notes.of(label).filter(stored => counts(this.#options, label, stored))
     return counting
       .sort(newestFirst)
       .filter(({ note }) =>
         note.isPreview
-          ? this.expiryOf(note)! > this.#options.now()
+          ? this.expiryOf(note)! > date
           : note.versions.some(({ root }) => root === nameOf(label)?.root),
       )
   }

@@ -32,7 +32,7 @@ export interface PreviewList {
   roots(): Iterable<string>
   /** Includes expired previews, because the clock may be ahead. */
   all(): Iterable<Preview>
-  of(name: string): readonly Preview[]
+  of(name: string, date?: number): readonly Preview[]
 }
 
 /** The previews of one name use as much space together as its uploads may (upload-quota.ts). */
@@ -47,9 +47,9 @@ export function createPreviews(
   mayPublish = (_by: string, _name: string) => true,
 ): PreviewList {
   const names = new LRUCache<string, readonly Preview[]>(entriesUpTo(namesMax))
-  const current = (previews: readonly Preview[]): readonly Preview[] =>
+  const current = (previews: readonly Preview[], date = now()): readonly Preview[] =>
     previews.filter(
-      ({ name, expiresAt, by }) => expiresAt > now() && (by === undefined || mayPublish(by, name)),
+      ({ name, expiresAt, by }) => expiresAt > date && (by === undefined || mayPublish(by, name)),
     )
   return {
     add(name, root, expiresAt = now() + ttlMs, by = undefined) {
@@ -58,7 +58,7 @@ export function createPreviews(
       names.set(name, [...others, preview].slice(-previewsMax))
       return preview
     },
-    of: name => current(names.peek(name) ?? []),
+    of: (name, date) => current(names.peek(name) ?? [], date),
     *roots() {
       for (const previews of names.values()) for (const { root } of current(previews)) yield root
     },
