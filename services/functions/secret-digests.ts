@@ -1,9 +1,9 @@
 // Digests of the passwords and secrets of sites, by which a restore finds those that changed after its backup.
 
 import { hash } from 'node:crypto'
-import { decodeSecrets, secretsKey } from './site-secrets.ts'
 import { isSpaceOf, labelOfSpace } from '../key-value/value-spaces.ts'
 import type { ValueStore } from '../key-value/value-store.ts'
+import { decodeSecrets, secretsKey } from './site-secrets.ts'
 
 export type SecretDigests = Map<string, { readonly version: number; readonly digest: string }>
 

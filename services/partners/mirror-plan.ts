@@ -11,10 +11,11 @@ import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { addressesInUse, checkedHosts, type Healthy } from '../../resolver/changes/copy-zone.ts'
 import type { LogSource } from '../../resolver/replica/zone-sources.ts'
 import { nameText } from '../../resolver/wire/name.ts'
+import type { SignedChange } from '../domains/api/domains.ts'
 import type { BaseHost } from '../host.ts'
 import type { SiteRule } from '../rules/api.ts'
 import { domainName, isMirrorable, partnerLimits } from './api.ts'
-import type { AccessList } from './backups/access-list.ts'
+import type { ChainRights } from './backups/chain-rights.ts'
 import { type CopyStore, type DeniedPaths, deniedPathIn, obstacleIn } from './copy-store.ts'
 import { type OtherUse, otherUsesIn, outageWarning } from './other-uses.ts'
 import type { Owned, Partnerships } from './partnerships.ts'
@@ -47,9 +48,11 @@ export interface OwnContent {
   versionsOf(label: string): string[]
   secretsOf(label: string): string | undefined
   /** Returns undefined until the chain and the digests of secrets have been read. */
-  rights(): AccessList['rights'] | undefined
-  dnsRevocations(): AccessList['dnsRevocations']
-  statements(): AccessList['statements']
+  rights(): ChainRights | undefined
+  /** By `logKey`, the changes that have revoked DNS keys. */
+  dnsRevocations(): Readonly<Record<string, readonly SignedChange[]>>
+  /** The stops and starts of applications, and the receivers of notifications. */
+  statements(): readonly { kind: string; label: string; statement: unknown }[]
   denySources(): DenySources
   rootOf(label: string): string | undefined
   /** Returns what keeps any version of a site from partners, such as the deny list. */

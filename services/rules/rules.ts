@@ -8,7 +8,7 @@ import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../.
 import type { BaseHost } from '../host.ts'
 import type { ValueStore } from '../key-value/value-store.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
-import { isInForce, keepsOut, restoreNote, type RuleChange, type SiteRule } from './api.ts'
+import { isInForce, keepsOut, type RuleChange, restoreNote, type SiteRule } from './api.ts'
 import { FirstComparison } from './first-comparison.ts'
 import { type AnyChange, isUnderstood, isUnknownProtection, type StoredChange } from './later-rules.ts'
 import { MissingRules } from './missing-rules.ts'

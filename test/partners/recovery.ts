@@ -212,7 +212,7 @@ for (const [site, name, status] of [
   )
 assert.match(
   await run(empty, '! inxt doctor'),
-  /Visitors fail: .*blocked draft.*news.*staff.*wiki[^]*inxt rule remove (board|draft)/,
+  /Visitors fail: .*blocked draft.*news.*staff.*wiki[\s\S]*inxt rule remove (board|draft)/,
 )
 assert.match(restored, /news is blocked, because the backup lacks its version/)
 assert.match(await run(empty, statusOf('news', 'leak.txt')), /^HTTP\S+ 403/)
@@ -225,7 +225,7 @@ await prints(empty, statusOf('staff'), /^HTTP\S+ 30[178]/)
 await prints(empty, statusOf('draft'), /^HTTP\S+ 404/)
 await prints(empty, statusOf('wiki'), /^HTTP\S+ 200/)
 await prints(empty, statusOf('news', 'leak.txt'), /^HTTP\S+ 404/)
-await prints(empty, 'inxt doctor', /Visitors are served[^]*a backup has left this disk/)
+await prints(empty, 'inxt doctor', /Visitors are served[\s\S]*a backup has left this disk/)
 assert.ok(restored.includes(`IN A ${empty.address}`))
 await prints(empty, page(empty), /second/)
 await prints(empty, `inxt edge backup --partner ${partner} 2>&1`, /is stored at/)

@@ -8,8 +8,8 @@ import { withoutFault } from '../../../base/fault.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { openSealedBox } from '../../../overlay/io/sealed-box.ts'
 import { secretsPurpose } from '../../../registry-contract/signed/site-secret.ts'
-import { valuesFile } from '../../../services/key-value/lost-values.ts'
 import { digestOfSecrets } from '../../../services/functions/secret-digests.ts'
+import { valuesFile } from '../../../services/key-value/lost-values.ts'
 
 export async function savedSecretDigests(data: string): Promise<(string | undefined)[]> {
   const path = join(data, valuesFile)

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
 import { test } from 'node:test'
 import { base32 } from 'multiformats/bases/base32'
+import type { OwnContent } from '../mirror-plan.ts'
 import { PartnerKey } from '../partner-key.ts'
 import { openAccessList, sealAccessList, versionTag } from './access-list.ts'
-import type { OwnContent } from '../mirror-plan.ts'
 import type { Grant } from './chain-rights.ts'
 
 const many = <T>(length: number, make: () => T): T[] => Array.from({ length }, make)

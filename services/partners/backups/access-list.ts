@@ -2,7 +2,6 @@
 
 import { deflateSync, inflateSync } from 'node:zlib'
 import type { DenySources } from '../../../content/deny/deny-list.ts'
-import type { SignedChange } from '../../domains/api/domains.ts'
 import { keepsOut } from '../../rules/api.ts'
 import { partnerLimits } from '../api.ts'
 import type { OwnContent } from '../mirror-plan.ts'
@@ -26,10 +25,8 @@ export interface AccessList {
   readonly sites: ReadonlyMap<string, ListedSite>
   readonly deny: DenySources
   readonly rights: ChainRights
-  /** By `logKey`, the changes that have revoked DNS keys. */
-  readonly dnsRevocations: Readonly<Record<string, readonly SignedChange[]>>
-  /** The stops and starts of applications, and the receivers of notifications. */
-  readonly statements: readonly { kind: string; label: string; statement: unknown }[]
+  readonly dnsRevocations: ReturnType<OwnContent['dnsRevocations']>
+  readonly statements: ReturnType<OwnContent['statements']>
 }
 
 export type SiteLists = readonly Pick<AccessList, 'sites' | 'deny'>[]
