@@ -166,12 +166,14 @@ export class PanelSite {
     const path = `/${soak.unique('gate')}/`
     const fact = soak.team.fact(`the block for ${path} of ${panelName}`, async address => {
       const edge = soak.network.edges.find(one => one.address === address)!
-      return (await this.#visit(edge, { path })).status === 403 ? 'blocked' : absent
+      const { status } = await this.#visit(edge, { path })
+      if (status === 403) return 'blocked'
+      return status >= 500 ? `status ${status}` : absent
     })
     const words = `rule add ${panelName} block --path '${path}*'`
     const restart = async (): Promise<void> => {
       const endsAt = performance.now() + 60_000
-      while ((await fact.read(edges[0]!.address)) === absent && performance.now() < endsAt) await delay(20)
+      while ((await fact.read(edges[0]!.address)) !== 'blocked' && performance.now() < endsAt) await delay(20)
       soak.log(`the origin of ${panelName} restarts`)
       panel.isRestarting = true
       await Promise.all([delay(restartMs), this.#requireRemoved(soak)])
