@@ -49,7 +49,7 @@ async function startDamaged(t: TestContext, file: string, options: TestEdgeOptio
 for (const file of ['statements/versions.json', 'kept-versions.json'])
   test(`with a damaged ${file}, no host of a version is denied, and a leaving edge hands all over`, async t => {
     const { host, repair } = await startDamaged(t, file)
-    const rules = { nameOf: () => ({ owner: '', root: undefined }) } as unknown as NoteRules
+    const rules = { nameOf: () => ({ owner: '', root: undefined }), now: () => 0 } as unknown as NoteRules
     const notes = await host.statements.open(noteKind(rules, () => {}))
     const kept = new KeptVersions({
       ...rules,
