@@ -30,6 +30,6 @@ test('dropping machines is offered only while the application waits for silent o
 test('the summary says when a machine has fallen back to a previous version', () => {
   const summaryWith = (root: string) =>
     summaryOf({ root: 'new', count: 1, machines: [{ ...silent, state: 'running', root }] })
-  assert.equal(summaryWith('new'), '1 of 1 machine run it')
-  assert.equal(summaryWith('old'), '1 of 1 machine run it, 1 with a previous version')
+  assert.equal(summaryWith('new'), '1 of 1 machine runs it')
+  assert.equal(summaryWith('old'), '1 of 1 machine runs it, 1 with a previous version')
 })

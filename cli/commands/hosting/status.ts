@@ -43,7 +43,7 @@ export function summaryOf({
   if (running.length === 0 && machines.some(({ state }) => state === 'stopped')) return 'stopped by its owner'
   const outdated = running.filter(machine => machine.root !== '' && machine.root !== root).length
   const versions = outdated === 0 ? '' : `, ${outdated} with a previous version`
-  return `${running.length} of ${counted(count, 'machine')} run it${versions}`
+  return `${running.length} of ${counted(count, 'machine')} ${running.length === 1 ? 'runs' : 'run'} it${versions}`
 }
 
 function printTable(terminal: Terminal, head: readonly string[], rows: readonly string[][]): void {
