@@ -3,6 +3,8 @@ import { mkdir, mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
+import { addDeviceCall } from '../../../registry-contract/built-in/add-device.ts'
+import { invitationKey } from '../../../registry-contract/built-in/invitation.ts'
 import { resultOf } from '../../../registry-contract/built-in/io/edge-rpc.ts'
 import { newPrivateKey, TestNetwork } from '../../../registry-contract/built-in/io/testing-network.ts'
 import { teamCall } from '../../../registry-contract/built-in/team-changes.ts'
@@ -12,6 +14,8 @@ import { privateKeySigner } from '../../../registry-contract/io/wallet/key-signe
 import { followedContracts } from '../../../registry-contract/names/event-signatures.ts'
 import { createRegistry } from '../../../registry-contract/names/registry.ts'
 import type { TeamChange } from '../../../registry-contract/names/team-change.ts'
+import { generationKey } from '../../../registry-contract/signed/access-rules.ts'
+import { addressOfKey } from '../../../registry-contract/signed/account-address.ts'
 import { type ChainRights, readChainRights } from '../../../services/partners/backups/chain-rights.ts'
 import { readStatements, writeStatements } from './saved-statements.ts'
 import { repeatStatements, withdrawRights } from './withdraw-rights.ts'
@@ -72,9 +76,27 @@ test('with three servers, only rights that were withdrawn are named, and the cha
   assert.equal(await withdraw(backup, narrower), false)
   assert.match(
     write.mock.calls.map(call => call.arguments[0]).join(),
-    /the invitation .*the key .*ci.*former role of ada.*the member eve/s,
+    /the invitation [0-9a-f]{8}\..*withdraw the key ci\..*former role of ada.*the member eve/s,
   )
   assert.equal(seal.mock.callCount(), 0)
+})
+
+test('a warning says which device and which kind of passwords to revoke', async t => {
+  await using network = await TestNetwork.withEdges(2)
+  const { edge, ada, change, open, withdraw } = await teamOn(network)
+  const last = await readChainRights(await open())
+  const link = { secret: new Uint8Array(16).fill(1) }
+  await change({ kind: 'deviceLinkCreated', key: addressOfKey(invitationKey(link)), member: ada })
+  const phone = await edge.wallet(newPrivateKey())
+  await phone.send(addDeviceCall(link, phone.address, 'phone'))
+  const backup = await open()
+  t.mock.method(backup.team, 'nodeOf', () => `0x${'1'.repeat(64)}`)
+  const write = t.mock.method(process.stderr, 'write', () => true)
+  assert.equal(await withdraw(backup, { ...last, generations: [['shop', generationKey, 1]] }), false)
+  assert.match(
+    write.mock.calls.map(call => call.arguments[0]).join(),
+    /the device phone of ada \([0-9a-f]{8}\)\..*the Redis passwords of shop\./s,
+  )
 })
 
 test('an adopted key outlasts its maker, and a publisher keeps more sites than one change holds', async () => {

@@ -12,10 +12,12 @@ import { setTextCall } from '../../../registry-contract/io/text-records.ts'
 import { type Call, zeroAddress } from '../../../registry-contract/io/wallet/contract-reader.ts'
 import { releaseCall } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { builtInFees } from '../../../registry-contract/io/wallet/fees.ts'
+import { idOf } from '../../../registry-contract/names/devices.ts'
 import { noSite } from '../../../registry-contract/names/domain-claims.ts'
-import { nameOf } from '../../../registry-contract/names/rights.ts'
-import type { TeamMember } from '../../../registry-contract/names/roster.ts'
+import { deviceNameOf, nameOf } from '../../../registry-contract/names/rights.ts'
+import type { Roster, TeamMember } from '../../../registry-contract/names/roster.ts'
 import { listMax, teamRoles } from '../../../registry-contract/names/team-change.ts'
+import { generationKey } from '../../../registry-contract/signed/access-rules.ts'
 import { readChange } from '../../../resolver/changes/change.ts'
 import { logKey } from '../../../services/domains/change-logs.ts'
 import { LogFile, logFilesIn } from '../../../services/domains/io/log-file.ts'
@@ -68,7 +70,7 @@ function* withdrawals(
   self: string,
 ): Generator<[what: string | undefined, Call]> {
   const { team, addresses } = chain
-  const named = (subject: string) => (subject.startsWith('0x') ? nameOf(team.people, subject) : subject)
+  const named = (account: string) => nameOf(team.people, account)
   const granted = new Set(last.grants.map(String))
   const stays = (account: string): boolean =>
     last.members.some(one => one.account === account) ||
@@ -78,14 +80,13 @@ function* withdrawals(
     if (!isRevoked && stays(account) && !stays(sponsor))
       yield [undefined, teamCall({ kind: 'adopted', account })]
   for (const grant of saved.grants)
-    if (!granted.has(String(grant)))
-      yield [`the ${grant[0]} ${named(grant[1])}`, callToEnd(chain, grant, roots)]
+    if (!granted.has(String(grant))) yield [describeGrant(team.people, grant), callToEnd(chain, grant, roots)]
   for (const [site, key, count] of last.generations)
     if (
       team.nodeOf(site) &&
       !saved.generations.some(one => one[0] === site && one[1] === key && one[2] >= count)
     )
-      yield [`the ${key.replace('inxt.', '')} of ${site}`, setTextCall(addresses, site, key, `${count}`)]
+      yield [`the ${revokedBy(key)} of ${site}`, setTextCall(addresses, site, key, `${count}`)]
   if (last.requiresKeys && !saved.requiresKeys)
     yield ['access without a key', teamCall({ kind: 'keysRequired' })]
   for (const member of saved.members.filter(({ account }) => account !== self)) {
@@ -106,6 +107,17 @@ function* withdrawals(
     }
   }
 }
+
+/** Uses the names and ids that the commands for revoking accept. */
+function describeGrant(people: Roster, [kind, subject]: Grant): string {
+  if (kind === 'device') return `${deviceNameOf(people, subject)} (${idOf(subject)})`
+  if (kind === 'invitation') return `the invitation ${idOf(subject)}`
+  if (kind === 'key') return nameOf(people, subject)
+  return kind === 'domain' ? `the domain ${subject}` : `the ${kind} of ${subject}`
+}
+
+const revokedBy = (key: string): string =>
+  key === generationKey ? 'Redis passwords' : key.replace('inxt.', '').replace('-', ' ')
 
 function hasLost(before: TeamMember, { role, sites, domains }: TeamMember): boolean {
   if (teamRoles.indexOf(role) > teamRoles.indexOf(before.role)) return true
