@@ -9,6 +9,8 @@ import { endProcesses, enterPrivateNetwork, processesInPrivateNetwork } from './
 import { cpuPrefix } from './report.ts'
 
 enterPrivateNetwork()
+// Programs under test get the allocator's defaults.
+delete process.env['MALLOC_MMAP_THRESHOLD_']
 
 const { after, before, describe } = await import('node:test')
 

@@ -121,6 +121,9 @@ async function runGroups(): Promise<number> {
     useBuild()
   }
   const processes = shardOf([...processesOf(files, 'unit'), ...processesOf(files, 'e2e')], values.shard)
+  // Each cache of a test has large, mostly untouched tables. Without a fixed threshold, glibc comes to take them from
+  // its heap and fills them with zeros, and V8 does not count shared memory as a reason to collect.
+  process.env['MALLOC_MMAP_THRESHOLD_'] = `${1024 * 1024}`
   const totals = await runProcesses(processes, signal)
   mkdirSync(dirname(failedFile), { recursive: true })
   writeFileSync(failedFile, JSON.stringify(totals.failedFiles))
