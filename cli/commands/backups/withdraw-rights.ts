@@ -54,7 +54,7 @@ export async function withdrawRights(
       tip.edges.length === 1 && (await ledger.seal(tip.terms.at(-1)!, [transaction]).catch(withoutFault))
     if (sealed && 'hash' in sealed) nonce++
     else if (what !== undefined) {
-      printWarning(`the restore could not withdraw ${what}. Do that before you unblock any site.`)
+      printWarning(`the restore could not withdraw ${what}. Do that at once: blocks stop only visitors.`)
       isComplete = false
     }
   }
