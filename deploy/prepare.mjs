@@ -4,8 +4,8 @@
 //   node deploy/prepare.mjs SCRIPT [ARGUMENT…]
 
 import { spawnSync } from 'node:child_process'
-import { existsSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import { existsSync, mkdirSync, rmSync, symlinkSync } from 'node:fs'
+import { dirname, join, relative } from 'node:path'
 import { fileURLToPath } from 'node:url'
 
 const root = dirname(dirname(fileURLToPath(import.meta.url)))
@@ -40,6 +40,13 @@ if (!['esbuild', 'rolldown', 'typescript'].every(name => existsSync(join(modules
 }
 
 const installed = join(modules, `node-${process.platform.replace('win32', 'win')}-${process.arch}`, 'bin')
+// npm 10 deletes this link with the Node.js of the other platforms, and scripts would then run with that of the system.
+const link = join(modules, '.bin', 'node')
+if (!existsSync(link) && existsSync(join(installed, 'node'))) {
+  rmSync(link, { force: true })
+  mkdirSync(dirname(link), { recursive: true })
+  symlinkSync(relative(dirname(link), join(installed, 'node')), link)
+}
 const node =
   Number.parseInt(process.versions.node, 10) >= 24
     ? process.execPath
