@@ -290,7 +290,10 @@ describe('a browser', { skip: missing }, () => {
     await writeFile(program, `#!/bin/sh\nexec unshare -m sh -c '${mount.replaceAll("'", `'\\''`)}' sh "$@"\n`)
     await chmod(program, 0o755)
     const env = { ...process.env, HOME: await trusting(join(shared.folder, 'reader'), authority!) }
-    const own = await chromium.launch({ executablePath: program, env, args: ['--no-sandbox'] })
+    // Once Chromium has an address, it would wait at most 50 ms for the HTTPS record.
+    const waits = ['Min', 'Max'].map(bound => `UseDnsHttpsSvcbInsecureExtraTime${bound}/10s`).join('/')
+    const args = ['--no-sandbox', `--enable-features=UseDnsHttpsSvcb:${waits}`]
+    const own = await chromium.launch({ executablePath: program, env, args })
     t.after(() => own.close())
     const page = await (await openContext(own)).newPage()
     for (const url of ['http://welcome.inxt/', 'https://welcome.inxt/']) {
