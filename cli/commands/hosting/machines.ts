@@ -1,12 +1,14 @@
 // `inxt machines`: the machines that run applications for others, and which of them fit.
 
 import { sizeText } from '../../../base/bytes.ts'
-import { listMachines } from '../../../client/hosting/machines.ts'
+import { listMachines, type OfferedMachine } from '../../../client/hosting/machines.ts'
 import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
+import { addressesOf } from '../../../client/network/network-profile.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
+import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import type { MeasuredMachine } from '../../../services/hosting/api.ts'
 import { mbitOf } from '../../../services/hosting/placement.ts'
-import { createTerminal, printJson } from '../../terminal.ts'
+import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 
 interface MachinesOptions extends NetworkOptions {
   cpu: number
@@ -37,16 +39,21 @@ export async function machines(options: MachinesOptions): Promise<void> {
     terminal.line('  Operators can offer theirs: docs/operating/hosting.md\n')
     return
   }
+  printMachines(terminal, found, !isPrivateNetwork(await addressesOf(network)))
+}
+
+export function printMachines(terminal: Terminal, found: OfferedMachine[], hasPrices: boolean): void {
+  const priceHead = hasPrices ? ['INXT a month'] : []
   terminal.line()
   terminal.table(
-    ['machine', 'country', 'processors', 'memory', 'Mbit/s', 'alive', 'INXT a month', 'round trip', ''],
+    ['machine', 'country', 'processors', 'memory', 'Mbit/s', 'alive', ...priceHead, 'round trip', ''],
     found.map(({ edge, engine, country, cpu, memoryBytes, priceInxt, rttMs, why, measured }) => [
       engine === 'kubernetes' ? `${edge} (cluster)` : edge,
       country ?? 'unknown',
       `${cpu}`,
       sizeText(memoryBytes),
       ...(measured === undefined ? ['unknown', 'unknown'] : measuredTexts(measured)),
-      `${priceInxt}`,
+      ...(hasPrices ? [`${priceInxt}`] : []),
       rttMs === null ? 'unknown' : durationText(rttMs),
       why ?? 'fits',
     ]),
