@@ -3,6 +3,7 @@
 import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { ownEdgeAddress } from '../../base/io/own-edge.ts'
 import { poll } from '../../base/io/poll.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import type { Steps } from '../operations/progress.ts'
@@ -44,8 +45,16 @@ export interface AppliedChange {
 }
 
 /** Waits for all registered edges. The transaction cannot be undone, so a late edge is no error. */
-export async function confirmAtEdges(chain: OpenChain, block: number, steps: Steps): Promise<AppliedChange> {
-  const edges = (await edgesInRegistry(chain).catch(withoutFault)) ?? chain.edges
+export async function confirmAtEdges(
+  chain: OpenChain,
+  block: number,
+  steps: Steps,
+  ownPeerKey?: string,
+): Promise<AppliedChange> {
+  const listed = (await edgesInRegistry(chain).catch(withoutFault)) ?? chain.edges
+  // After a restore, the registry may still have the former address of this server.
+  const address = ownPeerKey && ownEdgeAddress()
+  const edges = listed.map(edge => (address && edge.peerKey === ownPeerKey ? { ...edge, address } : edge))
   if (edges.length === 0) return { block, unconfirmedEdges: [] }
   const confirming = steps.step('the edges apply the change', async rename => {
     const late = await awaitAccessChange(edges, block)

@@ -98,6 +98,9 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
     }
     if (member.address !== undefined && !request.discardsCopies)
       await requireOtherCopies(chain, member, { ...request, onWarning })
+    const signer = (await listMembers(chain)).members.find(
+      one => one.account === wallet.address.toLowerCase(),
+    )
     const steps = createSteps(request.onProgress)
     const { block, names } = removal.isTeam
       ? {
@@ -107,7 +110,7 @@ export function removeMember(request: RemovalRequest): Promise<RemovedMember> {
           names: heir === undefined ? [] : removal.sites,
         }
       : await removeOwner(chain, wallet, removal, steps)
-    const applied = await confirmAtEdges(chain, block, steps)
+    const applied = await confirmAtEdges(chain, block, steps, signer?.peerKey)
     const { invitations } = await listMembers(chain)
     const lateKeys = await findLateKeys(chain, removal, onWarning)
     return { removal, names, lateKeys, ...applied, invitations: invitations.map(({ id }) => id), warnings }
