@@ -325,7 +325,7 @@ class Deployment {
       folder,
       new Map(siteFilesOf(request.name, request.project.proxyText)).set(applicationFile, text),
     )
-    const [skipped] = (await publishFolder({ ...request, folder })).skipped
+    const [skipped] = (await publishFolder({ ...request, folder, isTemporary: true })).skipped
     if (skipped !== undefined)
       throw new Fault('config/invalid', `${skipped.path} of an image cannot be published`)
     // The application may still be starting, so a smoke test would fail.

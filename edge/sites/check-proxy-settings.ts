@@ -29,7 +29,7 @@ export function checkProxySettings(
     notes.push('cache rules apply to origins, and the site has none: use _headers for files')
   const secrets = secretNamesOf(proxy)
   if (secrets.length > 0)
-    notes.push(`its rules need these secrets, or requests fail: ${secrets.join(', ')} (inxt secret list)`)
+    notes.push(`its rules need these secrets, or requests fail: ${secrets.join(', ')}; see inxt secret list`)
   for (const { place, path } of foldersLeftOpen(proxy)) {
     const folder = path.replace(/\/+$/, '')
     const what = `${place}: "${path}" does not protect the paths below it: write "${folder}/*" for those`
@@ -38,7 +38,8 @@ export function checkProxySettings(
   }
   notes.push(...overruledCachePaths(proxy), ...(isTeam ? [] : unguardedRewrites(redirects, proxy)))
   const settingFiles = new Set<string>([failurePageName, smokeTestFile, ...ruleFiles])
-  const pages = [...files].filter(path => !settingFiles.has(path))
+  // The files of an application are for its machines, and its `_redirects` is generated.
+  const pages = files.has('_app.json') ? [] : [...files].filter(path => !settingFiles.has(path))
   const hidden = pages.find(path => {
     const forced = redirects.find({ segments: path.split('/'), directory: false, query: '' }, true)
     return forced?.outcome.kind === 'origin'
@@ -51,7 +52,7 @@ export function checkProxySettings(
   if (exposed !== undefined && !isTeam)
     notes.push(
       `access rules do not hide published files such as ${exposed}: anybody can read them by their CID. ` +
-        'Only encryption protects them (a middleware, or --encrypt), unless the network is private and a team',
+        'Only encryption protects them, unless the network is private and a team. Use a middleware, or --encrypt',
     )
   return { errors, notes }
 }

@@ -54,6 +54,18 @@ describe('checking the rules of a folder', () => {
     assert.doesNotMatch(await notesIn(true), /by their CID|does not apply/)
   })
 
+  test('the files of an application are not reported as hidden or exposed pages', async () => {
+    await writeFile(join(folder, '_redirects'), '/* app:shop 200!')
+    const access = [{ path: '/*', passwordSecret: 'WORD' }]
+    await writeFile(join(folder, '_proxy.json'), JSON.stringify({ access }))
+    const notesOf = async (...names: string[]) =>
+      (await checkRules(folder, new Set(['_redirects', '_proxy.json', ...names]))).notes
+    assert.deepEqual(await notesOf('_app.json', 'images/layer'), [
+      '_proxy.json: its rules need these secrets, or requests fail: WORD; see inxt secret list',
+    ])
+    assert.match((await notesOf('images/logo.png')).join(), /remove the "!".*by their CID/)
+  })
+
   test('a rewrite that serves a protected path at an open one is reported', async () => {
     const notesFor = async (redirects: string, path = ['/staging/*']): Promise<string[]> => {
       await writeFile(join(folder, '_redirects'), redirects)

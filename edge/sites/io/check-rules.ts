@@ -83,7 +83,7 @@ function withoutEffect(files: ReadonlySet<string>): string[] {
   const migrations =
     files.has('_functions.json') && [...files].some(name => /^migrations\/[^/]+\.sql$/.test(name))
       ? [
-          'migrations/ is public unless .inxtignore lists it; in a plain folder, only `inxt db migrate` applies it',
+          'migrations/ is public unless .inxtignore lists it. In a plain folder, only `inxt db migrate` applies it',
         ]
       : []
   const others = otherRuleFiles
