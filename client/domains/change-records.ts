@@ -279,7 +279,7 @@ function choiceOf(request: RecordRequest): Omit<Entry, 'ttlS' | 'data'> {
   const check = request.check === undefined ? undefined : recordCheckOf(request.check)
   if (weight !== undefined && weight > 9999) throw new Fault('input/invalid', '--weight must be at most 9999')
   if (near !== undefined && !network.edges.some(({ address }) => address === near))
-    throw new Fault('input/invalid', `--near ${near}: no edge has this address`, {
+    throw new Fault('input/invalid', `no edge has the address ${near}`, {
       hint: '`inxt status` lists the edges.',
     })
   return {

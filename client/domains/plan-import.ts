@@ -90,7 +90,7 @@ export async function planImport(imported: ImportedZone, choices: ImportChoices)
   if (kept.length > 0 && label !== undefined && !isExact) {
     const command = `inxt domain dns set ${domain} ${kept[0]} SITE ${label}`
     changed.push(
-      `the records of ${kept.join(' and ')} still point elsewhere: to show the site there, run \`${command}\``,
+      `the records of ${kept.join(' and ')} still point elsewhere. To show the site there, run \`${command}\``,
     )
   }
   const edit = (draft: Draft): void => {
@@ -130,7 +130,7 @@ function requireNoProxy(domain: string, proxied: readonly string[]): void {
   throw new Fault('input/invalid', `Cloudflare's proxy hides the servers of ${hosts}`, {
     meaning: 'The export contains their addresses, which would become public.',
     hint:
-      'Use --proxied origin to put these servers behind the edges, ' +
+      'Choose what happens to the proxied hosts. Use --proxied origin to put these servers behind the edges, ' +
       '--proxied site to show your site at these hosts, or --proxied direct to publish the addresses.',
   })
 }

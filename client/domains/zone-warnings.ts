@@ -136,6 +136,6 @@ function caaWarnings(domain: string, { name, entries }: RecordSet): string[] {
     // Fixing `issue` also fixes wildcards, unless they have their own rule.
     if (obstacle === undefined || (tag === 'issuewild' && !hasWildcardRule)) return []
     const fix = `inxt domain dns add ${domain} ${name} CAA 0 ${tag} ${usualAuthority}`
-    return `the CAA records of ${hostOf(name, domain)} ${obstacle}; if the edges use it: ${fix}`
+    return `the CAA records of ${hostOf(name, domain)} ${obstacle}. If the edges use it, run: ${fix}`
   })
 }

@@ -64,7 +64,8 @@ export async function invite(
   request: InvitationRequest,
 ): Promise<MadeInvitation> {
   const { role, hours = usualInvitation.hours, uses = usualUsesOf(role) } = request
-  if (hours < 1 || hours > hoursMax) throw new Fault('input/invalid', `--hours must be from 1 to ${hoursMax}`)
+  if (hours < 1 || hours > hoursMax)
+    throw new Fault('input/invalid', `an invitation must be valid for 1 to ${hoursMax} hours`)
   if (uses < 1) throw new Fault('input/invalid', '--uses must be at least 1')
   const { sites, domains } = reachFor(role, request.sites ?? [], request.domains)
   const list = await requireAdministrator(chain, wallet.address)

@@ -32,6 +32,18 @@ test('keeps the part of a sentence that needs no terminal', () => {
     assert.deepEqual(splitAdvice(terminal, true), { plain, terminal })
 })
 
+test('a warning of one sentence keeps its cause in view, without the command or option', () => {
+  for (const [cause, advice] of [
+    ['www A had a health check, which the export lacks', ': add one with `inxt domain dns add --check`'],
+    ['it is not in the list', ': use --all-domains, or name all with --domain'],
+    ['the edges do not serve it now', ': name it with --domain when they do'],
+    ['this one has no copy', '; to begin without them, deploy with --drop-silent-machines'],
+    ['daily backups are paused', ': `sudo inxt edge backup --partner north` resumes them'],
+    ['_proxy.json: its rules need these secrets, or requests fail: WORD', '; see inxt secret list'],
+  ] as const)
+    assert.deepEqual(splitAdvice(cause + advice), { plain: `${cause}.`, terminal: cause + advice })
+})
+
 test('asks for another attempt instead of another command', () => {
   assert.deepEqual(splitAdvice('It failed.\nRun the same command again. Or wait, and repeat this command.'), {
     plain: 'It failed.\nTry again. Or wait, and try again.',
@@ -42,6 +54,8 @@ test('asks for another attempt instead of another command', () => {
 test('keeps what happened, and names that only resemble a command', () => {
   for (const plain of [
     'The key --note has no value.',
+    'not published: --draft.html',
+    'example.org: it is served from the records of `inxt domain dns`',
     'The function failed: INXT_KEY is undefined',
     'These files are public:\n--draft.html\nINXT_KEY.txt\nRemove them.',
     'It failed.\nOpen shop.inxt or main--shop.inxt again. Add the secret API_KEY. Deposit INXT first.',

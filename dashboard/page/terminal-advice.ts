@@ -3,8 +3,9 @@
 const commandOrVariable =
   /(^|[\s`(])((inxt|sudo|systemctl|journalctl|npm) |timedatectl|--[a-z])|\b(INXT_[A-Z]|[A-Z]+_(PROXY|ENV|CERTS)\b)/
 const repeatCommand = /\b(r)(un (the|this|the same) command again|epeat (the|this) command)/gi
-/** A clause that is complete without the rest: "Renew it: inxt …", or "Wait, or use --force". */
-const leadingClause = /^(?!To ).+(?=, or |(?<!with|[Rr]un)[:;] (see |run |use )?`?inxt )/
+/** End of a clause that is complete without the rest: "Renew it: inxt …", or "Wait, or use --force". */
+const clauseEnd =
+  /, or |(?<!with|[Rr]un)[:;] (`?(inxt|sudo) |(see|run|use|[a-z, ]+ with) `?(inxt |sudo |--))/g
 
 /**
  * Separates the sentences that name a command, an option or a variable. Advice is on the last line. The first sentence
@@ -15,9 +16,10 @@ export function splitAdvice(text: string, isHint = false): { plain: string; term
   let plain = text.slice(0, start)
   let terminal = ''
   for (const sentence of text.slice(start).split(/(?<=\. )(?!Then )/)) {
-    const clause = leadingClause.exec(sentence)?.[0]
-    const kept = clause === undefined || commandOrVariable.test(clause) ? '' : `${clause}. `
-    if (commandOrVariable.test(sentence) && (isHint || plain + kept !== '')) {
+    const command = sentence.search(commandOrVariable)
+    const end = [...sentence.matchAll(clauseEnd)].findLast(({ index }) => index < command)?.index
+    const kept = end === undefined || sentence.startsWith('To ') ? '' : `${sentence.slice(0, end)}. `
+    if (command >= 0 && (isHint || plain + kept !== '')) {
       plain += kept
       terminal += sentence
     } else plain += sentence.replace(repeatCommand, (_, first) => (first === 'R' ? 'Try again' : 'try again'))

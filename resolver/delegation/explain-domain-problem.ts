@@ -93,7 +93,7 @@ export function securityText(security: Security): string | undefined {
   if (security === 'island') {
     // With a DS record, resolvers would reject the unsigned answers of the former name servers.
     const when = 'once the name servers have changed to the edges and their former TTL has passed'
-    const advice = `${when}, add the one that \`inxt domain show\` or \`inxt domain zone keys\` prints`
+    const advice = `${when}, add one. \`inxt domain show\` or \`inxt domain zone keys\` prints it`
     return `is signed, but its parent has no DS record: ${advice}`
   }
   return undefined

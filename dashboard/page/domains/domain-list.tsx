@@ -7,6 +7,7 @@ import { Card, Heading, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { Empty } from '../controls/states.tsx'
 import { countText } from '../format-text.ts'
+import { splitAdvice } from '../terminal-advice.ts'
 import { AllDnssec } from './dnssec-buttons.tsx'
 import {
   DelegationBadge,
@@ -101,7 +102,7 @@ function DomainTable({ domains }: ListProps) {
               <a href={domainLink(one.domain)}>
                 <b>{one.domain}</b>
               </a>{' '}
-              {one.problem !== undefined && <small>It {one.problem}</small>}
+              {one.problem !== undefined && <small>It {splitAdvice(one.problem).plain}</small>}
             </td>
             <td>
               <DelegationBadge {...one} />

@@ -6,7 +6,7 @@ import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Check, Copyable, Field, type FormValues } from '../controls/fields.tsx'
 import { Heading, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { Badge, Warnings } from '../controls/states.tsx'
+import { Advice, Badge, Warnings } from '../controls/states.tsx'
 import { agoText, dayText, sentenceText } from '../format-text.ts'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
@@ -105,7 +105,10 @@ function Partnership({ partner }: { readonly partner: Partner }) {
           {copies.map(copy => (
             <tr key={`${copy.kind} ${copy.name}`}>
               <td class="breaks">
-                {copy.name} <small>{copy.reason === undefined ? copy.kind : sentenceText(copy.reason)}</small>
+                {copy.name}{' '}
+                <small>
+                  {copy.reason === undefined ? copy.kind : <Advice text={sentenceText(copy.reason)} />}
+                </small>
               </td>
               <td>
                 <Badge tone={copyStates[copy.state][0]}>{copyStates[copy.state][1]}</Badge>

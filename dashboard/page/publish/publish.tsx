@@ -191,7 +191,6 @@ function Plan({ plan, fields }: PlanProps) {
   const notes = [
     ...plan.skipped.map(path => `not published: ${path}`),
     ...plan.foldersWithoutIndex.map(path => `not found without an index.html: ${path}`),
-    ...plan.ruleNotes,
   ]
   const isFree = BigInt(plan.rentWei) + BigInt(plan.gasWei) === 0n
   const costs = [
@@ -219,6 +218,7 @@ function Plan({ plan, fields }: PlanProps) {
         </details>
       )}
       <Warnings texts={notes.length > 0 ? [notes.join('\n')] : []} />
+      <Warnings texts={plan.ruleNotes} />
       {plan.ownership !== 'taken' && (
         <p class="buttons">
           <button type="button" class="main" disabled={action.isRunning} onClick={() => run('publish')}>

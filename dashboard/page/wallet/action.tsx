@@ -4,7 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { ProgressEvent } from '../../../client/operations/progress.ts'
 import type { Question } from '../../../client/operations/question.ts'
 import type { InputOf, OperationName, ResultOf } from '../../server/operations/all-operations.ts'
-import { Problem, Warnings } from '../controls/states.tsx'
+import { Advice, Problem, Warnings } from '../controls/states.tsx'
 import { type OpenQuestion, QuestionView } from './question.tsx'
 import { hasBrowserWallet, useVisitor } from './visitor.tsx'
 
@@ -85,7 +85,7 @@ export function ActionSteps({ action }: { readonly action: ActionState }) {
               <span role="img" aria-label={state}>
                 {marks[state]}
               </span>{' '}
-              {title}
+              <Advice text={title} />
               {state === 'running' && share !== undefined && ` (${Math.round(100 * share)} %)`}
             </li>
           ))}

@@ -1,6 +1,7 @@
 // Draws the question of a running operation, and the button that agrees.
 
 import type { CostQuestion, Question } from '../../../client/operations/question.ts'
+import { Advice } from '../controls/states.tsx'
 import { accountText } from '../format-text.ts'
 
 export interface OpenQuestion {
@@ -17,7 +18,9 @@ export function QuestionView({ question: { asked, warnings } }: { readonly quest
   return (
     <div class={weakens(asked) ? 'stack question notice problem' : 'stack question'}>
       {paragraphs.map(text => (
-        <p key={text}>{text}</p>
+        <div key={text}>
+          <Advice text={text} />
+        </div>
       ))}
       {asked.kind === 'cost' ? <Cost {...asked} /> : <b>{asked.text}</b>}
     </div>
