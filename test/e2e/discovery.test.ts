@@ -244,7 +244,7 @@ describe('services', { skip }, () => {
     await awaitState('passing')
     assert.doesNotMatch(
       (await office.run('curl', ['-sS', 'http://127.0.1.2/v1/services/mysite'])).stdout,
-      /nas/,
+      /(\b|_)nas\b/,
     )
     await inxt('service maintenance nas --under own.mysite')
     await awaitState('maintenance', Date.now() + 10_000)

@@ -244,7 +244,8 @@ describe('an unauthenticated client at a private network', () => {
     const { text } = await post('sync', sealEnvelope(key, 'sync-request', request))
     assert.deepEqual(JSON.parse(JSON.parse(text).text).blocks, [])
     const status = await callEdge(network.edges[0]!, edgeApi.status)
-    assert.doesNotMatch(JSON.stringify(unauthenticatedStatus(status)), /baf|hosted/)
+    // A peer id or the hash of the commit may contain the first three letters of a CID.
+    assert.doesNotMatch(JSON.stringify(unauthenticatedStatus(status)), /bafybei|bafkrei|hosted/)
     using blocks = readBlocksFrom(parseEdgeUrls(chain.rpc.url))
     assert.match(`${await blocks.get(parseCid(cidOf(folders.hosted['images/layer'])))}`, /^layer/)
   })

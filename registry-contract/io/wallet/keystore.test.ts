@@ -9,6 +9,8 @@ import { createKeystore, openKeystore, parseKeystore, readSecret } from './keyst
 
 const cost = { N: 2, r: 1, p: 1 }
 const privateKey = `0x${'11'.repeat(32)}`
+/** Too long to occur by chance among the random digits of a keystore. */
+const partOfKey = privateKey.slice(-10)
 const address = '0x19e7e376e7c213b7e7e7e46cc70a5dd086daff2a'
 
 // The two test vectors of the specification (Web3 Secret Storage, "Test Vectors").
@@ -50,7 +52,7 @@ describe('keystore', () => {
   test('a keystore opens only with its passphrase and does not show the key', async () => {
     const keystore = parseKeystore(text, 'w')!
     assert.equal(keystore.address, address)
-    assert(!text.includes('1111'))
+    assert(!text.includes(partOfKey))
     assert.equal(await openKeystore(keystore, 'open sesame', 'w'), privateKey)
     for (const wrong of ['', 'open sesam', 'Open sesame', 'open sesame ']) {
       await assert.rejects(
@@ -120,7 +122,7 @@ describe('keystore', () => {
           assert.equal(await openKeystore(keystore, 'open sesame', 'w'), privateKey)
         } catch (error) {
           if (!(error instanceof Fault)) throw error
-          assert(!`${error.message}${error.hint}`.includes('1111'))
+          assert(!`${error.message}${error.hint}`.includes(partOfKey))
         }
       }),
       { seed: 1, numRuns: 300 },
