@@ -72,8 +72,8 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
       "redis.call('SELECT', 1) redis.call('ZADD', 'set', 1, 'x') return redis.call('SELECT', 0)",
       0,
     )
-    await a.set('lock', 'held', 'PX', 500)
-    await a.persist('lock')
+    // On a busy machine, the lock could expire between two separate commands.
+    await a.multi().set('lock', 'held', 'PX', 500).persist('lock').exec()
     const runId = async (client: Redis): Promise<string> =>
       /run_id:(\w+)/.exec(await client.info('server'))![1]!
     const leader = await runId(a)

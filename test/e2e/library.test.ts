@@ -9,6 +9,7 @@ import { after, before, describe, test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import * as inxt from '../../client/inxt.ts'
+import { checkUserAgent } from '../../services/health/api/check-http.ts'
 import { fetchSite, loadPage } from '../harness/visitor.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 
@@ -187,7 +188,12 @@ describe('the library', () => {
   test('a version is undone only if that repairs a page and drops no rule, and a move names lost pages', async () => {
     const requested: string[] = []
     let isDown = false
-    await using origin = createServer(({ url = '' }, response) => {
+    await using origin = createServer(({ url = '', headers }, response) => {
+      // The edge checks the start page at times of its own, which must not begin the outage again.
+      if (headers['user-agent'] === checkUserAgent && url.endsWith('/')) {
+        response.writeHead(isDown ? 500 : 200).end()
+        return
+      }
       // A version that leads to /late/ or /outage/ passes the test before it is live.
       const isRepeated = requested.includes(url)
       requested.push(url)
