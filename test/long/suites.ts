@@ -385,6 +385,13 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: ['base/io', 'client', 'docs/operating/tutorial.md'],
     debian: ['squid', 'tcpdump'],
   },
+  'operating-guides': {
+    summary: 'the output that the guides show for a team, a stolen server, a failover and a disaster',
+    command: 'test/operating-guides.ts',
+    usualS: 353,
+    covers: ['cli', 'client/team', 'client/theft', 'docs/operating', 'docs/publishing/projects.md'],
+    debian: ['nginx'],
+  },
   'web-servers': {
     summary:
       'docs/operating/web-servers.md word for word: edges behind nginx and Caddy, and in front of nginx',

@@ -15,7 +15,9 @@ export interface Step {
 export async function stepsIn(page: string, section?: string): Promise<Step[]> {
   const text = await readFile(join(import.meta.dirname, '../../docs', page), 'utf8')
   const part = section ? (text.split(/^#+ /m).find(one => one.startsWith(`${section}\n`)) ?? '') : text
-  const steps = [...part.matchAll(/^```(sh|console)\n(.*?)^```/gms)].flatMap(
+  // The examples in a numbered list are indented.
+  const unindented = part.replaceAll(/^ {3}```console\n.*?```$/gms, block => block.replaceAll(/^ {3}/gm, ''))
+  const steps = [...unindented.matchAll(/^```(sh|console)\n(.*?)^```/gms)].flatMap(
     ([, kind, block = '']): Step[] =>
       kind === 'sh'
         ? block
