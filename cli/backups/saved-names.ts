@@ -7,6 +7,7 @@ import { identityIn } from '../../client/io/edge-identity.ts'
 import { resultOf } from '../../registry-contract/built-in/io/edge-rpc.ts'
 import { openLedger } from '../../registry-contract/built-in/io/open-ledger.ts'
 import { readRole } from '../../registry-contract/built-in/io/role-file.ts'
+import { peerKeyOf } from '../../registry-contract/built-in/signatures.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { followChain } from '../../registry-contract/io/follow-chain.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
@@ -28,13 +29,18 @@ export async function readSavedNames(
     return { registry }
   }
   await using stack = new AsyncDisposableStack()
-  const { registry, team } = await openSavedChain(data, addresses, stack)
+  const { registry, team } = await openSavedChain(data, addresses, stack, 'confirmed block')
   return { registry, team }
 }
 
 export type SavedChain = Awaited<ReturnType<typeof openSavedChain>>
 
-export async function openSavedChain(data: string, addresses: Addresses, stack: AsyncDisposableStack) {
+export async function openSavedChain(
+  data: string,
+  addresses: Addresses,
+  stack: AsyncDisposableStack,
+  upTo: 'confirmed block' | 'newest block',
+) {
   const { builtIn, chainId, contracts } = addresses
   const folder = join(data, 'chain')
   const { key } = await identityIn(data)
@@ -50,7 +56,8 @@ export async function openSavedChain(data: string, addresses: Addresses, stack: 
   stack.defer(() => ledger.close())
   const tip = await ledger.tip()
   if (tip === undefined) throw new Fault('state/broken', 'the backup has no blocks of the chain')
-  const height = Math.min(tip.number, (await readRole(join(folder, 'role.json'))).confirmed ?? tip.number)
+  const confirmed = Math.min(tip.number, (await readRole(join(folder, 'role.json'))).confirmed ?? tip.number)
+  const height = upTo === 'newest block' ? tip.number : confirmed
   const rpc: Rpc = {
     url: '',
     host: 'the backup',
@@ -63,5 +70,6 @@ export async function openSavedChain(data: string, addresses: Addresses, stack: 
   const follower = await followChain({ rpc, addresses, claimsAt: at => teams.at(at).claims() })
   stack.defer(() => follower.stop())
   await follower.caughtUp(progressMs, { whileReading: true, untilFault: true })
-  return { registry: follower.registry, team: teams.at(height), addresses, ledger, rpc, tip, height }
+  const copy = { folder, peerKey: peerKeyOf(key), ledger, tip, confirmed }
+  return { ...copy, registry: follower.registry, team: teams.at(height), addresses, rpc, height }
 }

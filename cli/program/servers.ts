@@ -343,6 +343,7 @@ function addBackup(edge: Command): void {
     )
     .option('--key <file>', 'file with the recovery key (default with --partner: a prompt)')
     .option('--skip <count>', 'pass over this many of the newest backups at the partner', wholeNumber)
+    .option('--yes', 'with --partner: continue after a warning about lost servers or former members')
     .option(
       '--original-is-gone',
       'confirm that this is not a test restore; without a file, for an earlier restore',

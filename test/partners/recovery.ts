@@ -47,7 +47,8 @@ const publish = (page: string, flags = '') =>
 const page = ({ address }: Server): string => `curl -s -H 'Host: shop.example.org' http://${address}/`
 
 const networks = [lost, host, empty].map(({ address }) => `${address}/32`)
-const options = `--authority local --set domains.roots=${world.root} --set origin.privateNetworks=${networks}`
+const settings = `--set domains.roots=${world.root} --set origin.privateNetworks=${networks}`
+const options = `--authority local ${settings}`
 await run(lost, 'echo badsite >/etc/company.deny')
 const serveList = "http.createServer((_, response) => response.end(fs.readFileSync('list'))).listen(8099)"
 await run(host, `echo worse >list; setsid node -e "${serveList}" </dev/null >/dev/null 2>&1 &`)
@@ -229,3 +230,31 @@ await prints(empty, 'inxt doctor', /Visitors are served[\s\S]*a backup has left 
 assert.ok(restored.includes(`IN A ${empty.address}`))
 await prints(empty, page(empty), /second/)
 await prints(empty, `inxt edge backup --partner ${partner} 2>&1`, /is stored at/)
+
+// The team adds a server, which makes the next backup, and then loses both.
+const destroy = (server: Server) =>
+  run(server, 'kill -9 $(cat /run/edge.pid); rm -rf /run/edge.pid /var/lib/inxt /etc/inxt .inxt .config/inxt')
+const inviteAs = async (role: string) =>
+  JSON.parse(await run(empty, `inxt network invite ${role} --json`)).invitation
+await run(lost, 'rm -rf /run/edge.pid /etc/inxt .inxt .config/inxt')
+await run(lost, `inxt edge join ${await inviteAs('edge')} ${settings} --set content.denyLists=${denyLists}`)
+for (const name of ['kim', 'lee'])
+  await run(host, as(name, `network join ${await inviteAs('administrator')} --as ${name}`))
+const readSecrets = (name: string) => as(name, 'secret list votes 2>&1')
+await prints(host, readSecrets('kim'), /TOKEN/)
+await prints(lost, `inxt edge backup --partner ${partner} 2>&1`, /is stored at/)
+await run(empty, 'inxt network remove kim --yes')
+await run(empty, 'inxt domain dns set shop.example.org note TXT third')
+await prints(host, `dig +short @${host.address} note.shop.example.org TXT`, /third/)
+await run(empty, 'inxt partner list')
+await Promise.all([lost, empty].map(destroy))
+const restore = `inxt edge restore --partner ${partner} --key recovery.key`
+await run(lost, `echo ${key} >recovery.key`)
+assert.match(await run(lost, `! ${restore}`), /must take over without[\s\S]*Nothing was changed/)
+assert.doesNotMatch(await run(lost, `${restore} --yes`), /cannot withdraw|access back/)
+await prints(host, readSecrets('lee'), /TOKEN/)
+assert.doesNotMatch(await run(host, `${readSecrets('kim')}; test $? != 0`), /TOKEN/)
+await run(lost, `inxt network take-over --without ${empty.address}`)
+await run(lost, `inxt network remove ${empty.address} --keep-keys --yes`)
+await run(lost, restore)
+await prints(lost, `dig +short @${lost.address} note.shop.example.org TXT`, /third/)

@@ -13,6 +13,7 @@ import { type AccessList, isWanted, type SiteLists } from '../../../services/par
 import { isInForce, restoreNote } from '../../../services/rules/api.ts'
 import { type StoredChange, storedChange } from '../../../services/rules/later-rules.ts'
 import { openSavedChain } from '../../backups/saved-names.ts'
+import { requireConsent } from '../../cost-confirmation.ts'
 import { printWarning } from '../../terminal.ts'
 import { dropVersions } from './drop-versions.ts'
 import { restoreDenyRules } from './restore-deny-rules.ts'
@@ -46,14 +47,15 @@ export async function closePrivateSites(
   data: string,
   offered: readonly AccessList[],
   denyLists: readonly string[],
+  yes: boolean,
 ): Promise<ClosedSite[]> {
   const addresses = (await readNetwork(data)).addresses!
   const key = await readEdgeKey(data, addresses)
   const served = new Map(await readSavedVersions(data))
   await using stack = new AsyncDisposableStack()
-  const chain = await openSavedChain(data, addresses, stack)
+  const chain = await openSavedChain(data, addresses, stack, 'newest block')
   // A list from before the backup lacks sites, versions and rights that nobody has withdrawn.
-  const lists = offered.filter(({ rights }) => rights.height >= chain.height)
+  const lists = offered.filter(({ rights }) => rights.height >= chain.confirmed)
   if (lists.length === 0)
     printWarning('the partner does not know what you removed or protected after the backup. Repeat that.')
   if (lists.length === 0 && offered.length > 0) return []
@@ -75,7 +77,14 @@ export async function closePrivateSites(
   )
   if ((await Promise.all(peers.map(async peer => (await keyAt(peer)) === peer.peerKey))).includes(true))
     return []
-  const hasOldRights = rights !== undefined && !(await withdrawRights(chain, rights, roots, key))
+  const hasOldRights = rights === undefined || !(await withdrawRights(chain, rights, roots, key, yes))
+  if (hasOldRights) {
+    printWarning(
+      'members and keys that you removed after the backup may get their access back. Before you continue, close ' +
+        "this server's ports in your firewall. Open them when you have removed these members and keys again.",
+    )
+    await requireConsent(yes)
+  }
   const common = { denyLists, hasOldRights, secrets: await savedSecretDigests(data) }
   let statements = await readStatements(data, 'rules')
   const closed: ClosedSite[] = []

@@ -72,6 +72,7 @@ interface RestoreOptions {
   listen?: string
   ipv6?: string
   originalIsGone?: boolean
+  yes?: boolean
   keys?: readonly string[] | undefined
   accessLists?: readonly AccessList[]
 }
@@ -288,6 +289,9 @@ export function otherEdgesLines({ data, config, otherEdges }: Restored, isUsual:
     'Only if all of them are permanently lost, run these commands while this edge runs:',
     command(`take-over --without ${otherEdges.join(',')}`),
     ...otherEdges.map(address => command(`remove ${address}`)),
+    ...(otherEdges.length > 1
+      ? ['Expect each `remove` to fail as "not confirmed" until the last one, which completes them all.']
+      : []),
     'Then deploy each application with volumes again: inxt app deploy FILE NAME --drop-silent-machines',
     'Data stored only on those servers is then lost. See "Disaster recovery" in the manual.',
     '',
@@ -342,7 +346,7 @@ async function unpack(
   stage: string,
   options: RestoreOptions & { config: string },
 ): Promise<Restored> {
-  const { data, config, accessLists } = options
+  const { data, config, accessLists, yes = false } = options
   const manifest = await readArchive({ path: file, keys: options.keys }, stage)
   await identityIn(join(stage, 'data'))
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
@@ -370,7 +374,8 @@ async function unpack(
   if (accessLists !== undefined) {
     const unpacked = join(stage, 'data')
     const sources = changes['content.denyLists'] ?? settings['content.denyLists']
-    closed = await closePrivateSites(unpacked, accessLists, await updateDenyLists(sources, data, unpacked))
+    const denyLists = await updateDenyLists(sources, data, unpacked)
+    closed = await closePrivateSites(unpacked, accessLists, denyLists, yes)
   }
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
   const scheduleCommand = await suspendSchedule(join(stage, 'data'), { data, config })

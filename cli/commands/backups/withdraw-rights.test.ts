@@ -21,13 +21,12 @@ import { readStatements, writeStatements } from './saved-statements.ts'
 import { repeatStatements, withdrawRights } from './withdraw-rights.ts'
 
 /** Ada publishes one site, and Eve has made the key `ci`. */
-async function teamOn(network: TestNetwork) {
+async function teamOn(network: TestNetwork, edge = network.edges[0]!) {
   const { addresses } = network
-  const edge = network.edges[0]!
-  const server = await edge.wallet()
+  const server = await network.edges[0]!.wallet()
   const change = (fields: TeamChange, by = server) => by.send(teamCall(fields))
   const admit = async (name: string) => {
-    const wallet = await edge.wallet(newPrivateKey())
+    const wallet = await network.edges[0]!.wallet(newPrivateKey())
     await network.members(wallet).join(wallet, network.invitations.publisher, 'publisher', name)
     return wallet
   }
@@ -37,7 +36,7 @@ async function teamOn(network: TestNetwork) {
   const ci = `0x${'c'.repeat(40)}`
   await change({ kind: 'key', account: ci, name: 'ci', sites: 'all', domains: [], scopes: ['publish'] }, eve)
   const open = async () => {
-    const { ledger } = edge
+    const { ledger, folder, peerKey } = edge
     const tip = (await ledger.tip())!
     const request: Rpc['request'] = (method, params) => ledger.query(method, params, tip.number)
     const call: Rpc['call'] = async (method, params) => resultOf(await request(method, params), method)
@@ -45,6 +44,8 @@ async function teamOn(network: TestNetwork) {
     const registry = createRegistry(followedContracts(addresses))
     return {
       ledger,
+      folder,
+      peerKey,
       tip,
       rpc,
       addresses,
@@ -54,35 +55,53 @@ async function teamOn(network: TestNetwork) {
     }
   }
   const key = { signer: privateKeySigner(edge.privateKey), network: '' }
-  const withdraw = async (chain: Awaited<ReturnType<typeof open>>, last: ChainRights) =>
-    withdrawRights(chain as unknown as Parameters<typeof withdrawRights>[0], last, new Map(), key)
+  const withdraw = async (chain: Awaited<ReturnType<typeof open>>, last: ChainRights, yes = false) =>
+    withdrawRights(chain as unknown as Parameters<typeof withdrawRights>[0], last, new Map(), key, yes)
   const removeEve = () => network.members(server).remove(server, eve.address)
   return { edge, ada: ada.address, ci, change, admit, open, withdraw, removeEve }
 }
 
-test('with three servers, only rights that were withdrawn are named, and the chain stays', async t => {
+test('with three servers, the chain stays as it is without the consent to take over', async t => {
   await using network = await TestNetwork.withEdges(3)
-  const { ada, change, admit, open, withdraw, removeEve } = await teamOn(network)
+  const { ada, change, open, withdraw, removeEve } = await teamOn(network)
   const backup = await open()
   await change({ kind: 'granted', account: ada, sites: ['blog'], domains: [] })
-  await admit('max')
   const wider = await readChainRights(await open())
-  await change({ kind: 'role', account: ada, role: 'viewer', sites: 'all' })
   await removeEve()
   const narrower = await readChainRights(await open())
   const seal = t.mock.method(backup.ledger, 'seal')
   const write = t.mock.method(process.stderr, 'write', () => true)
   assert.equal(await withdraw(backup, wider), true)
-  assert.equal(await withdraw(backup, narrower), false)
-  assert.match(
-    write.mock.calls.map(call => call.arguments[0]).join(),
-    /the invitation [0-9a-f]{8}\..*withdraw the key ci\..*former role of ada.*the member eve/s,
-  )
+  await assert.rejects(withdraw(backup, narrower), { code: 'input/declined' })
+  assert.match(`${write.mock.calls[0]!.arguments[0]}`, /take over without [\d.]+, [\d.]+ Continue only/)
   assert.equal(seal.mock.callCount(), 0)
 })
 
+for (const [at, role] of ['sequencer', 'witness'].entries())
+  test(`a restored ${role} shows the withdrawals from its start, although the other servers are lost`, async t => {
+    await using network = await TestNetwork.withEdges(2)
+    const { edge, ada, change, open, withdraw, removeEve } = await teamOn(network, network.edges[at])
+    const other = network.edges[1 - at]!
+    const restore = await edge.snapshot()
+    await change({ kind: 'role', account: ada, role: 'viewer', sites: 'all' })
+    await removeEve()
+    const last = await readChainRights(await open())
+    await other.stop()
+    await restore()
+    edge.ledger = await edge.openLedger()
+    t.mock.method(process.stderr, 'write', () => true)
+    assert.equal(await withdraw(await open(), last, true).finally(() => edge.ledger.close()), true)
+    await edge.start()
+    const served = { rpc: edge.rpc, team: (await readTeam(edge.rpc, network.addresses))! }
+    assert.deepEqual(await readChainRights({ ...(await open()), ...served, height: last.height }), last)
+    await edge.replica!.takeOver([other.address])
+    const server = await edge.wallet()
+    await network.members(server).remove(server, addressOfKey(other.privateKey))
+    assert.equal((await open()).tip.edges.length, 1)
+  })
+
 test('a warning says which device and which kind of passwords to revoke', async t => {
-  await using network = await TestNetwork.withEdges(2)
+  await using network = await TestNetwork.found()
   const { edge, ada, change, open, withdraw } = await teamOn(network)
   const last = await readChainRights(await open())
   const link = { secret: new Uint8Array(16).fill(1) }
@@ -90,6 +109,7 @@ test('a warning says which device and which kind of passwords to revoke', async 
   const phone = await edge.wallet(newPrivateKey())
   await phone.send(addDeviceCall(link, phone.address, 'phone'))
   const backup = await open()
+  t.mock.method(backup.ledger, 'seal', async () => ({ refusal: { code: 3, message: 'reverted' } }))
   t.mock.method(backup.team, 'nodeOf', () => `0x${'1'.repeat(64)}`)
   const write = t.mock.method(process.stderr, 'write', () => true)
   assert.equal(await withdraw(backup, { ...last, generations: [['shop', generationKey, 1]] }), false)

@@ -6,6 +6,7 @@ import { withoutFault } from '../../../base/fault.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
 import { contenthashOf } from '../../../client/publish/point-name.ts'
 import { selector } from '../../../registry-contract/built-in/call-data.ts'
+import { addressList } from '../../../registry-contract/built-in/split.ts'
 import { teamCall } from '../../../registry-contract/built-in/team-changes.ts'
 import { registryInterface } from '../../../registry-contract/io/read-name.ts'
 import { setTextCall } from '../../../registry-contract/io/text-records.ts'
@@ -28,33 +29,45 @@ import {
   readChainRights,
 } from '../../../services/partners/backups/chain-rights.ts'
 import type { SavedChain } from '../../backups/saved-names.ts'
+import { requireConsent } from '../../cost-confirmation.ts'
 import { printWarning } from '../../terminal.ts'
 import { type EdgeKey, readStatements, writeStatements } from './saved-statements.ts'
+import { takeOverSavedChain } from './take-over-saved-chain.ts'
 
 /** By site, the live version of the backup. */
 type Roots = ReadonlyMap<string, string | undefined>
 
-/** Adds a block for each withdrawal, and returns false if one of them has failed. */
+/** Adds a block for each withdrawal, and returns false if one of them has failed. Fault input/declined. */
 export async function withdrawRights(
   chain: SavedChain,
   last: ChainRights,
   roots: Roots,
   { signer }: EdgeKey,
+  yes: boolean,
 ): Promise<boolean> {
   const { ledger, rpc, addresses, tip } = chain
   const terms = { ...builtInFees, type: 2, chainId: addresses.chainId, gasLimit: 2_000_000 } as const
   const self = signer.address.toLowerCase()
   let nonce = Number(await rpc.call('eth_getTransactionCount', [self, 'latest']))
   const saved = await readChainRights({ ...chain, date: Date.now() })
+  const calls = [...withdrawals(chain, saved, last, roots, self)]
+  const others = tip.edges.filter(({ peerKey }) => peerKey !== chain.peerKey)
+  if (others.length > 0) {
+    if (calls.every(([what]) => what === undefined)) return true
+    printWarning(
+      `you withdrew rights after the backup. To withdraw them again, this server must take over without ${addressList(others)}. ` +
+        'Continue only if all other servers are permanently lost. If one is just down, start it first.',
+    )
+    await requireConsent(yes)
+  }
+  const term = others.length > 0 ? await takeOverSavedChain(chain) : tip.terms.at(-1)!
   let isComplete = true
-  for (const [what, call] of withdrawals(chain, saved, last, roots, self)) {
+  for (const [what, call] of calls) {
     const transaction = await signer.signTransaction({ ...call, ...terms, nonce })
-    // Other edges may only be silent, and blocks that they have not confirmed would split the chain.
-    const sealed =
-      tip.edges.length === 1 && (await ledger.seal(tip.terms.at(-1)!, [transaction]).catch(withoutFault))
+    const sealed = await ledger.seal(term, [transaction]).catch(withoutFault)
     if (sealed && 'hash' in sealed) nonce++
     else if (what !== undefined) {
-      printWarning(`the restore could not withdraw ${what}. Do that at once: blocks stop only visitors.`)
+      printWarning(`the restore cannot withdraw ${what}.`)
       isComplete = false
     }
   }
