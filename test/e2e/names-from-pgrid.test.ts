@@ -44,8 +44,11 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
 
   const status = () => callEdge(edge, edgeApi.status)
   const pageOf = async (label: string) => `${(await fetchSite(edge, `${label}.inxt`, '/')).body}`
-  const isNamed = async () =>
-    (await callEdge(network.edges[0]!, edgeApi.status)).serving.includes(edge.address)
+  const isNamed = async (by = network.edges[0]!) =>
+    (await callEdge(by, edgeApi.status)).serving.includes(edge.address)
+  /** A publication does not wait for an edge that the others have not yet put back into DNS. */
+  const backInDns = () =>
+    Promise.all(network.edges.map(by => soon('DNS names the restarted edge', () => isNamed(by))))
 
   async function restart(...set: string[]): Promise<void> {
     const running = stack.use(EdgeProcess.adopt(data, edge, {}))
@@ -55,12 +58,16 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     edge = { ...edge, pid: running.pid! }
   }
 
-  async function publishPage(label: string, text: string) {
-    await allServe(network)
+  async function writePage(label: string, text: string): Promise<string> {
     const folder = join(data, '..', label)
     await mkdir(folder, { recursive: true })
     await writeFile(join(folder, 'index.html'), text)
-    return publish(data, folder, label, commands.run)
+    return folder
+  }
+
+  async function publishPage(label: string, text: string) {
+    await allServe(network)
+    return publish(data, await writePage(label, text), label, commands.run)
   }
 
   async function assertServes(label: string, text: string, root: string): Promise<void> {
@@ -89,6 +96,8 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     edge = network.edges[2]!
     endpoint = await startFreePlan('127.0.0.1', network.rpc, unlimited)
     stack.defer(endpoint.close)
+    // The first publication of a process loads its modules while the edges have only 3 s to report their status.
+    await commands.run(['publish', await writePage('fresh', 'first'), 'fresh', '--dry-run', '--data', data])
     await restart()
     await soon('the edge has read the draw', () => hasDraw(join(data, 'edge-3', 'proved-names.json')))
   })
@@ -98,8 +107,11 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
   })
 
   test('an edge whose endpoint is frozen serves a new name, denies none, and says so', async t => {
+    await backInDns()
     await endpoint.setState('frozen')
-    const { root, edges } = await publishPage('fresh', 'first')
+    const published = await publishPage('fresh', 'first')
+    const { root, edges } = published
+    assert.equal(edges.length, network.edges.length, JSON.stringify(published))
     t.diagnostic(edges.map(({ address, resolvedMs }) => `${address}: ${resolvedMs} ms`).join(', '))
     await assertServes('fresh', 'first', root)
     await assertUnknown('nobody', /SERVFAIL/, 503)
@@ -121,6 +133,7 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     await assertUnknown('nobody', /SERVFAIL/, 503)
     assert.match((await digAt(edge, 'fresh.inxt', 'TXT')).stdout, /dnslink/)
     await soon('the edge has withdrawn', async () => (await status()).chain.namesFrom === 'records')
+    await backInDns()
     const { root, holders, edges } = await publishPage('fresh', 'second')
     t.diagnostic(edges.map(({ address, resolvedMs }) => `${address}: ${resolvedMs} ms`).join(', '))
     assert.ok(!holders.includes(edge.address))
