@@ -343,7 +343,8 @@ function addBackup(edge: Command): void {
     )
     .option('--key <file>', 'file with the recovery key (default with --partner: a prompt)')
     .option('--skip <count>', 'pass over this many of the newest backups at the partner', wholeNumber)
-    .option('--yes', 'with --partner: continue after a warning about lost servers or former members')
+    .option('--yes', 'with --partner: confirm that all other servers of the backup are lost')
+    .option('--weaken-protection', 'with --partner: continue even if removed members and keys may come back')
     .option(
       '--original-is-gone',
       'confirm that this is not a test restore; without a file, for an earlier restore',

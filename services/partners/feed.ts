@@ -146,10 +146,11 @@ export class Feed {
   #offerFor(link: Link, plan: Plan): Offer {
     const { host, own, planner } = this.#options
     const digestOf = (zone: PlannedZone): string => this.zones.digestOf(zone, link)
+    const edges = partnerEdgesOf(host.peers.registered())
     return {
-      edges: partnerEdgesOf(host.peers.registered()),
+      edges,
       webhook: this.owned.webhook,
-      accessList: sealAccessList(this.#recoveryKey, own),
+      accessList: sealAccessList(this.#recoveryKey, own, edges),
       ...offeredCopies({ id: this.owned.id, link, plan, own, planner, sent: this.sent, digestOf }),
     }
   }

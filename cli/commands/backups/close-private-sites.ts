@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
-import { keyAt } from '../../../base/io/pinned/dial.ts'
+import { Fault } from '../../../base/fault.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
 import { ruleSummary } from '../../../client/rules/describe-rule.ts'
 import { ruleChangeText } from '../../../registry-contract/signed/rule-change.ts'
@@ -13,12 +13,13 @@ import { type AccessList, isWanted, type SiteLists } from '../../../services/par
 import { isInForce, restoreNote } from '../../../services/rules/api.ts'
 import { type StoredChange, storedChange } from '../../../services/rules/later-rules.ts'
 import { openSavedChain } from '../../backups/saved-names.ts'
-import { requireConsent } from '../../cost-confirmation.ts'
+import { askerFor, type ConsentOptions } from '../../cost-confirmation.ts'
 import { printWarning } from '../../terminal.ts'
 import { dropVersions } from './drop-versions.ts'
 import { restoreDenyRules } from './restore-deny-rules.ts'
 import { savedSecretDigests } from './saved-secrets.ts'
 import { type EdgeKey, readEdgeKey, readStatements, writeStatements } from './saved-statements.ts'
+import { findSurvivors } from './surviving-edges.ts'
 import { repeatStatements, revokeDnsKeys, withdrawRights } from './withdraw-rights.ts'
 
 export interface ClosedSite {
@@ -47,7 +48,7 @@ export async function closePrivateSites(
   data: string,
   offered: readonly AccessList[],
   denyLists: readonly string[],
-  yes: boolean,
+  consent: ConsentOptions,
 ): Promise<ClosedSite[]> {
   const addresses = (await readNetwork(data)).addresses!
   const key = await readEdgeKey(data, addresses)
@@ -56,9 +57,11 @@ export async function closePrivateSites(
   const chain = await openSavedChain(data, addresses, stack, 'newest block')
   // A list from before the backup lacks sites, versions and rights that nobody has withdrawn.
   const lists = offered.filter(({ rights }) => rights.height >= chain.confirmed)
-  if (lists.length === 0)
+  if (lists.length === 0) {
     printWarning('the partner does not know what you removed or protected after the backup. Repeat that.')
-  if (lists.length === 0 && offered.length > 0) return []
+    await confirmOldRights(consent)
+    if (offered.length > 0) return []
+  }
   const ownRules = lists.map(({ deny }) => deny.own)
   await restoreDenyRules(data, ownRules)
   const names = [...chain.registry.names()]
@@ -71,20 +74,16 @@ export async function closePrivateSites(
   const [newest] = lists.toSorted((a, b) => b.rights.height - a.rights.height)
   const rights = newest?.rights
   await repeatStatements(data, newest?.statements ?? [], roots)
-  // A surviving edge has the later changes, and a block would spread to it.
-  const peers = chain.tip.edges.filter(
-    edge => rights?.members.some(one => one.account === edge.account) ?? true,
-  )
-  if ((await Promise.all(peers.map(async peer => (await keyAt(peer)) === peer.peerKey))).includes(true))
-    return []
-  const hasOldRights = rights === undefined || !(await withdrawRights(chain, rights, roots, key, yes))
-  if (hasOldRights) {
-    printWarning(
-      'members and keys that you removed after the backup may get their access back. Before you continue, close ' +
-        "this server's ports in your firewall. Open them when you have removed these members and keys again.",
-    )
-    await requireConsent(yes)
+  const survivors = await findSurvivors(chain.tip.edges, newest)
+  if (survivors === 'uncertain' && rights !== undefined) {
+    printWarning('another of your edges answers, but it is behind, or the backup does not know its address.')
+    await confirmOldRights(consent)
   }
+  // A block would spread to a surviving edge, and a withdrawal would split the chain.
+  if (survivors !== 'none') return []
+  const { yes = false } = consent
+  const hasOldRights = rights !== undefined && !(await withdrawRights(chain, rights, roots, key, yes))
+  if (hasOldRights) await confirmOldRights(consent)
   const common = { denyLists, hasOldRights, secrets: await savedSecretDigests(data) }
   let statements = await readStatements(data, 'rules')
   const closed: ClosedSite[] = []
@@ -104,6 +103,17 @@ export async function closePrivateSites(
   }
   await writeStatements(data, 'rules', statements)
   return closed
+}
+
+async function confirmOldRights(consent: ConsentOptions): Promise<void> {
+  printWarning(
+    'members, keys and pages that you removed after the backup may come back. Before you continue, close the ' +
+      'ports of your servers in the firewall. Open them when you have repeated those removals.',
+  )
+  if (await askerFor(consent)({ kind: 'consent', text: 'Continue?', weakens: true })) return
+  throw new Fault('input/declined', 'Nothing was restored.', {
+    hint: 'Answer y, or run the command with --weaken-protection.',
+  })
 }
 
 interface SavedSite {

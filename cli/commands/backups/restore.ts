@@ -73,6 +73,7 @@ interface RestoreOptions {
   ipv6?: string
   originalIsGone?: boolean
   yes?: boolean
+  weakenProtection?: boolean
   keys?: readonly string[] | undefined
   accessLists?: readonly AccessList[]
 }
@@ -346,7 +347,7 @@ async function unpack(
   stage: string,
   options: RestoreOptions & { config: string },
 ): Promise<Restored> {
-  const { data, config, accessLists, yes = false } = options
+  const { data, config, accessLists } = options
   const manifest = await readArchive({ path: file, keys: options.keys }, stage)
   await identityIn(join(stage, 'data'))
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
@@ -375,7 +376,7 @@ async function unpack(
     const unpacked = join(stage, 'data')
     const sources = changes['content.denyLists'] ?? settings['content.denyLists']
     const denyLists = await updateDenyLists(sources, data, unpacked)
-    closed = await closePrivateSites(unpacked, accessLists, denyLists, yes)
+    closed = await closePrivateSites(unpacked, accessLists, denyLists, options)
   }
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
   const scheduleCommand = await suspendSchedule(join(stage, 'data'), { data, config })

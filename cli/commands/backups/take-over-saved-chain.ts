@@ -17,3 +17,11 @@ export async function takeOverSavedChain({ folder, ledger, tip, peerKey }: Saved
   await writeRole(file, { peers, height, promise: term })
   return term
 }
+
+/** Forgets the edges that the added blocks have removed. */
+export async function updatePeers({ folder, ledger }: SavedChain): Promise<void> {
+  const file = join(folder, 'role.json')
+  const { edges, number } = (await ledger.tip())!
+  const peers = edges.map(({ peerKey, address, httpPort }) => ({ peerKey, address, httpPort }))
+  await writeRole(file, { ...(await readRole(file)), peers, height: number })
+}

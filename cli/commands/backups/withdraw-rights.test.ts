@@ -52,6 +52,7 @@ async function teamOn(network: TestNetwork, edge = network.edges[0]!) {
       registry,
       team: (await readTeam(rpc, addresses))!,
       height: tip.number,
+      confirmed: tip.number,
     }
   }
   const key = { signer: privateKeySigner(edge.privateKey), network: '' }
@@ -63,7 +64,7 @@ async function teamOn(network: TestNetwork, edge = network.edges[0]!) {
 
 test('with three servers, the chain stays as it is without the consent to take over', async t => {
   await using network = await TestNetwork.withEdges(3)
-  const { ada, change, open, withdraw, removeEve } = await teamOn(network)
+  const { edge, ada, change, open, withdraw, removeEve } = await teamOn(network)
   const backup = await open()
   await change({ kind: 'granted', account: ada, sites: ['blog'], domains: [] })
   const wider = await readChainRights(await open())
@@ -74,6 +75,11 @@ test('with three servers, the chain stays as it is without the consent to take o
   assert.equal(await withdraw(backup, wider), true)
   await assert.rejects(withdraw(backup, narrower), { code: 'input/declined' })
   assert.match(`${write.mock.calls[0]!.arguments[0]}`, /take over without [\d.]+, [\d.]+ Continue only/)
+  const unconfirmed = { ...(await open()), confirmed: backup.height }
+  await assert.rejects(withdraw(unconfirmed, narrower), { code: 'input/declined' })
+  const members = wider.members.filter(({ account }) => account !== addressOfKey(edge.privateKey))
+  assert.equal(await withdraw(backup, { ...wider, members }), false)
+  assert.match(`${write.mock.calls.at(-1)!.arguments[0]}`, /you removed the server that made this backup/)
   assert.equal(seal.mock.callCount(), 0)
 })
 

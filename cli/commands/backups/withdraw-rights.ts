@@ -32,7 +32,7 @@ import type { SavedChain } from '../../backups/saved-names.ts'
 import { requireConsent } from '../../cost-confirmation.ts'
 import { printWarning } from '../../terminal.ts'
 import { type EdgeKey, readStatements, writeStatements } from './saved-statements.ts'
-import { takeOverSavedChain } from './take-over-saved-chain.ts'
+import { takeOverSavedChain, updatePeers } from './take-over-saved-chain.ts'
 
 /** By site, the live version of the backup. */
 type Roots = ReadonlyMap<string, string | undefined>
@@ -52,16 +52,19 @@ export async function withdrawRights(
   const saved = await readChainRights({ ...chain, date: Date.now() })
   const calls = [...withdrawals(chain, saved, last, roots, self)]
   const others = tip.edges.filter(({ peerKey }) => peerKey !== chain.peerKey)
+  const isMemberIn = ({ members }: ChainRights): boolean => members.some(({ account }) => account === self)
+  let isComplete = isMemberIn(last) || !isMemberIn(saved)
+  if (!isComplete) printWarning('you removed the server that made this backup, and its key is valid again.')
   if (others.length > 0) {
-    if (calls.every(([what]) => what === undefined)) return true
+    // An unconfirmed block may have a withdrawal, which the edge would not apply.
+    if (chain.confirmed === tip.number && calls.every(([what]) => what === undefined)) return isComplete
     printWarning(
-      `you withdrew rights after the backup. To withdraw them again, this server must take over without ${addressList(others)}. ` +
+      `to keep removed members and keys out, this server must take over without ${addressList(others)}. ` +
         'Continue only if all other servers are permanently lost. If one is just down, start it first.',
     )
     await requireConsent(yes)
   }
   const term = others.length > 0 ? await takeOverSavedChain(chain) : tip.terms.at(-1)!
-  let isComplete = true
   for (const [what, call] of calls) {
     const transaction = await signer.signTransaction({ ...call, ...terms, nonce })
     const sealed = await ledger.seal(term, [transaction]).catch(withoutFault)
@@ -71,6 +74,7 @@ export async function withdrawRights(
       isComplete = false
     }
   }
+  if (others.length > 0) await updatePeers(chain)
   return isComplete
 }
 
@@ -106,7 +110,7 @@ function* withdrawals(
     const { account } = member
     const now = last.members.find(one => one.account === account)
     if (now === undefined) yield [`the member ${named(account)}`, membersCall(chain, 'remove', account)]
-    else if (!isDeepStrictEqual(now, member)) {
+    else if (hasLost(member, now) || (last.height >= saved.height && !isDeepStrictEqual(now, member))) {
       const { role, sites, domains } = now
       const what = hasLost(member, now) ? `the former role of ${named(account)}` : undefined
       const labels = sites === 'all' ? [] : sites

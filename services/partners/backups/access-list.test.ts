@@ -47,7 +47,7 @@ test('the list of 30 members and 300 sites fits, each with 30 versions, a passwo
     }),
   }
   const key = new PartnerKey(hex(32))
-  const sealed = sealAccessList(key, own as OwnContent)
+  const sealed = sealAccessList(key, own as OwnContent, [])
   t.diagnostic(`${sealed?.length} bytes`)
   assert.equal(openAccessList(key, sealed)?.sites.size, 300)
 })

@@ -3,7 +3,7 @@
 import { deflateSync, inflateSync } from 'node:zlib'
 import type { DenySources } from '../../../content/deny/deny-list.ts'
 import { keepsOut } from '../../rules/api.ts'
-import { partnerLimits } from '../api.ts'
+import { type PartnerEdge, partnerLimits } from '../api.ts'
 import type { OwnContent } from '../mirror-plan.ts'
 import type { PartnerKey } from '../partner-key.ts'
 import type { ChainRights } from './chain-rights.ts'
@@ -23,6 +23,7 @@ interface ListedSite {
 
 export interface AccessList {
   readonly sites: ReadonlyMap<string, ListedSite>
+  readonly edges: readonly PartnerEdge[]
   readonly deny: DenySources
   readonly rights: ChainRights
   readonly dnsRevocations: ReturnType<OwnContent['dnsRevocations']>
@@ -41,7 +42,11 @@ export const isWanted = (lists: SiteLists, site: string, root: string, isPreview
   lists.every(({ sites }) => sites.get(site)?.versions.includes(versionTag(root, isPreview)))
 
 /** Returns undefined if the list is too long for an offer, and an empty text if it is not known yet. */
-export function sealAccessList(key: PartnerKey, own: OwnContent): string | undefined {
+export function sealAccessList(
+  key: PartnerKey,
+  own: OwnContent,
+  edges: AccessList['edges'],
+): string | undefined {
   const deny = own.denySources()
   const rights = own.rights()
   if (rights === undefined) return ''
@@ -58,7 +63,14 @@ export function sealAccessList(key: PartnerKey, own: OwnContent): string | undef
       { state, root: own.rootOf(site), closing, allowing, versions, secrets: own.secretsOf(site) },
     ]
   })
-  const list = { sites, deny, rights, dnsRevocations: own.dnsRevocations(), statements: own.statements() }
+  const list = {
+    sites,
+    edges,
+    deny,
+    rights,
+    dnsRevocations: own.dnsRevocations(),
+    statements: own.statements(),
+  }
   const sealed = key.seal(
     subject,
     deflateSync(JSON.stringify(list), { level: 1 }).toString('base64'),

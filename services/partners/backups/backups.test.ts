@@ -151,7 +151,9 @@ test('the host keeps a current list of all sites and their access rules, which i
     versions: [],
     allowing: ['health'],
   }
-  assert.deepEqual(openAccessList(key, await sealed()), {
+  const { edges, ...list } = openAccessList(key, await sealed())!
+  assert.equal(edges.map(({ address }) => address).join(), '192.0.2.1')
+  assert.deepEqual(list, {
     sites: new Map([['shop', shop]]),
     deny: { own: 'shop', others: [] },
     rights: { height: 0, grants: [], members: [], requiresKeys: false, generations: [], recordsVersion: '' },
