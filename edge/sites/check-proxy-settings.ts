@@ -38,13 +38,13 @@ export function checkProxySettings(
   }
   notes.push(...overruledCachePaths(proxy), ...(isTeam ? [] : unguardedRewrites(redirects, proxy)))
   const settingFiles = new Set<string>([failurePageName, smokeTestFile, ...ruleFiles])
-  // The files of an application are for its machines, and its `_redirects` is generated.
-  const pages = files.has('_app.json') ? [] : [...files].filter(path => !settingFiles.has(path))
+  const pages = [...files].filter(path => !settingFiles.has(path))
   const hidden = pages.find(path => {
     const forced = redirects.find({ segments: path.split('/'), directory: false, query: '' }, true)
     return forced?.outcome.kind === 'origin'
   })
-  if (hidden !== undefined)
+  // The files of an application are for its machines, and its `_redirects` is generated.
+  if (hidden !== undefined && !files.has('_app.json'))
     notes.push(
       `the origin answers in place of files such as ${hidden}: remove the "!" of its rule in _redirects`,
     )

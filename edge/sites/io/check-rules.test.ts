@@ -54,15 +54,15 @@ describe('checking the rules of a folder', () => {
     assert.doesNotMatch(await notesIn(true), /by their CID|does not apply/)
   })
 
-  test('the files of an application are not reported as hidden or exposed pages', async () => {
+  test('the files of an application are reported as readable, but not as hidden pages', async () => {
     await writeFile(join(folder, '_redirects'), '/* app:shop 200!')
     const access = [{ path: '/*', passwordSecret: 'WORD' }]
     await writeFile(join(folder, '_proxy.json'), JSON.stringify({ access }))
     const notesOf = async (...names: string[]) =>
       (await checkRules(folder, new Set(['_redirects', '_proxy.json', ...names]))).notes
-    assert.deepEqual(await notesOf('_app.json', 'images/layer'), [
-      '_proxy.json: its rules need these secrets, or requests fail: WORD; see inxt secret list',
-    ])
+    const notes = (await notesOf('_app.json', 'images/layer')).join()
+    assert.match(notes, /by their CID/)
+    assert.doesNotMatch(notes, /_redirects/)
     assert.match((await notesOf('images/logo.png')).join(), /remove the "!".*by their CID/)
   })
 
