@@ -107,8 +107,9 @@ export async function closePrivateSites(
 
 async function confirmOldRights(consent: ConsentOptions): Promise<void> {
   printWarning(
-    'members, keys and pages that you removed after the backup may come back. Before you continue, close the ' +
-      'ports of your servers in the firewall. Open them when you have repeated those removals.',
+    'members, keys and pages that you removed after the backup may come back, and sites that you protected since ' +
+      'may be public. Before you continue, close the ports of your servers in the firewall. Open them when you have ' +
+      'repeated those changes.',
   )
   if (await askerFor(consent)({ kind: 'consent', text: 'Continue?', weakens: true })) return
   throw new Fault('input/declined', 'Nothing was restored.', {

@@ -4,21 +4,18 @@ import { edgeApi } from '../../../base/api/edge.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { keyAt } from '../../../base/io/pinned/dial.ts'
-import type { ChainPeer } from '../../../registry-contract/built-in/blocks.ts'
-
-/** The network as the partner last heard of it. */
-interface LastState {
-  readonly edges: readonly ChainPeer[]
-  readonly rights: { readonly height: number }
-}
+import type { ChainEdge } from '../../../registry-contract/built-in/blocks.ts'
+import type { AccessList } from '../../../services/partners/backups/access-list.ts'
 
 /** `saved` has the edges in the backup. The restored edge may not find one that has joined or moved since. */
 export async function findSurvivors(
-  saved: readonly ChainPeer[],
-  last: LastState | undefined,
+  saved: readonly ChainEdge[],
+  last: AccessList | undefined,
 ): Promise<'none' | 'current' | 'uncertain'> {
+  // The partner's list has only the first edges of a large network.
+  const members = saved.filter(edge => last?.rights.members.some(one => one.account === edge.account) ?? true)
   const states = await Promise.all(
-    (last?.edges ?? saved).map(async edge => {
+    [...members, ...(last?.edges ?? [])].map(async edge => {
       if ((await keyAt(edge)) !== edge.peerKey) return 'none'
       const isKnown = saved.some(one => one.peerKey === edge.peerKey && one.address === edge.address)
       if (last === undefined || !isKnown) return 'uncertain'
