@@ -6,13 +6,15 @@ import { Fault } from '../base/fault.ts'
 import { createMeter } from '../base/meter.ts'
 import { seededRandom } from '../base/random.ts'
 import { replaceTlsKeys } from '../client/theft/replace-tls-keys.ts'
+import { authorityError } from '../edge/acme/acme-session.ts'
 import { CertificateManager, type StoredCertificate } from '../edge/acme/certificate-manager.ts'
+import { ChallengeFault } from '../edge/acme/order-certificate.ts'
 import { ExposedKeys } from '../services/certificates/io/exposed-keys.ts'
 
 const hosts = Array.from({ length: 30 }, (_, i) => `site${i}.test`)
 
 /** The first edge orders, and the others fetch from it. */
-async function openNetwork() {
+async function openNetwork(refusal = new Fault('certificate/refused', 'rate limit')) {
   const authority = { now: 0, orders: 0, refuses: '', revoked: new Set<string>() }
   const issue = (host: string, chain: string): StoredCertificate => {
     return { host, chain, key: chain, certId: undefined, notBefore: Date.now(), notAfter: Date.now() + 1e9 }
@@ -26,7 +28,7 @@ async function openNetwork() {
         await orderer?.keys.beforeSharing(host)
         if (orderer) return orderer.manager.all().find(one => one.host === host && one.chain !== old?.chain)
         begin()
-        if (authority.refuses === host) throw new Fault('certificate/refused', 'rate limit')
+        if (authority.refuses === host) throw refusal
         return issue(host, `new ${++authority.orders}`)
       },
       isCauseGone: async () => false,
@@ -100,4 +102,33 @@ test('a refused order or revocation is reported, and finished after a restart', 
   for (const edge of edges) edge.keys = await edge.reopen()
   assert.deepEqual(await unfinishedAfter(7), [])
   assert.deepEqual([authority.orders, authority.revoked.size], [30, 31])
+})
+
+const acmeError = (type: string): Fault =>
+  authorityError('https://ca.test/1', { status: 200 }, { type: `urn:ietf:params:acme:error:${type}` })
+
+test('a validation that may have reached the removed server is explained, and a later run finishes', async () => {
+  for (const refusal of [
+    new ChallengeFault('tls-alpn-01', acmeError('connection')),
+    new ChallengeFault('http-01', acmeError('unauthorized')),
+    new ChallengeFault('dns-01', acmeError('dns')),
+  ]) {
+    const { authority, unfinishedAfter } = await openNetwork(refusal)
+    authority.refuses = 'site3.test'
+    const [text = ''] = await unfinishedAfter(7)
+    assert.match(text, /DNS still leads to the removed server\. Remove its records, wait/)
+    assert.ok(text.endsWith(`The authority reported: ${refusal.message}`), text)
+    Object.assign(authority, { now: 600_000, refuses: '' })
+    assert.deepEqual(await unfinishedAfter(7), [])
+  }
+})
+
+test('a refused account or a CAA record is not blamed on the removed server', async () => {
+  for (const refusal of [acmeError('unauthorized'), new ChallengeFault('http-01', acmeError('caa'))]) {
+    const { authority, unfinishedAfter } = await openNetwork(refusal)
+    authority.refuses = 'site3.test'
+    assert.deepEqual(await unfinishedAfter(7), [
+      `site3.test: an edge still uses the old key: ${refusal.message}`,
+    ])
+  }
 })

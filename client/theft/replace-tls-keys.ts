@@ -14,6 +14,12 @@ type Key = TlsKeys['keys'][number]
 /** An edge may need a second round for a certificate that another one was still ordering. */
 const idleRoundsMax = 3
 
+/** A challenge that reached no server, or one without the answer (RFC 8555 §6.7). */
+const failedValidation = /-01: .*:acme:error:(connection|dns|incorrectResponse|tls|unauthorized)\b/
+const validationAdvice =
+  'the certificate authority could not validate the host. That happens while DNS still leads to the removed server. ' +
+  'Remove its records, wait until their TTL has passed, and run the command again. The authority reported'
+
 const idsOf = (keys: readonly Key[]): Set<string> => new Set(keys.map(({ id }) => id))
 
 export async function replaceTlsKeys(ask: AskAllEdges, removalBlock: number): Promise<KeyOutcome[]> {
@@ -54,10 +60,6 @@ function outcomeOf(subject: string, exposed: ReadonlySet<string>, keys: readonly
     }
   const what = isInUse ? 'an edge still uses the old key' : 'the old certificate is not revoked yet'
   const failure = keys.find(key => key.failure !== undefined)?.failure
-  return {
-    kind: 'tls',
-    subject,
-    state: 'blocked',
-    text: failure === undefined ? what : `${what}: ${failure}`,
-  }
+  const advice = failedValidation.test(failure ?? '') && validationAdvice
+  return { kind: 'tls', subject, state: 'blocked', text: [what, advice, failure].filter(Boolean).join(': ') }
 }
