@@ -95,7 +95,8 @@ export class TestEdge implements ChainPeer {
   }
 
   get place() {
-    return { peerKey: this.peerKey, address: this.address, dnsPort: 53, httpPort: 80, overlayPort: 4001 }
+    const { peerKey, address, httpPort } = this
+    return { peerKey, address, dnsPort: 53, httpPort, overlayPort: 4001 }
   }
 
   get rpc(): Rpc {
