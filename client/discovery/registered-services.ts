@@ -60,7 +60,7 @@ export async function removeService(
   const records = own.length > 0 && host === undefined ? own : named
   if (records.length === 0) throw noService(`there is no service ${JSON.stringify(name)}`, domain)
   if (host === undefined && new Set(records.map(({ publisher }) => publisher)).size > 1)
-    throw noService(`name one with --host: several machines have the service ${JSON.stringify(name)}`, domain)
+    throw noService(`several machines have the service ${JSON.stringify(name)}: name one with --host`, domain)
   for (const record of records)
     await (own.includes(record) ? registrar.withdraw(record) : registrar.remove(record))
   return { domain, removed: records.length }

@@ -102,7 +102,7 @@ export class ClaimAdder {
       missing &&
       new Fault('edge/failed', missing.what, {
         meaning: `${released!.claim.name} would lose the records that it had before its release. Nothing was changed.`,
-        hint: `${missing.hint} Or let ${nameOf(this.team!.people, owner)} run the command, or name an export.`,
+        hint: `${missing.hint} Or let ${nameOf(this.team!.people, owner)} add the domain, or name an export.`,
       })
     )
   }

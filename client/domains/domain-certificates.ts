@@ -36,7 +36,7 @@ async function exposureOf({ chain, zone }: DomainSession): Promise<string[]> {
   if (isPrivateNetwork((await chain()).addresses) && !isLimited) return []
   return [
     'while a CNAME record for _acme-challenge exists, every edge of the network can get a certificate for its host, ' +
-      'also one that you have not admitted: remove it when `inxt domain check` finds the certificate',
+      'also one that you have not admitted: remove it when the certificate exists; see `inxt domain check`',
   ]
 }
 

@@ -97,8 +97,8 @@ function commonWarnings(plan: RemovalPlan | InheritancePlan, leaver: string, wor
     return `${leaver} signed the zone file of ${name}. It stops resolving ${when}, unless it is renewed.`
   })
   const renewal =
-    `Get the key folder that \`inxt domain zone keys\` shows to ${leaver}, ` +
-    'and run `inxt domain zone keep` with it.'
+    `A renewal needs the keys on the computer of ${leaver}. ` +
+    'Get the key folder that `inxt domain zone keys` shows there, and run `inxt domain zone keep` with it.'
   return [
     ...zones,
     ...(zones.length > 0 ? [renewal] : []),

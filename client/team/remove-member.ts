@@ -201,7 +201,7 @@ export function requirePossible(
     })
   if (choices.keepsKeys && accounts.includes(wallet.address.toLowerCase()))
     throw new Fault('input/invalid', 'you cannot keep your keys when you remove yourself', {
-      hint: 'Let another administrator run this command.',
+      hint: 'Let another administrator do this.',
     })
 }
 

@@ -31,8 +31,8 @@ export function exposureWarnings(server: string, exposure: Exposure): string[] {
     ...about(exposure.keys, list => `It may have seen these keys: ${list}.`),
     ...about(exposure.members, list => `These members got their rights through it, and stay: ${list}.`),
     ...unreadOf(exposure),
-    'If you distrust the server, run `inxt network replace-keys` after the removal. End any partnership before ' +
-      'that, because the server can fetch later backups from a partner.',
+    'If you distrust the server, replace its keys after the removal: run `inxt network replace-keys`. ' +
+      'End any partnership before that, because the server can fetch later backups from a partner.',
   ]
 }
 

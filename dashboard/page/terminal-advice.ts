@@ -1,28 +1,41 @@
 // Errors, warnings and checks are shared with the command line, so some of their advice needs a terminal.
 
+import { faultCodes } from '../../base/fault.ts'
+
 const commandOrVariable =
-  /(^|[\s`(])((inxt|sudo|systemctl|journalctl|npm) |timedatectl|--[a-z])|\b(INXT_[A-Z]|[A-Z]+_(PROXY|ENV|CERTS)\b)/
+  /(^|[\s`(])((inxt|systemctl|journalctl|npm) |sudo[ .]|timedatectl|--[a-z]|Run th(e|is) command (?!again))|\b(INXT_[A-Z]|NODE_EXTRA_|[A-Z]+_(PROXY|ENV)\b)/
 const repeatCommand = /\b(r)(un (the|this|the same) command again|epeat (the|this) command)/gi
 /** End of a clause that is complete without the rest: "Renew it: inxt …", or "Wait, or use --force". */
 const clauseEnd =
-  /, or |(?<!with|[Rr]un)[:;] (`?(inxt|sudo) |(see|run|use|[a-z, ]+ with) `?(inxt |sudo |--))/g
+  /, or |, because of --|(?<!with|[Rr]un)[:;] (`?(inxt|sudo|--[a-z]+) |(see|run|use|put|[a-z, ]+ (with|run)) `?(inxt |sudo |--))/g
+/** A purpose with its commands on the following lines counts as one sentence. */
+const sentences = /To [^.\n]*:(\ninxt .*)+\n?|[^\n]*?(\. (?!Then )|\n|$)/g
 
 /**
- * Separates the sentences that name a command, an option or a variable. Advice is on the last line. The first sentence
- * says what happened, and stays in view unless the text is only a hint.
+ * Separates the sentences that name a command, an option or a variable. The first sentence says what happened, and
+ * stays in view unless the text is only a hint. So do the lines of a list, which may be names of files.
  */
 export function splitAdvice(text: string, isHint = false): { plain: string; terminal: string } {
-  const start = text.lastIndexOf('\n') + 1
-  let plain = text.slice(0, start)
+  let plain = ''
   let terminal = ''
-  for (const sentence of text.slice(start).split(/(?<=\. )(?!Then )/)) {
-    const command = sentence.search(commandOrVariable)
+  for (const [sentence] of text.matchAll(sentences)) {
+    const isPurpose = sentence.startsWith('To ')
+    const isListed = /[^.]\n$/.test(sentence) && !isPurpose
+    const command = isListed ? -1 : sentence.search(commandOrVariable)
     const end = [...sentence.matchAll(clauseEnd)].findLast(({ index }) => index < command)?.index
-    const kept = end === undefined || sentence.startsWith('To ') ? '' : `${sentence.slice(0, end)}. `
+    const kept = end === undefined || isPurpose ? '' : `${sentence.slice(0, end)}. `
     if (command >= 0 && (isHint || plain + kept !== '')) {
-      plain += kept
+      plain += sentence.includes('inxt db restore') ? 'The Databases tab lists the restore points. ' : kept
+      if (sentence.endsWith('\n')) plain = `${plain.trimEnd()}\n`
       terminal += sentence
-    } else plain += sentence.replace(repeatCommand, (_, first) => (first === 'R' ? 'Try again' : 'try again'))
+    } else plain += sentence
   }
+  plain = plain.replace(repeatCommand, (_, first) => (first === 'R' ? 'Try again' : 'try again'))
   return { plain: plain.trim(), terminal: terminal.trim() }
+}
+
+/** Omits the standard meaning of a code. Any other one may say what has changed despite the error. */
+export function errorText({ what, meaning, hint }: Record<'what' | 'meaning' | 'hint', string>): string {
+  const isStandard = Object.values(faultCodes).some(([standard]) => standard === meaning)
+  return [what, !isStandard && meaning, hint].filter(Boolean).join('\n')
 }

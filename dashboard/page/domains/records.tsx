@@ -287,7 +287,7 @@ function RecordFields({ record }: { readonly record: DnsRecord | undefined }) {
         <details open={hasChoice === true}>
           <summary>Choose among several servers</summary>
           <div class="fields">
-            <Field label="Weight" name="weight" type="number" min={0} value={record?.weight} />
+            <Field label="Weight" name="weight" type="number" min={0} max={9999} value={record?.weight} />
             <Field label="Health check" name="check" value={record?.check} placeholder="http:80/health" />
             <Field label="Nearest edge" name="near" value={record?.near} placeholder="203.0.113.7" />
           </div>

@@ -4,6 +4,7 @@ import type { EdgeOverview } from '../../overviews/edge-summaries.ts'
 import { Table } from '../controls/layout.tsx'
 import { Badge } from '../controls/states.tsx'
 import { bytesText, durationText, rateText } from '../format-text.ts'
+import { splitAdvice } from '../terminal-advice.ts'
 import { checksOf, worstOf } from './edge-checks.ts'
 import type { Rates } from './request-rates.ts'
 
@@ -57,7 +58,7 @@ export function Health({ edge, edges }: Pick<EdgeTableProps, 'edges'> & { readon
   return (
     <>
       <Badge tone={worst.state === 'failed' ? 'bad' : 'warning'}>{edge.report ? worst.name : 'Down'}</Badge>{' '}
-      {worst.what}
+      {splitAdvice(worst.what).plain}
     </>
   )
 }

@@ -85,7 +85,9 @@ function PartnerList() {
 function Partnership({ partner }: { readonly partner: Partner }) {
   const { id, name, role, state, quota, used, expiresAt, heardAt, copies } = partner
   const title =
-    name === '' ? `Invitation ${id}` : `${name} ${role === 'host' ? 'has copies here' : 'keeps your copies'}`
+    name === ''
+      ? `Invitation ${id}`
+      : `${name} ${role === 'host' ? 'relies on your servers' : 'keeps your domains online'}`
   return (
     <section class="stack">
       <p class="breaks">
@@ -101,7 +103,7 @@ function Partnership({ partner }: { readonly partner: Partner }) {
         </p>
       )}
       {copies.length > 0 && (
-        <Table class="rows" heads={['Copy', 'State', 'Age', 'DNSSEC']}>
+        <Table class="rows" heads={['Name', 'State', 'Age', 'DNSSEC']}>
           {copies.map(copy => (
             <tr key={`${copy.kind} ${copy.name}`}>
               <td class="breaks">

@@ -6,8 +6,9 @@ import type { HealthState, TargetHealth } from '../../../services/health/api/hea
 import { effectText, stateWords } from '../../../services/health/api/target-text.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Card, Table } from '../controls/layout.tsx'
-import { Badge, Problem, type Tone } from '../controls/states.tsx'
+import { Advice, Badge, Problem, type Tone } from '../controls/states.tsx'
 import { agoText, sentenceText, timeText } from '../format-text.ts'
+import { splitAdvice } from '../terminal-advice.ts'
 import { type Reading, useOperation } from '../wallet/use-operation.tsx'
 import { hasBrowserWallet } from '../wallet/visitor.tsx'
 
@@ -88,14 +89,19 @@ function TargetRow(health: TargetHealth) {
         <span class="soft" title={timeText(since)}>
           {agoText(since)}
         </span>
-        {reason !== '' && <p>{sentenceText(reason)}</p>}
+        {reason !== '' && (
+          <div class="reason">
+            <Advice text={sentenceText(reason)} />
+          </div>
+        )}
         {state === 'failing' && <small>{effectText(health)}</small>}
         {changes.length > 1 && (
           <details>
             <summary>Last changes</summary>
             {changes.map(change => (
               <small key={change.at}>
-                {timeText(change.at)}: {[stateWords[change.state], change.reason].filter(Boolean).join(', ')}
+                {timeText(change.at)}:{' '}
+                {[stateWords[change.state], splitAdvice(change.reason).plain].filter(Boolean).join(', ')}
               </small>
             ))}
           </details>

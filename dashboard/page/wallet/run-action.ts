@@ -10,6 +10,7 @@ import {
 } from '../../overviews/action-events.ts'
 import { signDigest } from '../../overviews/key-signatures.ts'
 import { posting, request, send } from '../api.ts'
+import { errorText } from '../terminal-advice.ts'
 import { type BrowserWallet, walletError } from './browser-wallets.ts'
 import { readSession } from './session.ts'
 
@@ -57,7 +58,7 @@ export async function runAction<Result>(
           .catch(() => {})
       else if ('result' in event) return event.result as Result
       else if ('error' in event)
-        throw Object.assign(new Error(`${event.error.what}\n${event.error.hint}`), { code: event.error.code })
+        throw Object.assign(new Error(errorText(event.error)), { code: event.error.code })
     }
     throw new Error(
       'The connection ended before the result.\nIf this was a change, check whether it took effect.',
