@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { about, hex, type Infer, nonNegative, wholeNumber } from '../schema.ts'
-import { defineRoutes, numberParameter, type ResponseOf } from './route.ts'
+import { defineRoutes, type ResponseOf } from './route.ts'
 
 /** Replaces `/inxt` at the host of a site, for the routes that pages may call (edge/pipeline/public-routes.ts). */
 export const publicPath = '/.well-known/inxt'
@@ -123,10 +123,6 @@ const functionsSelfTest = v.object({
   ),
 })
 export type SelfTestResult = Infer<typeof functionsSelfTest>
-
-/** Maximum number of withdrawn sites that an edge announces, and likewise of roots. */
-export const withdrawnMax = 5000
-const withdrawn = v.pipe(v.array(v.pipe(v.string(), v.maxLength(120))), v.maxLength(withdrawnMax))
 
 const ends = v.array(v.object({ name: v.string(), endsAt: v.number() }))
 
@@ -337,32 +333,6 @@ const candidate = v.object({
   }),
 })
 
-/** The signed form is in services/publish/api/publication-receipt.ts. */
-const receipt = v.object({
-  chainId: wholeNumber,
-  host: about(v.string(), 'The name of the site with its suffix.'),
-  root: about(v.string(), 'The CID of the version.'),
-  sequence: about(wholeNumber, 'The number of the last change of the name.'),
-  block: about(
-    v.object({ number: wholeNumber, hash: v.string() }),
-    'The newest block that the edge had read.',
-  ),
-  storesAll: about(v.boolean(), 'If this is false, the edge fetches files from other edges.'),
-  signedAt: wholeNumber,
-  peerKey: about(v.string(), 'The Ed25519 key under which the edge is registered.'),
-  signature: v.string(),
-})
-
-const portList = v.optional(
-  v.pipe(
-    v.string(),
-    v.transform(text => text.split(',').filter(Boolean)),
-    v.array(v.pipe(numberParameter(1, 65_535), v.integer())),
-    v.maxLength(4),
-  ),
-  '',
-)
-
 export const edgeApi = defineRoutes({
   status: {
     method: 'GET',
@@ -370,50 +340,6 @@ export const edgeApi = defineRoutes({
     summary: 'Returns the state of the edge and its view of the network. It contains nothing about clients.',
     caller: 'page',
     response: edgeStatus,
-  },
-  condition: {
-    method: 'GET',
-    path: '/inxt/condition',
-    summary: 'Returns the time of the edge, and the work that other edges must not give it.',
-    caller: 'anybody',
-    rate: { perS: 20, burst: 200 },
-    response: v.object({
-      peer: v.string(),
-      now: about(nonNegative, 'The system time in ms since the epoch.'),
-      hasSkippedTime: about(
-        v.optional(v.boolean()),
-        'Whether it had a jump ahead or a long downtime in the last day, which no steady clock has confirmed.',
-      ),
-      unpaidCauses: about(
-        v.optional(withdrawn),
-        'For each of `unpaidSites`: `balance`, `cap`, `prices`, `daily-max`, `edge` or `name`.',
-      ),
-      withdrawal: v.object({
-        hasWrongClock: v.boolean(),
-        hasOldChain: v.optional(v.boolean()),
-        lacksZones: about(
-          v.optional(v.boolean()),
-          'Whether `hasOldChain` is set only because the edge is fetching its zones.',
-        ),
-        hasOldRights: about(
-          v.optional(v.boolean()),
-          'Whether its endpoints lag, so that it refuses uploads.',
-        ),
-        hasFullDisk: v.boolean(),
-        lacksIpv6: about(
-          v.optional(v.boolean()),
-          'Whether the machine has lost its registered IPv6 address.',
-        ),
-        deniedSites: about(withdrawn, 'The labels of the sites that its operator denies.'),
-        incompleteSites: about(withdrawn, 'The labels of the sites that it cannot serve completely.'),
-        unpaidSites: about(
-          v.optional(withdrawn),
-          'The incomplete sites that it refuses because they are not paid for.',
-        ),
-        deniedRoots: about(withdrawn, 'The CIDs that it does not store.'),
-        hasHttp3: about(v.optional(v.boolean()), 'Its HTTP/3 proxy is running.'),
-      }),
-    }),
   },
   probe: {
     method: 'GET',
@@ -500,13 +426,6 @@ export const edgeApi = defineRoutes({
       ),
     }),
   },
-  receipt: {
-    method: 'GET',
-    path: '/inxt/receipts/<name>',
-    summary: 'Returns a signed statement of which version of a site the edge serves now.',
-    caller: 'anybody',
-    response: receipt,
-  },
   domainClaims: {
     method: 'GET',
     path: '/inxt/domains/<domain>',
@@ -531,29 +450,12 @@ export const edgeApi = defineRoutes({
     needsKey: true,
     response: 'application/octet-stream',
   },
-  ports: {
-    method: 'GET',
-    path: '/inxt/ports',
-    summary: 'Tests whether the edge can reach ports of the caller. It contacts no other address.',
-    caller: 'anybody',
-    query: v.object({
-      tcp: about(portList, 'TCP ports, separated by commas.'),
-      dns: about(portList, 'UDP ports of a name server, separated by commas.'),
-    }),
-    response: v.object({
-      address: about(v.string(), 'The address that sent the request.'),
-      tcp: v.record(v.string(), v.boolean()),
-      dns: v.record(v.string(), v.boolean()),
-    }),
-  },
 })
 
 export type OverlayStatus = Infer<typeof overlayStatus>
 export type EdgeStatus = Infer<typeof edgeStatus>
 export type RegisteredEdge = Infer<typeof registeredEdge>
-export type Receipt = Infer<typeof receipt>
 export type WhyResponse = ResponseOf<typeof edgeApi.why>
-export type PortsResponse = ResponseOf<typeof edgeApi.ports>
 export type HoldersResponse = ResponseOf<typeof edgeApi.holders>
 export type RecordsResponse = ResponseOf<typeof edgeApi.records>
 

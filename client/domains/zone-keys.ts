@@ -3,7 +3,6 @@
 // By default, keys lie beside the user's settings and not beside the zone file, because that folder may be published.
 
 import { join } from 'node:path'
-import { edgeApi } from '../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { settingsFolder } from '../../base/io/environment-variables.ts'
@@ -15,6 +14,7 @@ import { fileNameOf } from '../../resolver/dnssec/key-file.ts'
 import { clockErrorMaxS, clockLeapOf, type Keyring, requireZone } from '../../resolver/dnssec/keyring.ts'
 import { firstKey, type Role, type Timing } from '../../resolver/dnssec/rollover.ts'
 import { foldCase, type Name, parseName } from '../../resolver/wire/name.ts'
+import { monitoringApi } from '../../services/monitoring/api.ts'
 
 export type KeyPassphrases = Parameters<typeof openKeyFolder>[2]
 
@@ -54,7 +54,7 @@ const askedPeersMax = 5
 
 async function confirmsClock(edges: readonly EdgeEndpoint[]): Promise<boolean> {
   const ask = (edge: EdgeEndpoint) =>
-    callEdge(edge, edgeApi.condition, { timeoutMs: 5000 }).catch(withoutFault)
+    callEdge(edge, monitoringApi.condition, { timeoutMs: 5000 }).catch(withoutFault)
   const times = (await Promise.all(edges.slice(0, askedPeersMax).map(ask))).flatMap(one => one?.now ?? [])
   return 2 * times.filter(at => Math.abs(at - Date.now()) <= 1000 * clockErrorMaxS).length > times.length
 }

@@ -1,8 +1,8 @@
 // Asks edges which sites they refuse as unpaid. The chain does not know an edge's credit.
 
-import { edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { monitoringApi } from '../../services/monitoring/api.ts'
 import { unpaidText } from '../../services/payments/api/unpaid-text.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -45,7 +45,7 @@ export async function unpaidWarnings(
 
 async function askForRefusals(all: readonly EdgeEndpoint[], sites: readonly string[]): Promise<Refusal[]> {
   const asking = all.slice(0, askedMax).map(async edge => {
-    const answer = await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault)
+    const answer = await callEdge(edge, monitoringApi.condition, { timeoutMs }).catch(withoutFault)
     const causes = new Map(answer?.withdrawal.unpaidSites?.map((site, i) => [site, answer.unpaidCauses?.[i]]))
     return answer === undefined ? [] : { address: edge.address, causes }
   })

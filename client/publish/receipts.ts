@@ -3,15 +3,13 @@
 
 import { verify } from 'node:crypto'
 import * as v from 'valibot'
-import type { Receipt } from '../../base/api/edge.ts'
-import { edgeApi } from '../../base/api/edge.ts'
 import { fromHex, utf8 } from '../../base/bytes.ts'
 import { publicKeyFrom } from '../../base/ed25519.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { readJson } from '../../base/io/file.ts'
 import { blockHash } from '../../registry-contract/io/name-history.ts'
-import { receiptText } from '../../services/publish/api/publication-receipt.ts'
+import { type Receipt, receiptApi, receiptText } from '../../services/publish/api/publication-receipt.ts'
 import { listEdges } from '../edges/registry-from-edges.ts'
 import type { Network, NetworkEdge } from '../network/network-profile.ts'
 import { openToRead } from '../network/open-to-read.ts'
@@ -31,7 +29,7 @@ const timeoutMs = { live: 3000, other: 1000 }
 /** Throws no Fault. */
 export async function askForReceipt(edge: NetworkEdge, name: string, root: string, waitMs = timeoutMs.live) {
   try {
-    const receipt = await callEdge(edge, edgeApi.receipt, { params: { name }, timeoutMs: waitMs })
+    const receipt = await callEdge(edge, receiptApi.receipt, { params: { name }, timeoutMs: waitMs })
     return { edge, receipt: receipt.root === root && isSigned(receipt) ? receipt : undefined }
   } catch (error) {
     if (!isFault(error)) throw error
@@ -107,7 +105,7 @@ export async function verifyReceipts({
 
 const receiptFile = v.object({
   version: v.literal(1),
-  receipts: v.pipe(v.array(edgeApi.receipt.response), v.minLength(1)),
+  receipts: v.pipe(v.array(receiptApi.receipt.response), v.minLength(1)),
 })
 
 /** Reads a file of receipts that `inxt publish` wrote. Faults: config/unreadable, state/broken. */

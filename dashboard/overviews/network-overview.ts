@@ -1,6 +1,6 @@
 // What the dashboard shows of a network: the reports of its edges in short, and the versions of a site.
 
-import { type EdgeStatus, edgeApi } from '../../base/api/edge.ts'
+import type { EdgeStatus } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { type EdgeReport, edgeReports } from '../../client/edges/status.ts'
@@ -9,6 +9,7 @@ import type { FileChange } from '../../client/publish/compare-versions.ts'
 import type { PublicationPlan } from '../../client/publish/dry-run.ts'
 import type { DescribedVersion, SitePreview } from '../../client/publish/version-history.ts'
 import type { Sites, TeamRole } from '../../registry-contract/names/team-change.ts'
+import { monitoringApi } from '../../services/monitoring/api.ts'
 import { type NetworkOverview, summarizeEdges } from './edge-summaries.ts'
 import type { AccountSite } from './site-pages.ts'
 
@@ -118,6 +119,6 @@ const timeoutMs = 3000
 /** The status only counts the sites that the operator refuses. */
 async function withDeniedLabels(report: EdgeReport) {
   if (!report.status?.content.deniedSites) return report
-  const condition = await callEdge(report.edge, edgeApi.condition, { timeoutMs }).catch(withoutFault)
+  const condition = await callEdge(report.edge, monitoringApi.condition, { timeoutMs }).catch(withoutFault)
   return { ...report, deniedLabels: condition?.withdrawal.deniedSites }
 }

@@ -1,7 +1,6 @@
 // GET /inxt/receipts/<name>: signs which version of a site this edge serves now
 // (services/publish/api/publication-receipt.ts).
 
-import { edgeApi } from '../../base/api/edge.ts'
 import { toHex, utf8 } from '../../base/bytes.ts'
 import { Fault, unknownNameMeaning } from '../../base/fault.ts'
 import { dateOf, realClock } from '../../base/io/clock.ts'
@@ -12,7 +11,7 @@ import { serve } from '../../edge/serve-route.ts'
 import type { ContentPart } from '../content/content-part.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { Network } from '../live-network.ts'
-import { receiptText } from './api/publication-receipt.ts'
+import { receiptApi, receiptText } from './api/publication-receipt.ts'
 
 export function receiptRoute(
   { settings }: EdgeContext,
@@ -20,7 +19,7 @@ export function receiptRoute(
   { follower, overlay }: Network,
   { pinnedSites, versions, denied }: Pick<ContentPart, 'pinnedSites' | 'versions' | 'denied'>,
 ): Routes {
-  return serve(edgeApi.receipt, async ({ params: { name: label } }) => {
+  return serve(receiptApi.receipt, async ({ params: { name: label } }) => {
     await versions.pending(label)
     if (denied.sites().has(label)) throw deniedFault(label)
     const version = versions.find(label)

@@ -3,13 +3,13 @@
 // An edge needs the other edges to open its services, so it is a member seconds before it listens. An edge behind a
 // closed firewall can still send, so each of its announcements revives it for a few seconds.
 
-import { edgeApi } from '../../base/api/edge.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Withdrawals } from '../../overlay/health/withdrawals.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { LiveEdge } from '../live-edges.ts'
+import { monitoringApi } from '../monitoring/api.ts'
 
 interface Options {
   readonly clock: Pick<Clock, 'now' | 'after'>
@@ -86,7 +86,7 @@ export class StartingEdges {
  * that a restart does not lift them.
  */
 export function isListening(edge: LiveEdge, withdrawals: Pick<Withdrawals, 'set'>): Promise<boolean> {
-  return callEdge(edge, edgeApi.condition, { timeoutMs: 2000 }).then(
+  return callEdge(edge, monitoringApi.condition, { timeoutMs: 2000 }).then(
     ({ peer, withdrawal }) => {
       if (peer === edge.peer) withdrawals.set(peer, withdrawal)
       return true

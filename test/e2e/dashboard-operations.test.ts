@@ -5,7 +5,6 @@ import { readdir, readFile, writeFile } from 'node:fs/promises'
 import { devNull } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { lockOwner } from '../../base/io/folder-lock.ts'
 import { openChainFor } from '../../cli/open-chain.ts'
@@ -37,6 +36,7 @@ import { NameTransactions } from '../../registry-contract/io/wallet/name-transac
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { hostingApi } from '../../services/hosting/api.ts'
 import { type Application, applicationFile } from '../../services/hosting/application.ts'
+import { monitoringApi } from '../../services/monitoring/api.ts'
 import { until } from '../harness/processes.ts'
 import { startTeamNetwork, type TeamNetwork } from './team-network.ts'
 import { describeTeamRecords } from './team-records.ts'
@@ -367,7 +367,7 @@ describe('operations of the dashboard', () => {
     const application: Application = {
       version: 1,
       build: 'first',
-      machines: [(await callEdge(edge!, edgeApi.condition)).peer],
+      machines: [(await callEdge(edge!, monitoringApi.condition)).peer],
       count: 1,
       entrance: { port: 80, health: '' },
       services: [

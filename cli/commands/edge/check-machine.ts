@@ -42,6 +42,7 @@ import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { isWithdrawn, requireNotWithdrawn } from '../../../services/chain/io/withdrawal-mark.ts'
 import { lostIpv6Hint } from '../../../services/health/problems.ts'
 import { compareClocks } from '../../../services/monitoring/io/compare-clocks.ts'
+import { reachabilityApi } from '../../../services/reachability/api.ts'
 import { checkFirewall } from './check-firewall.ts'
 import { checkHosting } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
@@ -123,7 +124,10 @@ export class MachineCheck {
     // Behind NAT, only other machines know the public address.
     const isTranslated = !local.includes(address) && !address.startsWith('127.')
     const ask = async (edge: EdgeEndpoint): Promise<string> =>
-      (await callEdge(edge, edgeApi.ports, { query: {}, timeoutMs: 2000 })).address.replace(/^::ffff:/, '')
+      (await callEdge(edge, reachabilityApi.ports, { query: {}, timeoutMs: 2000 })).address.replace(
+        /^::ffff:/,
+        '',
+      )
     const seen = isTranslated ? await Promise.any(others.slice(0, 3).map(ask)).catch(() => address) : address
     if (seen !== address && !local.includes(seen)) {
       const what = `other edges see this machine at ${printableText(seen)}, and not at ${address}`

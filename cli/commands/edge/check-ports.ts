@@ -1,7 +1,6 @@
 // Checks that the ports of an edge that does not run yet are free, and that other edges reach them.
 
 import { isIPv4 } from 'node:net'
-import { edgeApi, type PortsResponse } from '../../../base/api/edge.ts'
 import { readResponse } from '../../../base/api/response.ts'
 import type { QueryOf } from '../../../base/api/route.ts'
 import { targetOf } from '../../../base/api/route.ts'
@@ -14,6 +13,7 @@ import { openHint } from '../../../client/checks/check-running-edge.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { listenAddresses } from '../../../config/listen-addresses.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
+import { type PortsResponse, reachabilityApi } from '../../../services/reachability/api.ts'
 import { checkForwarding } from '../../web-server/check-forwarding.ts'
 import { explainTakenPort } from '../../web-server/taken-port.ts'
 import { openProbeListeners } from './probe-listeners.ts'
@@ -25,14 +25,14 @@ const answerMs = 10_000
 export async function askForPorts(
   settings: Settings,
   others: readonly EdgeEndpoint[],
-  query: QueryOf<typeof edgeApi.ports>,
+  query: QueryOf<typeof reachabilityApi.ports>,
 ): Promise<PortsResponse | undefined> {
   const localAddress = listenAddresses(settings).find(address => isIPv4(address) && address !== '0.0.0.0')
   const client = createHttpClient({ connectionsMax: 1, localAddress })
   const ask = async (edge: EdgeEndpoint): Promise<PortsResponse> => {
-    const url = edgeOrigin(edge) + targetOf(edgeApi.ports, { query })
+    const url = edgeOrigin(edge) + targetOf(reachabilityApi.ports, { query })
     const { status, body } = await client.request(url, { bytesMax: 10_000, totalMs: answerMs })
-    return readResponse(edgeApi.ports, edge.address, status, `${body}`)
+    return readResponse(reachabilityApi.ports, edge.address, status, `${body}`)
   }
   try {
     return await Promise.any(others.slice(0, askedMax).map(ask))

@@ -2,11 +2,11 @@
 
 import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
-import { edgeApi } from '../../../base/api/edge.ts'
 import { fromHex } from '../../../base/bytes.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { addressTowards } from '../../../base/io/source-address.ts'
 import { addressText, isPrivateAddress, parseIpv4 } from '../../../base/ip-address.ts'
+import { reachabilityApi } from '../../../services/reachability/api.ts'
 
 export interface Machine {
   /** Addresses of all interfaces. */
@@ -61,7 +61,7 @@ async function askForAddress(edges: readonly EdgeEndpoint[]): Promise<string | u
   const done = new AbortController()
   const answers = edges
     .slice(0, askedMax)
-    .map(edge => callEdge(edge, edgeApi.ports, { timeoutMs: answerMs, signal: done.signal }))
+    .map(edge => callEdge(edge, reachabilityApi.ports, { timeoutMs: answerMs, signal: done.signal }))
   const answer = await Promise.any(answers).catch(() => undefined)
   done.abort()
   const address = answer?.address.replace(/^::ffff:/, '') ?? ''

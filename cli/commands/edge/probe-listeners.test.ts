@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict'
 import { createServer } from 'node:net'
 import { test } from 'node:test'
-import { edgeApi } from '../../../base/api/edge.ts'
 import { isFault } from '../../../base/fault.ts'
 import { listenTcp } from '../../../base/io/listen.ts'
 import { callRoute } from '../../../edge/testing-routes.ts'
+import { reachabilityApi } from '../../../services/reachability/api.ts'
 import { createPortCheck } from '../../../services/reachability/io/port-check-route.ts'
 import { openProbeListeners } from './probe-listeners.ts'
 
@@ -17,7 +17,7 @@ async function freePort(): Promise<number> {
 }
 
 const routes = createPortCheck()
-const check = (query: string) => callRoute(routes, edgeApi.ports, { client: '127.0.0.1', query })
+const check = (query: string) => callRoute(routes, reachabilityApi.ports, { client: '127.0.0.1', query })
 
 test('an edge reaches the ports of a machine that prepares to run another one, and no others', async () => {
   const [http, dns, closed] = [await freePort(), await freePort(), await freePort()]

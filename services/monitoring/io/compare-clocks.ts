@@ -1,6 +1,5 @@
 // Compares the clock of this machine with those of other edges, for a running edge and for `inxt doctor`.
 
-import { edgeApi } from '../../../base/api/edge.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { realClockHistory } from '../../../base/io/real-clock-history.ts'
@@ -9,6 +8,7 @@ import { sample } from '../../../base/random.ts'
 import { clockErrorMs, clockToleranceMs, type TieEvidence } from '../../../overlay/health/clock-vote.ts'
 import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
+import { monitoringApi } from '../api.ts'
 
 const votersMax = 6
 const timeoutMs = 1500
@@ -32,7 +32,7 @@ export async function compareClocks(
 ): Promise<number | undefined> {
   let areOthersWrong = true
   const offsetTo = async (edge: EdgeEndpoint): Promise<number[]> => {
-    const answer = await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault)
+    const answer = await callEdge(edge, monitoringApi.condition, { timeoutMs }).catch(withoutFault)
     if (answer === undefined) return []
     const offsetMs = noteClock(answer)
     if (Math.abs(offsetMs) > clockToleranceMs && !answer.withdrawal.hasWrongClock) areOthersWrong = false

@@ -5,7 +5,7 @@
 // for this purpose, because an edge with a wrong clock cannot publish any.
 
 import { join } from 'node:path'
-import { type EdgeStatus, edgeApi, withdrawnMax } from '../../../base/api/edge.ts'
+import type { EdgeStatus } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { tryWrite, watchDisk } from '../../../base/io/disk-check.ts'
@@ -29,6 +29,7 @@ import { Problems } from '../../health/problems.ts'
 import { type LiveEdge, withPeer } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
 import { endpointProblem, leavesDns, stalledProblem } from '../../names/standing-text.ts'
+import { monitoringApi, withdrawnMax } from '../api.ts'
 import { Ipv6Presence } from '../ipv6-presence.ts'
 import { OutdatedSites } from '../outdated-sites.ts'
 import { compareClocks, noteClock } from './compare-clocks.ts'
@@ -129,7 +130,7 @@ export class Health {
 
   routes(keys: KeyCheck): Routes {
     const { overlay } = this.#parts.network
-    return serve(edgeApi.condition, async request => {
+    return serve(monitoringApi.condition, async request => {
       const withdrawal = (await keys.refusalOf(request))
         ? { ...this.#published, ...noSites }
         : withdrawalInView(this.#published, await keys.viewOf(request))
@@ -310,7 +311,8 @@ export class Health {
     if (gone.filter(peer => network.withdrawals.set(peer, undefined)).length > 0) network.changed()
     const read = async ({ id, incarnation }: (typeof due)[number]): Promise<void> => {
       const edge = network.members().find(({ peer }) => peer === id)
-      const answer = edge && (await callEdge(edge, edgeApi.condition, { timeoutMs }).catch(withoutFault))
+      const answer =
+        edge && (await callEdge(edge, monitoringApi.condition, { timeoutMs }).catch(withoutFault))
       if (answer?.peer !== id) return
       this.#schedule.succeeded(id, incarnation)
       if (Math.abs(noteClock(answer)) > clockToleranceMs) this.#isClockInDoubt = true

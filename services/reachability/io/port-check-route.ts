@@ -3,10 +3,10 @@
 // An operator uses it before the edge is registered, when nobody observes it yet. Only the address that sent the
 // request is contacted, so nobody can have a third party scanned.
 
-import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault } from '../../../base/fault.ts'
 import type { Routes } from '../../../edge/dependencies.ts'
 import { serve } from '../../../edge/serve-route.ts'
+import { reachabilityApi } from '../api.ts'
 import { reachesDns, reachesTcp } from './probe-port.ts'
 
 const timeoutMs = 3_000
@@ -14,7 +14,7 @@ const checksMax = 8
 
 export function createPortCheck(): Routes {
   let running = 0
-  return serve(edgeApi.ports, async ({ client, query }) => {
+  return serve(reachabilityApi.ports, async ({ client, query }) => {
     if (running >= checksMax) throw new Fault('net/limited', 'too many ports are checked at the moment')
     const reached = async (
       ports: readonly number[],

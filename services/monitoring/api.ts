@@ -1,0 +1,56 @@
+// The route at which an edge tells the others its time, and the work from which it has withdrawn.
+
+import * as v from 'valibot'
+import { defineRoutes } from '../../base/api/route.ts'
+import { about, nonNegative } from '../../base/schema.ts'
+
+/** Maximum number of withdrawn sites that an edge announces, and likewise of roots. */
+export const withdrawnMax = 5000
+const withdrawn = v.pipe(v.array(v.pipe(v.string(), v.maxLength(120))), v.maxLength(withdrawnMax))
+
+export const monitoringApi = defineRoutes({
+  condition: {
+    method: 'GET',
+    path: '/inxt/condition',
+    summary: 'Returns the time of the edge, and the work that other edges must not give it.',
+    caller: 'anybody',
+    rate: { perS: 20, burst: 200 },
+    response: v.object({
+      peer: v.string(),
+      now: about(nonNegative, 'The system time in ms since the epoch.'),
+      hasSkippedTime: about(
+        v.optional(v.boolean()),
+        'Whether it had a jump ahead or a long downtime in the last day, which no steady clock has confirmed.',
+      ),
+      unpaidCauses: about(
+        v.optional(withdrawn),
+        'For each of `unpaidSites`: `balance`, `cap`, `prices`, `daily-max`, `edge` or `name`.',
+      ),
+      withdrawal: v.object({
+        hasWrongClock: v.boolean(),
+        hasOldChain: v.optional(v.boolean()),
+        lacksZones: about(
+          v.optional(v.boolean()),
+          'Whether `hasOldChain` is set only because the edge is fetching its zones.',
+        ),
+        hasOldRights: about(
+          v.optional(v.boolean()),
+          'Whether its endpoints lag, so that it refuses uploads.',
+        ),
+        hasFullDisk: v.boolean(),
+        lacksIpv6: about(
+          v.optional(v.boolean()),
+          'Whether the machine has lost its registered IPv6 address.',
+        ),
+        deniedSites: about(withdrawn, 'The labels of the sites that its operator denies.'),
+        incompleteSites: about(withdrawn, 'The labels of the sites that it cannot serve completely.'),
+        unpaidSites: about(
+          v.optional(withdrawn),
+          'The incomplete sites that it refuses because they are not paid for.',
+        ),
+        deniedRoots: about(withdrawn, 'The CIDs that it does not store.'),
+        hasHttp3: about(v.optional(v.boolean()), 'Its HTTP/3 proxy is running.'),
+      }),
+    }),
+  },
+})
