@@ -65,6 +65,7 @@ test('keeps what happened, and names that only resemble a command', () => {
   for (const plain of [
     'The key --note has no value.',
     'not published: --draft.html',
+    'not published: --old-draft.html, notes.txt',
     'example.org: it is served from the records of `inxt domain dns`',
     'The function failed: INXT_KEY is undefined',
     'These pages fail:\n  /inxt notes.html\n\n  /a --b.html\nRepair them.',

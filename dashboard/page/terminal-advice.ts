@@ -2,12 +2,14 @@
 
 import { faultCodes } from '../../base/fault.ts'
 
-const commandOrVariable =
-  /(^|[\s`(])((inxt|systemctl|journalctl|npm) |sudo[ .]|timedatectl|--[a-z]|Run th(e|is) command (?!again))|\b(INXT_[A-Z]|NODE_EXTRA_|[A-Z]+_(PROXY|ENV)\b)/
+const commandStart =
+  /(^|[\s`(])((inxt|systemctl|journalctl|npm) |sudo[ .]|timedatectl|--[a-z]|Run th(e|is) command (?!again))/
+const variable = /\b(INXT_[A-Z]|NODE_EXTRA_|[A-Z]+_(PROXY|ENV)\b)/
+const commandOrVariable = new RegExp(`${commandStart.source}|${variable.source}`)
 const repeatCommand = /\b(r)(un (the|this|the same) command again|epeat (the|this) command)/gi
 /** End of a clause that is complete without the rest: "Renew it: inxt …", or "Wait, or use --force". */
 const clauseEnd =
-  /, or |, because of --|(?<!with|[Rr]un)[:;] (`?(inxt|sudo|--[a-z]+) |(see|run|use|put|[a-z, ]+ (with|run)) `?(inxt |sudo |--))/g
+  /, or |, because of --|(?<!with|[Rr]un)[:;] ((see|use|put|[a-z, ]*(with|run)) )?`?(inxt |sudo |--(?!\S+\.\w))/g
 /** A purpose with its commands on the following lines counts as one sentence. */
 const sentences = /To [^.\n]*:(\ninxt .*)+\n?|[^\n]*?(\. (?!Then )|\n|$)/g
 
