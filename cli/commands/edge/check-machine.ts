@@ -124,10 +124,7 @@ export class MachineCheck {
     // Behind NAT, only other machines know the public address.
     const isTranslated = !local.includes(address) && !address.startsWith('127.')
     const ask = async (edge: EdgeEndpoint): Promise<string> =>
-      (await callEdge(edge, reachabilityApi.ports, { query: {}, timeoutMs: 2000 })).address.replace(
-        /^::ffff:/,
-        '',
-      )
+      (await callEdge(edge, reachabilityApi.ports, { timeoutMs: 2000 })).address.replace(/^::ffff:/, '')
     const seen = isTranslated ? await Promise.any(others.slice(0, 3).map(ask)).catch(() => address) : address
     if (seen !== address && !local.includes(seen)) {
       const what = `other edges see this machine at ${printableText(seen)}, and not at ${address}`
