@@ -1,5 +1,6 @@
 // Reads the worked examples of a guide, and compares their output with that of the real commands. An example is a
 // `console` block, in which each line that begins with `$ ` is a command, and the lines below it are its output.
+// As in a shell, a backslash continues a command on the next line.
 
 import assert from 'node:assert/strict'
 import { readFile } from 'node:fs/promises'
@@ -13,24 +14,31 @@ export interface Step {
 
 /** Returns the commands of a page of docs/, or of one of its sections. */
 export async function stepsIn(page: string, section?: string): Promise<Step[]> {
+  return (await blocksIn(page, section)).flat()
+}
+
+/** Returns the same commands as `stepsIn`, with one list for each block. */
+export async function blocksIn(page: string, section?: string): Promise<Step[][]> {
   const text = await readFile(join(import.meta.dirname, '../../docs', page), 'utf8')
   const part = section ? (text.split(/^#+ /m).find(one => one.startsWith(`${section}\n`)) ?? '') : text
   // The examples in a numbered list are indented.
   const unindented = part.replaceAll(/^ {3}```console\n.*?```$/gms, block => block.replaceAll(/^ {3}/gm, ''))
-  const steps = [...unindented.matchAll(/^```(sh|console)\n(.*?)^```/gms)].flatMap(
+  const blocks = [...unindented.matchAll(/^```(sh|console)\n(.*?)^```/gms)].map(
     ([, kind, block = '']): Step[] =>
       kind === 'sh'
         ? block
             .trim()
             .split('\n')
             .map(command => ({ command }))
-        : [...block.matchAll(/^\$ (.*)\n((?:(?!\$ ).*\n)*)/gm)].map(([, command = '', output = '']) => ({
-            command,
-            output,
-          })),
+        : [...block.matchAll(/^\$ ((?:.*\\\n)*.*)\n((?:(?!\$ ).*\n)*)/gm)].map(
+            ([, command = '', output = '']) => ({
+              command,
+              output,
+            }),
+          ),
   )
-  assert.ok(steps.length > 0, `${page} has no commands in "${section}"`)
-  return steps
+  assert.ok(blocks.flat().length > 0, `${page} has no commands in "${section}"`)
+  return blocks
 }
 
 /** Empty lines and repeated spaces are ignored. "…" matches any text in a line, or any lines if it stands alone. */
