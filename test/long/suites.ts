@@ -274,8 +274,8 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'the shipped units and a restore, in empty containers',
     ...platform('systemd'),
     usualS: 172,
-    covers: [...archive, 'services/backups'],
-    debian: ['systemd-container'],
+    covers: [...archive, 'services/backups', 'cli/commands/resolver', 'docs/resolver/installation.md'],
+    debian: ['systemd-container', 'dnsmasq-base'],
   },
   'platforms-arm64': {
     summary: 'the archive for arm64 with its add-ons, under qemu',
