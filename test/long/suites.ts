@@ -385,12 +385,35 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: ['base/io', 'client', 'docs/operating/tutorial.md'],
     debian: ['squid', 'tcpdump'],
   },
-  'operating-guides': {
+  'operating-guides-emergencies': {
     summary: 'the output that the guides show for a team, a stolen server, a failover and a disaster',
-    command: 'test/operating-guides.ts',
+    command: 'test/operating-guides/emergencies.ts',
     usualS: 353,
     covers: ['cli', 'client/team', 'client/theft', 'docs/operating', 'docs/publishing/projects.md'],
     debian: ['nginx'],
+  },
+  'operating-guides-routine': {
+    summary:
+      'the output that the guides show for troubleshooting, imports, health checks, HAProxy and a split',
+    command: 'test/operating-guides/routine.ts',
+    usualS: 264,
+    covers: [
+      'cli',
+      'docs/domains/imports.md',
+      'docs/operating',
+      'docs/publishing/sign-in.md',
+      'docs/troubleshooting.md',
+    ],
+    debian: ['haproxy'],
+    conda: ['oauth2-proxy'],
+  },
+  'operating-guides-upgrade': {
+    summary: 'the output that docs/upgrade.md shows for an upgrade under systemd, and for going back',
+    command: 'test/operating-guides/upgrade.ts',
+    preparation: 'test/installation/prepare.ts --earlier',
+    usualS: 226,
+    covers: ['cli/commands/upgrade', 'docs/upgrade.md'],
+    debian: ['systemd-container'],
   },
   'web-servers': {
     summary:

@@ -1,72 +1,19 @@
-// `npm run test:long -- operating-guides`: compares the worked examples of the guides to a private network with the
-// real output. A team works with three servers, loses one after another, and restores the last one from a backup.
+// `npm run test:long -- operating-guides-emergencies`: compares the worked examples of the guides with the real output.
+// A team works with three servers, loses one after another, and restores the last one from a backup.
 
-import assert from 'node:assert/strict'
-import { chmod, copyFile, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
-import { openOutsideWorld } from './bed/outside-world.ts'
-import { bootServer, installPackage, type Server } from './bed/servers.ts'
-import { openTestbed } from './bed/testbed.ts'
-import { temporaryFolder } from './harness/place.ts'
-import { outputOf, until } from './harness/processes.ts'
-import { filesIn, writeFiles } from './manual/devnet-example.ts'
-import { assertOutput, type Step, stepsIn } from './manual/examples.ts'
-import { enterPrivateNetwork } from './private-network.ts'
+import type { Server } from '../bed/servers.ts'
+import { until } from '../harness/processes.ts'
+import { filesIn, writeFiles } from '../manual/devnet-example.ts'
+import { type Step, stepsIn } from '../manual/examples.ts'
+import { enterPrivateNetwork } from '../private-network.ts'
+import { follow, prints, run } from './follow.ts'
+import { openTeamLab } from './team-lab.ts'
 
 enterPrivateNetwork()
 await using stack = new AsyncDisposableStack()
-const folder = await temporaryFolder('guides', stack)
-const bed = await openTestbed([0, 1, 2, 3].map((i, _, all) => all.map(k => (i === k ? 0 : 2))))
-stack.defer(() => bed.close())
-const [prefix, world] = await Promise.all([installPackage(folder), openOutsideWorld(bed, 4, folder)])
-await copyFile(world.authorityFile, join(prefix, 'pebble.crt'))
-await chmod(join(prefix, 'pebble.crt'), 0o644)
-await writeFile(join(prefix, 'issuer.pem'), world.issuer)
-const variables = ['CURL_CA_BUNDLE=/usr/local/issuer.pem', 'NODE_EXTRA_CA_CERTS=/usr/local/issuer.pem']
-const boot = (machine: number) => bootServer(bed, machine, prefix, world.resolver, { variables })
-const [first, second, third, laptop] = await Promise.all([boot(1), boot(2), boot(3), boot(4)])
-
-const bedOptions = `--set domains.roots=${world.root} --set certificates.trustFile=/usr/local/pebble.crt`
-const originOption = `--set origin.privateNetworks=${laptop.address}/32`
-const createOptions = `${bedOptions} --authority ${world.directoryUrl} ${originOption}`
-const records = new Set([`origin 1 A ${laptop.address}`])
-
-interface Adaptation {
-  /** Shell text before and after the command. */
-  readonly before?: string
-  readonly after?: string
-  /** Texts of the guide, and what stands for them here. */
-  readonly replaced?: Readonly<Record<string, string>>
-  readonly code?: number
-}
-
-/** Returns the output. A difference fails the suite only at its end, so that one run lists all outdated examples. */
-async function follow(server: Server, step: Step | undefined, adaptation: Adaptation = {}): Promise<string> {
-  assert.ok(step?.output !== undefined, `the guide shows no output for ${step?.command}`)
-  const { before = '', after = '', replaced, code = 0 } = adaptation
-  const pairs = Object.entries({ ...replaced, '203.0.113.': first.address.replace(/\d+$/, '') })
-  const adapt = (text: string): string => pairs.reduce((all, [from, to]) => all.replaceAll(from, to), text)
-  const command = adapt(step.command)
-  const result = await server.run(`${before} ${command} ${after} 2>&1`)
-  console.log(`${Math.round(performance.now() / 1000)} s: ${step.command}\n${result.stdout}`)
-  try {
-    assert.equal(result.code, code)
-    assertOutput({ command, output: adapt(step.output) }, result.stdout)
-  } catch {
-    console.log(`DIFFERENT: the exit code is ${result.code}. Expected ${code}, and:\n${step.output}`)
-    process.exitCode = 1
-  }
-  return result.stdout
-}
-
-const run = async (server: Server, line: string): Promise<string> => outputOf(await server.run(line), line)
-
-function prints(server: Server, line: string, expected: RegExp): Promise<boolean> {
-  return until(line, 180_000, async () => {
-    assert.match((await server.run(line)).stdout, expected)
-    return true
-  })
-}
+const { world, first, second, third, laptop, createOptions, records, createNetwork } =
+  await openTeamLab(stack)
 
 async function destroy(server: Server): Promise<void> {
   await run(server, 'kill -9 $(cat /run/edge.pid)')
@@ -81,19 +28,6 @@ async function meetWebServer(): Promise<void> {
   await follow(first, create, { after: createOptions, code: 1 })
   await run(first, 'nginx -s stop')
   await prints(first, 'ss -Hltn', /^$/)
-}
-
-async function createNetwork(): Promise<void> {
-  async function setUp(server: Server, line: string): Promise<string> {
-    const output = await run(server, line)
-    for (const record of output.match(/\S+ 86400 IN .*/g)!) records.add(record)
-    await world.setRecords(records)
-    return output
-  }
-  const created = await setUp(first, `inxt network create --domain cdn.example.org ${createOptions}`)
-  const [forEdges, , forAdministrator] = created.match(/inxt1_\S+/g)!
-  for (const server of [second, third]) await setUp(server, `inxt edge join ${forEdges} ${bedOptions}`)
-  await run(laptop, `inxt network join ${forAdministrator} --as ada`)
 }
 
 async function moveProject(): Promise<void> {
@@ -171,7 +105,7 @@ async function recoverFromDisaster(): Promise<void> {
 }
 
 await meetWebServer()
-await createNetwork()
+await createNetwork([second, third])
 await moveProject()
 await manageTeam()
 await run(laptop, 'echo example | inxt secret set STRIPE_KEY mysite --yes')
