@@ -122,6 +122,11 @@ export class Session {
     if (ends) this.#localEnd(stream)
   }
 
+  /** Whether the flow control window of the connection allows any data. */
+  get hasWindow(): boolean {
+    return this.#sendWindow > 0
+  }
+
   isOpen(id: number): boolean {
     return this.#streams.has(id)
   }

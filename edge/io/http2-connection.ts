@@ -130,7 +130,7 @@ export class Http2Connection implements HttpConnection {
     for (const event of this.#session.receive(bytes, this.#context.clock.now())) this.#handle(event)
     // TLS reports each record by itself, so more requests may follow in this turn.
     if ((this.#unansweredBytes += bytes.length) > unansweredBytesMax) this.#write()
-    else this.#flush()
+    this.#flush()
     if (this.#socket.writableLength > unsentBytesMax) this.#socket.pause()
   }
 
@@ -240,8 +240,7 @@ export class Http2Connection implements HttpConnection {
     if (trailers !== undefined || !(body === undefined || isSmall)) return false
     const bytes = body as Uint8Array | undefined
     const isEmpty = bytes === undefined || bytes.length === 0
-    if (this.#socket.writableNeedDrain) return false
-    if (!isEmpty && !this.#queue.hasRoomFor(stream, bytes.length)) return false
+    if (isEmpty ? this.#socket.writableNeedDrain : !this.#queue.hasRoomFor(stream, bytes.length)) return false
     this.#session.respond(stream, response, isEmpty)
     if (!isEmpty) this.#queue.sendWhole(stream, bytes)
     return true
@@ -336,8 +335,10 @@ export class Http2Connection implements HttpConnection {
     if (typeof sent === 'boolean') return sent
     const { unsentBytes, meter } = this.#context
     const { network } = this.#client
-    if (unsentBytes.acquire(network, heldBytes))
-      return sent.finally(() => unsentBytes.release(network, heldBytes))
+    if (unsentBytes.acquire(network, heldBytes)) {
+      void sent.then(() => unsentBytes.release(network, heldBytes))
+      return sent
+    }
     meter.count('http.limited.buffers')
     this.#queue.cancel(sender.stream)
     this.#session.reset(sender.stream, codes.enhanceYourCalm)
@@ -350,8 +351,7 @@ export class Http2Connection implements HttpConnection {
     this.#isFlushing = true
     setImmediate(() => {
       this.#isFlushing = false
-      if (this.#queue.isEmpty) return this.#write()
-      this.#queue.fill()
+      if (!this.#queue.fill()) return this.#write()
       // Waits for all microtasks, in which a source may add more chunks to this write.
       queueMicrotask(() => process.nextTick(() => this.#write()))
     })

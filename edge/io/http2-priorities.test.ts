@@ -45,7 +45,7 @@ async function* chunks(count: number, sizeBytes: number): AsyncGenerator<Uint8Ar
   for (let i = 0; i < count; i++) yield new Uint8Array(sizeBytes)
 }
 
-function visit({ windowBytes = 1024 * mib, isForwarder = false } = {}) {
+function visit({ windowBytes = 1024 * mib, connectionBytes = 1024 * mib, isForwarder = false } = {}) {
   const responses: IngressResponse[] = []
   const ended: string[] = []
   const names = new Map<number, string>()
@@ -63,7 +63,7 @@ function visit({ windowBytes = 1024 * mib, isForwarder = false } = {}) {
   new Http2Connection(context, socket, clientOf(context, { address: '127.0.0.1', isForwarder }, true))
   const send = (...frames: Uint8Array[]): void => void socket.emit('data', Buffer.concat(frames))
   send(preface, settingsFrame({ [settings.initialWindowSize]: windowBytes }))
-  send(frame(frameTypes.windowUpdate, 0, 0, integers(1024 * mib)))
+  send(frame(frameTypes.windowUpdate, 0, 0, integers(connectionBytes - 65_535)))
   const encoder = new Encoder()
 
   function request(
@@ -240,6 +240,30 @@ describe('no HTTP/2 response blocks another', () => {
     for (let i = 0; i < 20; i++) request('urgent', { priority: 'u=0' })
     assert.equal((await read(2 * mib)).order.slice(0, 19), 'urgent least urgent')
   })
+})
+
+for (const otherBytes of [0, 8 * kib])
+  test(`responses go on when the connection's window opens beside ${otherBytes} other bytes`, async () => {
+    const { request, read, send } = visit({ connectionBytes: 100 * kib })
+    request('a', { priority: 'u=1' })
+    request('b', { priority: 'u=2' })
+    assert.deepEqual((await read()).bytesOf, { a: 100 * kib })
+    const unknownType = 0xf0
+    send(
+      frame(frameTypes.windowUpdate, 0, 0, integers(mib)),
+      frame(unknownType, 0, 0, Buffer.alloc(otherBytes)),
+    )
+    assert.deepEqual((await read()).bytesOf, { a: 100 * kib, b: 200 * kib })
+  })
+
+test('small responses do not pile up in the socket of a client that reads nothing', async () => {
+  const { request, read, socket } = visit()
+  for (let i = 0; i < 50; i++) {
+    request('a', { sizeBytes: 10 * kib })
+    await setImmediate()
+  }
+  assert.ok(socket.writableLength < 70 * kib, `${socket.writableLength} bytes`)
+  assert.deepEqual((await read()).bytesOf, { a: 500 * kib })
 })
 
 test('a waiting HTTP/2 response ends with its stream or its connection', async () => {

@@ -38,7 +38,7 @@ export class SendQueue {
     this.#session = session
     this.#scheduler = scheduler
     this.#onWritten = () => {
-      if (!this.isEmpty) onRoom()
+      if (!this.isEmpty && session.hasWindow) onRoom()
     }
     this.#limit = new UnsentLimit(socket, this.#onWritten)
   }
@@ -47,7 +47,10 @@ export class SendQueue {
     return this.#chunks.size === 0
   }
 
-  /** Whether a body may skip the queue, by `sendWhole`. */
+  /**
+   * Whether a body may skip the queue, by `sendWhole`. It need not wait for 'drain': TLS reports a write a turn after
+   * the kernel has taken it, and a near client has sent its next requests by then.
+   */
   hasRoomFor(stream: number, sizeBytes: number): boolean {
     if (!this.isEmpty || sizeBytes > Math.min(this.#socketRoom(), this.#session.room(stream))) return false
     if (sizeBytes > this.#room()) this.#limit.renew('page')
@@ -68,9 +71,7 @@ export class SendQueue {
     }
     const chunk: Chunk = { sender, bytes, isEnd, at: 0, resolve: undefined }
     this.#chunks.add(sender.stream, chunk)
-    const isDue =
-      bytes.length === 0 || (bytes.length <= this.#room() && this.#scheduler.next(this.#ready()) === sender)
-    if (isDue && this.#takeTurn(chunk)) return true
+    if ((bytes.length === 0 || this.#isDue(chunk)) && this.#takeTurn(chunk)) return true
     return new Promise(resolve => {
       chunk.resolve = resolve
     })
@@ -85,19 +86,25 @@ export class SendQueue {
     for (const { sender } of this.#chunks.values()) this.cancel(sender.stream)
   }
 
-  /** Makes the frames for one write. */
-  fill(): void {
-    if (this.isEmpty || this.#socketRoom() <= 0) return
+  /** Makes the frames for one write. Returns whether a source may be about to add its next chunk. */
+  fill(): boolean {
+    if (this.isEmpty || !this.#maySend() || this.#socketRoom() <= 0) return false
     const ready = this.#ready()
     if (ready.length > 0) this.#limit.renew(ready.every(isLong) ? 'download' : 'page')
-    while (ready.length > 0 && this.#room() > 0 && this.#session.untakenBytes < partBytes) {
+    while (
+      ready.length > 0 &&
+      this.#maySend() &&
+      this.#room() > 0 &&
+      this.#session.untakenBytes < partBytes
+    ) {
       const sender = this.#scheduler.next(ready)!
       const chunk = this.#chunks.get(sender.stream)!
       const isComplete = this.#takeTurn(chunk)
       // The source may have its next chunk at hand, which less urgent responses must not overtake.
-      if (isComplete && !chunk.isEnd) return
+      if (isComplete && !chunk.isEnd) return true
       if (isComplete || this.#session.room(sender.stream) <= 0) ready.splice(ready.indexOf(sender), 1)
     }
+    return false
   }
 
   write(): void {
@@ -109,12 +116,20 @@ export class SendQueue {
       if (isCopied) endLoan(body)
   }
 
+  #isDue({ sender, bytes }: Chunk): boolean {
+    return this.#maySend() && bytes.length <= this.#room() && this.#scheduler.next(this.#ready()) === sender
+  }
+
+  #maySend(): boolean {
+    return this.#session.hasWindow && !this.#socket.writableNeedDrain
+  }
+
   #room(): number {
     return Math.min(this.#socketRoom(), this.#limit.allowedBytes - this.#session.untakenBytes)
   }
 
   #socketRoom(): number {
-    if (this.#socket.writableNeedDrain || this.#socket.writableEnded) return 0
+    if (this.#socket.writableEnded) return 0
     const limit = Math.min(this.#limit.writeBytes - headBytes, 2 * partBytes)
     return limit - this.#socket.writableLength - this.#session.untakenBytes
   }

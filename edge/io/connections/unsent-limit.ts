@@ -7,6 +7,7 @@ import type { Socket } from 'node:net'
 import { realClock } from '../../../base/io/clock.ts'
 import { nativeTcp } from '../../../base/io/native-tcp.ts'
 import { descriptorOf } from '../../../base/io/socket-handle.ts'
+import { joinedBytesMax } from './write-buffer.ts'
 
 /** How long the unsent bytes should last. A download gets more, so that a busy thread does not slow it down. */
 const reserveMs = { page: 10, download: 100 }
@@ -31,6 +32,7 @@ export class UnsentLimit {
   readonly #socket: Socket
   readonly #retry: () => void
   readonly #native = nativeTcp()
+  #use: keyof typeof reserveMs = 'page'
   #polls = 0
   #isPolling = false
 
@@ -40,9 +42,10 @@ export class UnsentLimit {
     this.renew('page')
   }
 
-  /** Measures the connection. If that allows no bytes, `retry` is called later. */
+  /** Measures the connection, unless the largest write is still allowed. If no bytes are, `retry` is called later. */
   renew(use: keyof typeof reserveMs): void {
-    if (this.#isPolling) return
+    if (this.#isPolling || (use === this.#use && this.allowedBytes >= joinedBytesMax)) return
+    this.#use = use
     const descriptor = descriptorOf(this.#socket) ?? -1
     const measured = this.#native?.limitUnsent(descriptor, reserveMs[use])
     const bytes = measured ?? assumedBytesPerMs * reserveMs[use]
