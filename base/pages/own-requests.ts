@@ -1,7 +1,8 @@
 // How the requests that INXT makes by itself are recognised, and which address they have.
 
 /** Matches the User-Agent of smoke tests, probes and health checks. Anybody can send it, so it must grant nothing. */
-export const isOwnAgent = (agent: string): boolean => /^inxt(-[a-z-]+)?$/.test(agent)
+export const isOwnAgent = (agent: string): boolean =>
+  agent.startsWith('inxt') && /^inxt(-[a-z-]+)?$/.test(agent)
 
 /**
  * Client address of a request that begins on the server of an edge: the IPv4 dummy address (RFC 7600). Origins often

@@ -8,11 +8,11 @@ import type { IngressStep } from '../request-context.ts'
 import { emptyResponse } from '../semantics/message.ts'
 
 export const siteMethods: readonly string[] = ['GET', 'HEAD', 'OPTIONS']
+const allow = ['Allow', siteMethods.join(', ')] as const
 
 export function allowedMethods(): IngressStep {
   return (context, next) => {
     const { method: requested } = context.request
-    const allow = ['Allow', siteMethods.join(', ')] as const
     if (requested === 'OPTIONS') return emptyResponse(204, [allow])
     if (siteMethods.includes(requested)) return next(context)
     const text = {

@@ -117,8 +117,7 @@ class CacheRequest {
   /** Forwards a GET or HEAD, whose response may end the stored copies. */
   #forward(context: RequestContext): Answer {
     const { store, withdrawn } = this.#cache
-    const { otherOrigins, path } = this.#address
-    const keys: PageKeys = [this.#key, `${otherOrigins} ${path}`]
+    const keys: PageKeys = [this.#key, `${this.#otherOrigins()} ${this.#address.path}`]
     const before = store.withdrawals
     // The shield may not know of the withdrawal, and would hand back its own copy.
     const avoidsShield =
@@ -128,6 +127,13 @@ class CacheRequest {
       response =>
         withdrawn.examine(keys, context.request, response, before)?.then(() => response) ?? response,
     )
+  }
+
+  /** Returns the `origins` of the address for the other of HTTP and HTTPS, at its usual port. */
+  #otherOrigins(): string {
+    const { secure, proxied } = this.#request
+    const { host } = required(this.#context, 'authority')
+    return `${secure ? 'http://' : 'https://'}${host} ${this.#cache.origin.name} ${proxied?.alias ?? ''}`
   }
 
   get #next(): Next {
@@ -295,11 +301,11 @@ class CacheRequest {
   }
 
   async #otherMethod(): Promise<IngressResponse> {
-    const { origins, otherOrigins, path } = this.#address
+    const { origins, path } = this.#address
     const response = await this.#bypass('method', this.#nextStep)
     if (isSafe(this.#request.method)) return response
     for (const gone of invalidated(origins.split(' '), path, response))
-      for (const one of [origins, otherOrigins]) this.#cache.store.invalidate(`${one} ${gone}`)
+      for (const one of [origins, this.#otherOrigins()]) this.#cache.store.invalidate(`${one} ${gone}`)
     return response
   }
 
@@ -330,8 +336,6 @@ type Fwd = Extract<CacheOutcome, { fwd: string }>['fwd']
 interface CacheAddress {
   /** The origin as the client named it and as the edge names it, and the alias of the path, separated by spaces. */
   readonly origins: string
-  /** The same for the other of HTTP and HTTPS, at its usual port. */
-  readonly otherOrigins: string
   readonly path: string
 }
 
@@ -345,8 +349,7 @@ function addressOf(context: RequestContext, origin: Pick<Origin, 'name'>): Cache
   const usual = port === undefined || port === (context.request.secure ? 443 : 80)
   const alias = context.request.proxied?.alias ?? ''
   const origins = `${scheme}://${host}${usual ? '' : `:${port}`} ${origin.name} ${alias}`
-  const otherOrigins = `${context.request.secure ? 'http' : 'https'}://${host} ${origin.name} ${alias}`
-  return { origins, otherOrigins, path: pathOf(context.request.target) ?? '*' }
+  return { origins, path: pathOf(context.request.target) ?? '*' }
 }
 
 function isConditional(request: IngressRequest): boolean {

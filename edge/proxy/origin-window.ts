@@ -90,7 +90,7 @@ export class OriginWindow {
     this.#syncedAt = now
     counts.atomically(() => {
       if (windows.usedBytes > 0 && windows.readInto(this.#key, recordBytes))
-        for (const [i, name] of names.entries()) state[name] = record[i]!
+        for (let i = 0; i < names.length; i++) state[names[i]!] = record[i]!
       if (this.isSaturated) this.#saturatedAt = state.sampledAt
       if (now - state.sampledAt > forgottenAfterMs) Object.assign(state, initialWindow)
       const hasNews = this.#samples.length > 0 || this.answeredAt > state.answeredAt
@@ -101,7 +101,7 @@ export class OriginWindow {
       const isLimiting = this.#queue.isAwaited
       if (this.#samples.length > 0) state.sampledAt = now
       for (const sample of this.#samples.splice(0)) addSample(state, sample, isLimiting, now)
-      for (const [i, name] of names.entries()) record[i] = state[name]
+      for (let i = 0; i < names.length; i++) record[i] = state[names[i]!]
       windows.set(this.#key, recordBytes)
       if (state.size > size) this.#queue.wake()
     })
