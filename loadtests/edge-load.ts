@@ -6,8 +6,8 @@
 // The edge and its peers take turns on core 0, and the load comes from core 1. A warm-up fills the caches and does
 // not count. The figures are medians of the rounds. `--profile` writes a CPU profile of the edge.
 // `--workers` sets `http.workers` and measures the rows of HTTP. Given several times, it restarts the edge for each.
-// `--against` replaces the peers with the edge of a commit, or of a built checkout. The two take turns until their
-// ratio is known within 5 %, for at most `--rounds` rounds (60).
+// `--against` replaces the peers with the edge of a commit, or of a built checkout. Both serve at once on core 0, until
+// their ratio is known within 5 %, for at most `--rounds` rounds (60).
 // `--against-set` changes its settings: `--against . --against-set requestLog.retentionMs=0` shows the log's cost.
 
 import { execFileSync } from 'node:child_process'

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate } from 'node:timers/promises'
 import { integerBelow, seededRandom } from '../base/random.ts'
 import { pairedRatio } from './paired-ratio.ts'
 
@@ -20,7 +21,12 @@ for (const truth of [1, 1.2])
 
 test('a machine that slows down favours neither build', async () => {
   let cost = 1
-  const measure = async () => (cost *= 1.03)
+  const measure = async () => {
+    const atStart = cost
+    await setImmediate()
+    cost *= 1.03
+    return atStart
+  }
   assert.equal((await pairedRatio(measure, measure, 100)).ratio.toFixed(3), '1.000')
 })
 

@@ -17,15 +17,15 @@ type Measure = () => Promise<number>
 export const roundsMin = 10
 const marginMax = 1.05
 
-/** Measures both in turn until the ratio is precise, or for `roundsMax` rounds. */
+/**
+ * Measures until the ratio is precise, or for `roundsMax` rounds. Both are measured at once, because the speed of a
+ * shared machine changes from one second to the next.
+ */
 export async function pairedRatio(ours: Measure, theirs: Measure, roundsMax: number): Promise<PairedRatio> {
   const logarithms: number[] = []
   for (;;) {
-    // The order changes, so that a drift of the machine's speed favours neither.
-    const isOursFirst = logarithms.length % 2 === 0
-    const first = await (isOursFirst ? ours : theirs)()
-    const second = await (isOursFirst ? theirs : ours)()
-    logarithms.push(Math.log(isOursFirst ? first / second : second / first))
+    const [ourCost, theirCost] = await Promise.all([ours(), theirs()])
+    logarithms.push(Math.log(ourCost / theirCost))
     if (logarithms.length < roundsMin) continue
     const found = estimate(logarithms)
     if (found.isPrecise || found.rounds >= roundsMax) return found

@@ -65,7 +65,6 @@ interface Rounds {
 
 async function measureRound(row: Row, contender: Contender, seconds: number) {
   const timeOf = row.omitsChildren ? ownTimeUs : cpuTimeUs
-  await contender.restart?.()
   const allBefore = timeOf(contender)
   const mainBefore = mainThreadTimeUs(contender)
   const answers = await contender.drive(contender.restart ? coldS : seconds)
@@ -78,7 +77,13 @@ async function measureRound(row: Row, contender: Contender, seconds: number) {
 export async function compareRow(row: Row, other: Row, { rounds, seconds }: Rounds): Promise<PairedRatio> {
   const [{ edge: ours }, { edge: theirs }] = await Promise.all([row.prepare(), other.prepare()])
   await warmUp([ours, theirs])
-  const costOf = (edge: Contender) => async () => (await measureRound(row, edge, seconds)).us
+  let restarted: Promise<unknown> | undefined
+  const costOf = (edge: Contender) => async () => {
+    // Neither round begins while the other edge is still starting.
+    await (restarted ??= Promise.all([ours.restart?.(), theirs.restart?.()]))
+    restarted = undefined
+    return (await measureRound(row, edge, seconds)).us
+  }
   return pairedRatio(costOf(ours), costOf(theirs), rounds)
 }
 
@@ -90,6 +95,7 @@ export async function measureRow(row: Row, { rounds, seconds }: Rounds): Promise
   const measure = (contender: Contender) => measureRound(row, contender, seconds)
   const found: Figures[] = []
   while (found.length < rounds) {
+    await edge.restart?.()
     const { us: edgeUs, mainThreadShare } = await measure(edge)
     const { us: peerUs } = await measure(peer)
     found.push({
