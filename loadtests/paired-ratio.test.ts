@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { setImmediate } from 'node:timers/promises'
 import { integerBelow, seededRandom } from '../base/random.ts'
 import { pairedRatio } from './paired-ratio.ts'
 
@@ -21,13 +20,18 @@ for (const truth of [1, 1.2])
 
 test('a machine that slows down favours neither build', async () => {
   let cost = 1
-  const measure = async () => {
-    const atStart = cost
-    await setImmediate()
-    cost *= 1.03
-    return atStart
-  }
+  const measure = async () => (cost *= 1.03)
   assert.equal((await pairedRatio(measure, measure, 100)).ratio.toFixed(3), '1.000')
+})
+
+test('a speed that changes between rounds cancels out if both are measured at once', async () => {
+  let slowness = 1
+  const costing = (cost: number) => async () => {
+    queueMicrotask(() => (slowness = 1 + integerBelow(random, 9)))
+    return cost * slowness
+  }
+  const { ratio, rounds } = await pairedRatio(costing(1.2), costing(1), 100, 'at-once')
+  assert.deepEqual([ratio.toFixed(3), rounds], ['1.200', 10])
 })
 
 test('a ratio that is still uncertain after the last round is marked', async () => {

@@ -17,15 +17,21 @@ type Measure = () => Promise<number>
 export const roundsMin = 10
 const marginMax = 1.05
 
-/**
- * Measures until the ratio is precise, or for `roundsMax` rounds. Both are measured at once, because the speed of a
- * shared machine changes from one second to the next.
- */
-export async function pairedRatio(ours: Measure, theirs: Measure, roundsMax: number): Promise<PairedRatio> {
+/** Measures both until the ratio is precise, or for `roundsMax` rounds. */
+export async function pairedRatio(
+  ours: Measure,
+  theirs: Measure,
+  roundsMax: number,
+  timing: 'in-turn' | 'at-once' = 'in-turn',
+): Promise<PairedRatio> {
   const logarithms: number[] = []
   for (;;) {
-    const [ourCost, theirCost] = await Promise.all([ours(), theirs()])
-    logarithms.push(Math.log(ourCost / theirCost))
+    // The order changes, so that a drift of the machine's speed favours neither.
+    const isOursFirst = logarithms.length % 2 === 0
+    const begun = (isOursFirst ? ours : theirs)()
+    if (timing === 'in-turn') await begun
+    const [first, second] = await Promise.all([begun, (isOursFirst ? theirs : ours)()])
+    logarithms.push(Math.log(isOursFirst ? first / second : second / first))
     if (logarithms.length < roundsMin) continue
     const found = estimate(logarithms)
     if (found.isPrecise || found.rounds >= roundsMax) return found

@@ -45,7 +45,12 @@ async function* chunks(count: number, sizeBytes: number): AsyncGenerator<Uint8Ar
   for (let i = 0; i < count; i++) yield new Uint8Array(sizeBytes)
 }
 
-function visit({ windowBytes = 1024 * mib, connectionBytes = 1024 * mib, isForwarder = false } = {}) {
+function visit({
+  windowBytes = 1024 * mib,
+  connectionBytes = 1024 * mib,
+  isForwarder = false,
+  highWaterMark = 64 * kib,
+} = {}) {
   const responses: IngressResponse[] = []
   const ended: string[] = []
   const names = new Map<number, string>()
@@ -59,7 +64,11 @@ function visit({ windowBytes = 1024 * mib, connectionBytes = 1024 * mib, isForwa
     clock: { ...realClock, now: () => 0 },
   })
   const writes: [bytes: Buffer, done: () => void][] = []
-  const socket = new Duplex({ read() {}, write: (bytes, _, done) => writes.push([bytes, done]) }) as Socket
+  const socket = new Duplex({
+    highWaterMark,
+    read() {},
+    write: (bytes, _, done) => writes.push([bytes, done]),
+  }) as Socket
   new Http2Connection(context, socket, clientOf(context, { address: '127.0.0.1', isForwarder }, true))
   const send = (...frames: Uint8Array[]): void => void socket.emit('data', Buffer.concat(frames))
   send(preface, settingsFrame({ [settings.initialWindowSize]: windowBytes }))
@@ -256,13 +265,13 @@ for (const otherBytes of [0, 8 * kib])
     assert.deepEqual((await read()).bytesOf, { a: 100 * kib, b: 200 * kib })
   })
 
-test('small responses do not pile up in the socket of a client that reads nothing', async () => {
-  const { request, read, socket } = visit()
+test('small responses join a pending write, up to the limit on unsent bytes', async () => {
+  const { request, read, socket } = visit({ highWaterMark: 16 * kib })
   for (let i = 0; i < 50; i++) {
     request('a', { sizeBytes: 10 * kib })
     await setImmediate()
   }
-  assert.ok(socket.writableLength < 70 * kib, `${socket.writableLength} bytes`)
+  assert.equal(Math.floor(socket.writableLength / kib), 60)
   assert.deepEqual((await read()).bytesOf, { a: 500 * kib })
 })
 

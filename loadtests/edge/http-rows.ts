@@ -256,6 +256,8 @@ export class HttpRows {
         writeFileSync(file, zipfSequence(this.#random, urls, 20_000).join('\n'))
         return file
       })
+      // The lists for another build are written meanwhile, so that both loads begin together.
+      await delay(0)
       const counts = await Promise.all(
         clients.map(file => h2load(at, [...options, `-D${seconds}`, '-i', file])),
       )

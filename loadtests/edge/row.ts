@@ -65,6 +65,7 @@ interface Rounds {
 
 async function measureRound(row: Row, contender: Contender, seconds: number) {
   const timeOf = row.omitsChildren ? ownTimeUs : cpuTimeUs
+  await contender.restart?.()
   const allBefore = timeOf(contender)
   const mainBefore = mainThreadTimeUs(contender)
   const answers = await contender.drive(contender.restart ? coldS : seconds)
@@ -77,14 +78,9 @@ async function measureRound(row: Row, contender: Contender, seconds: number) {
 export async function compareRow(row: Row, other: Row, { rounds, seconds }: Rounds): Promise<PairedRatio> {
   const [{ edge: ours }, { edge: theirs }] = await Promise.all([row.prepare(), other.prepare()])
   await warmUp([ours, theirs])
-  let restarted: Promise<unknown> | undefined
-  const costOf = (edge: Contender) => async () => {
-    // Neither round begins while the other edge is still starting.
-    await (restarted ??= Promise.all([ours.restart?.(), theirs.restart?.()]))
-    restarted = undefined
-    return (await measureRound(row, edge, seconds)).us
-  }
-  return pairedRatio(costOf(ours), costOf(theirs), rounds)
+  const costOf = (edge: Contender) => async () => (await measureRound(row, edge, seconds)).us
+  // The machine's speed changes from one second to the next. Only a start needs the core to itself.
+  return pairedRatio(costOf(ours), costOf(theirs), rounds, ours.restart ? 'in-turn' : 'at-once')
 }
 
 export async function measureRow(row: Row, { rounds, seconds }: Rounds): Promise<Figures> {
@@ -95,7 +91,6 @@ export async function measureRow(row: Row, { rounds, seconds }: Rounds): Promise
   const measure = (contender: Contender) => measureRound(row, contender, seconds)
   const found: Figures[] = []
   while (found.length < rounds) {
-    await edge.restart?.()
     const { us: edgeUs, mainThreadShare } = await measure(edge)
     const { us: peerUs } = await measure(peer)
     found.push({
