@@ -47,6 +47,7 @@ import type { CopyParts } from '../services/payments/io/ledger-copies.ts'
 import { Economy, styles, timings } from '../sim/economy/attacks.ts'
 import { createDashboardClient } from './dashboard-client.ts'
 import { startCommandProcess } from './e2e/command-process.ts'
+import { assertOutput, stepsIn } from './manual/examples.ts'
 import { type BillingEdge, httpPort, PaymentNetwork, periodS, prices } from './payment-network.ts'
 
 const one = 10n ** 18n
@@ -116,6 +117,14 @@ describe('payments', () => {
     const { code, stdout, stderr } = await commands.run([...words, '--json'])
     assert.equal(code, 0, `${words.join(' ')}: ${stdout}${stderr}`)
     return JSON.parse(stdout)
+  }
+  /** Runs the commands whose output a section of the guide shows. */
+  async function follow(section: string, options: readonly string[]): Promise<void> {
+    for (const step of await stepsIn('open-networks/payments.md', section)) {
+      if (step.output === undefined) continue
+      const args = step.command.replace(/^(sudo )?inxt /, '').split(' ')
+      assertOutput(step, (await commands.run([...args, ...options])).stdout)
+    }
   }
   const as = async (account: number): Promise<string[]> =>
     Object.entries(await network.optionsOf(account)).flatMap(([name, value]) => [`--${name}`, value])
@@ -392,6 +401,7 @@ describe('payments', () => {
     edges[3].isExcluded = true
     const account = await inxt('account', 'deposit', '240', ...words, '--yes')
     edges[3].isExcluded = false
+    await follow('For owners of sites', words)
     const allowed = (shown: typeof account) => shown.terms.edges.map(({ address }: BillingEdge) => address)
     assert.deepEqual(
       allowed(account),
@@ -413,6 +423,8 @@ describe('payments', () => {
     const shown = await inxt('earnings', 'show', ...onEdge(edges[0].folder))
     const costs = shown.claims[0].uses.map(({ service, wei }: Record<string, string>) => `${service} ${wei}`)
     assert.deepEqual(costs, [`traffic ${one / 50n}`, `availability bonus ${(one * 2n) / 50n / 280n}`])
+    await follow('For operators of edges', onEdge(edges[0].folder))
+    await follow('Check the bills', words)
     const review = await inxt('account', 'review', '--drop', ...words, '--yes')
     assert.deepEqual(review.edges.at(-1).problems, ['counts 30 times the usual traffic'])
     assert.deepEqual(review.dropped, [edges[3].entry])

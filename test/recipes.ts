@@ -13,20 +13,13 @@ import { DomainLab, delegationIn, privateRoot, resolverAddress } from './e2e/dom
 import { authorityAddress, authorityResolver, startHttps } from './e2e/https-lab.ts'
 import { invitationFor } from './harness/launcher.ts'
 import { projectRoot, type Started, until } from './harness/processes.ts'
+import { assertOutput, blocksIn } from './manual/examples.ts'
 import { searchPath } from './tools.ts'
 
 process.env['PATH'] = searchPath
 
 const read = (path: string): string => readFileSync(join(projectRoot, path), 'utf8')
-const recipes = new Map(
-  read('docs/publishing/recipes.md')
-    .split(/^### /m)
-    .slice(1)
-    .map(text => [
-      text.split('\n')[0]!,
-      [...text.matchAll(/^```sh\n(.*?)^```/gms)].map(([, lines]) => lines!),
-    ]),
-)
+const page = 'publishing/recipes.md'
 
 /** Recipes that need further programs, with the suite that has them and words from the title of its test. */
 const testedElsewhere = {
@@ -90,15 +83,22 @@ describe('the recipes', () => {
     assert.match(stderr, error)
   }
 
-  /** Prepares a recipe; each call of `type` runs its next block. */
+  /** Prepares a recipe; each call of `type` runs its next block, and compares the output. */
   function recipe(
     title: string,
     check: (type: (input?: string) => Promise<string>) => Promise<unknown>,
   ): void {
     covered.add(title)
     test(title, async () => {
-      const blocks = [...recipes.get(title)!]
-      await check((input = '') => lab.type(`echo '${input}' | (set -e\n${blocks.shift()})`))
+      const blocks = await blocksIn(page, title)
+      await check(async (input = '') => {
+        let output = ''
+        for (const step of blocks.shift()!) {
+          output = await lab.type(`echo '${input}' | ${step.command}`)
+          assertOutput(step, output)
+        }
+        return output
+      })
       assert.deepEqual(blocks, [])
     })
   }
@@ -245,7 +245,7 @@ describe('the recipes', () => {
   })
 
   test('every recipe has a test', () => {
-    assert.deepEqual(new Set(recipes.keys()), covered)
+    assert.deepEqual(new Set(read(`docs/${page}`).match(/(?<=^### ).*/gm)), covered)
     for (const [file, words] of Object.values(testedElsewhere))
       assert.match(read(file), new RegExp(`test\\(\\s*'.*${words}`))
   })

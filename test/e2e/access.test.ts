@@ -9,6 +9,7 @@ import { startDevnet } from '../harness/launcher.ts'
 import { reservePlace } from '../harness/place.ts'
 import { outputOf, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
+import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { sendCommand } from './cache-load.ts'
 import { startCommandProcess } from './command-process.ts'
 
@@ -181,5 +182,27 @@ describe('access to a site', { timeout: 700_000 }, () => {
     assert.doesNotMatch((await run('kv', 'get', 'stock', 'shop', ...asBob)).stdout, /7/)
     assert.doesNotMatch(await succeed('secret', 'list', 'shop', ...asBob), /TOKEN/)
     await publishes('of the buyer', ...asBob)
+  })
+
+  test('the guides to names and teams print what they show', async () => {
+    const asBob = ['--wallet', join(folder, '.inxt', 'edge-2', 'operator.json')]
+    const values: Record<string, string> = {}
+    async function follow(page: string, section: string, site: string): Promise<void> {
+      for (const step of await stepsIn(`open-networks/${page}`, section)) {
+        const [, ...args] = step.command
+          .replace('mysite', site)
+          .split(' ')
+          .map(arg => values[arg] ?? arg)
+        if (args[1] === 'transfer') args.push('--yes')
+        const output = await succeed(...args, ...(args[1] === 'join' ? asBob : []))
+        assertOutput(step, output.replaceAll(site, 'mysite'))
+        if (args[1] === 'create') values['TEAM'] = /team move (0x\w+)/.exec(output)![1]!
+        if (args[1] === 'join') values['CODE'] = /team add \S+ (\S+)/.exec(output)![1]!
+      }
+    }
+    for (const section of ['Renew', 'Hand over the data', 'Transfer'])
+      await follow('names.md', section, 'welcome')
+    await succeed('name', 'register', 'mysite', '--yes')
+    await follow('teams.md', 'Create a team', 'mysite')
   })
 })

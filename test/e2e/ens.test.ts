@@ -23,6 +23,7 @@ import { startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { type Pebble, startPebble } from '../conformance/pebble.ts'
 import { inxt, inxtPath, outputOf, ran, startProcess, until } from '../harness/processes.ts'
+import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { removeFolder } from '../remove-folder.ts'
 import { toolsMissing } from '../tools.ts'
 import { trusting } from './browser-trust.ts'
@@ -233,6 +234,24 @@ describe('sites of ENS and IPFS', { skip }, () => {
     assert.match((await dig(reader, 53, 'nobody.eth')).stdout, /status: NXDOMAIN/)
     const root = CID.parse(roots.first).toV1()
     assert.deepEqual(await digShort(reader, 53, '_dnslink.site.eth', 'TXT'), [`"dnslink=/ipfs/${root}"`])
+  })
+
+  test('the examples of the guide print what they show', async () => {
+    const prelude = `export XDG_CONFIG_HOME=$PWD XDG_CACHE_HOME=$PWD
+      inxt() { ${process.execPath} ${inxtPath} "$@" --page ${reader}; }`
+    for (const step of await stepsIn('ens.md')) {
+      if (step.output === undefined) continue
+      const line = step.command
+        .replace(/^sudo /, '')
+        .replace('127.0.0.1', reader)
+        .replace('name.eth', 'site.eth')
+      // As in `why`, a look-up may still be running when a command ends.
+      await until(line, deadlineMs, async () => {
+        const output = outputOf(await ran('sh', ['-c', `${prelude}\n${line}`], { cwd: folder }), line)
+        assertOutput(step, output.replaceAll('site.eth', 'name.eth').replaceAll(reader, '127.0.0.1'))
+        return true
+      })
+    }
   })
 
   test('`inxt doctor` tests the sources of the resolver', async () => {

@@ -19,6 +19,7 @@ import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { followingApi } from '../../services/ipfs/api/following.ts'
 import { outputOf, ran, until } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
+import { assertOutput, type Step, stepsIn } from '../manual/examples.ts'
 import { toolsMissing } from '../tools.ts'
 import { startCommandProcess } from './command-process.ts'
 import { type Kubo, startKubo } from './kubo.ts'
@@ -105,6 +106,17 @@ describe('IPFS', { skip: toolsMissing('ipfs', 'dig', 'curl') }, () => {
     assert.deepEqual(await textsAtEdges(name), Array(shared.network.edges.length).fill(text))
   const untilAllShow = (name: string, text: string) =>
     until(`every edge shows ${text}`, 120_000, () => allShow(name, text).then(() => true))
+
+  const guide = (section: string) => stepsIn('publishing/ipfs.md', section)
+  /** Runs a command of the guide, with `values` in place of its placeholders, and compares the output. */
+  async function follow(step: Step, values: Record<string, string> = {}): Promise<string> {
+    const [program, ...args] = step.command
+      .split(' ')
+      .map(arg => (arg === 'mysite' ? 'imported' : (values[arg] ?? arg)))
+    const output = program === 'ipfs' ? await kubo.output(...args) : outputOf(await inxt(...args))
+    assertOutput(step, output.replaceAll('imported', 'mysite'))
+    return output
+  }
 
   test('a CAR keeps its CID, and edges serve what each setting of `ipfs add` produces', async () => {
     const folder = await folderOf('site', files)
@@ -227,10 +239,12 @@ describe('IPFS', { skip: toolsMissing('ipfs', 'dig', 'curl') }, () => {
     const code = await rpc.call('eth_getCode', [ens.universalResolver, 'latest'])
     await rpc.call('anvil_setCode', [settingDefinitions['ens.universalResolver'].default, code])
     const point = async (text: string) =>
-      ens.setContent('shop.eth', contenthashOf(parseCid(await addPage(text))))
+      ens.setContent('mysite.eth', contenthashOf(parseCid(await addPage(text))))
     await point('third')
-    await json('follow', 'imported', 'shop.eth')
+    const [start, show] = await guide('Follow a name')
+    await follow(start!)
     await allShow('imported', 'third')
+    await until('an edge reports the version as current', 120_000, () => follow(show!))
     await point('fourth')
     await untilAllShow('imported', 'fourth')
   })
@@ -270,6 +284,17 @@ describe('IPFS', { skip: toolsMissing('ipfs', 'dig', 'curl') }, () => {
       (await kubo.run('pin', 'remote', 'add', '--service=a', pinned)).stderr,
       /may no longer publish/,
     )
+    await json('unpublish', 'imported', '--yes')
+  })
+
+  test('an import and a pin print what the guide shows', async () => {
+    const [, publish] = await guide('Import a CID')
+    await follow(publish!, { 'site.car': await carOf(await addPage('Hello')) })
+    const [createKey, ...steps] = await guide('Publish by pinning')
+    const [, key, endpoint] = /(\S+)\s+Each CID.*service add imported (\S+)/s.exec(await follow(createKey!))!
+    const values = { KEY: key!, ENDPOINT: endpoint!, CID: await addPage('Hello again') }
+    for (const step of steps) await follow(step, values)
+    await untilAllShow('imported', 'Hello again')
     await json('unpublish', 'imported', '--yes')
   })
 })

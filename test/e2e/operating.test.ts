@@ -23,6 +23,7 @@ import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { inxtPath, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
 import { commandsIn } from '../manual/commands-in.ts'
+import { assertOutput, type Step, stepsIn } from '../manual/examples.ts'
 import { toolsMissing } from '../tools.ts'
 import { type FreePlan, startFreePlan } from './free-plan.ts'
 import { digShort } from './tools.ts'
@@ -86,9 +87,22 @@ describe('from the documentation alone', { skip: missing }, () => {
     return result
   }
 
+  /** Compares the output, after it has been given the names and paths of the documentation. */
+  async function follow(host: number, step: Step): Promise<string> {
+    const { stdout } = await run(host, step.command)
+    assertOutput(
+      step,
+      stdout
+        .replaceAll(home(host), '')
+        .replaceAll(suffix, 'inxt.example.org')
+        .replaceAll(machines.address(host), '203.0.113.7'),
+    )
+    return stdout
+  }
+
   async function runAll(host: number, page: string, section: string): Promise<string> {
     let text = ''
-    for (const command of await commandsIn(page, section)) text += (await run(host, command)).stdout
+    for (const step of await stepsIn(page, section)) text += await follow(host, step)
     return text
   }
 
@@ -165,16 +179,23 @@ describe('from the documentation alone', { skip: missing }, () => {
 
     const wallet = join(folder, 'wallet.json')
     const env = { ...environment(0), PATH: process.env['PATH'] }
-    const inxt = async (...words: string[]): Promise<void> => {
+    const inxt = async (...words: string[]): Promise<string> => {
       const values = Object.entries(env).flatMap(([name, value]) => (value ? [`${name}=${value}`] : []))
-      const { code, stderr } = await ran('env', [...values, process.execPath, entryPoint, ...words])
+      const { code, stdout, stderr } = await ran('env', [...values, process.execPath, entryPoint, ...words])
       assert.equal(code, 0, `inxt ${words.join(' ')}: ${stderr}`)
+      return stdout
     }
     await writeFile(join(folder, 'key'), HDNodeWallet.fromPhrase(devnetMnemonic).privateKey)
     await inxt('wallet', 'import', '--from', join(folder, 'key'), '--wallet', wallet)
     const faucet = `${machines.hub}:8090`
-    const options = ['--suffix', suffix, '--faucet', `http://${faucet}/`, '--out', folder, '--wallet', wallet]
-    await inxt('deploy', '--rpc', chain.url, '--preset', 'devnet', ...options, '--yes')
+    const [deploy] = await stepsIn('open-networks/founding.md', 'A test network')
+    const [, ...args] = deploy!.command
+      .replace('https://ethereum.example', chain.url)
+      .replace('inxt.example.org', suffix)
+      .replace('https://faucet.example', `http://${faucet}`)
+      .split(' ')
+    const deployed = await inxt(...args, '--out', folder, '--wallet', wallet)
+    assertOutput(deploy!, deployed.replaceAll(suffix, 'inxt.example.org').replaceAll(folder, 'deployments'))
     const profile = join(folder, `${chainId}-network.json`)
     const giving = [entryPoint, 'faucet', '--network', profile, '--wallet', wallet, '--listen', faucet]
     const child = spawn(process.execPath, giving, { env, stdio: 'ignore' })
@@ -195,7 +216,7 @@ describe('from the documentation alone', { skip: missing }, () => {
       await mkdir(join(home(host), path), { recursive: true })
     const program = `#!/bin/sh\nexec ${process.execPath} ${entryPoint} "$@"\n`
     if (host === publisher) {
-      await writeFile(join(home(host), 'mysite/index.html'), 'published from the documentation')
+      await writeFile(join(home(host), 'mysite/index.html'), '<h1>Hello</h1>')
       await writeFile(join(home(host), 'usr/local/bin/inxt'), program, { mode: 0o755 })
       return
     }
@@ -232,17 +253,17 @@ describe('from the documentation alone', { skip: missing }, () => {
       const seen = await Promise.all(operators.map(host => statusOf(host).catch(() => undefined)))
       return seen.every(status => status?.serving.length === operators.length) || undefined
     })
-    const { stdout } = await run(1, (await commandsIn(page, 'Start')).at(-1)!)
-    assert.match(stdout, /DNS lists this edge/)
+    assert.match(await follow(1, (await stepsIn(page, 'Start')).at(-1)!), /DNS lists this edge/)
     t.diagnostic(`requests: ${JSON.stringify(Object.fromEntries(endpoint.counts))}`)
   })
 
   test('a publisher publishes a site, and reads it over HTTPS', async () => {
     const guide = 'open-networks/publishing.md'
     await runAll(publisher, guide, 'Publishing to an open network')
+    await runAll(publisher, 'open-networks/founding.md', '4. Delegate the suffix')
     await runAll(publisher, guide, 'Get a wallet')
-    const [publish, read, show] = await commandsIn(guide, 'Publish')
-    await run(publisher, publish!)
+    const [publish, read, show] = await stepsIn(guide, 'Publish')
+    await follow(publisher, publish!)
     const host = `mysite.${suffix}`
     const addresses = await until('DNS names every edge', 60_000, async () => {
       const found = await digShort(machines.address(2), 53, host)
@@ -256,13 +277,13 @@ describe('from the documentation alone', { skip: missing }, () => {
       `silent\nshow-error\nfail\ncacert = "root.pem"\nresolve = "${host}:443:${addresses.join()}"\n`,
     )
     const body = await until('the certificate is issued', 180_000, () =>
-      run(publisher, read!).then(
+      run(publisher, read!.command).then(
         ({ stdout }) => stdout,
         () => undefined,
       ),
     )
-    assert.equal(body, 'published from the documentation')
-    assert.match((await run(publisher, show!)).stdout, /mysite/)
+    assertOutput(read!, body)
+    await follow(publisher, show!)
     const [preview] = await commandsIn('publishing/versions.md', 'Preview')
     const { url } = JSON.parse((await run(publisher, `${preview} --json`)).stdout) as { url: string }
     assert.match(url, /^https:\/\/bafy\w+\.ipfs\.inxt\.test\/$/)
@@ -273,7 +294,7 @@ describe('from the documentation alone', { skip: missing }, () => {
       return new X509Certificate(stdout.slice(stdout.indexOf('-----BEGIN'))).subjectAltName
     }
     assert.equal(await namesOf(shown), `DNS:*.ipfs.${suffix}`)
-    assert.equal(await namesOf(read!), `DNS:${host}`, 'an open network has no wildcard for sites')
+    assert.equal(await namesOf(read!.command), `DNS:${host}`, 'an open network has no wildcard for sites')
     const [start] = await digShort(machines.address(2), 53, suffix)
     assert.equal(await namesOf(`curl --resolve ${suffix}:443:${start} https://${suffix}/`), `DNS:${suffix}`)
     assert.match(await runAll(publisher, guide, 'Use your own domain'), /\w{32}\.a\.ns\.inxt\.test/)
@@ -297,8 +318,8 @@ describe('from the documentation alone', { skip: missing }, () => {
     )
     const restored = await statusOf(1)
     assert.deepEqual([restored.peer, restored.certificates.held], [peer, certificates.held])
-    const [leave] = await commandsIn('open-networks/edges.md', 'Leave')
-    assert.match((await run(3, leave!)).stdout, /This edge was removed from DNS/)
+    const [leave] = await stepsIn('open-networks/edges.md', 'Leave')
+    assert.match(await follow(3, leave!), /This edge was removed from DNS/)
     await until(
       'DNS names two edges',
       60_000,

@@ -13,6 +13,7 @@ import type { SiteStatistics } from '../../client/usage/site-statistics.ts'
 import { inxtPath, outputOf, type Ran, ran, until } from '../harness/processes.ts'
 import { fetchSite, loadPage } from '../harness/visitor.ts'
 import { commandsIn } from '../manual/commands-in.ts'
+import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { toolsMissing } from '../tools.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
@@ -153,8 +154,8 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
 
   test('a deploy key publishes from a build server, until it is revoked', async () => {
     await write('four')
-    for (const command of await commandsIn('open-networks/publishing.md', 'Deploy keys'))
-      await succeed(command)
+    for (const step of await stepsIn('open-networks/publishing.md', 'Deploy keys'))
+      assertOutput(step, await succeed(step.command))
     await serves('four')
 
     await write('five')

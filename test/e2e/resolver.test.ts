@@ -7,13 +7,16 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, type TestContext, test } from 'node:test'
 import { chromium } from 'playwright-core'
+import { parseDocument } from 'yaml'
 import { eventually } from '../../base/io/eventually.ts'
+import { writeWhole } from '../../base/io/file.ts'
 import type { ResolverStatus } from '../../local-resolver/api/status.ts'
 import { piHole6Export } from '../../local-resolver/import/io/testing-exports.ts'
 import { type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { namespaceMissing } from '../conformance/tools.ts'
 import { startInxt } from '../harness/launcher.ts'
-import { inxtPath, outputOf, ran } from '../harness/processes.ts'
+import { inxtPath, outputOf, ran, until } from '../harness/processes.ts'
+import { filesIn } from '../manual/devnet-example.ts'
 import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { isNetworkPrivate } from '../private-network.ts'
 import { removeFolder } from '../remove-folder.ts'
@@ -194,6 +197,18 @@ describe('a laptop', { skip: namespaceMissing() || toolsMissing('dig', 'curl') }
     await follow('resolver/import.md', 'Replace Pi-hole')
     await follow('resolver/import.md', 'Check the result')
     await follow('resolver/families.md', 'Block and unblock a domain')
+    await namespace.file('inxt/my-list.txt', (await filesIn('resolver/lists.md'))['my-list.txt']!)
+    const file = join(namespace.folder, 'inxt/resolver.yaml')
+    const settings = parseDocument(await readFile(file, 'utf8'))
+    settings.addIn(['block'], 'my-list.txt')
+    await writeWhole(file, `${settings}`)
+    await until(
+      'the list applies',
+      90_000,
+      async () => (await lookUp('metrics.example')) === '0.0.0.0' || undefined,
+    )
+    await follow('resolver/lists.md', 'Add your own list')
+    await follow('resolver/lists.md', 'Updates')
   })
 })
 

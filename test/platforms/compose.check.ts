@@ -10,6 +10,7 @@ import { outputOf, type Ran, ran, until } from '../harness/processes.ts'
 import { resolveAt } from '../harness/visitor.ts'
 import { earlier, earlierFolder, next, releasesFolder, withoutHttps } from '../installation/releases.ts'
 import { commandsIn } from '../manual/commands-in.ts'
+import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { enterPrivateNetwork, isNetworkPrivate } from '../private-network.ts'
 import { addBridge, addHost } from './bridged-hosts.ts'
 import { DockerHost } from './docker-host.ts'
@@ -88,9 +89,11 @@ describe('an edge under Docker Compose', () => {
     assert.equal(await runningVersion(first), next)
     await keepsNotes(first)
     assert.match(await first.run(`${inxt} network members`), /first/)
-    // The suffix is not delegated here, so `doctor` has complaints.
-    const { stdout } = await first.attempt(`${inxt} doctor`)
-    assert.match(stdout, /functions\s+run in a sandbox.*stores\s+use Redis in a sandbox/s)
+    for (const step of await stepsIn('operating/containers.md')) {
+      if (step.output === undefined) continue
+      // The suffix is not delegated here, so `doctor` has complaints.
+      assertOutput(step, (await first.attempt(step.command.replace(' exec ', ' exec -T '))).stdout)
+    }
   })
 
   test('is backed up, and restored into a new volume, as the manual says', async () => {

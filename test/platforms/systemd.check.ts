@@ -1,5 +1,5 @@
 // The shipped units under a real systemd, with the release archive and the commands of the manual. It needs Debian's
-// systemd-container and bubblewrap.
+// systemd-container, dnsmasq-base and bubblewrap.
 
 import assert from 'node:assert/strict'
 import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -10,7 +10,9 @@ import { after, before, describe, test } from 'node:test'
 import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deployment/anvil.ts'
 import { digShort } from '../e2e/tools.ts'
 import { temporaryFolder } from '../harness/place.ts'
-import { projectRoot, ran, until } from '../harness/processes.ts'
+import { outputOf, projectRoot, ran, startProcess, until } from '../harness/processes.ts'
+import { commandsIn } from '../manual/commands-in.ts'
+import { assertOutput, stepsIn } from '../manual/examples.ts'
 import { enterPrivateNetwork } from '../private-network.ts'
 import { bootMachine, type Machine } from './container.ts'
 import { archiveFor, releaseName } from './downloads.ts'
@@ -26,9 +28,7 @@ describe('under systemd', () => {
 
   /** Runs the commands of a section of the manual, except those that `skipped` matches. */
   async function follow(page: string, section: string, address = '127.0.0.2', skipped = /^$/): Promise<void> {
-    const text = await readFile(join(projectRoot, 'docs', page), 'utf8')
-    const part = text.split(/^#+ /m).find(one => one.startsWith(`${section}\n`))!
-    const lines = [...part.matchAll(/^```sh\n(.*?)^```/gms)].flatMap(([, block]) => block!.trim().split('\n'))
+    const lines = await commandsIn(page, section)
     for (const line of lines.filter(one => !skipped.test(one))) {
       const command = line
         .replaceAll('sudo ', '')
@@ -167,5 +167,28 @@ describe('under systemd', () => {
       }).catch(() => machine.run('false'))
     }
     assert.equal((await machine.run('systemctl show --value -p NRestarts inxt-tunnel')).trim(), '1')
+  })
+
+  test('the resolver of a household is installed and removed with the output of the manual', async () => {
+    await replaceMachine()
+    for (const line of [
+      'link add home up type veth peer name router',
+      'link set router up',
+      'address add 192.168.1.2/24 dev home',
+      'address add fd00::2/64 dev home nodad',
+    ])
+      outputOf(await ran('ip', line.split(' ')))
+    // The forwarder and the local list stand in for the Internet.
+    const forwarder = 'dnsmasq --no-daemon --conf-file= --no-resolv -z -a 127.0.0.1 -p 5335 -A /#/192.0.2.80'
+    await stack.use(startProcess(forwarder.split(' '))).printed(/started/)
+    await machine.run(`echo nameserver 192.168.1.1 >/etc/resolv.conf
+      mkdir -p ~/.config/inxt; cd ~/.config/inxt; echo listed.example >list.txt
+      printf 'forward: udp://127.0.0.1:5335\\nnegativeTrustAnchor: .\\nblock: list.txt\\n' >resolver.yaml`)
+    for (const section of ['For a household', 'The settings', 'Removal'])
+      for (const step of await stepsIn('resolver/installation.md', section))
+        assertOutput(
+          step,
+          await machine.run(step.command.replace('sudo', "INXT_PASSPHRASE='a long password'")),
+        )
   })
 })
