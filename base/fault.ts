@@ -305,3 +305,7 @@ export function unlessFault<T>(action: () => T, code?: FaultCode): T | undefined
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new Error(`assertion failed: ${message}`)
 }
+
+export function isStandardMeaning(text: string): boolean {
+  return [...Object.values(faultCodes), ...Object.values(responseTexts)].some(([meaning]) => meaning === text)
+}

@@ -68,6 +68,7 @@ test('keeps what happened, and names that only resemble a command', () => {
     'not published: --old-draft.html, notes.txt',
     'example.org: it is served from the records of `inxt domain dns`',
     'The function failed: INXT_KEY is undefined',
+    'The function failed.\nError: NODE_ENV is not set.\nFix it.',
     'These pages fail:\n  /inxt notes.html\n\n  /a --b.html\nRepair them.',
     'These files are public:\n--draft.html\nINXT_KEY.txt\nRemove them.',
     'It failed.\nOpen shop.inxt or main--shop.inxt again. Add the secret API_KEY. Deposit INXT first.',
@@ -92,11 +93,26 @@ test('separates advice on any line', () => {
   )
 })
 
-const textOf = (fault: Fault): string =>
-  errorText({ what: fault.message, meaning: fault.meaning, hint: fault.hint })
+function textOf(fault: Fault): string {
+  const [what, meaning, hint] = fault.responseLines()
+  return errorText({ what, meaning, hint })
+}
 
 test('an error omits the standard meaning of its code', () => {
-  assert.equal(textOf(new Fault('publish/broken', 'It failed.', { hint: 'Fix it.' })), 'It failed.\nFix it.')
+  for (const code of Object.keys(faultCodes) as FaultCode[])
+    assert.equal(textOf(new Fault(code, 'It failed.', { hint: 'Fix it.' })), 'It failed.\nFix it.')
+})
+
+test('restore commands stay together after a hint that ends in a command', () => {
+  const changes = new DataChanges()
+  changes.add(
+    ['main got 2.sql'],
+    ['main', 'orders'].map(database => ({ database, id: '1' })),
+  )
+  const fault = new Fault('publish/broken', 'It failed.', { hint: 'Renew it: inxt name renew shop' })
+  const { plain, terminal } = splitAdvice(textOf(changes.explained(fault, 'shop') as Fault))
+  assert.match(plain, /\nRenew it. The Databases tab lists the restore points.$/)
+  assert.equal(terminal.match(/inxt db restore shop/g)!.length, 2)
 })
 
 test('a failure after a migration says that the data has changed, and where to restore it', () => {

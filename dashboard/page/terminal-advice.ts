@@ -1,6 +1,6 @@
 // Errors, warnings and checks are shared with the command line, so some of their advice needs a terminal.
 
-import { faultCodes } from '../../base/fault.ts'
+import { isStandardMeaning } from '../../base/fault.ts'
 
 const commandStart =
   /(^|[\s`(])((inxt|systemctl|journalctl|npm) |sudo[ .]|timedatectl|--[a-z]|Run th(e|is) command (?!again))/
@@ -11,19 +11,21 @@ const repeatCommand = /\b(r)(un (the|this|the same) command again|epeat (the|thi
 const clauseEnd =
   /, or |, because of --|(?<!with|[Rr]un)[:;] ((see|use|put|[a-z, ]*(with|run)) )?`?(inxt |sudo |--(?!\S+\.\w))/g
 /** A purpose with its commands on the following lines counts as one sentence. */
-const sentences = /To [^.\n]*:(\ninxt .*)+\n?|[^\n]*?(\. (?!Then )|\n|$)/g
+const sentences = /To [^.\n]*:(\ninxt .*)+\n?|[^\n]*?(\. (?!Then )| (?=To [^.\n]*:\ninxt )|\n|$)/g
 
 /**
  * Separates the sentences that name a command, an option or a variable. The first sentence says what happened, and
- * stays in view unless the text is only a hint. So do the lines of a list, which may be names of files.
+ * stays in view unless the text is only a hint. Lines before the hint may be names of files or a site's own errors, so
+ * only a quoted command counts there.
  */
 export function splitAdvice(text: string, isHint = false): { plain: string; terminal: string } {
+  const hintAt = text.replaceAll('\ninxt ', ' inxt ').lastIndexOf('\n') + 1
   let plain = ''
   let terminal = ''
-  for (const [sentence] of text.matchAll(sentences)) {
+  for (const { 0: sentence, index: at } of text.matchAll(sentences)) {
     const isPurpose = sentence.startsWith('To ')
-    const isListed = /[^.]\n$/.test(sentence) && !isPurpose
-    const command = isListed ? -1 : sentence.search(commandOrVariable)
+    const mayAdvise = at >= hintAt || isPurpose || /`(inxt|sudo) /.test(sentence)
+    const command = mayAdvise ? sentence.search(commandOrVariable) : -1
     const end = [...sentence.matchAll(clauseEnd)].findLast(({ index }) => index < command)?.index
     const kept = end === undefined || isPurpose ? '' : `${sentence.slice(0, end)}. `
     if (command >= 0 && (isHint || plain + kept !== '')) {
@@ -38,6 +40,5 @@ export function splitAdvice(text: string, isHint = false): { plain: string; term
 
 /** Omits the standard meaning of a code. Any other one may say what has changed despite the error. */
 export function errorText({ what, meaning, hint }: Record<'what' | 'meaning' | 'hint', string>): string {
-  const isStandard = Object.values(faultCodes).some(([standard]) => standard === meaning)
-  return [what, !isStandard && meaning, hint].filter(Boolean).join('\n')
+  return [what, !isStandardMeaning(meaning) && meaning, hint].filter(Boolean).join('\n')
 }

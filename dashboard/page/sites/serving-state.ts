@@ -2,7 +2,6 @@
 
 import { type SiteHealth, siteStateWords } from '../../../client/health/site-state.ts'
 import type { EdgeFigures, EdgeOverview } from '../../overviews/edge-summaries.ts'
-import { splitAdvice } from '../terminal-advice.ts'
 
 export interface Serving {
   /** `Published` means that the health is unknown, or that an edge refuses sites which it has not named. */
@@ -23,7 +22,7 @@ export function servingOf(
   const deniedAt = where(({ deniedLabels }) => deniedLabels.includes(name))
   const found = (state: Serving['state'], reason = health?.reason ?? ''): Serving => ({
     state,
-    reason: splitAdvice(reason).plain.replace(/\.$/, ''),
+    reason,
     deniedAt,
   })
   if (deniedAt.length > 0 && deniedAt.length === where(() => true).length) return found('Refused')

@@ -10,6 +10,7 @@ import { Heading, Pager, SiteLink } from '../controls/layout.tsx'
 import { Empty, InTerminal, Loading, Problem } from '../controls/states.tsx'
 import { agoText, countText, sentenceText, shortNumberText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
+import { splitAdvice } from '../terminal-advice.ts'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { MemberKeyNotice } from '../wallet/sign-in.tsx'
 import { useOperation } from '../wallet/use-operation.tsx'
@@ -135,7 +136,7 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
 
 function Reason({ site }: { readonly site: ListedSite }) {
   const reason = useServing(site)?.reason
-  return reason ? <p class="reason">{sentenceText(reason)}</p> : null
+  return reason ? <p class="reason">{splitAdvice(sentenceText(reason)).plain}</p> : null
 }
 
 function Requests({ statistics }: { readonly statistics: SiteStatistics | undefined }) {

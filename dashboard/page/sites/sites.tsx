@@ -6,7 +6,7 @@ import { Icon } from '../controls/icon.tsx'
 import { Card, Heading, SiteLink } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { type SiteAction, SiteRights } from '../controls/site-rights.tsx'
-import { Empty, Loading, Problem } from '../controls/states.tsx'
+import { Advice, Empty, Loading, Problem } from '../controls/states.tsx'
 import { Services } from '../discovery/services.tsx'
 import { sentenceText } from '../format-text.ts'
 import { Objects } from '../functions/objects.tsx'
@@ -215,9 +215,9 @@ function FailureNotice({ site }: Pick<SiteProps, 'site'>) {
       class={`notice ${['Degraded', 'Not checked'].includes(state) ? '' : 'problem'} banner wide`}
       role="status"
     >
-      <p>
-        {sentenceText(reason)}. {effects[state]}
-      </p>
+      <div class="reason">
+        <Advice text={`${sentenceText(reason).replace(/\.$/, '')}. ${effects[state] ?? ''}`} />
+      </div>
       <div class="buttons">
         {site.actions.includes('logs') && (
           <a class="button" href={`#sites/${site.name}/logs`}>
