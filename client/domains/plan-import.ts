@@ -50,7 +50,7 @@ const lostRules =
 export async function planImport(imported: ImportedZone, choices: ImportChoices): Promise<ImportPlan> {
   const { domain, label, token, isExact } = choices
   const { proxied } = imported
-  if (choices.proxied === undefined) requireNoProxy(domain, proxied)
+  if (choices.proxied === undefined) requireNoProxy(domain, proxied, label !== undefined)
   const shown = new Set([...choices.sites, ...(choices.proxied === 'site' ? proxied : [])])
   if (shown.size > 0 && label === undefined)
     throw new Fault('input/invalid', `${domain} has no site, or its site is not registered`, {
@@ -124,14 +124,15 @@ export function requireImportable(
   if (!choices.dropMx) requireOwnMail(domain, providerRecords(domain, sets))
 }
 
-function requireNoProxy(domain: string, proxied: readonly string[]): void {
+function requireNoProxy(domain: string, proxied: readonly string[], hasSite = false): void {
   if (proxied.length === 0) return
   const hosts = proxied.map(name => hostOf(name, domain)).join(', ')
   throw new Fault('input/invalid', `Cloudflare's proxy hides the servers of ${hosts}`, {
     meaning: 'The export contains their addresses, which would become public.',
     hint:
       'Choose what happens to the proxied hosts. Use --proxied origin to put these servers behind the edges, ' +
-      '--proxied site to show your site at these hosts, or --proxied direct to publish the addresses.',
+      (hasSite ? '--proxied site to show your site at these hosts, ' : '') +
+      'or --proxied direct to publish the addresses.',
   })
 }
 
