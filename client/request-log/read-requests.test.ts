@@ -34,6 +34,19 @@ test('the answers of edges are added up, and every gap is named', () => {
   assert.throws(() => mergeRequests('shop', [failed], 2), failed.answer)
 })
 
+test('edges and smoke tests are listed without a suggested rule', () => {
+  const ranking = (...values: string[]) => values.map(value => ({ value, count: 1 }))
+  const clients = ranking('203.0.113.1', '203.0.113.10')
+  const agents = ranking('inxt-smoke-test', 'Greedy/1.0')
+  const answer = answerWith([], { top: { clients, agents, paths: [] } })
+  const { top } = mergeRequests('shop', [{ address: '203.0.113.1', answer }], 1)
+  for (const entries of [top.clients, top.agents])
+    assert.deepEqual(
+      entries.map(({ command }) => command !== undefined),
+      [false, true],
+    )
+})
+
 test('a suggested command passes on what a visitor sent as one word, or is left out', () => {
   const agent = 'Bot $(echo a) `echo b`; echo $HOME * !! #'
   const command = suggestRule('shop', 'agents', agent)

@@ -3,6 +3,7 @@
 import * as v from 'valibot'
 import { type Fault, isFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { isOwnAgent } from '../../base/pages/own-requests.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
 import {
   type RequestLogResponse,
@@ -110,7 +111,7 @@ export function mergeRequests(site: string, answers: readonly EdgeAnswer[], limi
   const summaries = received.flatMap(({ summary }) => summary ?? [])
   const isSampled = summaries.some(summary => summary.isSampled)
   const edges = answers.map(stateOf)
-  const top = (kind: TopKind) => topOf(site, kind, summaries)
+  const top = (kind: TopKind) => topOf(site, kind, summaries, edges)
   return {
     site,
     total: summaries.reduce((sum, { total }) => sum + total, 0),
@@ -125,13 +126,24 @@ export function mergeRequests(site: string, answers: readonly EdgeAnswer[], limi
 const samplingNote =
   'The log was sampled under load: some requests have no line, and the counts are estimates.'
 
-function topOf(site: string, kind: TopKind, summaries: readonly RequestSummary[]): TopEntry[] {
+function topOf(
+  site: string,
+  kind: TopKind,
+  summaries: readonly RequestSummary[],
+  edges: readonly EdgeLogState[],
+): TopEntry[] {
+  // A rule against these would hide broken pages from smoke tests. They stay listed, as agents can be forged.
+  const isOwn = (value: string): boolean =>
+    kind === 'agents' ? isOwnAgent(value) : edges.some(({ address }) => address === value)
   const entries = summaries.flatMap(({ top }) => top[kind])
   return [...Map.groupBy(entries, ({ value }) => value).values()]
     .map(same => ({ ...same[0]!, count: same.reduce((sum, { count }) => sum + count, 0) }))
     .sort((a, b) => b.count - a.count)
     .slice(0, topLength)
-    .map(entry => ({ ...entry, command: suggestRule(site, kind, entry.value) }))
+    .map(entry => ({
+      ...entry,
+      command: isOwn(entry.value) ? undefined : suggestRule(site, kind, entry.value),
+    }))
 }
 
 function stateOf({ address, answer }: EdgeAnswer): EdgeLogState {

@@ -76,7 +76,10 @@ export const ruleOperations = {
     async run(input, { request }) {
       const past = await readRequests({ ...input, ...request })
       const top = (kind: TopKind) =>
-        past.top[kind].map(entry => ({ ...entry, suggestion: suggestionFor(kind, entry.value) }))
+        past.top[kind].map(entry => ({
+          ...entry,
+          suggestion: entry.command ? suggestionFor(kind, entry.value) : undefined,
+        }))
       return { ...past, top: { clients: top('clients'), agents: top('agents'), paths: top('paths') } }
     },
   }),
