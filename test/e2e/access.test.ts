@@ -200,9 +200,10 @@ describe('access to a site', { timeout: 700_000 }, () => {
         if (args[1] === 'join') values['CODE'] = /team add \S+ (\S+)/.exec(output)![1]!
       }
     }
+    // The transfer waits for the edges, so they know this name before it moves to the team.
+    await succeed('name', 'register', 'mysite', '--yes')
     for (const section of ['Renew', 'Hand over the data', 'Transfer'])
       await follow('names.md', section, 'welcome')
-    await succeed('name', 'register', 'mysite', '--yes')
     await follow('teams.md', 'Create a team', 'mysite')
   })
 })
