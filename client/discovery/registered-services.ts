@@ -1,6 +1,7 @@
 // Lists the services below a site, and changes their registrations with the key of this machine.
 
 import { Fault } from '../../base/fault.ts'
+import { delay } from '../../base/io/clock.ts'
 import { decodeRegistration, parseRegistrationKey } from '../../overlay/records/dns-sd-registration.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import type { ServiceEntry } from '../../services/discovery/api.ts'
@@ -66,20 +67,35 @@ export async function removeService(
   return { domain, removed: records.length }
 }
 
+/** A renewal that has read the old state just before a change writes it back within about this time. */
+const renewalMs = 1000
+const attemptsMax = 10
+
 /** Takes a service of this machine out of answers, or puts it back. Faults as `removeService`. */
 export async function setServiceState(
   request: ServiceRequest & { readonly state: 'maintenance' | 'passing' },
 ): Promise<{ readonly domain: string }> {
   const { name, state } = request
   const { registrar, domain } = await openRegistrar(request)
-  const own = (await recordsNamed(request, domain)).filter(record => registrar.isOwn(record))
-  if (own.length === 0)
+  const readOwn = async () => (await recordsNamed(request, domain)).filter(record => registrar.isOwn(record))
+  let pending = await readOwn()
+  if (pending.length === 0)
     throw noService(`this machine has registered no service ${JSON.stringify(name)}`, domain)
-  for (const { key, value, expiresAt } of own) {
-    const { admission: _, ...offer } = decodeRegistration(value, key)
-    await registrar.register(parseRegistrationKey(key)!, { ...offer, state }, expiresAt - Date.now())
+  const isUnchanged = ({ key, value }: SignedRecord): boolean =>
+    (decodeRegistration(value, key).state === 'maintenance') !== (state === 'maintenance')
+  for (let attempt = 0; attempt < attemptsMax; attempt++) {
+    for (const { key, value, expiresAt } of pending) {
+      const { admission: _, ...offer } = decodeRegistration(value, key)
+      await registrar.register(parseRegistrationKey(key)!, { ...offer, state }, expiresAt - Date.now())
+    }
+    await delay(renewalMs)
+    pending = (await readOwn()).filter(isUnchanged)
+    if (pending.length === 0) return { domain }
   }
-  return { domain }
+  throw new Fault('net/unreachable', `an edge still reports the old state of ${JSON.stringify(name)}`, {
+    meaning: 'The change was sent, but a renewal has undone it, or it has not reached all edges.',
+    hint: `Check \`inxt service list ${domain}\`, and run the command again.`,
+  })
 }
 
 /** Returns the registrar of this machine, which asks the nearest edge first. Fault net/unreachable. */
