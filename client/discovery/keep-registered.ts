@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process'
 import { withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
+import { hasHeartbeat } from '../../services/discovery/instance-targets.ts'
 import { isHttp, parseCheck } from '../../services/health/api/check-definition.ts'
 import { CheckResults, type Thresholds } from '../../services/health/api/check-results.ts'
 import { probeServer } from '../../services/health/io/probe-server.ts'
@@ -79,6 +80,8 @@ export async function keepRegistered(
     check?.intervalS ? 1000 * check.intervalS : intervalMs,
     Math.max(intervalMs, leaseMs / 4),
   )
+  // A change of maintenance can replace a renewal, and keeps the end of a long lease. The next one must be in time.
+  const renewalMs = leaseMs / (hasHeartbeat(record) ? 2 : 3)
   let { state } = offer
   let hasWorked = state !== 'critical'
   let renewedAt = performance.now()
@@ -89,16 +92,17 @@ export async function keepRegistered(
     results.add(hasPassed)
     hasWorked ||= hasPassed
     const health = hasWorked && !results.isFailing ? 'passing' : 'critical'
-    const isDue = performance.now() - renewedAt >= leaseMs / 2
+    const isDue = performance.now() - renewedAt >= renewalMs
     if (!isDue && health === 'passing' && state !== 'critical') continue
-    // Another command may have begun or ended a maintenance.
+    // Another command may begin or end a maintenance. If it does so after this read, its sequence is higher.
+    const [sequence, readAt] = [Date.now(), performance.now()]
     const known = (await registrar.stateOf(record.key)) ?? state
     onState?.(known)
     state = known === 'maintenance' ? known : health
     if (!isDue && state === known) continue
-    const renewed = await registrar.register(kind, { ...offer, state }, leaseMs).catch(withoutFault)
+    const renewed = await registrar.register(kind, { ...offer, state }, leaseMs, sequence).catch(withoutFault)
     if (renewed === undefined) state = known
-    else [record, renewedAt] = [renewed, performance.now()]
+    else [record, renewedAt] = [renewed, readAt]
     if (state !== known) onFailing(state === 'critical')
   }
   await registrar.withdraw(record)

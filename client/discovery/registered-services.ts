@@ -67,8 +67,8 @@ export async function removeService(
   return { domain, removed: records.length }
 }
 
-/** A renewal that has read the old state just before a change writes it back within about this time. */
-const renewalMs = 1000
+/** A change reaches the other edges within about this time. Until then, a renewal can read the old state. */
+const spreadMs = 1000
 const attemptsMax = 10
 
 /** Takes a service of this machine out of answers, or puts it back. Faults as `removeService`. */
@@ -84,13 +84,14 @@ export async function setServiceState(
   const isUnchanged = ({ key, value }: SignedRecord): boolean =>
     (decodeRegistration(value, key).state === 'maintenance') !== (state === 'maintenance')
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
-    for (const { key, value, expiresAt } of pending) {
-      const { admission: _, ...offer } = decodeRegistration(value, key)
-      await registrar.register(parseRegistrationKey(key)!, { ...offer, state }, expiresAt - Date.now())
-    }
-    await delay(renewalMs)
-    pending = (await readOwn()).filter(isUnchanged)
-    if (pending.length === 0) return { domain }
+    for (const record of pending) await registrar.rewrite(record, { state })
+    await delay(spreadMs)
+    const records = await readOwn()
+    pending = records.filter(isUnchanged)
+    if (pending.length > 0) continue
+    // A renewal with the old state may still be on its way. These records have a higher sequence.
+    for (const record of records) await registrar.rewrite(record)
+    return { domain }
   }
   throw new Fault('net/unreachable', `an edge still reports the old state of ${JSON.stringify(name)}`, {
     meaning: 'The change was sent, but a renewal has undone it, or it has not reached all edges.',

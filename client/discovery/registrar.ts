@@ -13,6 +13,7 @@ import {
 import { type SignedRecord, signRecord } from '../../overlay/records/record.ts'
 import type { ServicesResponse } from '../../services/discovery/api.ts'
 import { siteOf } from '../../services/discovery/instance.ts'
+import { hasHeartbeat } from '../../services/discovery/instance-targets.ts'
 import { parseRecordText, recordText } from '../../services/discovery/record-text.ts'
 import { placeholder, readerType, removalName, removalType } from '../../services/discovery/removals.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -107,6 +108,15 @@ export class Registrar {
     const record = signed(await this.#key.admit(site, this.#session))
     await sendRecord(this.#edges, record, true)
     return record
+  }
+
+  /** Signs a registration of this machine again. Renews a heartbeat, whose own renewal this may replace. */
+  async rewrite(record: SignedRecord, changes: Partial<Offer> = {}): Promise<void> {
+    const { key, value, sequence: before, expiresAt } = record
+    const { admission: _, ...offer } = decodeRegistration(value, key)
+    const sequence = Math.max(Date.now(), before + 1)
+    const leaseMs = expiresAt - (hasHeartbeat(record) ? before : sequence)
+    await this.register(parseRegistrationKey(key)!, { ...offer, ...changes }, leaseMs, sequence)
   }
 
   /** Has the owner admit this machine's key, unless that has been done. Faults of the wallet. */

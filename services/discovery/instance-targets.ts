@@ -51,7 +51,8 @@ const targets = new WeakMap<
   Pick<ServiceSurroundings, 'members' | 'privateNetworks'> & { target: Target }
 >()
 
-const hasHeartbeat = ({ sequence, expiresAt }: Instance): boolean => expiresAt - sequence <= heartbeatMs
+export const hasHeartbeat = ({ sequence, expiresAt }: Pick<Instance, 'sequence' | 'expiresAt'>): boolean =>
+  expiresAt - sequence <= heartbeatMs
 
 /** The check of a tunnel ends with its name, which for TCP and for origins begins with a sign (api.ts). */
 const isWebTunnel = ({ isTied, check }: Instance): boolean => isTied && !/\/[-_][^/]*$/.test(check)
