@@ -18,7 +18,7 @@ export async function networkRepair(options: OwnEdgeOptions & { yes: boolean }):
   // Prompt on standard error, so that the question also appears with --json.
   const { line } = createTerminal(process.stderr)
   line(
-    `\n  This edge discards its blocks ${split.from} to ${split.to}, and takes the chain of ${split.edge}.`,
+    `\n  This edge discards its blocks from number ${split.from} on, and takes the chain of ${split.edge}.`,
   )
   line(
     split.changes.length === 0

@@ -131,7 +131,7 @@ export class EdgeRpc implements Rpc {
 function unanswered(failures: readonly string[]): Fault {
   return new Fault(
     'chain/unreachable',
-    `No edge of the network answers (${failures.slice(0, 3).join('; ')}).`,
+    `No edge of the network gives a usable answer (${failures.slice(0, 3).join('; ')}).`,
     {
       meaning: 'The edges keep the names of a private network.',
       hint:
