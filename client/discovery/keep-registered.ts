@@ -80,7 +80,7 @@ export async function keepRegistered(
     check?.intervalS ? 1000 * check.intervalS : intervalMs,
     Math.max(intervalMs, leaseMs / 4),
   )
-  // A change of maintenance can replace a renewal, and keeps the end of a long lease. The next one must be in time.
+  // A change of maintenance can override a renewal without extending a long lease, so that needs time for two.
   const renewalMs = leaseMs / (hasHeartbeat(record) ? 2 : 3)
   let { state } = offer
   let hasWorked = state !== 'critical'
@@ -96,7 +96,11 @@ export async function keepRegistered(
     if (!isDue && health === 'passing' && state !== 'critical') continue
     // Another command may begin or end a maintenance. If it does so after this read, its sequence is higher.
     const [sequence, readAt] = [Date.now(), performance.now()]
-    const known = (await registrar.stateOf(record.key)) ?? state
+    const stored = await registrar.stateOf(record.key)
+    // Without an answer, a renewal could undo such a change, so it waits while the lease allows.
+    const canWait = health === 'passing' && performance.now() + pauseMs - renewedAt < leaseMs * 0.75
+    if (stored === 'unanswered' && canWait) continue
+    const known = stored === 'unanswered' ? state : (stored ?? state)
     onState?.(known)
     state = known === 'maintenance' ? known : health
     if (!isDue && state === known) continue

@@ -64,10 +64,14 @@ async function admitMachine(stack: AsyncDisposableStack): Promise<void> {
 async function setUp(stack: AsyncDisposableStack) {
   await admitMachine(stack)
   const routes = createRoutes()
-  const edge = { beforeWrite: async (): Promise<void> => {} }
+  const edge = { failingReads: 0, beforeWrite: async (): Promise<void> => {} }
   const server = createServer(async (request, response) => {
     const route = request.method === 'GET' ? discoveryApi.services : discoveryApi.register
     if (route === discoveryApi.register) await edge.beforeWrite()
+    else if (edge.failingReads > 0) {
+      edge.failingReads--
+      return void response.writeHead(503).end()
+    }
     const query = new URL(request.url!, 'http://edge').search
     const answer = await callRoute(routes, route, { params: kind, query, body: await text(request) })
     response.setHeader('content-type', 'application/json').end(JSON.stringify(answer))
@@ -121,4 +125,34 @@ test('a change of state renews a heartbeat, and does not extend a longer lease',
   const [heartbeat, lease] = (await listServices(request)).sort((a, b) => a.port - b.port)
   assert.ok(heartbeat!.expiresAt > changedAt + 30_000)
   assert.equal(lease!.expiresAt, long.expiresAt)
+})
+
+test('a renewal whose read gets no answer reads again, and keeps the maintenance', async t => {
+  await using stack = new AsyncDisposableStack()
+  const { edge, request, registrar } = await setUp(stack)
+  const offer = { ...placeholder('nas'), state: 'passing' } as const
+  const record = await registrar.register(kind, offer, hourMs)
+  await setServiceState({ ...request, state: 'maintenance' })
+  t.mock.method(registrar, 'withdraw', async () => {})
+  const ended = new AbortController()
+  edge.beforeWrite = async () => ended.abort()
+  edge.failingReads = 1
+  const check = Object.assign(async () => true, { intervalS: 0.01 })
+  const keeping = { leaseMs: hourMs, record, check, onFailing: () => {} }
+  const registeredAt = performance.now() - hourMs / 3
+  t.mock.method(performance, 'now', () => registeredAt, { times: 1 })
+  await keepRegistered(registrar, kind, offer, keeping, ended.signal)
+  assert.deepEqual([edge.failingReads, await registrar.stateOf(record.key)], [0, 'maintenance'])
+})
+
+test('a change fails if the service is withdrawn meanwhile, and does not revive it', async () => {
+  await using stack = new AsyncDisposableStack()
+  const { edge, request, registrar } = await setUp(stack)
+  const record = await registrar.register(kind, placeholder('nas'), hourMs)
+  edge.beforeWrite = () => {
+    edge.beforeWrite = async () => {}
+    return registrar.withdraw(record)
+  }
+  await assert.rejects(setServiceState({ ...request, state: 'passing' }), /has registered no service/)
+  assert.deepEqual(await listServices(request), [])
 })

@@ -77,21 +77,21 @@ export async function setServiceState(
 ): Promise<{ readonly domain: string }> {
   const { name, state } = request
   const { registrar, domain } = await openRegistrar(request)
-  const readOwn = async () => (await recordsNamed(request, domain)).filter(record => registrar.isOwn(record))
-  let pending = await readOwn()
-  if (pending.length === 0)
-    throw noService(`this machine has registered no service ${JSON.stringify(name)}`, domain)
   const isUnchanged = ({ key, value }: SignedRecord): boolean =>
     (decodeRegistration(value, key).state === 'maintenance') !== (state === 'maintenance')
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
-    for (const record of pending) await registrar.rewrite(record, { state })
+    const readAt = Date.now()
+    const records = (await recordsNamed(request, domain)).filter(record => registrar.isOwn(record))
+    if (records.length === 0)
+      throw noService(`this machine has registered no service ${JSON.stringify(name)}`, domain)
+    const pending = attempt === 0 ? records : records.filter(isUnchanged)
+    if (pending.length === 0) {
+      // A renewal with the old state may still be on its way. These records have a higher sequence.
+      for (const record of records) await registrar.rewrite(record, readAt)
+      return { domain }
+    }
+    for (const record of pending) await registrar.rewrite(record, readAt, { state })
     await delay(spreadMs)
-    const records = await readOwn()
-    pending = records.filter(isUnchanged)
-    if (pending.length > 0) continue
-    // A renewal with the old state may still be on its way. These records have a higher sequence.
-    for (const record of records) await registrar.rewrite(record)
-    return { domain }
   }
   throw new Fault('net/unreachable', `an edge still reports the old state of ${JSON.stringify(name)}`, {
     meaning: 'The change was sent, but a renewal has undone it, or it has not reached all edges.',

@@ -13,7 +13,7 @@ import {
 import { type SignedRecord, signRecord } from '../../overlay/records/record.ts'
 import type { ServicesResponse } from '../../services/discovery/api.ts'
 import { siteOf } from '../../services/discovery/instance.ts'
-import { hasHeartbeat } from '../../services/discovery/instance-targets.ts'
+import { hasHeartbeat, heartbeatMs } from '../../services/discovery/instance-targets.ts'
 import { parseRecordText, recordText } from '../../services/discovery/record-text.ts'
 import { placeholder, readerType, removalName, removalType } from '../../services/discovery/removals.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -110,11 +110,14 @@ export class Registrar {
     return record
   }
 
-  /** Signs a registration of this machine again. Renews a heartbeat, whose own renewal this may replace. */
-  async rewrite(record: SignedRecord, changes: Partial<Offer> = {}): Promise<void> {
+  /**
+   * Signs a registration of this machine again. A withdrawal after `readAt` still wins. A heartbeat gets a full lease,
+   * because this record may override its renewal.
+   */
+  async rewrite(record: SignedRecord, readAt: number, changes: Partial<Offer> = {}): Promise<void> {
     const { key, value, sequence: before, expiresAt } = record
     const { admission: _, ...offer } = decodeRegistration(value, key)
-    const sequence = Math.max(Date.now(), before + 1)
+    const sequence = Math.max(readAt, before + 1)
     const leaseMs = expiresAt - (hasHeartbeat(record) ? before : sequence)
     await this.register(parseRegistrationKey(key)!, { ...offer, ...changes }, leaseMs, sequence)
   }
@@ -126,9 +129,12 @@ export class Registrar {
   }
 
   /** Withdraws a registration of this machine. */
-  async withdraw({ key, sequence: before, expiresAt }: SignedRecord): Promise<void> {
+  async withdraw(record: SignedRecord): Promise<void> {
+    const { key, sequence: before } = record
     const { id: publisher, sign } = this.#key.identity
     const sequence = Math.max(Date.now(), before + 1)
+    // The withdrawal must outlast a heartbeat that another command has rewritten.
+    const expiresAt = hasHeartbeat(record) ? sequence + heartbeatMs : record.expiresAt
     const withdrawal = { key, value: new Uint8Array(0), sequence, expiresAt, publisher }
     await sendRecord(this.#edges, signRecord(withdrawal, sign))
   }
@@ -141,15 +147,17 @@ export class Registrar {
     await this.register(kind, placeholder(removalName(place)), Math.max(expiresAt - at, removalMsMin), at)
   }
 
-  /** Returns the state of this machine's registration with that key, if an edge answers and has it. */
-  async stateOf(key: string): Promise<Offer['state'] | undefined> {
-    const own = (await this.#ownRecords(parseRegistrationKey(key)!.domain)).find(one => one.key === key)
+  /** Returns the state of this machine's registration with that key, or undefined if there is none. */
+  async stateOf(key: string): Promise<Offer['state'] | 'unanswered' | undefined> {
+    const records = await this.#ownRecords(parseRegistrationKey(key)!.domain)
+    if (records === undefined) return 'unanswered'
+    const own = records.find(one => one.key === key)
     return own && decodeRegistration(own.value, key).state
   }
 
   /** Whether this machine has a service in maintenance at any address; undefined if none is registered. */
   async isInMaintenance({ domain, type }: ServiceKind, name: string): Promise<boolean | undefined> {
-    const named = (await this.#ownRecords(domain))
+    const named = ((await this.#ownRecords(domain)) ?? [])
       .filter(({ key }) => key.startsWith(`${domainPrefix(domain)}${type}/`))
       .map(({ key, value }) => decodeRegistration(value, key))
       .filter(one => one.name === name)
@@ -157,10 +165,10 @@ export class Registrar {
   }
 
   /** A renewal reaches any edge that lives, so this asks all of them if the nearest have failed. */
-  async #ownRecords(domain: string): Promise<SignedRecord[]> {
+  async #ownRecords(domain: string): Promise<SignedRecord[] | undefined> {
     const query = { state: 'any', records: 'all', ...(await readerQuery(this.#suffix, domain)) }
     const ask = (edges: readonly NetworkEdge[]) => nearestEdge(edges, domain, query).catch(withoutFault)
     const nearest = (await ask(this.#edges.slice(0, askedMax))) ?? (await ask(this.#edges.slice(askedMax)))
-    return recordsIn(nearest?.answer).filter(record => this.isOwn(record))
+    return nearest && recordsIn(nearest.answer).filter(record => this.isOwn(record))
   }
 }
