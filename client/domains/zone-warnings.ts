@@ -1,6 +1,7 @@
 // Finds the likely mistakes in a zone that break mail, certificates or a host.
 
 import { Resolver } from 'node:dns/promises'
+import { unlessFault } from '../../base/fault.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import { impliedNames } from '../../resolver/changes/implied-records.ts'
 import { dataOfEntry, type RecordSet, relativeName } from '../../resolver/changes/record-sets.ts'
@@ -8,6 +9,7 @@ import { foldCase, isWithin, type Name, nameText, parentOf, parseName } from '..
 import { absoluteName } from '../../resolver/wire/zone-file-words.ts'
 import { caaObstacle, usualAuthority } from '../../resolver/zone/caa.ts'
 import { wildcardOf } from '../../resolver/zone/denial-proofs.ts'
+import { spfHosts } from '../../resolver/zone/spf.ts'
 import { hostOf } from './guard-domain.ts'
 
 const aliasesMax = 8
@@ -66,13 +68,20 @@ function* targetWarnings(
 ): Generator<string> {
   const apex = parseName(domain)
   const byName = Map.groupBy(sets, ({ name }) => absoluteName(name, apex))
+  const showsSite = (host: string): boolean => {
+    const name = unlessFault(() => foldCase(parseName(host)))
+    return name !== undefined && followAliases(byName, apex, name)?.types.includes('SITE') === true
+  }
   for (const { name, type, entries } of sets) {
+    for (const { data } of type === 'TXT' ? entries : [])
+      for (const host of spfHosts(hostOf(name, domain), data).filter(showsSite))
+        yield `the SPF record of ${hostOf(name, domain)} allows mail from the addresses of ${host}, which are those of ` +
+          'the edges: replace "a" with "ip4:" and "ip6:" for the servers that send your mail'
     for (const { data } of type === 'SRV' ? entries : []) {
       const [, , port, host] = data.split(' ')
       if (port === '80' || port === '443') continue
       const what = `${hostOf(name, domain)} SRV names ${host!.slice(0, -1)}`
-      if (followAliases(byName, apex, foldCase(parseName(host!)))?.types.includes('SITE'))
-        yield `${what}, which shows a site, and edges do not serve port ${port}`
+      if (showsSite(host!)) yield `${what}, which shows a site, and edges do not serve port ${port}`
     }
     if (type !== 'MX' && type !== 'CNAME' && type !== 'ALIAS') continue
     for (const target of entries.map(entry => targetOf(type, entry))) {

@@ -1,6 +1,7 @@
 // Finds the hosts whose addresses matter to more than browsers. A partner serves only HTTP.
 
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { spfHosts } from '../../resolver/zone/spf.ts'
 
 export interface OtherUse {
   readonly host: string
@@ -12,12 +13,8 @@ export function otherUsesIn(log: ChangeLog): OtherUse[] {
   return log.recordSets().flatMap(({ name, type, entries }) =>
     entries.flatMap(({ data }): OtherUse[] => {
       if (type === 'MX' || type === 'SRV') return [{ type, host: hostOf(data.split(' ').at(-1)!) }]
-      const text = type === 'TXT' ? data.replace(/" "|"/g, '') : ''
-      if (!/^v=spf1 /i.test(text)) return []
       const own = name === '@' ? log.id.domain : `${name}.${log.id.domain}`
-      // The mechanism `a` (RFC 7208 §5.3).
-      const mechanisms = text.matchAll(/ \+?a(?::([^ /]+))?(?=[ /]|$)/gi)
-      return [...mechanisms].map(([, host = own]) => ({ type: 'SPF', host: hostOf(host) }))
+      return type === 'TXT' ? spfHosts(own, data).map(host => ({ type: 'SPF', host })) : []
     }),
   )
 }
