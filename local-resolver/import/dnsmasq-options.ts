@@ -41,6 +41,7 @@ export class DnsmasqOptions {
   readonly #hosts: Host[] = []
   readonly #staticLeases: Host[] = []
   readonly #leases: Host[] = []
+  readonly #domainAddresses: Host[] = []
   readonly #rules: string[] = []
   /** Domains that are never forwarded. */
   readonly #localDomains = new Set<string>()
@@ -134,10 +135,13 @@ export class DnsmasqOptions {
         for (const one of names) this.#conversion.addAddress(place, one, address)
     }
     for (const host of this.#hosts) addNames(host, this.#expandsHosts)
-    if (this.#dhcpPlace === undefined) return
-    this.#conversion.omit(this.#dhcpPlace, dhcpServer)
-    for (const lease of this.#staticLeases)
-      addNames({ ...lease, addresses: lease.addresses.filter(isIpAddress) }, true)
+    if (this.#dhcpPlace !== undefined) {
+      this.#conversion.omit(this.#dhcpPlace, dhcpServer)
+      for (const lease of this.#staticLeases)
+        addNames({ ...lease, addresses: lease.addresses.filter(isIpAddress) }, true)
+    }
+    // These come last, because a reverse look-up returns the first name of an address.
+    for (const domain of this.#domainAddresses) addNames(domain, false)
   }
 
   #devices(): Host[] {
@@ -209,7 +213,7 @@ export class DnsmasqOptions {
       if (this.#conversion.acceptsRule(place, rule, domain)) this.addRule(rule)
     } else {
       const names = name.startsWith('*') ? [name] : [name, `*.${name}`]
-      for (const one of names) this.#conversion.addAddress(place, one, address)
+      for (const one of names) this.#domainAddresses.push({ place, name: one, addresses: [address] })
     }
   }
 

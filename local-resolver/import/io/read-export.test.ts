@@ -198,8 +198,6 @@ log-async
     ],
     rules: ['@@|use-application-dns.net^', '||secret.example^$dnsrewrite=NXDOMAIN'],
     localRecords: [
-      '192.168.1.7 dev.example',
-      '192.168.1.7 *.dev.example',
       'photos.lan CNAME nas.lan',
       'films.lan CNAME nas.lan',
       'nas.lan TXT "a, b # c"',
@@ -207,6 +205,8 @@ log-async
       '192.168.1.9 nas.lan',
       '192.168.1.20 tablet.lan',
       '192.168.1.20 tablet',
+      '192.168.1.7 dev.example',
+      '192.168.1.7 *.dev.example',
     ],
     blockedAnswer: 'nxdomain',
     queryLog: 'off',
@@ -296,6 +296,17 @@ etc_dnsmasq_d = ${readsFolder}`
     assert.deepEqual(placesIn(await read(piHole6Export({}, toml))), [
       '!pihole.toml: misc.dnsmasq_lines: /#/',
       '!pihole.toml: misc.dnsmasq_lines: /#/0.0.0.0',
+    ])
+  })
+
+  test('a device comes before a domain with its address, so that a reverse look-up finds the device', async () => {
+    const toml =
+      '[dns]\nhosts = ["192.168.1.9 nas.lan"]\n[misc]\ndnsmasq_lines = ["address=/home.example/192.168.1.9"]'
+    const { settings } = await read(piHole6Export({}, toml))
+    assert.deepEqual(settings.localRecords, [
+      '192.168.1.9 nas.lan',
+      '192.168.1.9 home.example',
+      '192.168.1.9 *.home.example',
     ])
   })
 
