@@ -198,7 +198,9 @@ export async function serviceMaintenance(name: string, options: ChangeOptions): 
   const state = options.end ? 'passing' : 'maintenance'
   const { domain } = await setServiceState({ ...(await changeRequest(name, options)), state })
   if (options.json) return printJson({ name, domain, state })
-  const text = options.end ? 'is in DNS answers again' : 'is excluded from DNS answers. Undo this with --end'
+  const text = options.end
+    ? 'is in DNS answers again while it is healthy'
+    : 'is excluded from DNS answers. Undo this with --end'
   createTerminal().line(`\n  ${name} ${text}.\n`)
 }
 

@@ -7,6 +7,7 @@ import { delay } from '../../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
+import { counted } from '../../../base/text/counted.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
 import { resolverApi } from '../../../local-resolver/api/routes.ts'
 import { pauseText, scheduleText } from '../../../local-resolver/api/rule-text.ts'
@@ -101,9 +102,10 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
   // People paste this text into reports, and the line of a forwarder may have the key of an account.
   const labelOf = (server: string): string =>
     forwarders.some(({ forwarder }) => forwarder === server) ? parseForwarder(server).label : server
-  for (const { forwarder, problem } of forwarders)
-    if (problem !== null)
-      terminal.line(`  ${terminal.paint('red', `the forwarder ${labelOf(forwarder)} ${problem}`)}`)
+  const problems = forwarders.flatMap(({ forwarder, problem }) =>
+    problem === null ? [] : `the forwarder ${labelOf(forwarder)} ${problem}`,
+  )
+  for (const text of new Set(problems)) terminal.line(`  ${terminal.paint('red', text)}`)
   for (const text of status.clientProblems ?? []) terminal.line(`  ${terminal.paint('yellow', text)}`)
   for (const pause of pausesIn(status)) terminal.line(`  ${terminal.paint('yellow', pauseText(pause))}`)
   for (const schedule of status.runningSchedules ?? [])
@@ -117,7 +119,7 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
     terminal.line(`  ${terminal.paint('red', 'the configuration is not applied:')} ${configuration.problem}`)
   if (status.logIn) terminal.line(`  ${terminal.paint('yellow', logInText(status.logIn))}`)
   const megabytes = (cache.bytes / 1024 / 1024).toFixed(1)
-  terminal.line(`  ${cache.entries} cached answers in ${megabytes} MB, ${stale} served stale`)
+  terminal.line(`  ${counted(cache.entries, 'cached answer')} in ${megabytes} MB, ${stale} served stale`)
   for (const list of status.lists ?? []) terminal.line(`  ${listText(list)}`)
   if (status.access?.isAdmitted === false)
     terminal.line(`  Lists, names and servers are not shown. ${secretHint}`)
@@ -148,7 +150,7 @@ export async function resolverFlush(name: string | undefined, options: ControlOp
   const query = { name: name ?? '.' }
   const { removed } = await ask(options, resolver => callEdge(resolver, resolverApi.flush, { query }))
   if (options.json) return printJson({ removed })
-  createTerminal().line(`  ${removed} cached answers removed`)
+  createTerminal().line(`  ${counted(removed, 'cached answer')} removed`)
 }
 
 export async function resolverLogin(options: ControlOptions & { minutes: number }): Promise<void> {

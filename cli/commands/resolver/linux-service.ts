@@ -33,7 +33,10 @@ export async function requireServiceSupport(): Promise<void> {
     throw new Fault('config/invalid', what, { meaning: 'Nothing was changed.', hint })
   }
   if (!existsSync('/run/systemd/system'))
-    refuse('systemd is not running on this machine', 'Let its service manager start `inxt resolver`.')
+    refuse(
+      'systemd is not running on this machine',
+      'Let its service manager start `inxt resolver`. For a household, set `listen` and `allow` in resolver.yaml.',
+    )
   requireRoot()
   const temporary = programArgs().find(path => temporaryPath.test(path))
   if (temporary !== undefined)
