@@ -75,8 +75,8 @@ function* targetWarnings(
   for (const { name, type, entries } of sets) {
     for (const { data } of type === 'TXT' ? entries : [])
       for (const host of spfHosts(hostOf(name, domain), data).filter(showsSite))
-        yield `the SPF record of ${hostOf(name, domain)} allows mail from the addresses of ${host}, which are those of ` +
-          'the edges: replace "a" with "ip4:" and "ip6:" for the servers that send your mail'
+        yield `the SPF record of ${hostOf(name, domain)} allows mail from the addresses of ${host}, which are ` +
+          'those of the edges: replace "a" with "ip4:" and "ip6:" for the servers that send your mail'
     for (const { data } of type === 'SRV' ? entries : []) {
       const [, , port, host] = data.split(' ')
       if (port === '80' || port === '443') continue

@@ -1,3 +1,5 @@
+// `inxt service maintenance` beside renewals and withdrawals, with the routes of an edge.
+
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { mkdtempDisposable, writeFile } from 'node:fs/promises'
@@ -7,22 +9,27 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { text } from 'node:stream/consumers'
 import { test } from 'node:test'
-import { realClock } from '../../base/io/clock.ts'
-import { callRoute } from '../../edge/testing-routes.ts'
-import { createAcceptance } from '../../services/discovery/accept-registrations.ts'
-import { discoveryApi } from '../../services/discovery/api.ts'
-import { createCatalogue } from '../../services/discovery/choose-instances.ts'
-import { admissionText } from '../../services/discovery/discovery-admission.ts'
-import { discoveryRoutes } from '../../services/discovery/discovery-api.ts'
-import { defaultLimits, ServiceTable } from '../../services/discovery/instance-table.ts'
-import type { RegisteredInstance } from '../../services/discovery/read-registration.ts'
-import { placeholder } from '../../services/discovery/removals.ts'
-import { owner } from '../../services/discovery/testing-registrations.ts'
-import { Changes } from '../../services/discovery/wait-for-changes.ts'
-import { keepRegistered } from './keep-registered.ts'
-import { openMachineKey } from './machine-key.ts'
-import { listServices, openRegistrar, type ServiceRequest, setServiceState } from './registered-services.ts'
-import { serviceFolder } from './settings-folder.ts'
+import { realClock } from '../base/io/clock.ts'
+import { keepRegistered } from '../client/discovery/keep-registered.ts'
+import { openMachineKey } from '../client/discovery/machine-key.ts'
+import {
+  listServices,
+  openRegistrar,
+  type ServiceRequest,
+  setServiceState,
+} from '../client/discovery/registered-services.ts'
+import { serviceFolder } from '../client/discovery/settings-folder.ts'
+import { callRoute } from '../edge/testing-routes.ts'
+import { createAcceptance } from '../services/discovery/accept-registrations.ts'
+import { discoveryApi } from '../services/discovery/api.ts'
+import { createCatalogue } from '../services/discovery/choose-instances.ts'
+import { admissionText } from '../services/discovery/discovery-admission.ts'
+import { discoveryRoutes } from '../services/discovery/discovery-api.ts'
+import { defaultLimits, ServiceTable } from '../services/discovery/instance-table.ts'
+import type { RegisteredInstance } from '../services/discovery/read-registration.ts'
+import { placeholder } from '../services/discovery/removals.ts'
+import { owner } from '../services/discovery/testing-registrations.ts'
+import { Changes } from '../services/discovery/wait-for-changes.ts'
 
 const kind = { domain: 'mysite', type: '_http._tcp' }
 const hourMs = 3_600_000
