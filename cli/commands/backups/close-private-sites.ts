@@ -4,6 +4,7 @@ import { randomBytes } from 'node:crypto'
 import * as v from 'valibot'
 import { toHex } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
 import { ruleSummary } from '../../../client/rules/describe-rule.ts'
 import { ruleChangeText } from '../../../registry-contract/signed/rule-change.ts'
@@ -130,7 +131,13 @@ interface SavedSite {
 export function reasonToClose(backup: SavedSite, lists: SiteLists): string | undefined {
   const roots = new Set(lists.flatMap(({ sites }) => sites.get(backup.site)?.root ?? []))
   const lacking = [...roots].filter(root => root !== backup.root).map(lacksVersion)
-  const reason = [lostProtection(backup, lists), ...lacking].filter(Boolean).join(', and ')
+  const earlier = lists
+    .flatMap(({ sites }) => sites.get(backup.site)?.restoreBlocks ?? [])
+    .filter(({ id }) => !backup.saved.some(change => change.id === id))
+    .map(({ reason }) => `${printableText(reason)} (as an earlier restore found)`)
+  const reason = [lostProtection(backup, lists), ...new Set(earlier), ...lacking]
+    .filter(Boolean)
+    .join(', and ')
   const isDropped = lacking.length > 0 && backup.root && !isWanted(lists, backup.site, backup.root, false)
   return isDropped ? reason + wasDropped : reason || undefined
 }
@@ -143,7 +150,8 @@ function lostProtection(
     if (last === undefined || (wasLive && last.state === 'unpublished'))
       return 'it was unpublished after the backup'
     if (last.state === 'denied') return 'it was on the deny list'
-    if (last.closing.some(id => !saved.some(change => change.id === id)))
+    const known = [...saved, ...(last.restoreBlocks ?? [])]
+    if (last.closing.some(id => !known.some(rule => rule.id === id)))
       return 'it got a password or an access rule after the backup'
     if (last.closing.length > 0 && saved.some(one => isAllowing(one) && !last.allowing.includes(one.id)))
       return 'it lost an allow rule after the backup'

@@ -160,7 +160,7 @@ async function restoreFromPartner(partner: string, options: CommandOptions): Pro
       if (!lifted?.includes(rule))
         printWarning(
           `${site} is blocked, because ${reason}. Repeat the lost change` +
-            `${reason.endsWith(wasDropped) ? ', publish with --drop-earlier' : ''}, and then run: ` +
+            `${reason.includes(wasDropped) ? ', publish with --drop-earlier' : ''}, and then run: ` +
             `sudo inxt rule remove ${site} ${rule}${dataOption}`,
         )
       for (const summary of dropped)
@@ -199,7 +199,10 @@ async function startAndReport(
   const recovery = partnership && canChange ? await finishRecovery(restored, partnership) : undefined
   const partnerNotes =
     partnership && !canChange
-      ? ['Repeat this command when the edge runs and accepts changes. It takes what is newer at the partner.']
+      ? [
+          'Repeat this command when the edge runs and accepts changes. It takes what is newer at the partner.',
+          'Until then, this edge blocks the sites that you published after the backup. Remove no block before that.',
+        ]
       : await newerAtPartners(restored, isStarted)
   if (options.json) {
     printJson({ ...restored, scheduleCommand: command, schedule, isStarted, partnerNotes, recovery })
@@ -220,7 +223,6 @@ async function startAndReport(
   for (const part of restored.without) line(`  The backup did not contain ${printableText(part)}.`)
   if (restored.missingEngine !== undefined)
     line('  Some key-value stores wait for their engine: see the warning above.')
-  for (const text of recovery ? [] : partnerNotes) line(`  ${printableText(text)}`)
   if (schedule !== undefined) line(`  The ${schedule.period} backups to ${schedule.folder} continue.`)
   if (command !== undefined)
     line(
@@ -238,6 +240,7 @@ async function startAndReport(
   if (recovery !== undefined) printRecovery(recovery)
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
   line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
+  for (const text of recovery ? [] : partnerNotes) line(`  ${printableText(text)}`)
   const isUsual = isService && config === service.config
   const doctor = isUsual ? 'sudo inxt doctor' : `inxt doctor --data ${data} --config ${config}`
   line(`  Check it, and the records of the parent zone: ${paint('cyan', doctor)}\n`)

@@ -2,7 +2,7 @@
 
 import { deflateSync, inflateSync } from 'node:zlib'
 import type { DenySources } from '../../../content/deny/deny-list.ts'
-import { keepsOut } from '../../rules/api.ts'
+import { keepsOut, restoreNote } from '../../rules/api.ts'
 import { type PartnerEdge, partnerLimits } from '../api.ts'
 import type { OwnContent } from '../mirror-plan.ts'
 import type { PartnerKey } from '../partner-key.ts'
@@ -13,6 +13,8 @@ interface ListedSite {
   readonly root?: string
   /** Ids of the rules that keep visitors out. */
   readonly closing: readonly string[]
+  /** The rules in `closing` that a restore has added. */
+  readonly restoreBlocks?: readonly { readonly id: string; readonly reason: string }[]
   /** Ids of the `allow` rules. */
   readonly allowing: readonly string[]
   /** The `versionTag` of each preview and kept version. */
@@ -54,13 +56,26 @@ export function sealAccessList(
   const sites = own.sites().map(({ label: site, state }) => {
     const rules = own.rulesOf(site)
     const closing = rules.filter(({ rule }) => keepsOut(rule)).map(({ id }) => id)
+    const restoreBlocks = rules.flatMap(({ id, rule }) =>
+      keepsOut(rule) && rule.note?.startsWith(restoreNote)
+        ? { id, reason: rule.note.slice(restoreNote.length) }
+        : [],
+    )
     const allowing = rules.filter(({ rule }) => rule.action === 'allow').map(({ id }) => id)
     const versions = own.versionsOf(site)
     // No backup has this id, so a restore blocks the site.
     if (own.hasUnknownRules(site)) closing.push('unknown')
     return [
       site,
-      { state, root: own.rootOf(site), closing, allowing, versions, secrets: own.secretsOf(site) },
+      {
+        state,
+        root: own.rootOf(site),
+        closing,
+        restoreBlocks,
+        allowing,
+        versions,
+        secrets: own.secretsOf(site),
+      },
     ]
   })
   const list = {

@@ -137,6 +137,7 @@ test('the host keeps a current list of all sites and their access rules, which i
     { id: 'password', rule: { action: 'password', secret: 'PASSWORD' } },
     { id: 'office', rule: { action: 'block', unless: { addresses: ['192.0.2.0/24'] } } },
     { id: 'ban', rule: { action: 'block', when: { addresses: ['192.0.2.7'] } } },
+    { id: 'restore', rule: { action: 'block', note: 'added by a restore: it was on the deny list' } },
     { id: 'limit', rule: { action: 'limit', count: 10, periodS: 1 } },
     { id: 'health', rule: { action: 'allow', when: { paths: ['/health'] } } },
   )
@@ -147,7 +148,8 @@ test('the host keeps a current list of all sites and their access rules, which i
   const shop = {
     state: 'denied',
     root: owner.roots.get('shop'),
-    closing: ['password', 'office', 'ban'],
+    closing: ['password', 'office', 'ban', 'restore'],
+    restoreBlocks: [{ id: 'restore', reason: 'it was on the deny list' }],
     versions: [],
     allowing: ['health'],
   }
