@@ -86,6 +86,7 @@ export async function keepRegistered(
   let hasWorked = state !== 'critical'
   let renewedAt = performance.now()
   for (;;) {
+    const roundAt = performance.now()
     await delay(check === undefined ? Math.min(leaseMs / 10, 60_000) : pauseMs, ended)
     if (ended.aborted) break
     const hasPassed = (await check?.()) ?? true
@@ -98,7 +99,8 @@ export async function keepRegistered(
     const [sequence, readAt] = [Date.now(), performance.now()]
     const stored = await registrar.stateOf(record.key)
     // Without an answer, a renewal could undo such a change, so it waits while the lease allows.
-    const canWait = health === 'passing' && performance.now() + pauseMs - renewedAt < leaseMs * 0.75
+    const roundMs = performance.now() - roundAt
+    const canWait = health === 'passing' && performance.now() + roundMs - renewedAt < leaseMs * 0.85
     if (stored === 'unanswered' && canWait) continue
     const known = stored === 'unanswered' ? state : (stored ?? state)
     onState?.(known)

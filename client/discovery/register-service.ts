@@ -83,6 +83,11 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
     isTied: false,
   }
   const before = await registrar.stateOf(registrationKey(domain, kind.type, fresh))
+  if (before === 'unanswered' && !request.maintenance)
+    throw new Fault('net/unreachable', 'no edge says whether the service is in maintenance', {
+      meaning: 'Nothing was registered, because that could have ended a maintenance.',
+      hint: 'Run the command again.',
+    })
   const offer: Offer =
     request.maintenance || before === 'maintenance' ? { ...fresh, state: 'maintenance' } : fresh
   const startedAt = performance.now()
