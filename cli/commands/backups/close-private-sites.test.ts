@@ -58,7 +58,7 @@ test('a denied site is closed, and one with only previews if it got a password',
 test('a second restore repeats the reason of a block that is still there', () => {
   const first = reasonToClose(shop, [listWith([], [], 'live', 'second', ['second'])])!
   const listsWith = (id: string, ...others: string[]) => {
-    const { sites, deny } = listWith([id, ...others], ['office'])
+    const { sites, deny } = listWith([id, ...others], id === 'block' ? [] : ['office'])
     const site = { ...sites.get('shop')!, restoreBlocks: [{ id, reason: first }] }
     const list = { sites: new Map([['shop', site]]), deny }
     return [list, list]
@@ -66,6 +66,10 @@ test('a second restore repeats the reason of a block that is still there', () =>
   assert.equal(reasonToClose(shop, listsWith('block')), `${first} (as an earlier restore found)`)
   assert.match(reasonToClose(shop, listsWith('block', 'admin'))!, /got a password.*was dropped/)
   assert.equal(reasonToClose(shop, listsWith('password')), undefined)
+  assert.equal(
+    reasonToClose(shop, [...listsWith('block'), listWith([], [], 'live', 'second', ['second'])]),
+    first,
+  )
 })
 
 test('an older version is closed, and the newest one opens it only if nothing else was lost', () => {

@@ -131,29 +131,35 @@ interface SavedSite {
 export function reasonToClose(backup: SavedSite, lists: SiteLists): string | undefined {
   const roots = new Set(lists.flatMap(({ sites }) => sites.get(backup.site)?.root ?? []))
   const lacking = [...roots].filter(root => root !== backup.root).map(lacksVersion)
-  const earlier = lists
-    .flatMap(({ sites }) => sites.get(backup.site)?.restoreBlocks ?? [])
-    .filter(({ id }) => !backup.saved.some(change => change.id === id))
-    .map(({ reason }) => `${printableText(reason)} (as an earlier restore found)`)
-  const reason = [lostProtection(backup, lists), ...new Set(earlier), ...lacking]
-    .filter(Boolean)
-    .join(', and ')
   const isDropped = lacking.length > 0 && backup.root && !isWanted(lists, backup.site, backup.root, false)
-  return isDropped ? reason + wasDropped : reason || undefined
+  const own =
+    [lostProtection(backup, lists), ...lacking].filter(Boolean).join(', and ') + (isDropped ? wasDropped : '')
+  const earlier = lists
+    .flatMap(list => unsavedBlocks(backup, list))
+    .filter(({ reason }) => reason === '' || reason !== own)
+    .map(({ reason }) => `${printableText(reason)} (as an earlier restore found)`)
+  return [own, ...new Set(earlier)].filter(Boolean).join(', and ') || undefined
 }
 
-function lostProtection(
-  { site, saved, wasLive, denyLists, secrets, hasOldRights }: SavedSite,
-  lists: SiteLists,
-): string | undefined {
-  for (const last of lists.map(({ sites }) => sites.get(site))) {
+/** Returns the blocks that a restore has added since the backup. */
+function unsavedBlocks({ site, saved }: SavedSite, { sites }: SiteLists[number]) {
+  return sites.get(site)?.restoreBlocks?.filter(({ id }) => !saved.some(change => change.id === id)) ?? []
+}
+
+function lostProtection(backup: SavedSite, lists: SiteLists): string | undefined {
+  const { site, saved, wasLive, denyLists, secrets, hasOldRights } = backup
+  for (const list of lists) {
+    const last = list.sites.get(site)
     if (last === undefined || (wasLive && last.state === 'unpublished'))
       return 'it was unpublished after the backup'
     if (last.state === 'denied') return 'it was on the deny list'
-    const known = [...saved, ...(last.restoreBlocks ?? [])]
+    const blocks = unsavedBlocks(backup, list)
+    const known = [...saved, ...blocks]
     if (last.closing.some(id => !known.some(rule => rule.id === id)))
       return 'it got a password or an access rule after the backup'
-    if (last.closing.length > 0 && saved.some(one => isAllowing(one) && !last.allowing.includes(one.id)))
+    const lacksAllowRule = saved.some(one => isAllowing(one) && !last.allowing.includes(one.id))
+    // A restore that blocks a site also removes its allow rules.
+    if (last.closing.length > 0 && lacksAllowRule && blocks.length === 0)
       return 'it lost an allow rule after the backup'
     if (last.secrets !== undefined && !secrets.includes(last.secrets))
       return 'its password or secrets changed after the backup'

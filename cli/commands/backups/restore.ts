@@ -200,8 +200,10 @@ async function startAndReport(
   const partnerNotes =
     partnership && !canChange
       ? [
-          'Repeat this command when the edge runs and accepts changes. It takes what is newer at the partner.',
-          'Until then, this edge blocks the sites that you published after the backup. Remove no block before that.',
+          'Repeat the restore when the edge runs and accepts changes. It takes what is newer at the partner.',
+          ...(restored.closed?.length
+            ? ['Do that soon, and before you remove a block: it may unblock some sites.']
+            : []),
         ]
       : await newerAtPartners(restored, isStarted)
   if (options.json) {
@@ -240,10 +242,11 @@ async function startAndReport(
   if (recovery !== undefined) printRecovery(recovery)
   const start = paint('cyan', `inxt edge --data ${data} --config ${config}`)
   line(isStarted ? '\n  The edge runs as the service inxt-edge.' : `\n  Start the edge: ${start}`)
-  for (const text of recovery ? [] : partnerNotes) line(`  ${printableText(text)}`)
   const isUsual = isService && config === service.config
   const doctor = isUsual ? 'sudo inxt doctor' : `inxt doctor --data ${data} --config ${config}`
-  line(`  Check it, and the records of the parent zone: ${paint('cyan', doctor)}\n`)
+  line(`  Check it, and the records of the parent zone: ${paint('cyan', doctor)}`)
+  for (const text of recovery ? [] : partnerNotes) line(`  ${printableText(text)}`)
+  line()
   for (const text of otherEdgesLines(restored, isUsual)) line(text && `  ${printableText(text)}`)
   return recovery?.lifted
 }
