@@ -17,6 +17,7 @@ import { DockerHost } from './docker-host.ts'
 import { notesHost, publishNotes, suffix, visitNotes } from './notes-site.ts'
 
 enterPrivateNetwork()
+assert.ok(isNetworkPrivate(), 'the check needs a network namespace')
 
 const archiveOf = (version: string): string =>
   join(version === earlier.version ? earlierFolder : releasesFolder, `inxt-${version}-linux-x64.tar.gz`)
@@ -56,7 +57,6 @@ describe('an edge under Docker Compose', () => {
   }
 
   before(async () => {
-    assert.ok(isNetworkPrivate(), 'the check needs a network namespace')
     folder = await temporaryFolder('compose', stack)
     addBridge('bed0', visitor)
     first = new DockerHost(folder, addHost('bed0', 'first', '203.0.113.1'))
@@ -129,7 +129,6 @@ describe('an edge under Docker Compose', () => {
 })
 
 test('a resolver under Docker Compose knows devices by MAC address, and keeps its settings', async () => {
-  assert.ok(isNetworkPrivate(), 'the check needs a network namespace')
   await using stack = new AsyncDisposableStack()
   const manual = 'resolver/installation.md'
   const laptop = '02:00:00:00:00:50'
