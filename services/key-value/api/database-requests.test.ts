@@ -11,6 +11,7 @@ test('only an error in the SQL gets the advice to correct it', async () => {
       'the migration 1.sql failed, so none was applied: unable to open database file: SQLITE_CANTOPEN',
       /disks/,
     ],
+    ['the file of a database cannot be written: ENOSPC', /free some space/],
     ['no such table: SQLITE_IOERR: SQLITE_ERROR', /Correct the SQL/],
   ] as const) {
     const access = { run: async () => ({ error, version: 0 }) }

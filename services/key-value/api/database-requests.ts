@@ -57,8 +57,10 @@ function onlySelects(input: Buffer): boolean {
 }
 
 const diskError = /: SQLITE_(IOERR|CANTOPEN|READONLY|CORRUPT|NOTADB)$/
+export const fullDiskError = 'the disk of the edge has no space left for this write: SQLITE_FULL'
+const unwrittenFile = /^the (file of a database|logs of stores) cannot be written/
 
-/** Faults: those of `access`, and input/invalid for errors of SQL. */
+/** Faults: those of `access`, store/full for the edge's disk, and input/invalid for errors of SQL. */
 export async function runOperation<Action extends keyof Operations>(
   access: Pick<DatabaseAccess, 'run'>,
   database: string,
@@ -67,6 +69,11 @@ export async function runOperation<Action extends keyof Operations>(
 ): Promise<Operations[Action]['answer']> {
   const bytes = Buffer.from(JSON.stringify(input))
   const { error, answer } = await access.run(sqlRequest(database, action, bytes))
+  if (error === fullDiskError || unwrittenFile.test(`${error}`))
+    throw new Fault('store/full', `${database}: ${error}`, {
+      meaning: 'The database is unchanged.',
+      hint: 'Check the disks of the servers with `inxt doctor`, free some space, and try again.',
+    })
   if (answer === undefined)
     throw new Fault('input/invalid', `${database}: ${error}`, {
       meaning: 'The database is unchanged.',

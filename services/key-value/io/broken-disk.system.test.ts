@@ -63,7 +63,11 @@ describe('stores on a broken disk', { skip: process.getuid?.() !== 0 && 'needs r
     const { disk, edges } = await openOnDisk(stack, { limits: { ...noLimitReports, refused } })
     const insert = () => query(edges[0]!, 'INSERT INTO t VALUES (randomblob(1000000))')
     spawnSync('fallocate', ['--length', '64M', join(disk, 'filler')])
-    await assert.rejects(insert(), /the disk of the edge has no space left/)
+    await assert.rejects(insert(), {
+      code: 'store/full',
+      message: /the disk of the edge has no space left/,
+      hint: /free some space/,
+    })
     assert.equal(refused.mock.callCount(), 0)
     await rm(join(disk, 'filler'))
     await insert()

@@ -15,7 +15,7 @@ import {
   scriptMsMax,
 } from '../api/database-limits.ts'
 import type { MigrationState, Order, Outcome, ProcessAction } from '../api/database-operations.ts'
-import type { SqlRequest, SqlResult } from '../api/database-requests.ts'
+import { fullDiskError, type SqlRequest, type SqlResult } from '../api/database-requests.ts'
 import { refusalOfUndone } from '../api/undone-migrations.ts'
 import { jsonBytes } from '../leader/store-log.ts'
 import { LogMoved } from './log-view.ts'
@@ -193,7 +193,7 @@ export class Databases {
       // SQLite has one code for both causes. The disk is the cause if it has less room than the limit leaves.
       const spareBytes = (await this.#options.spareDiskBytes?.()) ?? Number.POSITIVE_INFINITY
       if (spareBytes >= (pagesMax - order.pageCount) * pageBytes) throw this.#full(limit)
-      throw new Fault('store/full', 'the disk of the edge has no space left for this write: SQLITE_FULL')
+      throw new Fault('store/full', fullDiskError)
     }
     if (error !== undefined) return { error, version: before.version }
     if (pageCount === 0) return { answer, version: before.version }
