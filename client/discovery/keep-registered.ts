@@ -80,7 +80,8 @@ export async function keepRegistered(
     check?.intervalS ? 1000 * check.intervalS : intervalMs,
     Math.max(intervalMs, leaseMs / 4),
   )
-  // A change of maintenance can override a renewal without extending a long lease, so that needs time for two.
+  // A change of maintenance can override a renewal without extending a long lease. Renewing after a third of it
+  // leaves time for another renewal.
   const renewalMs = leaseMs / (hasHeartbeat(record) ? 2 : 3)
   let { state } = offer
   let hasWorked = state !== 'critical'

@@ -134,6 +134,7 @@ export function reasonToClose(backup: SavedSite, lists: SiteLists): string | und
   const isDropped = lacking.length > 0 && backup.root && !isWanted(lists, backup.site, backup.root, false)
   const own =
     [lostProtection(backup, lists), ...lacking].filter(Boolean).join(', and ') + (isDropped ? wasDropped : '')
+  // A repeated reason is named once. A block without a reason must still close the site.
   const earlier = lists
     .flatMap(list => unsavedBlocks(backup, list))
     .filter(({ reason }) => reason === '' || reason !== own)
