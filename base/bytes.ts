@@ -46,6 +46,11 @@ export function fileText(bytes: Uint8Array): string {
   return new TextDecoder(fileEncoding(bytes)).decode(bytes)
 }
 
+/** Converts UTF-16 with a byte-order mark, and returns any other bytes themselves. */
+export function asUtf8(bytes: Uint8Array): Uint8Array {
+  return fileEncoding(bytes) === 'utf-8' ? bytes : utf8(fileText(bytes))
+}
+
 /** Returns the encoding of a file that begins with these bytes. */
 export function fileEncoding([first, second]: Uint8Array): string {
   if (first === 0xff && second === 0xfe) return 'utf-16le'

@@ -52,6 +52,10 @@ export const faultCodes = {
     'Another running edge has the identity of this one. One of the two data folders is a copy.',
     'Stop the other edge first, or delete identity.pem in the copy to make it a new edge.',
   ],
+  'state/replaced': [
+    'A restore on another server has replaced this edge. Its data is kept.',
+    'Leave it off. `inxt doctor` on this server says how to return to it.',
+  ],
   'store/full': ['The store has no free space left.', 'Raise store.bytesMax, or publish less.'],
   'content/missing': [
     'No reachable provider has this content.',
@@ -220,6 +224,9 @@ export const faultCodes = {
   ],
   'tool/missing': ['A required program is not installed.', 'Install the program named above.'],
 } as const satisfies Record<string, readonly [meaning: string, hint: string]>
+
+/** For `state/replaced`. The systemd unit names it, and does not restart the edge after it. */
+export const replacedExitCode = 78
 
 export type FaultCode = keyof typeof faultCodes
 

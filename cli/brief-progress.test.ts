@@ -34,3 +34,10 @@ test('the progress says what is running, and never a result that is still to com
   await terminal.step('shop points to the new content', async () => logProgress())
   assert.match(stream.read(), /^ +Publishing shop: uploading \S+ +25 %\n +Publishing shop\n$/)
 })
+
+test('with all steps shown, a note has no tick', async () => {
+  const stream = new PassThrough({ encoding: 'utf8' })
+  using terminal = startProgress('', { json: false, verbose: true }, stream as unknown as NodeJS.WriteStream)
+  await terminal.note('a rule has no effect')
+  assert.equal(stream.read(), '  note a rule has no effect\n')
+})

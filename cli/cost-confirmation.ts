@@ -1,10 +1,11 @@
 // Shows the cost of transactions and asks for consent before anything is spent.
 //
 // With `--json`, table and prompt go to standard error. Without a terminal there is no prompt, so nothing is spent
-// unless `--yes` is given.
+// unless `--yes` is given. A seller can raise the price of INXT at any time, so `--yes` buys only up to a limit.
 
 import { createInterface } from 'node:readline/promises'
 import { Fault } from '../base/fault.ts'
+import { amountText, parseAmount } from '../base/text/token-amount.ts'
 import type { Ask, ConsentQuestion, CostQuestion } from '../client/operations/question.ts'
 import {
   consentToExpenses,
@@ -12,7 +13,7 @@ import {
   requireBalance,
   sendWithConsent,
 } from '../client/wallet/cost-consent.ts'
-import type { CostSummary, Expense } from '../client/wallet/gas-cost.ts'
+import { type CostSummary, type Expense, purchaseIn } from '../client/wallet/gas-cost.ts'
 import type { Call } from '../registry-contract/io/wallet/contract-reader.ts'
 import type { Receipt, Wallet } from '../registry-contract/io/wallet/wallet.ts'
 import type { AccountOptions } from './open-chain.ts'
@@ -20,14 +21,35 @@ import { canAsk, isAttended } from './standard-streams.ts'
 import { pauseStatusLine } from './status-line.ts'
 import { noticeTerminal, resultTerminal, type Terminal } from './terminal.ts'
 
-/** Faults: wallet/empty if the balance is too low, wallet/refused without consent. */
-export async function confirmCost(cost: CostSummary, terminal: Terminal, yes: boolean): Promise<void> {
+/** Faults: wallet/empty if the balance or `buyLimit` is too low, wallet/refused without consent. */
+export async function confirmCost(
+  cost: CostSummary,
+  terminal: Terminal,
+  yes: boolean,
+  buyLimit?: string,
+): Promise<'buy' | undefined> {
   const question = costQuestion(cost)
-  if (question === undefined) return
+  if (question === undefined) return undefined
   printCost(terminal, question)
   requireBalance(cost)
-  if (!yes) await promptForConsent()
+  if (yes) requireWithinLimit(purchaseIn(cost), buyLimit)
+  else await promptForConsent()
   terminal.line()
+  return 'buy'
+}
+
+/** The fault is the one of a network without a shop, which scripts expect. Not every command has `--buy-limit`. */
+function requireWithinLimit(purchase: Expense['purchase'], buyLimit: string | undefined): void {
+  if (purchase === undefined || purchase.wei <= (parseAmount(buyLimit ?? '0') ?? 0n)) return
+  const [inxt, eth] = [amountText(purchase.inxt), amountText(purchase.wei)]
+  const [limit, remedy] =
+    buyLimit === undefined
+      ? ['no INXT', `first run \`inxt shop --buy ${inxt}\``]
+      : [`INXT for at most ${buyLimit} ETH`, `add --buy-limit ${eth}`]
+  throw new Fault('wallet/empty', `Nothing was sent: the missing INXT costs ${eth} ETH.`, {
+    meaning: `With --yes, this command buys ${limit}.`,
+    hint: `To accept this price, ${remedy.replaceAll(',', '')}, or run it at a terminal without --yes.`,
+  })
 }
 
 function printCost(terminal: Terminal, { expenses, ethMax, gweiMax, payer, balance }: CostQuestion): void {
@@ -47,6 +69,8 @@ function printCost(terminal: Terminal, { expenses, ethMax, gweiMax, payer, balan
 export interface SpendingOptions {
   readonly yes: boolean
   readonly json: boolean
+  /** In ETH. */
+  readonly buyLimit?: string
 }
 
 export interface SendingOptions extends AccountOptions, SpendingOptions {}
@@ -73,7 +97,7 @@ export async function confirmExpenses(
 
 export function payerOf(options: SpendingOptions) {
   return {
-    confirm: (cost: CostSummary) => confirmCost(cost, noticeTerminal(options), options.yes),
+    confirm: (cost: CostSummary) => confirmCost(cost, noticeTerminal(options), options.yes, options.buyLimit),
     onProgress: resultTerminal(options).onProgress,
   }
 }

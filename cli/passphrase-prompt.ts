@@ -20,6 +20,11 @@ export async function readPassphrase(source: PassphraseSource, file: string): Pr
 export async function choosePassphrase(source: PassphraseSource): Promise<string> {
   const given = await configuredPassphrase(source)
   const chosen = given ?? (await prompt('New passphrase: '))
+  // Nobody could type such a passphrase later.
+  if (/[\0\ufeff]/.test(chosen))
+    throw new Fault('input/invalid', 'The passphrase must be in UTF-8 without a byte-order mark.', {
+      hint: 'Save a copy in this encoding. Keep the original for the keys that it already protects.',
+    })
   requireLongPassphrase(chosen)
   if (given === undefined && (await prompt('Repeat the passphrase: ')) !== chosen) {
     throw new Fault('input/invalid', 'The two passphrases differ.', { hint: 'Type the same one twice.' })

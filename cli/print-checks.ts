@@ -4,7 +4,12 @@ import type { CheckResult } from '../client/checks/check-result.ts'
 import type { Verdict } from '../client/checks/verdict.ts'
 import type { Terminal } from './terminal.ts'
 
-const marks = { ok: ['green', '✔'], warning: ['yellow', '!'], failed: ['red', '✖'] } as const
+const marks = {
+  ok: ['green', '✔'],
+  warning: ['yellow', '!'],
+  unchecked: ['yellow', '?'],
+  failed: ['red', '✖'],
+} as const
 
 export function printVerdict({ line, paint }: Terminal, verdict: Verdict): void {
   line()
@@ -20,8 +25,8 @@ export function printVerdict({ line, paint }: Terminal, verdict: Verdict): void 
 
 export function printChecks(terminal: Terminal, results: readonly CheckResult[]): void {
   terminal.line()
-  for (const { name, state, what, hint } of results) {
-    const [colour, mark] = marks[state]
+  for (const { name, state, what, hint, isUnchecked } of results) {
+    const [colour, mark] = marks[isUnchecked ? 'unchecked' : state]
     terminal.line(`  ${terminal.paint(colour, mark)} ${name.padEnd(13)} ${what}`)
     for (const line of hint === '' ? [] : hint.split('\n'))
       terminal.line(`    ${' '.repeat(13)} ${terminal.paint('dim', line)}`)

@@ -20,7 +20,11 @@ export const groupByCommand = new Map([
 
 /** Returns a program that can parse every command line that begins with `firstArgument`. */
 export async function programFor(firstArgument = ''): Promise<Command> {
-  const addGroup = groupByCommand.get(firstArgument)
+  // An edge keeps the commands in memory while it runs.
+  const addGroup =
+    firstArgument === 'edge'
+      ? (await import('./program/servers.ts')).addEdge
+      : groupByCommand.get(firstArgument)
   if (addGroup === undefined) return (await import('./program.ts')).program
   const program = rootCommand()
   addGroup(program)

@@ -26,7 +26,7 @@ function helpOf(command: Command): string {
 }
 
 test('an everyday command has the same subcommands and options without the other groups', async () => {
-  for (const name of groupByCommand.keys()) {
+  for (const name of [...groupByCommand.keys(), 'edge']) {
     const helpIn = (root: Command): string[] =>
       runnable(root)
         .filter(({ path }) => path[0] === name)

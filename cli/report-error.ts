@@ -1,6 +1,6 @@
 // Turns the error that ends a command into text, JSON and an exit code (docs/reference/errors.md).
 
-import { Fault, type FaultCode, isFault } from '../base/fault.ts'
+import { Fault, type FaultCode, isFault, replacedExitCode } from '../base/fault.ts'
 import { takeProxyFailure } from '../base/io/proxy-warning.ts'
 import { UnsentTransactions } from '../registry-contract/io/wallet/unsent-transactions.ts'
 import { printTransactions } from './print-transactions.ts'
@@ -18,6 +18,7 @@ export const exitCodes: Readonly<Partial<Record<FaultCode, number>>> = {
   'rule/unconfirmed': 2,
   'publish/conflict': 3,
   'dns/conflict': 3,
+  'state/replaced': replacedExitCode,
 }
 
 /** Prints the error, and returns the exit code. `args` are the arguments of the program. */

@@ -36,7 +36,7 @@ export function requestOn(network: Network, options: RequestOptions): Required<S
     openWallet: printingWallet(options, walletFile, passphrase),
     onEarlier: noteEarlier,
     ...printerFor(options),
-    confirm: cost => confirmCost(cost, noticeTerminal({ json }), yes),
+    confirm: cost => confirmCost(cost, noticeTerminal({ json }), yes, options.buyLimit),
     ask: askerFor(options),
   }
 }

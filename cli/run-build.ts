@@ -1,6 +1,6 @@
 // Runs the build of a project. Its output goes to standard error, because standard output may be JSON.
 
-import { spawn } from 'node:child_process'
+import { type StdioOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
@@ -11,21 +11,23 @@ import { printableLines } from '../base/text/printable-text.ts'
 import { BuildOutput } from '../client/project/build-output.ts'
 import { realFolder } from '../client/project/build-record.ts'
 import type { Deployment } from '../client/project/build-variables.ts'
-import { gitBranch } from '../client/project/git-source.ts'
 import { lockOutput } from '../client/project/output-lock.ts'
 import { packageManagerOf } from '../client/project/package-manager.ts'
-import { type BuildPlan, planBuild, planOutput, prerequisitesOf } from '../client/project/plan-build.ts'
+import { type BuildPlan, isKnownOutput, planBuild, prerequisitesOf } from '../client/project/plan-build.ts'
 import type { Project } from '../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../client/project/project-file.ts'
+import { pathWithin } from '../client/project/site-draft.ts'
 import { unbuiltPackages } from '../client/project/workspace-packages.ts'
+import { awaitBuild } from './await-build.ts'
 import { printBuildNote } from './build-note.ts'
 
 /** Exit code of a POSIX shell for a program that it cannot find. */
 const notFound = 127
 
-const signals = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const
+/** File times come from a clock that lags by up to one tick of the kernel. */
+const tickMs = 10
 
-interface BuildOptions extends Pick<ProjectFile, 'folder' | 'productionBranch'> {
+interface BuildOptions extends Pick<ProjectFile, 'folder'> {
   readonly at?: Deployment | undefined
 }
 
@@ -36,54 +38,51 @@ export async function runBuild(project: Project, command: string, options: Build
   if (plan.installer !== undefined) {
     // With NODE_ENV=production, the generator would be left out as a development dependency.
     const env = { ...environmentOf(plan), NODE_ENV: undefined }
-    await run(plan.installer.install, plan.installer.folder, env, () => [
+    await run(plan.installer.install, plan.installer.folder, { env }, () => [
       'Install the packages yourself, and run this command again.',
     ])
   }
-  const output = await outputOf(project, command, options)
+  const output = outputOf(project, options)
   const unlock = output && (await lockOutput(output.folder, printBuildNote))
   using stack = new DisposableStack()
   // A publication still has to read the output.
   if (unlock && project.target.isWatched) stack.defer(unlock)
   await output?.prepare()
-  const startedAt = Date.now()
-  const interrupt = (signal: NodeJS.Signals) =>
-    void finish(false).finally(() => process.kill(process.pid, signal))
-  let finished: Promise<void> | undefined
-  const finish = async (isComplete: boolean): Promise<void> => {
-    finished ??= output?.finish(isComplete)
-    await finished
-    for (const signal of signals) process.off(signal, interrupt)
-  }
-  if (!project.target.isWatched) for (const signal of signals) process.on(signal, interrupt)
+  const startedAt = Date.now() - tickMs
   try {
-    await runPlan(project, command, plan)
-    await finish(true)
-  } finally {
-    await finish(false)
+    await runPlan(project, command, plan, project.target.isWatched ? undefined : output)
+  } catch (error) {
+    output?.undo()
+    throw error
   }
-  const actual = await outputOf(project, command, options)
-  if (actual === undefined || actual.folder === output?.folder) return
-  await actual.discover(startedAt)
-  await actual.finish(true)
+  const actual = outputOf(project, options)
+  if (actual?.folder === output?.folder) return await output?.finish()
+  await actual?.adopt(startedAt)
+  output?.release()
 }
 
-async function outputOf(project: Project, command: string, options: BuildOptions) {
+function outputOf(project: Project, options: BuildOptions): BuildOutput | undefined {
   const named = project.outputFolder(options.folder)
   if (named === undefined) return undefined
   const folder = realFolder(named)
-  const { isPreview, isWatched = false, branch = await gitBranch(project.root) } = project.target
-  const isDraft = isPreview || (isWatched && branch !== (options.productionBranch ?? branch))
+  const base = realFolder(project.base)
+  const { folder: usual } = project.framework
   return new BuildOutput(folder, {
-    ...(await planOutput(project, command, folder)),
-    base: project.base,
-    draft: isDraft ? (branch ?? '') : undefined,
-    isWatched,
+    base,
+    isOutput: isKnownOutput(project, folder),
+    // The target of a link must stay, and a folder outside the project may have its own owner.
+    isRemovable: usual !== undefined && pathWithin(base, folder) === usual,
+    isWatched: project.target.isWatched ?? false,
     onNote: printBuildNote,
   })
 }
 
-async function runPlan(project: Project, command: string, plan: BuildPlan): Promise<void> {
+async function runPlan(
+  project: Project,
+  command: string,
+  plan: BuildPlan,
+  output?: BuildOutput,
+): Promise<void> {
   await using stack = new AsyncDisposableStack()
   for (const [name, text] of Object.entries(plan.files)) {
     const path = join(project.base, name)
@@ -92,8 +91,9 @@ async function runPlan(project: Project, command: string, plan: BuildPlan): Prom
     await writeFile(path, text, { flag: 'wx' })
     stack.defer(() => rm(path, { force: true }))
   }
+  const setting = { env: environmentOf(plan), output }
   const build = () =>
-    run(plan.command, project.root, environmentOf(plan), () => [
+    run(plan.command, project.root, setting, () => [
       ...prerequisitesOf(project),
       `For another command, set "build" in ${projectFileName}, which \`inxt init\` writes.`,
     ])
@@ -106,7 +106,7 @@ async function runPlan(project: Project, command: string, plan: BuildPlan): Prom
     printBuildNote('the site depends on unbuilt packages of its workspace: building them, and trying again')
     const script = `${packageManagerOf(project.base).name} run build`
     for (const folder of unbuilt)
-      await run(script, folder, environmentOf(plan), () => [
+      await run(script, folder, setting, () => [
         'Build the packages of the workspace yourself, and run this command again.',
       ])
     await build()
@@ -131,13 +131,14 @@ function environmentOf({ variables, toolFolders }: BuildPlan): NodeJS.ProcessEnv
 async function run(
   command: string,
   cwd: string,
-  env: NodeJS.ProcessEnv,
+  { env, output }: { env: NodeJS.ProcessEnv; output?: BuildOutput | undefined },
   hints: () => string[],
 ): Promise<void> {
   const prompt = `${relative('.', cwd)} $`.trim()
   process.stderr.write(`\n  ${printableLines(`${prompt} ${command}`)}\n`)
-  const child = spawn(command, { shell: true, cwd, env, stdio: ['ignore', process.stderr, process.stderr] })
-  const [code, signal] = await once(child, 'exit')
+  const stdio: StdioOptions = ['ignore', process.stderr, process.stderr, output ? 'pipe' : 'ignore']
+  const child = spawn(command, { shell: true, cwd, env, stdio })
+  const [code, signal] = await (output ? awaitBuild(child, output) : once(child, 'exit'))
   if (code === 0) return
   const missing = code === notFound ? missingProgram(command, env) : undefined
   if (missing === undefined) {

@@ -1,5 +1,6 @@
 // The standard input and the exit code of a command.
 
+import { fileText } from '../base/bytes.ts'
 import { fileLimits, readStandardInput } from '../base/io/file.ts'
 
 /** A script cannot answer a question. */
@@ -14,7 +15,7 @@ export function isAttended(): boolean {
 
 /** Faults: bytes/too-large. */
 export function readInput(): Promise<string> {
-  return readStandardInput(fileLimits.text)
+  return readStandardInput(fileLimits.text).then(fileText)
 }
 
 /** Sets exit code 1, for a command that produced a result but found a problem. */

@@ -7,7 +7,7 @@ import { stripVTControlCharacters, styleText } from 'node:util'
 import { Fault } from '../base/fault.ts'
 import { printableJson, printableLines, printableText } from '../base/text/printable-text.ts'
 import { durationText } from '../client/operations/duration-text.ts'
-import { createSteps, type OnProgress, type Steps } from '../client/operations/progress.ts'
+import { createSteps, noteIn, type OnProgress, type Steps } from '../client/operations/progress.ts'
 import { clearStatusLine, type Status, showStatus } from './status-line.ts'
 
 type Style = Parameters<typeof styleText>[0]
@@ -64,8 +64,10 @@ function stepPrinter(stream: NodeJS.WriteStream, paint: Terminal['paint']): OnPr
     step.spinner[Symbol.dispose]()
     const mark = state === 'done' ? paint('green', '✔') : paint('red', '✖')
     const duration = paint('dim', durationText(performance.now() - step.startedAt))
+    const note = state === 'done' ? noteIn(step.status.title) : undefined
     clearStatusLine()
-    stream.write(`  ${mark} ${pad(step.status.title, titleColumns)} ${duration}\n`)
+    if (note !== undefined) stream.write(`${noteLine(paint, note)}\n`)
+    else stream.write(`  ${mark} ${pad(step.status.title, titleColumns)} ${duration}\n`)
   }
 }
 
@@ -140,8 +142,10 @@ export function warnOn({ line, paint }: Terminal, text: string): void {
   line(`${paint(['bold', 'yellow'], 'warning')}: ${text}`)
 }
 
+const noteLine = (paint: Terminal['paint'], text: string): string => `  ${paint('yellow', 'note')} ${text}`
+
 export function printNote(terminal: Terminal, text: string): void {
-  terminal.line(`  ${terminal.paint('yellow', 'note')} ${text}`)
+  terminal.line(noteLine(terminal.paint, text))
 }
 
 /** Returns the terminal for results and progress, which `--json` leaves out. */

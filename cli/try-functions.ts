@@ -22,7 +22,7 @@ import {
 } from '../services/functions/load-program.ts'
 import { blockingFactor } from '../services/functions/pool-limits.ts'
 import type { SiteFiles } from '../services/site-files.ts'
-import { printNote, type Terminal } from './terminal.ts'
+import { printNote, printWarning, type Terminal } from './terminal.ts'
 
 interface TriedFolder extends SelectionOptions {
   readonly folder: string
@@ -112,7 +112,7 @@ async function startWithSecrets(
   }
   const plain = await start(program, cpuMs).catch(ifSecretMayLack)
   if (!isFault(plain)) return plain
-  const secrets = await readLocalSecrets(folders)
+  const secrets = await readLocalSecrets(folders, printWarning)
   if (Object.keys(secrets.values).length === 0) return plain
   const optional = { ...program, options: { ...program.options, secrets: [] } }
   const running = await start(withValues(optional, { label: '', secrets }), cpuMs).catch(ifSecretMayLack)

@@ -229,6 +229,7 @@ export type {
 } from './team/devices.ts'
 export type { History } from './team/history.ts'
 export type { MadeInvitation } from './team/invitations.ts'
+export type { KnownSecrets } from './team/known-secrets.ts'
 export type {
   OwnerRemoval,
   Removal,

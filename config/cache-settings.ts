@@ -35,6 +35,14 @@ export const cacheSettings = {
       "Whether the server given with --origin receives the visitor's Host header instead of its own name.",
     advice: 'Turn it on if the origin serves several hosts or builds URLs from Host.',
   },
+  'origin.restartWaitMs': {
+    default: 0,
+    unit: 'ms',
+    min: 0,
+    max: 60_000,
+    description: 'How long a request of `inxt serve proxy` waits for an origin that accepts no connection.',
+    advice: 'Set it to the duration of a restart. Sites of a network use restartWait in _proxy.json instead.',
+  },
   'origin.connectMs': {
     default: 5000,
     unit: 'ms',
@@ -153,20 +161,21 @@ export const cacheSettings = {
       'Raise it if origins have large files. With 0, the cache is only in memory, and a restart empties it.',
   },
   'cache.heuristicPercent': {
-    default: 10,
+    default: 0,
     unit: 'count',
     min: 0,
     max: 100,
     description:
       'How long a response without a stated lifetime is cached, in percent of the time since Last-Modified.',
-    advice: 'With 0, only responses that state a lifetime are cached (RFC 9111 §4.2.2).',
+    advice:
+      "Leave it at 0 unless all responses of your origins are public: one user's file could reach another.",
   },
   'cache.heuristicMaxS': {
     default: 86_400,
     unit: 's',
     min: 0,
     max: 31_536_000,
-    description: 'Longest time for which a response without a stated lifetime is cached.',
+    description: 'Longest lifetime that cache.heuristicPercent gives a response.',
     advice: 'With the default, a correction is visible after a day at the latest.',
   },
   'cache.setCookie': {
@@ -181,7 +190,7 @@ export const cacheSettings = {
     unit: 's',
     min: 0,
     max: 31_536_000,
-    description: 'How long an expired response is still served while its origin fails.',
+    description: 'How long a response whose lifetime has ended is still served while its origin fails.',
     advice: 'The default leaves a day to repair the origin. With 0, visitors see the error at once.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -4,6 +4,8 @@ import { onOff, path, type SettingDefinition } from './setting-definition.ts'
 import { originAddress } from './web-server.ts'
 
 export const usualAuthority = 'https://acme-v02.api.letsencrypt.org/directory'
+/** The usual authority issues this many new certificates a week for one registered domain. */
+export const weeklyCertificatesMax = 50
 
 export const certificateSettings = {
   'certificates.authority': {

@@ -38,6 +38,14 @@ export const edgeSettings = {
     description: 'Country of the machine (ISO 3166-1). Owners can restrict their sites to certain countries.',
     advice: 'Set the real country: other edges compare it with measured distances.',
   },
+  'edge.contact': {
+    default: '',
+    unit: 'label',
+    pattern: /^.{0,200}$/,
+    expected: 'one line of up to 200 characters, or empty',
+    description: "Operator's contact, which the start page of an open network shows to everybody.",
+    advice: 'Set an email address or a URL for questions and abuse reports.',
+  },
   'edge.listen': {
     default: '',
     unit: 'list',

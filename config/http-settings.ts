@@ -67,7 +67,7 @@ export const httpSettings = {
     min: 0,
     max: 64,
     description:
-      'Threads that serve HTTP and HTTPS. 0 is automatic: one on up to three cores, otherwise up to 16.',
+      'Threads that serve HTTP and HTTPS. 0 is automatic: one, and from four cores on, up to 16 under load.',
     advice: 'More than one thread needs Linux. The threads share the caches and the limits.',
   },
   'http.connectionsMax': {
@@ -151,7 +151,7 @@ export const httpSettings = {
     min: 0,
     max: 1_000_000,
     description:
-      'Minimum bytes per second. A client that reads more slowly for http.idleTimeoutMs is disconnected.',
+      'Minimum bytes per second. A response that a client reads more slowly for http.idleTimeoutMs is cut off.',
     advice: 'The default is a tenth of the speed of GPRS. With 0, slow clients stay connected.',
   },
   'http.drainMs': {

@@ -6,7 +6,7 @@ import { describe, test } from 'node:test'
 import { isFault } from '../base/fault.ts'
 import { settingDefinitions } from './all-settings.ts'
 import { renamedSettings } from './earlier-releases/renamed-settings.ts'
-import { assignmentLayer, readLayer } from './io/read-settings.ts'
+import { assignmentLayer, readLayer, readSettings, refuseRepeated } from './io/read-settings.ts'
 import { renamedIn, settingsFrom } from './merge-settings.ts'
 import { presets } from './presets.ts'
 import type { SettingDefinition } from './setting-definition.ts'
@@ -130,6 +130,10 @@ describe('settings', () => {
     )
     const { 'dns.port': port, 'gateway.subdomains': compress } = settingsFrom([await readLayer(path)])
     assert.deepEqual([port, compress], [54, 'off'])
+    await writeFile(path, '{"dns.port": 53,\n"dns.port": 54}')
+    const { settings, repeated } = await readSettings({ config: path, set: [] })
+    assert.equal(settings['dns.port'], 54)
+    assert.throws(() => refuseRepeated(repeated, path), /edge\.json:2: "dns.port" appears twice/)
   })
 })
 

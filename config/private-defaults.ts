@@ -8,6 +8,8 @@ import { gib, mib } from './setting-definition.ts'
 export interface MachineSize {
   /** Physical memory, or the limit of the control group if that is lower. */
   readonly memoryBytes: number
+  /** The heap limit of Node.js, which stops growing with the memory at about 4 GiB. */
+  readonly heapBytes?: number
   /** Size of the data folder's file system. Its free space would shrink the limits as the edge fills it. */
   readonly diskBytes: number
 }
@@ -18,6 +20,8 @@ interface Rule {
   /** The rule in words, for the reference of settings. */
   readonly text: string
   readonly of: (machine: MachineSize) => number
+  /** Whether the result may be below the general default: always, or if no release up to 0.7.0 has stored data. */
+  readonly shrinks?: true | 'if new'
 }
 
 export const privateRules: { readonly [K in NumberName]?: Rule } = {
@@ -25,15 +29,22 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
     text: '60 % of the disk, up to 256 times the memory',
     // The index of blocks is in memory.
     of: ({ diskBytes, memoryBytes }) => Math.min(0.6 * diskBytes, 256 * memoryBytes),
+    shrinks: 'if new',
   },
   'store.memoryBytesMax': {
     text: '1/32 of the memory, up to 1 GiB',
     of: ({ memoryBytes }) => Math.min(memoryBytes / 32, gib),
+    shrinks: true,
   },
-  'functions.diskBytesMax': { text: 'a quarter of the disk', of: ({ diskBytes }) => diskBytes / 4 },
+  'functions.diskBytesMax': {
+    text: 'a quarter of the disk',
+    of: ({ diskBytes }) => diskBytes / 4,
+    shrinks: 'if new',
+  },
   'functions.storeBytesMax': {
     text: '1/16 of the memory, up to 512 MiB',
     of: ({ memoryBytes }) => Math.min(memoryBytes / 16, gib / 2),
+    shrinks: 'if new',
   },
   'functions.processesMax': {
     text: 'one for each 8 MiB of memory',
@@ -53,8 +64,12 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
     text: 'a quarter of the disk, up to 16 GiB',
     of: ({ diskBytes }) => diskBytes / 4,
   },
-  'cache.bytesMax': { text: '1/32 of the memory', of: ({ memoryBytes }) => memoryBytes / 32 },
-  'zones.totalBytesMax': { text: '1/64 of the memory', of: ({ memoryBytes }) => memoryBytes / 64 },
+  'cache.bytesMax': { text: '1/32 of the memory', of: ({ memoryBytes }) => memoryBytes / 32, shrinks: true },
+  'zones.totalBytesMax': {
+    text: '1/64 of the memory, up to 1/16 of the heap limit',
+    of: ({ memoryBytes, heapBytes = memoryBytes }) => Math.min(memoryBytes / 64, heapBytes / 16),
+    shrinks: true,
+  },
   // Let's Encrypt allows an account 300 orders in three hours.
   'certificates.ordersPerHour': { text: '100', of: () => 100 },
   'redis.processesMax': {
@@ -63,12 +78,13 @@ export const privateRules: { readonly [K in NumberName]?: Rule } = {
   },
 }
 
-/** No result is below the general default, so data that fitted before an upgrade still fits. */
-export function privateDefaults(machine: MachineSize): Partial<Settings> {
+/** At an upgrade, a lower limit for the disk would drop restore points and the copies of partners. */
+export function privateDefaults(machine: MachineSize, isNewEdge = false): Partial<Settings> {
   const entries = Object.entries(privateRules).map(([name, rule]) => {
-    const { default: general, max, unit } = settingDefinitions[name as NumberName]
+    const { default: general, min, max, unit } = settingDefinitions[name as NumberName]
     const step = unit === 'bytes' ? mib : 1
-    return [name, Math.min(max, Math.max(general, Math.floor(rule.of(machine) / step) * step))]
+    const least = rule.shrinks === true || (rule.shrinks === 'if new' && isNewEdge) ? min : general
+    return [name, Math.min(max, Math.max(least, Math.floor(rule.of(machine) / step) * step))]
   })
   return Object.fromEntries(entries)
 }

@@ -16,8 +16,8 @@ export const zoneSettings = {
     unit: 'bytes',
     min: 64 * 1024,
     max: 4096 * mib,
-    description: 'Maximum size of all published zones together.',
-    advice: 'In memory a zone takes about four times its published size.',
+    description: 'Maximum size of the changes of all domains, and of all published zones.',
+    advice: 'In memory, records take up to eight times this size.',
   },
   'zones.countMax': {
     default: 10_000,

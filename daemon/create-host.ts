@@ -3,6 +3,7 @@
 import { join } from 'node:path'
 import { unlessFault } from '../base/fault.ts'
 import { realClock } from '../base/io/clock.ts'
+import { freeBuffers } from '../base/io/free-memory.ts'
 import { startInterval } from '../base/io/interval.ts'
 import { realClockHistory } from '../base/io/real-clock-history.ts'
 import { realRandom } from '../base/io/secure-random.ts'
@@ -82,7 +83,7 @@ export function createBaseHost(context: ServiceContext, parts: BaseParts): BaseH
     addresses: { announced: addressesOf(settings), listening: listenAddresses(settings) },
     networkId: networkIdOf(chain.addresses),
     isPrivateNetwork: isPrivateNetwork(chain.addresses),
-    memory: new ProcessMemory(realClock, measureMemory, context.limits),
+    memory: new ProcessMemory(realClock, measureMemory, context.limits, freeBuffers),
     clock: realClock,
     date: Date.now,
     clockHistory: realClockHistory,
@@ -112,10 +113,13 @@ export function createHost(base: BaseHost, parts: HostParts): Host {
     sites: hostedSites(base, parts),
     content: hostedContent(base, parts),
     tenures: parts.tenures,
-    publishers: createGrantCheck(
-      { access: parts.access, activity: parts.activity, rights: parts.privacy.content, now: Date.now },
-      limits,
-    ),
+    publishers: {
+      ...createGrantCheck(
+        { access: parts.access, activity: parts.activity, rights: parts.privacy.content, now: Date.now },
+        limits,
+      ),
+      untilMemory: base.memory.untilFree,
+    },
     origins: parts.origins,
     siteRules: parts.siteRules,
     countryOfClient: parts.countryOfClient,

@@ -2,6 +2,7 @@
 // clock, so an edge that started with a wrong clock recovers as soon as the clock is set.
 
 import { realClock } from '../base/io/clock.ts'
+import { startInterval } from '../base/io/interval.ts'
 import { realClockHistory } from '../base/io/real-clock-history.ts'
 import { realRandom } from '../base/io/secure-random.ts'
 import { memoize } from '../base/memoize.ts'
@@ -14,6 +15,7 @@ import type { PeerId } from '../overlay/peer-id.ts'
 import type { NameEntry } from '../registry-contract/names/name-entry.ts'
 import { hasEverActed, may } from '../registry-contract/names/rights.ts'
 import type { FollowedRoots } from '../services/content/io/followed-roots.ts'
+import type { EdgeContext } from '../services/edge-context.ts'
 import type { EdgeEvents } from '../services/edge-events.ts'
 import {
   completeProviders,
@@ -32,10 +34,10 @@ const clockCheckMs = 1000
 /** Keeps its lists current by the events of `events`, before later subscribers run. */
 export function createNetwork(
   events: EdgeEvents,
-  { follower, standing, team }: Pick<Network, 'follower' | 'standing' | 'team'>,
+  { follower, standing, team, renewals }: Pick<Network, 'follower' | 'standing' | 'team' | 'renewals'>,
   overlay: Overlay,
   followed: FollowedRoots,
-  stack: AsyncDisposableStack,
+  { stack, log }: Pick<EdgeContext, 'stack' | 'log'>,
 ): Network {
   const { registry } = follower
   const rootOf = (name: NameEntry): string | undefined => {
@@ -89,10 +91,13 @@ export function createNetwork(
   const checkClock = watchReturnedNames(registry, realClockHistory, labels =>
     events.emit('chain', { labels, edges: false, claims: false, gaps: 0 }),
   )
-  stack.use(setInterval(checkClock, clockCheckMs).unref())
+  const onBug = (err: unknown): void =>
+    log.error({ err }, 'looking for returned names failed because of a bug')
+  stack.defer(startInterval(clockCheckMs, async () => checkClock(), onBug))
   const network: Network = {
     follower,
     standing,
+    renewals,
     overlay,
     liveEdges() {
       if (serving !== undefined) return serving
@@ -117,7 +122,12 @@ export function createNetwork(
         withdrawals.of(edge.peer)?.lacksIpv6 ? { ...edge, ipv6: '' } : edge,
       ))
     },
-    registered: () => (registered ??= registry.edges().map(withPeer)),
+    registered() {
+      if (registered !== undefined) return registered
+      const present = new Set([overlay.peer, ...network.members().map(({ peer }) => peer)])
+      const all = registry.edges().map(withPeer)
+      return (registered = all.filter(edge => !renewals?.isAbandoned(edge) || present.has(edge.peer)))
+    },
     exclude(reason, peers) {
       if (exclusions.set(reason, peers)) events.emit('network')
     },

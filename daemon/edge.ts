@@ -21,7 +21,6 @@ import { awaitNetworkAfterRestore } from '../services/chain/io/after-restore.ts'
 import type { Domains } from '../services/domains/domains.ts'
 import { collectMeters, type EdgeContext, type ServiceContext } from '../services/edge-context.ts'
 import type { CheckSuffix } from '../services/monitoring/io/watch.ts'
-import type { BackUp } from '../services/partners/backups/backup-schedule.ts'
 import { closeInvitationsOfDevices } from '../services/team/device-invitations.ts'
 import { openCountries } from '../services/usage/io/country-database.ts'
 import { type Dashboard, openAdmin } from './admin/admin.ts'
@@ -29,6 +28,7 @@ import type { Lifecycle } from './admin/edge-phase.ts'
 import { holdSockets, receiveSockets } from './io/held-sockets.ts'
 import { type LeavingEdge, leaveDns } from './leave-dns.ts'
 import { openNotify } from './notifications/notifications.ts'
+import type { BackupCommand } from './partners/partners.ts'
 import { type CoreParts, joinNetwork } from './start/join-network.ts'
 import { type ContextControl, openContext } from './start/open-context.ts'
 import { openEarlyServices } from './start/open-early-services.ts'
@@ -58,7 +58,7 @@ export interface StartOptions extends Pick<EdgeContext, 'settings' | 'folder' | 
   /** Handles the requests for which the admin interface has no route. */
   readonly dashboard?: Dashboard
   readonly checkSuffix?: CheckSuffix
-  readonly backUpAtPartner?: BackUp
+  readonly backUpAtPartner?: BackupCommand
   /** Runs when the edge listens, before it counts as ready. If it throws, the edge stops. */
   readonly test?: ((status: Edge['status']) => Promise<void>) | undefined
 }
@@ -128,7 +128,7 @@ interface PartsOptions {
   readonly lifecycle: Lifecycle
   readonly checkSuffix: CheckSuffix | undefined
   readonly dashboard: Dashboard | undefined
-  readonly backUp: BackUp | undefined
+  readonly backUp: BackupCommand | undefined
 }
 
 async function startParts(
@@ -150,6 +150,7 @@ async function startParts(
   reportToAdmin(context, lifecycle, core, reports.status)
   const notify = chain.builtIn && (await openNotify(context, core))
   const sites = await openSiteServices(context, { core, early, naming, countryOfClient })
+  if (early.host.isPrivateNetwork) core.content.referenceHolders.allAdded()
 
   if (chain.builtIn) await awaitNetworkAfterRestore(context, () => hasCaughtUp(core, naming.domains))
   watchCopy(context, core)

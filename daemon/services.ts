@@ -34,8 +34,10 @@ export async function openServices(
   checks: HealthChecks,
   addRule: AddRule | undefined,
 ): Promise<Service> {
-  const keyValue = await openKeyValueService(host, secretsInStore(host))
-  rules.secretStore = keyValue.store
+  const keyValue = await openKeyValueService(host, store => {
+    rules.secretStore = store
+    return secretsInStore(host)(store)
+  })
   return combineServices({
     payments,
     discovery,

@@ -27,6 +27,7 @@ export interface PartStatus {
   readonly isExcluded: () => boolean
   readonly peerFeatures: (() => EdgeStatus['peerFeatures']) | undefined
   readonly hasPartners: () => boolean
+  readonly hasOutdatedPartner: () => boolean
   readonly problems: () => readonly EdgeProblem[]
   readonly backup: () => EdgeStatus['backup']
   readonly countries: () => EdgeStatus['countries']
@@ -62,6 +63,7 @@ export function createStatus(
       features: announcedFeatures,
       startedAt,
       ...(parts.hasPartners() && { hasPartners: true }),
+      ...(parts.hasOutdatedPartner() && { hasOutdatedPartner: true }),
       peerFeatures: parts.peerFeatures?.(),
       redisPort: edgeContext.settings['redis.port'],
       closedPorts: parts.closedPorts(),

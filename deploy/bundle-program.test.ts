@@ -67,6 +67,23 @@ test('an everyday command loads at most 45 files and 2.3 MB', t => {
   }
 })
 
+test('a private edge that proves names loads neither the EVM, nor ethers, nor the code that publishes', () => {
+  const sources = [
+    'cli/commands/edge/edge.ts',
+    'services/chain/io/built-in-chain.ts',
+    'registry-contract/proofs/trie-library.ts',
+  ].map(source => join(root, source))
+  const first = reachableFrom(['cli/main.js'], allImportsOf).filter(({ moduleIds }) =>
+    moduleIds.some(id => sources.includes(id)),
+  )
+  assert.equal(first.length, sources.length)
+  const modules = reachableFrom(first.map(({ fileName }) => fileName)).flatMap(({ moduleIds }) => moduleIds)
+  assert.deepEqual(
+    modules.filter(id => /@ethereumjs\/evm\/|\/ethers\/lib|publication-session/.test(id)),
+    [],
+  )
+})
+
 test('no thread can load a module twice', () => {
   for (const { fileName, isEntry } of chunks.values()) {
     if (!isEntry) continue

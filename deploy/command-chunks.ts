@@ -27,7 +27,7 @@ export const everydayCommands = {
 /** Uses that share modules with these commands, and must not load the rest of their code. */
 const otherUses = {
   help: [entry, 'cli/program.ts'],
-  edge: [entry, 'cli/commands/edge/edge.ts'],
+  edge: [entry, 'cli/commands/edge/edge.ts', 'services/chain/io/built-in-chain.ts'],
   resolver: [entry, 'cli/commands/resolver/resolver.ts'],
 }
 

@@ -8,9 +8,16 @@ import { join } from 'node:path'
 export function packDebian(release: string, version: string, arch: string, out: string): string {
   const root = mkdtempSync(`${release}-deb-`)
   try {
-    for (const path of ['opt/inxt', 'usr/share/doc/inxt']) mkdirSync(join(root, path), { recursive: true })
+    for (const path of ['opt/inxt', 'usr/share/doc/inxt', 'usr/share/lintian/overrides'])
+      mkdirSync(join(root, path), { recursive: true })
     execFileSync('cp', ['-al', release, join(root, 'opt/inxt/package')])
     copyFileSync(join(import.meta.dirname, '../LICENSE'), join(root, 'usr/share/doc/inxt/copyright'))
+    const changes = execFileSync('gzip', ['-9nc', join(import.meta.dirname, '../CHANGELOG.md')])
+    writeFileSync(join(root, 'usr/share/doc/inxt/changelog.gz'), changes)
+    copyFileSync(
+      join(import.meta.dirname, 'lintian-overrides'),
+      join(root, 'usr/share/lintian/overrides/inxt'),
+    )
     cpSync(join(import.meta.dirname, 'debian'), join(root, 'DEBIAN'), { recursive: true })
     const architecture = arch === 'x64' ? 'amd64' : arch
     // A tilde sorts a prerelease before its release.

@@ -54,6 +54,14 @@ button{margin-top:1.5rem;background:var(--ink);color:var(--paper);font-weight:60
 :focus-visible{outline:2px solid var(--ink);outline-offset:2px}[role=alert]{color:var(--mark);font-weight:600}
 `
 
+const textStyle = `${style}
+main{max-width:40rem;min-width:0}h1,p{overflow-wrap:anywhere}h2{margin:2rem 0 .5rem;font-size:1.25rem}
+pre{padding:.75rem 1rem;border:1px solid var(--line);border-radius:.4rem;font-size:.9rem;white-space:pre-wrap;
+overflow-wrap:anywhere}code{font-family:ui-monospace,monospace}
+table{width:100%;border-collapse:collapse}th,td{padding:.4rem 0;border-bottom:1px solid var(--line)}
+th{font-weight:400;text-align:left}td{padding-left:1rem;text-align:right;white-space:nowrap}
+`
+
 const policyFor = (css: string): string =>
   [
     "default-src 'none'",
@@ -62,6 +70,7 @@ const policyFor = (css: string): string =>
     "frame-ancestors 'none'",
   ].join('; ')
 const errorPolicy = `${policyFor(style)}; form-action 'none'`
+const textPolicy = `${policyFor(textStyle)}; form-action 'none'`
 /** Browsers apply `form-action` to redirects too, and the page behind the form may lead to another host. */
 const formPolicy = policyFor(formStyle)
 
@@ -81,6 +90,12 @@ export function formPage(
     ...bytesResponse(status, [...headWith(formPolicy), ...fields], body),
     failure: `${title}: ${what}`,
   }
+}
+
+/** A page that reports no error. The caller has escaped the texts in `html`. */
+export function textPage(title: string, html: string, footer: string): IngressResponse {
+  const main = `${illustration(false)}\n<h1>${escapeHtml(title)}</h1>\n${html}`
+  return bytesResponse(200, headWith(textPolicy), utf8(document(title, textStyle, main, footer)))
 }
 
 function headWith(policy: string): Field[] {
@@ -140,7 +155,12 @@ ${list}
   return document(title, style, main)
 }
 
-function document(title: string, css: string, main: string): string {
+function document(
+  title: string,
+  css: string,
+  main: string,
+  footer = 'This message comes from an INXT edge, not from the site.',
+): string {
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
@@ -150,5 +170,5 @@ function document(title: string, css: string, main: string): string {
 <style>${css}</style>
 <main>
 ${main}
-<footer>This message comes from an INXT edge, not from the site.${pageEnd}`
+<footer>${escapeHtml(footer)}${pageEnd}`
 }

@@ -49,6 +49,7 @@ import { findRules, siteRules } from './pipeline/site-rules.ts'
 import { startPage } from './pipeline/start-page.ts'
 import { type FindTunnelledService, tunnelledService } from './pipeline/tunnelled-service.ts'
 import { fitPathsOnly, validateRequest } from './pipeline/validate-request.ts'
+import type { Welcome } from './pipeline/welcome-page.ts'
 import { withFailurePage } from './proxy/failure-page.ts'
 import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
 import { limitPreviews } from './proxy/preview-origins.ts'
@@ -75,6 +76,8 @@ export interface IngressOptions {
   readonly routes: Routes
   /** Returns the dashboard of the suffix, if the network has one now. */
   readonly findDashboard?: (() => Handler | undefined) | undefined
+  /** Returns the content of the start page. Only an open network has it. */
+  readonly readWelcome?: (() => Promise<Welcome>) | undefined
   readonly gateway?: GatewayOptions
   readonly privacy?: Privacy
   /** For sites whose rules name an HTTP origin; without it no origin is contacted. */
@@ -166,7 +169,7 @@ export function createIngress(options: IngressOptions): Handler {
       pageProbes(),
       edgeHost({ has: host => hosts.has(host) || (hasAddresses && isIpAddress(host)) }, ownChain),
       belowSites(edgeRoutes(routesForSites(options.routes), { has: () => false })),
-      startPage(suffixes, options.routes, options.findDashboard),
+      startPage(suffixes, options.routes, options.findDashboard, options.readWelcome),
       tunnelledService(options.findTunnelled, suffixes[0]!, ownRules),
       previewLinks(options.privacy, sites, suffixes, guard),
       versionHosts(sites, suffixes, currentAccessRules(sites, ruleCache, access), otherHosts),

@@ -24,3 +24,5 @@ export interface RequestLog {
 
 /** Status for a request whose client left before the response. */
 export const leftStatus = 499
+/** Status in place of `leftStatus` if the visitor has given up on a page. */
+export const hungStatus = 504

@@ -11,7 +11,7 @@ import { networkOf } from '../base/ip-address.ts'
 import { RateLimiter } from '../base/limits/rate-limiter.ts'
 import { type Infer, parse, parseJson, type Schema } from '../base/schema.ts'
 import type { RouteAnswer, RouteRequest, Routes, TextAnswer } from './dependencies.ts'
-import { collect } from './semantics/body.ts'
+import { atMost, collect } from './semantics/body.ts'
 import type { Tunnel } from './semantics/message.ts'
 
 /** What the check of a caller sees. */
@@ -31,6 +31,8 @@ export interface CallerCheck<Kind extends Caller, Identity> {
   readonly caller: Kind
   /** Returns who is calling, or throws a Fault. */
   check(request: UncheckedRequest): Identity | Promise<Identity>
+  /** For callers that send large bodies. Resolves when this much memory is free, or throws a Fault. */
+  readonly untilMemory?: (bytes: number) => Promise<void>
 }
 
 export interface CheckedRequest<R extends RouteDefinition, Identity = undefined>
@@ -60,6 +62,9 @@ export type RouteHandler<R extends RouteDefinition, Identity = undefined> = (
 type AnyHandler = (request: never) => unknown
 
 const clientsMax = 8192
+const memoryCheckBytes = 1024 * 1024
+/** Copies of a body besides its chunks: the joined bytes, their text, the parsed value, and what that encodes. */
+const bodyCopies = 4
 
 export function serve<R extends RouteDefinition & { caller: OpenCaller }>(
   route: R,
@@ -83,7 +88,13 @@ export function serve(
     if (limiter?.take(networkOf(client, 32), request.receivedAt) === false)
       throw new Fault('net/limited', `this client sent too many requests to ${route.path}`)
     let collected: Promise<Uint8Array> | undefined
-    const bytes = (): Promise<Uint8Array> => (collected ??= collect(request.body, bytesMax))
+    const bytes = (): Promise<Uint8Array> =>
+      (collected ??= collect(
+        callers?.untilMemory
+          ? whileMemoryLasts(atMost(request.body, bytesMax), callers.untilMemory)
+          : request.body,
+        bytesMax,
+      ))
     const caller =
       callers &&
       (await identify(callers, { route, params, query: request.query, fields, client, peer, bytes }))
@@ -105,6 +116,25 @@ export function serve(
 /** A handler calls it during long work. */
 export function requireValid({ isValid }: Permit, code: FaultCode = 'access/denied'): void {
   if (!isValid()) throw new Fault(code, 'the signer has lost the right during this request')
+}
+
+/** Reserves nothing, so a slow sender holds only what it has sent. */
+async function* whileMemoryLasts(
+  body: AsyncIterable<Uint8Array>,
+  untilMemory: (bytes: number) => Promise<void>,
+): AsyncGenerator<Uint8Array> {
+  let [bytes, checkedBytes] = [0, 0]
+  let refusal: unknown
+  for await (const chunk of body) {
+    // A client that is still sending would see a broken connection instead of the refusal.
+    if (refusal !== undefined) continue
+    yield chunk
+    bytes += chunk.length
+    if (bytes - checkedBytes < memoryCheckBytes) continue
+    checkedBytes = bytes
+    refusal = await untilMemory(bodyCopies * bytes).catch(error => error)
+  }
+  if (refusal !== undefined) throw refusal
 }
 
 async function identify(callers: CallerCheck<Caller, unknown>, request: UncheckedRequest): Promise<unknown> {

@@ -1,11 +1,12 @@
 // `npm run load -- edge`: the CPU time of an edge of a network for each answer, beside nginx, Caddy and Knot.
 //
 //   npm run load -- edge [--json] [--rounds 11] [--seconds 1] [--row files] [--workers 2] [--profile FOLDER]
-//                        [--against COMMIT] [--against-set NAME=VALUE]
+//                        [--against COMMIT] [--against-set NAME=VALUE] [--cores 4]
 //
 // The edge and its peers take turns on core 0, and the load comes from core 1. A warm-up fills the caches and does
 // not count. The figures are medians of the rounds. `--profile` writes a CPU profile of the edge.
 // `--workers` sets `http.workers` and measures the rows of HTTP. Given several times, it restarts the edge for each.
+// `--cores` gives the edge the default threads of a server with that many cores. They still share core 0.
 // `--against` replaces the peers with the edge of a commit, or of a built checkout. Both serve at once on core 0, until
 // their ratio is known within 5 %, for at most `--rounds` rounds (60).
 // `--against-set` changes its settings: `--against . --against-set requestLog.retentionMs=0` shows the log's cost.
@@ -33,6 +34,7 @@ const { values: flags } = parseArgs({
     rounds: { type: 'string' },
     seconds: { type: 'string', default: '1' },
     workers: { type: 'string', multiple: true },
+    cores: { type: 'string' },
     against: { type: 'string' },
     'against-set': { type: 'string', multiple: true, default: [] },
     row: { type: 'string', multiple: true },
@@ -77,10 +79,11 @@ async function measure(devnet: Devnet, other?: Devnet): Promise<void> {
   }
   const rounds = { rounds: Number(flags.rounds ?? (baseline ? 60 : 11)), seconds: Number(flags.seconds) }
   const nodeFlags = flags.profile === undefined ? [] : ['--cpu-prof', `--cpu-prof-dir=${flags.profile}`]
+  const machine = flags.cores === undefined ? [] : [withCores(flags.cores)]
   for (const workers of flags.workers ?? [undefined]) {
     const settings = workers === undefined ? [] : [`http.workers=${workers}`]
-    await network.startEdge(nodeFlags, settings)
-    await baseline?.startEdge([], [...settings, ...flags['against-set']])
+    await network.startEdge([...machine, ...nodeFlags], settings)
+    await baseline?.startEdge(machine, [...settings, ...flags['against-set']])
     if (!flags.json) {
       if (workers !== undefined) console.log(`http.workers=${workers}`)
       console.log(
@@ -99,6 +102,13 @@ async function measure(devnet: Devnet, other?: Devnet): Promise<void> {
       flags.json ? JSON.stringify({ row: 'memory', residentMib }) : `resident memory: ${residentMib} MiB`,
     )
   }
+}
+
+/** Returns the option of Node.js that makes each thread see this many cores. */
+function withCores(cores: string): string {
+  const code = `import os from 'node:os'; import { syncBuiltinESMExports } from 'node:module'
+    os.availableParallelism = () => ${cores}; syncBuiltinESMExports()`
+  return `--import=data:text/javascript,${encodeURIComponent(code)}`
 }
 
 function rowsOf(network: MeasuredNetwork): Row[] {
@@ -151,7 +161,7 @@ function missingTools(): string | undefined {
 function invalidNumber(): string | undefined {
   if (flags.against !== undefined && Number(flags.rounds) < roundsMin)
     return `--against needs at least ${roundsMin} rounds.`
-  const name = (['rounds', 'seconds', 'workers'] as const).find(flag =>
+  const name = (['rounds', 'seconds', 'workers', 'cores'] as const).find(flag =>
     [flags[flag] ?? []].flat().some(text => !/^[1-9]\d*$/.test(text)),
   )
   return name && `--${name} needs a whole number above 0.`

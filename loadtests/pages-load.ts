@@ -17,6 +17,7 @@ import { projectRoot } from '../test/harness/processes.ts'
 import { enterPrivateNetwork } from '../test/private-network.ts'
 import { toolsMissing } from '../test/tools.ts'
 import { hasNginxBrotli } from './http-servers.ts'
+import { startFirefox } from './pages/firefox.ts'
 import { machineOf, openMachines, peerNames, prioritiseRelay } from './pages/machines.ts'
 import { copyToPeers, startPeers } from './pages/peers.ts'
 import { printSummary, printWaterfalls, summaryOf, type Visits } from './pages/report.ts'
@@ -42,6 +43,7 @@ const { values: flags } = parseArgs({
 const rounds = Number(flags.rounds)
 const selected = rows.filter(({ name }) => flags.row.some(pattern => matchesGlob(name, pattern)))
 const peers = selected.every(row => row.state) ? [] : peerNames.filter(name => flags.peer.includes(name))
+const needsFirefox = selected.some(row => row.browser === 'firefox')
 
 function invalidFlag(): string | undefined {
   const row = flags.row.find(pattern => !rows.some(({ name }) => matchesGlob(name, pattern)))
@@ -60,6 +62,7 @@ function missingTool(): string | false {
   if (peers.includes('h2o') && !isInstalled('h2o')) return "needs Debian's h2o"
   if (peers.some(name => name.startsWith('caddy')) && !isInstalled('caddy')) return 'needs Caddy 2.7 or later'
   if (!isInstalled('chromium-headless-shell')) return "needs Debian's chromium-headless-shell"
+  if (needsFirefox && !isInstalled('firefox-esr')) return "needs Debian's firefox-esr"
   return testbedMissing() || toolsMissing('certutil', 'curl')
 }
 
@@ -101,36 +104,41 @@ const browser = await startBrowser(
   setup,
   edges.map(one => one.authority),
 )
+const firefox = needsFirefox ? await startFirefox(setup) : undefined
 const warmed = new Set<string>()
 
 /** In one round, each server loses the packets at the same positions. */
 async function visit(
-  target: Target,
+  target: Target & Pick<Row, 'browser'>,
   link: Row['link'],
   round: number,
   prepare = async () => {},
 ): Promise<Visit> {
   await setup.bed.shape(machineOf('visitor'), link, round)
   using _ = link === warmUpLink ? undefined : prioritiseRelay(setup.bed)
+  if (target.browser === 'firefox') return await firefox!.visit(target)
   return target.site === 'download'
     ? await download(setup, target)
     : await visitPage(browser, target, prepare)
 }
 
-async function warmUp(target: Target): Promise<void> {
+async function warmUp(target: Target & Pick<Row, 'browser'>): Promise<void> {
   await edges.find(one => one.name === target.server)?.compress(target.site, target.files)
-  const key = `${target.server} ${target.site}`
+  const key = `${target.server} ${target.site} ${target.browser}`
   if (!warmed.has(key)) await visit(target, warmUpLink, 0)
   warmed.add(key)
 }
 
-async function compareServers({ site, link }: Row): Promise<Visits> {
-  // Debian's curl lacks HTTP/3.
-  const servers = [
-    ...edges.map(one => one.name),
-    ...peers.filter(name => site !== 'download' || name !== 'caddy-h3'),
-  ]
-  const targets = servers.map(server => ({ server, site, files: filesOf.get(site)! }))
+async function compareServers({ site, link, browser }: Row): Promise<Visits> {
+  // Debian's curl lacks HTTP/3, and Firefox uses it only with a trusted certificate.
+  const hasHttp3 = site !== 'download' && browser === undefined
+  const servers = [...edges.map(one => one.name), ...peers.filter(name => hasHttp3 || name !== 'caddy-h3')]
+  const targets = servers.map(server => ({
+    server,
+    site,
+    files: filesOf.get(site)!,
+    ...(browser && { browser }),
+  }))
   const visits = new Map(servers.map(server => [server, [] as Visit[]]))
   for (const target of targets) await warmUp(target)
   for (let round = 1; round <= rounds; round++) {
@@ -167,7 +175,8 @@ async function compareWithWarm({ site, link, state }: Row): Promise<Visits> {
 
 if (!flags.json) {
   const congestionControl = readFileSync('/proc/sys/net/ipv4/tcp_congestion_control', 'utf8').trim()
-  console.log(`Chromium ${browser.version()}, TCP with ${congestionControl}. Times in ms: median (range).`)
+  const browsers = `Chromium ${browser.version()}${firefox ? `, Firefox ${firefox.version}` : ''}`
+  console.log(`${browsers}, TCP with ${congestionControl}. Times in ms: median (range).`)
 }
 for (const row of selected) {
   const visits = await (row.state ? compareWithWarm(row) : compareServers(row))

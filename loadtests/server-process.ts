@@ -87,8 +87,19 @@ function cpuTimeIn(statFile: string, whose: 'own' | 'children' = 'own'): number 
 }
 
 export function residentMb({ pid }: Pick<ChildProcess, 'pid'>): number {
-  return treeOf(pid!).reduce(
-    (sum, id) => sum + Number(/VmRSS:\s+(\d+)/.exec(procText(`${id}/status`))?.[1] ?? 0) / 1024,
+  return memoryMib(pid!, 'VmRSS')
+}
+
+/** Resident memory without the pages of files. */
+export function privateMib({ pid }: Pick<ChildProcess, 'pid'>): number {
+  return memoryMib(pid!, 'RssAnon')
+}
+
+/** Adds up a field of proc_pid_status(5) for the process and its descendants. */
+function memoryMib(pid: number, field: string): number {
+  const pattern = new RegExp(`${field}:\\s+(\\d+)`)
+  return treeOf(pid).reduce(
+    (sum, id) => sum + Number(pattern.exec(procText(`${id}/status`))?.[1] ?? 0) / 1024,
     0,
   )
 }

@@ -33,6 +33,8 @@ export interface EdgeProofsOptions {
   readonly headers: HeaderSource
   /** Absent if attested headers are not accepted. */
   readonly attest?: Attest | undefined
+  /** Names the silent attesters if they have prevented the last vote. */
+  readonly unattested?: () => string | undefined
   /** Returns the edges to ask, the nearest first. */
   readonly edges: () => readonly RecordSource[]
   readonly clock: Clock
@@ -83,7 +85,7 @@ export class EdgeProofs {
         const trust = isOld ? undefined : await this.#trust(key, record.block)
         cause = isOld
           ? 'the proof of the edges is too old'
-          : 'the block in the proof of the edges is not confirmed'
+          : (this.#options.unattested?.() ?? 'the block in the proof of the edges is not confirmed')
         if (trust === undefined) continue
         const source = `record of edge ${edge.label}${trust === 'attested' ? ', header attested by edges' : ''}`
         if (record.sequence > (best?.record.sequence ?? -1)) best = { record, source }

@@ -6,6 +6,7 @@
 // The gateway gets only the host of a site itself, whose version the registry names. Previews, earlier versions and the
 // hosts of an owner's zone stay with the edges.
 
+import { isListed, type ListableEdge } from '../base/edge-list.ts'
 import { isFault } from '../base/fault.ts'
 import { memoize } from '../base/memoize.ts'
 import type { Meter } from '../base/meter.ts'
@@ -27,6 +28,8 @@ import { localResolution } from './recursive/responder.ts'
 import type { RegistryNames } from './registry-names.ts'
 import type { SiteServices } from './site-services.ts'
 
+type NearEdge = EdgeAddress & Pick<ListableEdge, 'peerKey'>
+
 export interface RegistryAnswersOptions {
   readonly suffix: string
   readonly names: RegistryNames
@@ -37,7 +40,7 @@ export interface RegistryAnswersOptions {
   readonly services?: SiteServices
   readonly gateway?: { address(): EdgeAddress; isReachedBy(client: string): boolean } | undefined
   /** Returns the live edges, or those that DNS names for `site`, the nearest first. It never waits. */
-  readonly near: (site?: string) => readonly EdgeAddress[]
+  readonly near: (site?: string) => readonly NearEdge[]
   /** Returns all known edges, with their labels below `ns.<suffix>`. */
   readonly servers: () => readonly Server[]
   /** Resolves when `near` knows the edges of the site. */
@@ -59,13 +62,19 @@ const addressesMax = 4
 const ttlS = 5
 const noZones: readonly Zone[] = []
 
+/** The profile of a devnet has no keys, so its addresses decide. */
+function isAdmitted(admitted: ReadonlySet<string>, { ipv4: address, peerKey }: NearEdge): boolean {
+  if (address === undefined || isListed(admitted, { address, peerKey })) return true
+  return peerKey === undefined && [...admitted].some(item => item.endsWith(` ${address}`))
+}
+
 export function createRegistryAnswers(options: RegistryAnswersOptions): RegistryAnswers {
   const { names, near, awaitEdges, gateway } = options
   const suffix = parseName(options.suffix)
-  const selectionOf = (all: (site: string) => readonly EdgeAddress[]): ResponderOptions['edges'] => ({
+  const selectionOf = (all: (site: string) => readonly NearEdge[]): ResponderOptions['edges'] => ({
     near: (site, _client, countMax, hasIpv6, admitted) =>
       all(site)
-        .filter(({ ipv4 }) => ipv4 === undefined || (admitted?.has(ipv4) ?? true))
+        .filter(edge => admitted === undefined || isAdmitted(admitted, edge))
         .filter(({ ipv4, ipv6 }) => (hasIpv6 ? ipv6 : ipv4) !== undefined)
         .slice(0, countMax),
     servers: options.servers,

@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { parse } from 'yaml'
 import { editableSettings } from './api/settings.ts'
 import { mergeSettings } from './resolver-settings.ts'
+import { parseYaml } from './yaml-settings.ts'
 
 // Test inputs: docs/reference/resolver.md
 const page = await readFile(join(import.meta.dirname, '../docs/reference/resolver.md'), 'utf8')
@@ -24,4 +25,15 @@ test('the reference has every key of a client and of a schedule', () => {
   const keysOf = (object: object): string[] => Object.keys(object).sort()
   assert.deepEqual(keysOf(documentedDefaults('The keys of a client')), keysOf(clients.item.entries))
   assert.deepEqual(keysOf(documentedDefaults('The keys of a schedule')), keysOf(schedules.item.entries))
+})
+
+test('valid YAML that joins entries or drops a word is named with its line', () => {
+  const doubtsOf = (text: string): string => {
+    const doubts: string[] = []
+    parseYaml(text, 'f', what => doubts.push(what))
+    return doubts.join()
+  }
+  assert.match(doubtsOf('privateDomain:\r\n  - a\r\n    - b'), /^f:2: this is read as "a - b": indent/)
+  for (const tag of ['!', '!important']) assert.match(doubtsOf(`rules:\n  - ${tag} a`), /^f:2: .* as "a": /)
+  assert.equal(doubtsOf('page:\nrules:\n  - "! a" # why\n  - !!str 1\n  - a - b\n  - https://a/#b'), '')
 })

@@ -1,20 +1,38 @@
 // Reads and changes settings in YAML. A change keeps the comments.
 
-import { type Document, isMap, isNode, isScalar, isSeq, type Node, parseDocument } from 'yaml'
+import { type Document, isMap, isNode, isScalar, isSeq, type Node, parseDocument, visit } from 'yaml'
 import { Fault } from '../base/fault.ts'
 
 /** A list in brackets that grows beyond this gets a line for each entry. */
 const flowItemsMax = 3
 
-/** Throws Fault `config/invalid` that names `file`. */
-export function parseYaml(text: string, file: string): unknown {
+export type OnDoubt = (what: string) => void
+
+/** `onDoubt` gets the valid lines that are probably mistyped. Throws Fault `config/invalid` that names `file`. */
+export function parseYaml(text: string, file: string, onDoubt?: OnDoubt): unknown {
   const document = documentOf(text, file)
+  if (onDoubt) findDoubts(document, withLineFeeds(text), what => onDoubt(`${file}:${what}`))
   try {
     return document.toJS()
   } catch (cause) {
     // A rule that begins with an asterisk parses as a YAML alias.
     throw invalid(file, (cause as Error).message)
   }
+}
+
+function findDoubts(document: Document, text: string, onDoubt: OnDoubt): void {
+  visit(document, {
+    Scalar(_, { type, tag, range, source }) {
+      const [start, end] = range!
+      const report = (why: string) =>
+        onDoubt(
+          `${text.slice(0, start).split('\n').length}: this is read as "${source?.slice(0, 100)}": ${why}`,
+        )
+      if (tag?.startsWith('!')) report('begin a comment with #, and put text that begins with ! in quotes')
+      else if (type === 'PLAIN' && /\n\s*- /.test(text.slice(start, end)))
+        report('indent all entries of a list alike')
+    },
+  })
 }
 
 export function changedYaml(text: string, changes: object, file: string): string {
@@ -49,8 +67,10 @@ function changedNode(document: Document, node: unknown, value: unknown): Node {
 
 const isObject = (value: unknown): value is object => typeof value === 'object' && value !== null
 
+const withLineFeeds = (text: string): string => text.replace(/\r\n?/g, '\n')
+
 function documentOf(text: string, file: string): Document {
-  const document = parseDocument(text.replace(/\r\n?/g, '\n'))
+  const document = parseDocument(withLineFeeds(text))
   const [error] = document.errors
   if (error !== undefined) throw invalid(file, error.message.split('\n')[0]!.replace(/:$/, ''))
   return document

@@ -20,7 +20,10 @@ int OptionOf(int fd, int name) {
   return getsockopt(fd, SOL_SOCKET, name, &value, &bytes) == 0 ? value : 0;
 }
 
-/** describeListener(fd) returns a text such as `tcp 192.0.2.1 80`, or undefined if clients cannot call the socket. */
+/**
+ * describeListener(fd) returns a text such as `tcp 192.0.2.1 80 shared`, or undefined if clients cannot call the
+ * socket. The last word is `alone` without SO_REUSEPORT.
+ */
 napi_value DescribeListener(napi_env env, napi_callback_info info) {
   size_t count = 1;
   napi_value argument, result;
@@ -37,11 +40,12 @@ napi_value DescribeListener(napi_env env, napi_callback_info info) {
   const int family = name.any.sa_family;
   const bool is_udp = OptionOf(fd, SO_TYPE) == SOCK_DGRAM;
   if ((family != AF_INET && family != AF_INET6) || !(is_udp || OptionOf(fd, SO_ACCEPTCONN))) return nullptr;
-  char address[INET6_ADDRSTRLEN] = "", text[INET6_ADDRSTRLEN + 16];
+  char address[INET6_ADDRSTRLEN] = "", text[INET6_ADDRSTRLEN + 32];
   if (family == AF_INET) inet_ntop(family, &name.ipv4.sin_addr, address, sizeof(address));
   else inet_ntop(family, &name.ipv6.sin6_addr, address, sizeof(address));
   const int port = ntohs(family == AF_INET ? name.ipv4.sin_port : name.ipv6.sin6_port);
-  snprintf(text, sizeof(text), "%s %s %d", is_udp ? "udp" : "tcp", address, port);
+  const char* sharing = OptionOf(fd, SO_REUSEPORT) ? "shared" : "alone";
+  snprintf(text, sizeof(text), "%s %s %d %s", is_udp ? "udp" : "tcp", address, port, sharing);
   napi_create_string_latin1(env, text, NAPI_AUTO_LENGTH, &result);
   return result;
 }

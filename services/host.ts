@@ -20,6 +20,7 @@ import type { Meter } from '../base/meter.ts'
 import type { Random } from '../base/random.ts'
 import type { Settings } from '../config/all-settings.ts'
 import type { ObjectLists } from '../content/io/object-lists.ts'
+import type { ReferenceHolders } from '../content/io/reference-holders.ts'
 import type { DagOptions } from '../content/ipfs/io/ipfs-client.ts'
 import type { Routes, SiteFunctions, Sites } from '../edge/dependencies.ts'
 import type { OriginRules } from '../edge/io/origin/origin-rules.ts'
@@ -94,8 +95,8 @@ export interface BaseHost {
   readonly stack: AsyncDisposableStack
   /** An edge that shuts down waits for `action` before it tells the others. It gives up when the signal aborts. */
   beforeLeaving(action: (signal: AbortSignal) => Promise<void>): void
-  /** Repeats `task` until the edge stops. Runs never overlap. An error is logged as "`what` failed". */
-  every(intervalMs: number, what: string, task: () => Promise<void>): void
+  /** Repeats `task` until the edge stops, as `startInterval` does. An error is logged as "`what` failed". */
+  every(intervalMs: number | (() => number), what: string, task: () => Promise<void>): void
   /** Opens the file `name` in the data folder. */
   openStateFile<T>(name: string, codec: StateCodec<T>): Promise<StateFile<T>>
   readonly registry: Pick<Registry, 'claims' | 'edges' | 'labelOf' | 'lookup' | 'names'>
@@ -169,7 +170,7 @@ export interface Service {
 /** What an edge offers the part of a service that runs in a worker. */
 export interface WorkerHost extends Pick<BaseHost, 'settings' | 'log' | 'meter' | 'stack'> {
   readonly link: Link
-  readonly threadCount: number
+  readonly threadCount: () => number
   /** Registers a function that sends the part's counters to the main thread. */
   readonly onReport: (report: () => void) => void
 }
@@ -257,6 +258,7 @@ export interface HostedSites extends RegisteredSites {
 export interface HostedContent {
   /** Stores the blocks of the objects of sites. */
   readonly objects: ObjectLists
+  readonly referenceHolders: Pick<ReferenceHolders, 'add'>
   /** Returns the ENS name, domain or IPNS key that a site follows. */
   sourceOf(label: string): string | undefined
   /** Reads all names of the registry. */
@@ -318,7 +320,7 @@ export interface Peers {
   live(): readonly Peer[]
   /** Returns `live()`, and also the edges with closed ports or a bad reputation. */
   members(): readonly Peer[]
-  /** Returns all edges of the registry, alive or not. The array is the same until something changes. */
+  /** Returns the entries that are not abandoned, alive or not. The array is the same until something changes. */
   registered(): readonly Peer[]
   /** Calls `action` when edges or names have changed. */
   onChange(action: () => void): void

@@ -15,6 +15,7 @@ import type { Action } from '../registry-contract/names/rights.ts'
 import type { Team } from '../registry-contract/names/team.ts'
 import type { KeyScope } from '../registry-contract/names/team-change.ts'
 import type { EdgeLoad } from '../resolver/selection/edge-capacity.ts'
+import type { Renewals } from './chain/follow-renewals.ts'
 import type { FollowedRoots } from './content/io/followed-roots.ts'
 import type { LiveEdge } from './live-edges.ts'
 import type { Outsiders } from './monitoring/outsiders.ts'
@@ -23,6 +24,8 @@ import type { Standing } from './names/lag-watch.ts'
 export interface Network {
   readonly follower: Follower
   readonly standing: Standing
+  /** Only an open network has it. */
+  readonly renewals?: Renewals | undefined
   readonly overlay: Overlay
   /** Returns the edges that serve now. The array is the same until something changes. */
   liveEdges(): readonly LiveEdge[]
@@ -33,7 +36,7 @@ export interface Network {
    * something changes.
    */
   members(): readonly LiveEdge[]
-  /** Returns all edges of the registry, and the same array until something changes. */
+  /** Returns the edges of the registry without the abandoned ones, and the same array until something changes. */
   registered(): readonly LiveEdge[]
   /** Leaves these edges out of `liveEdges`, unless none would remain. Each reason has its own list. */
   exclude(reason: 'probes' | 'reputation', peers: ReadonlySet<PeerId>): void

@@ -40,3 +40,15 @@ test('the least recently used idle process of any kind gives way, and no more th
   await Promise.all([memory.admit(100, async () => {}), clock.pass(1000)])
   assert.deepEqual(ended, [1, 2])
 })
+
+test('garbage is collected only when memory is short, and before a process ends', async () => {
+  const clock = new TestClock()
+  let freeBytes = 180
+  const measure = () => ({ totalBytes: 1000, freeBytes })
+  const memory = new ProcessMemory(clock, measure, undefined, () => (freeBytes += 100))
+  memory.addIdle(() => ({ usedAt: 0, end: () => assert.fail('a process has ended') }))
+  await memory.untilFree(50)
+  assert.equal(freeBytes, 180)
+  await Promise.all([memory.untilFree(100), clock.pass(1000)])
+  assert.equal(freeBytes, 280)
+})

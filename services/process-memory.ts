@@ -1,4 +1,4 @@
-// Admission control for the child processes of an edge: those of functions, databases and store engines.
+// Admission control for the child processes of an edge (functions, databases and store engines) and for large values.
 //
 // A process starts only while memory is really free, so no kind has a fixed part of it. A reserve stays free for the
 // growth of running processes and for the page cache. Idle processes of any kind give way to a new one.
@@ -31,6 +31,8 @@ const reserveBytesMax = 512 * mib
 /** Part of the reserve that stores may use. */
 const storeShare = 0.35
 const measurementTtlMs = 50
+/** A collection pauses the main thread, and longer on a larger server. */
+const collectionGap = { ms: 2000, perBytes: 512 * mib }
 const limit = {
   name: 'the memory of the server',
   hint: 'Add memory, raise the memory limit of the service or container, or stop other programs on this server.',
@@ -40,21 +42,29 @@ export class ProcessMemory {
   readonly #clock: Clock
   readonly #measure: () => MemoryState
   readonly #reports: LimitReports
+  readonly #collectGarbage: (() => unknown) | undefined
   readonly #idleFinders: (() => IdleProcess | undefined)[] = []
   #last: (MemoryState & { readonly at: number }) | undefined
   /** Memory promised to processes that are still starting. */
   #promisedBytes = 0
   #endedAt = -Infinity
+  #collectedAt = -Infinity
   /** Stores that wait for memory, the oldest first. */
   readonly #queue = new Set<{ readonly bytes: number }>()
   #movedAt = -Infinity
   /** `storeDelays` for other threads. */
   readonly sharedStoreDelays = new Int32Array(new SharedArrayBuffer(4))
 
-  constructor(clock: Clock, measure: () => MemoryState, reports = noLimitReports) {
+  constructor(
+    clock: Clock,
+    measure: () => MemoryState,
+    reports = noLimitReports,
+    collectGarbage?: () => unknown,
+  ) {
     this.#clock = clock
     this.#measure = measure
     this.#reports = reports
+    this.#collectGarbage = collectGarbage
     reports.watch(() => [
       { ...limit, used: this.usableBytes - this.spareBytes, max: this.usableBytes, unit: 'bytes' },
     ])
@@ -96,6 +106,17 @@ export class ProcessMemory {
     oldest.end()
   }
 
+  /** Like `endIdle`, but the garbage of earlier requests goes first, because it counts as used. */
+  makeRoom(mayEnd?: (process: IdleProcess) => boolean): void {
+    const now = this.#clock.now()
+    const gapMs = collectionGap.ms * Math.max(1, this.#state.totalBytes / collectionGap.perBytes)
+    if (this.#collectGarbage === undefined || now - this.#collectedAt < gapMs) this.endIdle(mayEnd)
+    else {
+      this.#collectedAt = now
+      this.#collectGarbage()
+    }
+  }
+
   /** Calls `start` as soon as there is memory for the work of a store. Fault function/limited. */
   async admit<T>(expectedBytes: number, start: () => Promise<T>): Promise<T> {
     const turn = { bytes: expectedBytes }
@@ -107,7 +128,7 @@ export class ProcessMemory {
         if (now - queuedAt >= longWaitMs) Atomics.add(this.sharedStoreDelays, 0, 1)
         const isStuck = now - Math.max(queuedAt, this.#movedAt) >= roomWaitMs
         if (isStuck || now - queuedAt >= queueMsMax) throw this.refuse()
-        this.endIdle()
+        this.makeRoom()
         await new Promise<void>(resolve => this.#clock.after(roomCheckMs, resolve))
       }
     } finally {
@@ -123,12 +144,15 @@ export class ProcessMemory {
     }
   }
 
+  /** Resolves as soon as the memory is free, for a caller that takes it at once. Fault function/limited. */
+  untilFree = (bytes: number): Promise<void> => this.admit(bytes, async () => {})
+
   /** Counts a refusal for lack of memory, and returns its error. */
   refuse(): Fault {
     this.#reports.refused(limit)
     const totalMb = Math.round(this.#state.totalBytes / mib)
     return new Fault('function/limited', `this server's ${totalMb} MB of memory are in use`, {
-      meaning: 'The site needs another process, and no running one is idle. Its stored data is not affected.',
+      meaning: 'The site needs more memory, and no running process is idle. Its stored data is not affected.',
       hint: 'Try again later. The operator can add memory to this server.',
     })
   }

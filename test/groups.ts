@@ -44,6 +44,7 @@ const longest = [
   'container',
   'neighbours',
   'names-from-pgrid',
+  'lapse',
   'rights',
   'discovery',
   'access',
@@ -83,6 +84,8 @@ const longest = [
 const unitGroups = [
   /^registry-contract\//,
   /^(edge|daemon|local-resolver)\//,
+  // Measures the heap, which would shrink meanwhile as the code of earlier tests is freed.
+  /^resolver\/changes\/memory-of-change\./,
   /^(resolver|services)\//,
   // Needs a process in which no other test has read the settings of an edge.
   /^client\/server\/own-edge-file\./,

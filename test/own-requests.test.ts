@@ -32,10 +32,10 @@ test('only these files call the client for pages', () => {
 })
 
 test('only these parts of commands request a page', () => {
-  assert.deepEqual(filesWith('import .*[ ,]requestPage[ ,]|^  requestPage,'), [
+  assert.deepEqual(filesWith('import .*[ ,](requestPage|visitAt)[ ,]|^  (requestPage|visitAt),'), [
     // A route of the edge.
     'cli/commands/upgrade/test-first-start.ts',
-    // The next three request the start page.
+    // The next three request the start page. For a new proxy, site-origin.ts adds three files that this page loads.
     'client/checks/visit-host.ts',
     'client/proxy/site-origin.ts',
     'client/publish/request-pages.ts',

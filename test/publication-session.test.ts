@@ -12,11 +12,12 @@ import { createPinnedServer } from '../base/io/pinned/testing-server.ts'
 import { edgeReports } from '../client/edges/status.ts'
 import { actsAsMember } from '../client/io/as-member.ts'
 import { parseProfile } from '../client/network/network-profile.ts'
-import { checkReleases } from '../client/publish/earlier-edges.ts'
+import { checkProxyFields, checkReleases } from '../client/publish/earlier-edges.ts'
 import { contenthashOf, ownName, pointName } from '../client/publish/point-name.ts'
 import { type LocalVersion, openSession, type SessionOptions } from '../client/publish/publication-session.ts'
 import { keepVersions } from '../client/publish/version-notes.ts'
 import { cidOf, formatCid, rawCodec } from '../content/dag/cid.ts'
+import { buildFixture } from '../content/dag/testing-dags.ts'
 import { edgeUrls } from '../registry-contract/built-in/edge-urls.ts'
 import { startEdge } from '../registry-contract/built-in/io/testing-edge.ts'
 import { newPrivateKey, TestNetwork } from '../registry-contract/built-in/io/testing-network.ts'
@@ -78,6 +79,20 @@ describe('a publication session', () => {
       if (release === '0.6.0') await checking
       else await assert.rejects(checking, { code: 'publish/unsupported', hint: /0\.6\.0 first/ })
       await checkReleases(session, version(1), true)
+    }
+  })
+
+  test('an edge of release 0.7.0 stops only a version with origin settings that it does not know', async t => {
+    await using session = await openSession(await serve(t, '0.7.0'), 'shop')
+    const check = async (settings: object, isAllowed = false): Promise<void> => {
+      const text = JSON.stringify({ origins: { 'https://a.example': settings } })
+      const { root, get } = await buildFixture({ '_proxy.json': text })
+      await checkProxyFields({ ...session, blocks: { get } }, root, isAllowed)
+    }
+    await check({ balance: true })
+    for (const settings of [{ headers: {} }, { restartWait: 0 }, { balance: 'address' }]) {
+      await assert.rejects(check(settings), { code: 'publish/unsupported', message: /0\.7\.0, which lacks/ })
+      await check(settings, true)
     }
   })
 

@@ -72,6 +72,8 @@ const candidates = testFiles(paths)
 const files = values.changed === undefined ? candidates : affectedSince(values.changed)
 
 process.env['PATH'] = searchPath
+// In the job of a pull request, the tests' publications would become previews.
+for (const name of ['GITHUB_REF', 'GITHUB_HEAD_REF']) delete process.env[name]
 useTemporaryHome()
 
 if (candidates.length === 0) {

@@ -46,9 +46,11 @@ const mayImport: Record<string, readonly string[]> = {
     'base',
     'config',
     'content',
+    'edge/cache/assets.ts',
     'edge/rules/check-rule.ts',
     'edge/rules/password-cookie.ts',
     'edge/rules/query-matcher.ts',
+    'edge/rules/rule-mistake.ts',
     'edge/earlier-releases/encoded-rule.ts',
     'edge/sites',
     'overlay',
@@ -72,7 +74,9 @@ const servicesUsedBy: Record<string, readonly string[]> = {
   certificates: ['domains'],
   functions: ['key-value'],
   monitoring: ['backups', 'domains', 'names', 'usage'],
+  partners: ['backups'],
   privacy: ['functions', 'hosting'],
+  recovery: ['backups', 'domains', 'partners', 'team'],
   selection: ['reputation'],
 }
 /** Routes, shared types and their texts, which every folder but `base` may import. */

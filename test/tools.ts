@@ -27,6 +27,7 @@ const packages = {
   'g++': 'g++',
   hexdump: 'bsdmainutils',
   ip: 'iproute2',
+  jq: 'jq',
   kdig: 'knot-dnsutils',
   knotd: 'knot',
   kresd: 'knot-resolver',

@@ -96,6 +96,7 @@ export const problemKinds = [
   'engine',
   'jump',
   'restore',
+  'renewal',
 ] as const
 export type ProblemKind = (typeof problemKinds)[number]
 
@@ -141,6 +142,11 @@ const countryDatabase = v.object({
 export type CountryDatabase = Infer<typeof countryDatabase>
 
 const shortText = v.pipe(v.string(), v.maxLength(100))
+export const hasOutdatedPartner = about(
+  v.optional(v.boolean()),
+  'A partner is unreachable, refuses the state, or gets none because backups pause.',
+)
+
 export const peerFeatures = v.object({
   peer: v.string(),
   address: shortText,
@@ -166,6 +172,7 @@ const edgeStatus = v.object({
     'What the other edges of a private network last announced, including those that are offline.',
   ),
   hasPartners: about(v.optional(v.boolean()), 'Another team keeps copies of sites of this network.'),
+  hasOutdatedPartner,
   isWithheld: about(
     v.optional(v.boolean()),
     'Lists of sites, hosts and versions have only what the key of the caller may see.',
@@ -311,6 +318,10 @@ const registeredEdge = v.object({
   httpPort: port,
   httpsPort: port,
   overlayPort: port,
+  isLapsed: about(
+    v.optional(v.boolean()),
+    'Set in an open network if the entry was not renewed for 28 days.',
+  ),
 })
 
 const candidate = v.object({
@@ -461,3 +472,5 @@ export type RecordsResponse = ResponseOf<typeof edgeApi.records>
 
 /** A problem names at most this many subjects. */
 export const problemSubjectsMax = 50
+/** An edge lists at most this many entries of the registry. Each takes about 250 bytes of the response. */
+export const listedEdgesMax = 1000

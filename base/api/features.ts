@@ -10,6 +10,11 @@ export const features = {
   'zone-hand-over': { release: '0.7.0', phrase: 'the hand-over of zones' },
   'certificates-first': { release: '0.7.0', phrase: 'certificates before a host becomes a site' },
   'plain-rules': { release: '0.7.0', phrase: 'forms and queries of rules without an encoding' },
+  'origin-options': {
+    release: '0.8.0',
+    phrase: 'headers, restartWait and balance by address in _proxy.json',
+  },
+  'store-check': { release: '0.8.0', phrase: 'the check of stores' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

@@ -26,10 +26,18 @@ const codesByStatus: Readonly<Record<number, FaultCode>> = { 413: 'bytes/too-lar
 export class SentFault extends Fault {
   /** The message without that name. */
   readonly sentMessage: string
+  readonly status: number
 
-  constructor(code: FaultCode, edge: string, what: string, texts: ConstructorParameters<typeof Fault>[2]) {
+  constructor(
+    code: FaultCode,
+    edge: string,
+    what: string,
+    status: number,
+    texts: ConstructorParameters<typeof Fault>[2],
+  ) {
     super(code, `${edge}: ${what}`, texts)
     this.sentMessage = what
+    this.status = status
   }
 }
 
@@ -55,7 +63,7 @@ export function readResponse<R extends JsonRoute>(
     hint,
   } = sent.success ? sent.output : {}
   const ownCode = codeOf(route, status, code)
-  throw new SentFault(ownCode, edge, printableText(what), {
+  throw new SentFault(ownCode, edge, printableText(what), status, {
     meaning: ownCode === code && meaning ? printableText(meaning) : undefined,
     hint: hint && printableText(hint),
   })

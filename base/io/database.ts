@@ -3,12 +3,14 @@
 // A committed transaction is on the disk, unless the file `mayLoseLatest`. A power cut never damages the file.
 // A damaged file is set aside (damaged-files.ts), and replaced by a new one.
 
+import { statSync } from 'node:fs'
 import { open, rename, rm, stat } from 'node:fs/promises'
 import { dirname } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
 import { Fault, isFault } from '../fault.ts'
 import { type DamagedFiles, keepAside, repairHint } from './damaged-files.ts'
 import { makeFolder, syncFolder, unlessMissing } from './file.ts'
+import { startInterval } from './interval.ts'
 
 export interface DatabaseOptions {
   readonly path: string
@@ -175,8 +177,9 @@ function followPauses(database: DatabaseSync, path: string): void {
   let checksLeft = 0
   let wasPaused = false
   const check = async (): Promise<void> => {
-    const at = (await stat(pauseFileOf(path)).catch(() => undefined))?.mtimeMs ?? 0
-    if (!database.isOpen) return clearInterval(timer)
+    if (!database.isOpen) return stop()
+    // The thread pool would cost two more wake-ups.
+    const at = statSync(pauseFileOf(path), { throwIfNoEntry: false })?.mtimeMs ?? 0
     checksLeft = at === renewedAt ? checksLeft - 1 : pauseChecksMax
     renewedAt = at
     const isPaused = at !== 0 && checksLeft > 0
@@ -184,7 +187,7 @@ function followPauses(database: DatabaseSync, path: string): void {
     wasPaused = isPaused
   }
   // The next check repeats a statement that has failed.
-  const timer = setInterval(() => check().catch(() => {}), pauseCheckMs).unref()
+  const stop = startInterval(pauseCheckMs, check, () => {})
 }
 
 /** Runs `action` as one transaction. */

@@ -269,8 +269,8 @@ export async function readWholeFile(path: string, bytesMax: number, hint?: strin
 }
 
 /** Fault `config/unreadable` above the limit. */
-export async function readStandardInput(bytesMax: number): Promise<string> {
-  return (await collect(process.stdin, 'standard input', bytesMax)).toString('utf8')
+export async function readStandardInput(bytesMax: number): Promise<Buffer> {
+  return collect(process.stdin, 'standard input', bytesMax)
 }
 
 async function collect(source: AsyncIterable<Buffer>, name: string, bytesMax: number): Promise<Buffer> {

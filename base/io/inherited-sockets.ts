@@ -10,6 +10,8 @@ export interface OpenSocket {
   /** In inet_ntop(3) format. */
   readonly address: string
   readonly port: number
+  /** Further sockets can bind its port (SO_REUSEPORT). */
+  readonly isShared: boolean
 }
 
 const waiting = new Set<OpenSocket>()
@@ -20,21 +22,22 @@ export function inheritSockets(sockets: readonly OpenSocket[]): void {
 }
 
 /**
- * Returns `countMin` to `count` descriptors, one a thread, which the caller owns. Returns none if the address or the
- * number of threads has changed: the caller binds the port, and the sockets that would prevent that are closed.
+ * Returns `count` descriptors, one a thread, which the caller owns. With `mayJoin` there can be fewer, at a port that
+ * the other threads can bind too. Returns none if the address or the number of threads has changed: the caller binds
+ * the port, and the sockets that would prevent that are closed.
  */
 export function takeSockets(
   transport: OpenSocket['transport'],
   at: Pick<OpenSocket, 'address' | 'port'>,
   count = 1,
-  countMin = count,
+  mayJoin = false,
 ): number[] {
   const ofPort = [...waiting].filter(one => one.transport === transport && one.port === at.port)
   if (ofPort.length === 0) return []
   const isIpv6 = at.address.includes(':')
   const { address } = new SocketAddress({ address: at.address, family: isIpv6 ? 'ipv6' : 'ipv4' })
   const same = ofPort.filter(one => one.address === address)
-  if (same.length >= countMin && same.length <= count) {
+  if (same.length === count || (mayJoin && same.length < count && same[0]?.isShared)) {
     for (const socket of same) waiting.delete(socket)
     return same.map(socket => socket.descriptor)
   }

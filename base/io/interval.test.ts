@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { setImmediate } from 'node:timers/promises'
-import { startInterval } from './interval.ts'
+import { startInterval, untilTickMs } from './interval.ts'
 
 /** Timers that are set, fired by hand. */
 function handClock(): { timers: Set<() => void>; after: (ms: number, action: () => void) => () => void } {
@@ -44,4 +44,17 @@ test('it continues after an error, waits for each run, and starts none after the
   const other = startInterval(1000, act, () => {}, clock)
   other()
   assert.equal(timers.size, 0)
+})
+
+test('short pauses end at common ticks, and keep their length from the second one on', () => {
+  for (const pauseMs of [250, 500, 1000, 3000, 10_000])
+    for (const now of [0, 3, 124, 499, 500, 999]) {
+      const firstMs = untilTickMs(pauseMs, now)
+      const tickMs = Math.min(pauseMs, 1000)
+      assert.equal((now + firstMs) % tickMs, 0)
+      assert.ok(Math.abs(firstMs - pauseMs) <= tickMs / 2)
+      for (const lateMs of [-1, 0, 20])
+        assert.equal(lateMs + untilTickMs(pauseMs, now + firstMs + lateMs), pauseMs)
+    }
+  for (const pauseMs of [0, 200, 1234, 60_000]) assert.equal(untilTickMs(pauseMs, 777), pauseMs)
 })

@@ -14,6 +14,8 @@ export interface StartAttempt {
   readonly source: string
   /** Whether these settings have worked before. */
   readonly isProven: boolean
+  /** Whether the copy is tried if this attempt fails. */
+  readonly hasFallback: boolean
   /** Error of the settings file, if `source` is the copy. */
   readonly fault?: Fault
 }
@@ -36,12 +38,17 @@ export class LastSettings {
     let text: string | undefined
     try {
       text = await this.read()
-      const started = await start({ source: this.#file, isProven: saved !== undefined && text === saved })
+      const isProven = saved !== undefined && text === saved
+      const started = await start({
+        source: this.#file,
+        isProven,
+        hasFallback: saved !== undefined && !isProven,
+      })
       await this.keep(text, started.log)
       return started
     } catch (fault) {
       if (!isFault(fault) || !isSettingsError(fault) || saved === undefined || text === saved) throw fault
-      return start({ source: this.#copy, isProven: true, fault }).catch(error => {
+      return start({ source: this.#copy, isProven: true, hasFallback: false, fault }).catch(error => {
         throw isFault(error) && isSettingsError(error) ? fault : error
       })
     }

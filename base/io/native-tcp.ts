@@ -28,7 +28,7 @@ export interface NativeTcp {
   /** Limits the kernel's unsent bytes to what a TCP socket can send in `ms`. Returns that amount, if it is known. */
   limitUnsent(socket: number, ms: number): number | undefined
   unsentBytes(socket: number): number
-  /** Returns a text such as `udp 192.0.2.1 53` for a socket that listens or is not connected. */
+  /** Returns a text such as `udp 192.0.2.1 53 shared` for a socket that listens or is not connected. */
   describeListener(descriptor: number): string | undefined
   /** Sends a datagram with a descriptor to a UNIX socket. Returns 0 or an error number. */
   sendDescriptor(path: string, text: string, descriptor: number): number

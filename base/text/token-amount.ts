@@ -13,6 +13,11 @@ export function amountText(wei: bigint, rounding: 'up' | 'down' = 'up'): string 
   return fraction === '' ? whole : `${whole}.${fraction}`
 }
 
+/** Unlike `amountText`, does not round: the price of one INXT may be far below six decimals. */
+export function priceText(wei: bigint): string {
+  return `${wei / one}.${String(wei % one).padStart(18, '0')}`.replace(/\.?0*$/, '')
+}
+
 /** `1.5` → `1500000000000000000n`; undefined for anything but a positive decimal number with up to 18 decimals. */
 export function parseAmount(text: string): bigint | undefined {
   const [, whole, fraction = ''] = /^(\d{1,30})(?:\.(\d{1,18}))?$/.exec(text) ?? []

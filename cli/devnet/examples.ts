@@ -33,7 +33,15 @@ export async function createStarter(folder: string): Promise<void> {
 export async function publishExamples(network: Network, terminal: Terminal, all: boolean): Promise<void> {
   const publish = (name: string): Promise<unknown> =>
     terminal.step(`${name}.${network.suffix} is published`, () =>
-      publishFolder({ folder: join(sitesFolder, name), name, network, hidden: false, deadlineMs: stalledMs }),
+      publishFolder({
+        folder: join(sitesFolder, name),
+        name,
+        network,
+        hidden: false,
+        deadlineMs: stalledMs,
+        // The package may be in a repository that git refuses, or that is in the middle of a merge.
+        flaws: [],
+      }),
     )
   await publish(devnetSite)
   if (!all) return

@@ -24,6 +24,8 @@ export async function checkDataFor(
   if (acceptsLoss) return what
   throw new Fault('edge/not-upgraded', what, {
     meaning: 'The edge and its data are unchanged.',
-    hint: `Do what "Go back to ${release}" in docs/upgrade.md says for each. To go back anyway, add --accept-loss.`,
+    hint:
+      `Do what "Go back to ${release}" in docs/upgrade.md says for each. To go back anyway, add --accept-loss. ` +
+      "Only --backup-folder then keeps a copy of today's data.",
   })
 }

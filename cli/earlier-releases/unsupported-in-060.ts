@@ -7,7 +7,7 @@ import type { Settings } from '../../config/all-settings.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { openScratchFolder } from '../../services/backups/io/scratch-folder.ts'
 import { copyState } from '../../services/backups/io/write-backup.ts'
-import { readSavedNames } from '../backups/saved-names.ts'
+import { readSavedNames } from '../../services/recovery/io/saved-names.ts'
 
 export interface Unsupported {
   /** What release 0.6.0 does, as a sentence that the names complete. */

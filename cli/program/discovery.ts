@@ -30,7 +30,7 @@ export function addServices(program: Command): void {
       '--type <type>',
       'type of the service, such as _http._tcp; inxt-origin for a site’s tunnel:NAME',
     )
-    .requiredOption('--port <port>', 'port of the service', wholeNumber)
+    .option('--port <port>', 'port of the service; required unless --socket is given', wholeNumber)
     .requiredOption(...underOption)
     .option(...repeatable('--host <address>', 'IP address of the service (default: that of this machine)'))
     .option(...repeatable('--tag <text>', 'text for clients, such as path=/docs'))
@@ -57,6 +57,12 @@ export function addServices(program: Command): void {
       '--edge-port <port>',
       'port of a TCP service at the edges (default: derived from its name)',
       wholeNumber,
+    )
+    .option('--socket <path>', 'with --through-edge: Unix socket of the service, in place of a port')
+    .option(
+      '--restart-wait <duration>',
+      'with --through-edge: how long clients wait while the service restarts, up to 60s',
+      durationMs,
     )
     .action(async (name, options) => (await load()).serviceRegister(name, options))
 

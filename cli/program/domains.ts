@@ -25,7 +25,7 @@ const rootsOption = [
 ] as const
 const edgesOption = [
   '--edges <addresses>',
-  'edges that get secrets: comma-separated IPv4 addresses, or all (default: as before; all in a private network)',
+  'edges that get secrets: comma-separated addresses or keys, or all (default: as before; all in a private network)',
 ] as const
 const fromOption = [
   '--from <address>',

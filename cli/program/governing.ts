@@ -1,7 +1,7 @@
-// `inxt powers` and `inxt treasury`, for those who govern the contracts of a network.
+// `inxt powers`, `inxt treasury` and `inxt shop`, for those who govern the contracts of a network.
 
-import type { Command } from 'commander'
-import { example, onChain, spending } from './options.ts'
+import { type Command, Option } from 'commander'
+import { buyLimitOption, example, onChain, spending } from './options.ts'
 
 const governing = () => import('../commands/contracts/powers.ts')
 
@@ -37,4 +37,17 @@ export function addGoverning(program: Command): void {
     .argument('<address>', 'Ethereum address')
     .argument('<amount>', 'amount in INXT, such as 12.5')
     .action(async (address, amount, options) => (await governing()).treasuryPay(address, amount, options))
+
+  example(spending(program.command('shop')), 'inxt shop --price 0.001 --add 100000')
+    .description('show, open or use the contract that sells INXT for ETH')
+    .option('--price <eth>', 'as the seller: set the price of 1 INXT; the first price creates the shop')
+    .option('--add <inxt>', 'as the seller: move this much INXT from your wallet into the shop')
+    .addOption(
+      new Option('--withdraw <what>', 'as the seller: take the ETH, or also the INXT')
+        .choices(['eth', 'all'])
+        .conflicts('add'),
+    )
+    .addOption(new Option('--buy <inxt>', 'buy this much INXT').conflicts(['price', 'add', 'withdraw']))
+    .option(...buyLimitOption)
+    .action(async options => (await import('../commands/contracts/shop.ts')).shop(options))
 }

@@ -18,7 +18,7 @@ Your network:
   devnet           try a complete network on this machine
   network create   create a private network on this server
   network invite   invite a person or another server
-  edge join        add this server, with an invitation
+  edge join        add this server, with an invitation or to an open network
   network join     work from this machine, with an invitation
   status           show the state of every server
   doctor           find out what is wrong, and what to do

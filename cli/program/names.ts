@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander'
 import {
+  buyLimitOption,
   example,
   makePublicOption,
   onChain,
@@ -24,6 +25,7 @@ export function addNames(program: Command): void {
     .option('--years <count>', 'registration period in years', wholeNumber, 1)
     .option('--content <cid>', 'CID of the content that the name points to')
     .option('--force', 'accept content that no edge stores', false)
+    .option(...buyLimitOption)
     .action(async (name, options) => (await names()).nameRegister(name, options))
 
   example(spending(name.command('renew')), 'inxt name renew mysite --years 1')
@@ -35,6 +37,7 @@ export function addNames(program: Command): void {
       'renew only if the name expires within this time, for a daily timer',
       wholeNumber,
     )
+    .option(...buyLimitOption)
     .action(async (name, options) => (await names()).nameRenew(name, options))
 
   example(

@@ -1,6 +1,6 @@
 // Commands about whole networks: choosing, observing and creating them.
 
-import type { Command } from 'commander'
+import { type Command, Option } from 'commander'
 import { example, onNetwork, wholeNumber, withJson, withWallet, yesOption } from './options.ts'
 import { addPrivateNetworks } from './private-networks.ts'
 
@@ -44,6 +44,18 @@ export function addNetworks(program: Command): void {
 
   example(withJson(onNetwork(network.command('delegation'))), 'inxt network delegation')
     .description('print the records that delegate the suffix to the edges, for the parent zone')
+    .addOption(
+      new Option(
+        '--check',
+        'open network: print the records that must change, and exit with 4 if there are any',
+      ).conflicts('update'),
+    )
+    .option(
+      '--update <address>',
+      'open network: write the records to this primary server of the parent zone (RFC 2136)',
+    )
+    .option('--tsig-file <file>', 'TSIG key for --update, in the format of tsig-keygen')
+    .option('--roots <addresses>', 'root servers for reading the parent zone (default: the public ones)')
     .action(async options => (await networks()).networkDelegation(options))
 
   addDeployment(network)

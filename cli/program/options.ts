@@ -92,6 +92,21 @@ export const timeoutOption = [
 
 export const yesOption = ['--yes', 'accept the cost without a prompt', false] as const
 
+function etherAmount(text: string): string {
+  if (/^\d{1,9}(\.\d{1,18})?$/.test(text)) return text
+  throw new InvalidArgumentError('It must be an amount of ETH, such as 0.5.')
+}
+
+/** In ETH. Pays for a year of an ordinary name at the white paper's price of 300 INXT per ETH. */
+const defaultBuyLimit = '0.05'
+
+export const buyLimitOption = [
+  '--buy-limit <eth>',
+  'with --yes: the most ETH to pay for INXT from the shop; 0 buys nothing',
+  etherAmount,
+  defaultBuyLimit,
+] as const
+
 export const makePublicOption = ['--make-public', 'let a public version replace an encrypted site'] as const
 
 export const weakenOption = [

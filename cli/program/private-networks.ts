@@ -4,7 +4,15 @@ import { Argument, type Command, Option } from 'commander'
 import { usualInvitation } from '../../client/team/usual-invitation.ts'
 import { originAddress, webServers } from '../../config/web-server.ts'
 import { webhookFormats } from '../../services/notifications/api.ts'
-import { example, onNetwork, repeatable, wholeNumber, withJson, withWallet } from './options.ts'
+import {
+  buyLimitOption,
+  example,
+  onNetwork,
+  repeatable,
+  wholeNumber,
+  withJson,
+  withWallet,
+} from './options.ts'
 
 /** Adds the options of the commands that set up a server. */
 function settingUp(command: Command): Command {
@@ -90,14 +98,19 @@ const yes = ['--yes', 'continue without a prompt', false] as const
 export function addEdgeJoin(edge: Command): void {
   example(settingUp(edge.command('join')), 'sudo inxt edge join inxt1_AgAE…')
     .description(
-      'make this server an edge of a private network, and start it as a service; a second run picks up new addresses',
+      'make this server an edge of a network, and start it as a service; a second run picks up new addresses',
     )
-    .argument('[invitation]', `${invitation[1]}; a server that has joined needs none`)
+    .argument(
+      '[invitation]',
+      `${invitation[1]}; for an open network, its domain or profile; a server that has joined needs none`,
+    )
+    .option('--rpc <url>', "open network: Ethereum endpoints, separated by commas (default: the profile's)")
     .option(
       '--yes',
-      'replace an edge that is registered at the address of this server, without a prompt',
+      "without a prompt, replace a private network's edge at this address, or buy the stake of an open one",
       false,
     )
+    .option(...buyLimitOption)
     .action(async (typed, options) => (await import('../commands/edge/join.ts')).edgeJoin(typed, options))
 }
 

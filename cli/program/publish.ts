@@ -2,6 +2,7 @@
 
 import type { Command } from 'commander'
 import {
+  buyLimitOption,
   collectUrls,
   copiesOption,
   example,
@@ -29,6 +30,7 @@ export function publishing(command: Command): Command {
     .option(...weakenOption)
     .option('--allow-earlier-edges', 'go live even if edges of an earlier release ignore access rules', false)
     .option(...timeoutOption, 120)
+    .option(...buyLimitOption)
 }
 
 const verboseOption = ['--verbose', 'print every step, and the details of the result', false] as const

@@ -116,7 +116,7 @@ export function addServe(program: Command): void {
     'inxt serve proxy http://127.0.0.1:3000',
   )
     .description('run a caching reverse proxy in front of a web server')
-    .argument('<url>', 'URL of the web server')
+    .argument('<url>', 'URL of the web server, or unix:PATH for its Unix socket')
     .action((origin, options) => serveHttp({ ...options, origin }))
 
   example(
@@ -239,13 +239,11 @@ export function addEdge(program: Command): void {
     .action(async options => (await import('../commands/edge/uninstall.ts')).edgeUninstall(options))
 
   example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.7.1-linux-x64.tar.gz')
-    .description(
-      'test a release, make a backup, switch the service to it, and roll back if it is not healthy',
-    )
+    .description('switch the service to a release, save its data, and roll back if it is not healthy')
     .argument('<file>', 'release archive, its unpacked folder, or the npm package')
-    .option('--backup-folder <folder>', 'folder for the backup', '/var/backups/inxt')
-    .option('--skip-backup', 'skip the backup', false)
-    .option('--skip-trial', 'skip the dry run on a copy of the data, and the smoke test of the sites', false)
+    .option('--backup-folder <folder>', 'first write a full backup, with the files of sites, to this folder')
+    .option('--skip-backup', 'neither save the data nor write a backup', false)
+    .option('--skip-trial', 'skip the smoke test of the edge and its sites', false)
     .option('--accept-loss', 'go back to a release that does not support all that the network uses', false)
     .action(async (file, options) =>
       (await import('../commands/upgrade/upgrade.ts')).edgeUpgrade(file, options),
@@ -336,18 +334,17 @@ function addBackup(edge: Command): void {
     .description('unpack a backup on a machine without an edge, and start the service')
     .argument('[file]', archive)
     .addOption(
-      new Option(
-        '--partner <name>',
-        'fetch the backup from this partner, and take its newer zones and sites',
-      ).conflicts('beforeUpgrade'),
+      new Option('--partner <name>', 'fetch the backup and the newest state from this partner').conflicts(
+        'beforeUpgrade',
+      ),
     )
     .option('--key <file>', 'file with the recovery key (default with --partner: a prompt)')
     .option('--skip <count>', 'pass over this many of the newest backups at the partner', wholeNumber)
-    .option('--yes', 'with --partner: confirm that all other servers of the backup are lost')
+    .option('--yes', 'has no effect; accepted for scripts of release 0.7.0')
     .option('--weaken-protection', 'with --partner: continue even if removed members and keys may come back')
     .option(
       '--original-is-gone',
-      'confirm that this is not a test restore; without a file, for an earlier restore',
+      'confirm that this is not a test restore; without a file, for an earlier restore or a replaced server',
     )
     .option('--before-upgrade', 'put back the data that the stopped edge in --data saved before its upgrade')
     .option('--data <folder>', 'empty folder for the data', '/var/lib/inxt')

@@ -1,23 +1,25 @@
 // Finds out whether visitors are served and changes can be made, for `inxt doctor` and `inxt status`.
 
-import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { type Fault, isFault } from '../../base/fault.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
+import { checkOpenDelegation } from '../delegation/check-open-delegation.ts'
 import { type EdgeReport, edgeReports } from '../edges/status.ts'
 import { isDevnet, type Network } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { frozenEndpoint } from './chain-progress.ts'
-import type { CheckResult } from './check-result.ts'
+import { frozenEndpoint, type Obstacle } from './chain-progress.ts'
+import { type CheckResult, type Checks, notApplicable, notChecked, nothingFound } from './check-result.ts'
 import { checkTargets } from './check-targets.ts'
 import {
   type ChosenHosts,
   hostsOfDomain,
   hostsOfSite,
   noHosts,
+  onlySiteOf,
   sampleHosts,
   suspectsIn,
 } from './choose-hosts.ts'
 import { type DelegationCheck, isDelegable } from './delegation.ts'
-import { checkChanges, checkEdges } from './edges.ts'
+import { checkChanges, checkEdges, forPublisher, withoutRepairs } from './edges.ts'
 import { checkKeyFolders } from './key-folders.ts'
 import { agreedServing } from './named-edges.ts'
 import { checkPrivacy } from './privacy.ts'
@@ -41,6 +43,8 @@ export interface NetworkCheckOptions {
 export interface NetworkCheck {
   readonly checks: readonly CheckResult[]
   readonly reports: readonly EdgeReport[]
+  /** The sites that were visited, directly or at a domain. */
+  readonly sites: readonly string[]
   /** Undefined if the suffix cannot be delegated, or no edge answers. */
   readonly delegation: DelegationCheck | undefined
 }
@@ -66,17 +70,22 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
         : frozenEndpoint(
             chain,
             reports.flatMap(({ status }) => status ?? []),
-          ).catch(withoutFault),
+          ).catch(asFault),
     ),
   ])
   const serving = reports.flatMap(({ status }) => status?.serving ?? [])
   const needsPage = site !== undefined
   const delegable = agreedServing(reports.map(({ status }) => status))
+  const isPrivate = isEdgeUrls(network.rpc)
+  const open = { suffix, chain: isFault(chain) ? undefined : chain, serving: delegable }
   const reader = new VisitorPath({
     suffix,
     edges,
     serving,
     delegable,
+    compareOpen: isPrivate
+      ? undefined
+      : (parent, registered) => checkOpenDelegation(parent, { ...open, registered }),
     helper,
     viewpoint,
     path,
@@ -87,7 +96,9 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const domains = chosen.domains.map(one => one.domain)
   const [{ checks, delegation }, targets] = await Promise.all([
     reader.check(chosen, parent),
-    isFault(chain) || options.skipsTargets ? [] : checkTargets({ ...options, chain, reports, domains }),
+    options.skipsTargets
+      ? notApplicable
+      : withChain(chain, 'health checks', chain => checkTargets({ ...options, chain, reports, domains })),
   ])
   const isWhole = site === undefined && domain === undefined
   // Every edge sums up the failing targets of all sites.
@@ -101,31 +112,64 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
     covered,
     site,
   )
-  const isPrivate = isEdgeUrls(network.rpc)
-  const unlisted =
-    isFault(hosts) && isPrivate && helper !== undefined
-      ? [unknown('readers', 'sites', `could not be listed: ${hosts.message}`, hosts.hint)]
-      : []
-  const changes =
-    frozen === undefined ? checkChanges(reports, isPrivate) : changesFail('chain', frozen.what, frozen.hint)
+  const changes = withEndpoint(checkChanges(reports, isPrivate), frozen)
   const hint = 'Edges serve the names that they know. Changes wait until the chain answers.'
   const isCutOff = isFault(chain) && !(isPrivate && changes.state === 'failed')
+  const advised = (one: CheckResult): CheckResult => {
+    if (!isPrivate && !isDevnet(network)) return withoutRepairs(one, viewpoint.ownAddress)
+    return isWhole || viewpoint.ownAddress !== undefined ? one : forPublisher(one)
+  }
   return {
     checks: [
       // Edges do not tell everybody which sites are blocked.
       ...ofEdges.map(one =>
-        one.name === 'restore' && !isWhole ? { ...one, state: 'warning' as const } : one,
+        one.name === 'restore' && !isWhole ? { ...one, state: 'warning' as const } : advised(one),
       ),
       ...targets,
-      ...checks,
-      ...unlisted,
-      isCutOff ? changesFail('chain', chain.message, hint) : changes,
-      ...(isFault(chain) || !isWhole ? [] : await checkPrivacy(chain)),
-      ...(isFault(chain) || !isWhole || !helper ? [] : await checkKeyFolders(chain, helper)),
+      ...checkListing(hosts, isPrivate || domain !== undefined, site),
+      ...checks.map(advised),
+      isCutOff ? changesFail('chain', chain.message, hint) : advised(changes),
+      ...(isWhole && isPrivate ? await withChain(chain, 'privacy', checkPrivacy) : notApplicable),
+      ...(isWhole && isPrivate
+        ? await withChain(chain, 'DNSSEC keys', one => checkKeyFolders(one, helper))
+        : notApplicable),
     ],
     reports,
+    sites: [...new Set([...chosen.sites, ...chosen.domains.flatMap(one => onlySiteOf(one) ?? [])])],
     delegation,
   }
+}
+
+/** Makes a check that needs the chain. */
+export async function withChain(
+  chain: OpenChain | Fault,
+  name: string,
+  check: (chain: OpenChain) => Promise<Checks>,
+): Promise<Checks> {
+  return isFault(chain) ? [notChecked(name, 'it needs the chain')] : await check(chain)
+}
+
+/** `isNeeded` is false in an open network, whose sites belong to other people. */
+function checkListing(hosts: ChosenHosts | Fault, isNeeded: boolean, site: string | undefined): Checks {
+  if (isFault(hosts) && isNeeded)
+    return [unknown('readers', 'sites', `could not be listed: ${hosts.message}`, hosts.hint)]
+  if (!isFault(hosts) && !hosts.areDomainsUnknown) return nothingFound
+  if (site === undefined) return notApplicable
+  return [
+    notChecked('domains', `the chain does not list those of ${site}`, '`inxt doctor DOMAIN` checks one.'),
+  ]
+}
+
+/** A change also needs the endpoint of this command. `frozen` is a Fault if that could not be examined. */
+function withEndpoint(changes: CheckResult, frozen: Obstacle | Fault | undefined): CheckResult {
+  if (frozen === undefined) return changes
+  if (!isFault(frozen)) return changesFail('chain', frozen.what, frozen.hint)
+  return changes.state === 'ok' ? unknown('changes', 'chain', frozen.message, frozen.hint) : changes
+}
+
+function asFault(error: unknown): Fault {
+  if (isFault(error)) return error
+  throw error
 }
 
 const withOnly = (site: string | undefined): ChosenHosts => ({ ...noHosts, sites: site ? [site] : [] })
@@ -149,7 +193,6 @@ async function chooseHosts(
     if (domain !== undefined) return await hostsOfDomain(chain, domain)
     return await (site === undefined ? sampleHosts(chain, suspects) : hostsOfSite(chain, site))
   } catch (error) {
-    if (isFault(error)) return error
-    throw error
+    return asFault(error)
   }
 }

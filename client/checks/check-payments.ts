@@ -6,19 +6,30 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { daysLeft } from '../../registry-contract/payments/funds.ts'
 import { overviewOf } from '../payments/account-overview.ts'
+import { paidEdgeFindings } from '../payments/gone-edges.ts'
 import { OwnerAccount } from '../payments/owner-account.ts'
 import { findRefusals, needsAttention } from '../payments/refused-sites.ts'
 import { recentBills } from '../payments/verify-bills.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { type CheckResult, failed, ok, warning } from './check-result.ts'
+import {
+  type CheckResult,
+  type Checks,
+  failed,
+  notApplicable,
+  notChecked,
+  nothingFound,
+  ok,
+  orElse,
+  warning,
+} from './check-result.ts'
 import { visitorsFail } from './verdict.ts'
 
-export async function checkPayments(chain: OpenChain, site: string | undefined): Promise<CheckResult[]> {
+export async function checkPayments(chain: OpenChain, site: string | undefined): Promise<Checks> {
   try {
     const payer = site
       ? (await readName(chain.reader, chain.addresses, site)).owner
       : await ownAddress(chain).catch(withoutFault)
-    if (!payer) return []
+    if (!payer) return notApplicable
     const account = await OwnerAccount.read(chain, payer.toLowerCase())
     const { names, edges, takesVouchers, funds } = await overviewOf(account)
     const sites = site ? [site] : (names?.map(({ name }) => name) ?? [])
@@ -26,10 +37,11 @@ export async function checkPayments(chain: OpenChain, site: string | undefined):
       .filter(needsAttention)
       .map(({ isTotal, what, hint }) => (isTotal ? visitorsFail : warning)('payment', what, hint))
     const isPaying = funds.dailyMax > 0n && names?.length !== 0 && (takesVouchers || edges.length > 0)
-    return isPaying ? [...refusals, await checkBalance(account)] : refusals
+    const gone = (await paidEdgeFindings(account)).map(({ what, hint }) => warning('paid edges', what, hint))
+    return orElse([...refusals, ...gone, ...(isPaying ? [await checkBalance(account)] : [])], nothingFound)
   } catch (error) {
     if (!isFault(error)) throw error
-    return [warning('deposit', `could not be read: ${error.message}`, error.hint)]
+    return [notChecked('deposit', error.message, error.hint)]
   }
 }
 

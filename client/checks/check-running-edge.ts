@@ -3,8 +3,9 @@
 import { type EdgeStatus, isFailing } from '../../base/api/edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { removedHint } from '../../registry-contract/built-in/removed-hint.ts'
+import { unloadedDomain } from '../../services/domains/api/domain-states.ts'
 import { checkCountryDatabase } from '../usage/country-database.ts'
-import { type CheckResult, failed, ok, warning } from './check-result.ts'
+import { type Checks, failed, notApplicable, nothingFound, ok, orElse, warning } from './check-result.ts'
 
 const fullShare = 0.9
 const certificatesShown = 5
@@ -22,7 +23,7 @@ function checkNamed(
   { closedPorts = [], isExcluded, serving, address, chain, problems = [] }: EdgeStatus,
   isPrivate: boolean,
   isLeftOut: boolean,
-): CheckResult[] {
+): Checks {
   const name = 'reachability'
   if (closedPorts.length > 0)
     return [failed(name, `other edges cannot reach ${closedPorts.join(', ')}`, openHint)]
@@ -30,20 +31,21 @@ function checkNamed(
     return [
       failed('data', 'other edges received wrong data from this edge, so DNS does not list it', dataHint),
     ]
-  if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin' || kind === 'probes')) return []
+  if (problems.some(({ kind }) => kind === 'clock' || kind === 'twin' || kind === 'probes'))
+    return notApplicable
   if (serving.includes(address))
     return [
       isLeftOut
         ? failed(name, 'the other edges do not list this edge in DNS', droppedHint)
         : ok(name, 'DNS lists this edge'),
     ]
-  if (chain.isOld) return []
+  if (chain.isOld) return notApplicable
   const hint = isPrivate ? removedHint : 'A new edge needs a minute. After that, see funds, and its log.'
   return [failed(name, 'DNS does not list this edge', hint)]
 }
 
 /** Judges the status that a running edge reports. `isLeftOut` is what most other edges say about it. */
-export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut = false): CheckResult[] {
+export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut = false): Checks {
   const { problems = [] } = status
   const { healthy, height, namesFrom } = status.chain
   return [
@@ -60,6 +62,7 @@ export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut =
     ),
     ...checkNamed(status, isPrivate, isLeftOut),
     ...checkStore(status),
+    ...checkLoadedDomains(status),
     ...(status.countries === undefined ? [] : [checkCountryDatabase(status.countries)]),
     ...status.certificates.problems
       .slice(0, certificatesShown)
@@ -73,9 +76,20 @@ export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut =
   ]
 }
 
+/** Names the domains that the edge refuses for lack of memory, which a sample of domains could miss. */
+export function checkLoadedDomains({ domains }: EdgeStatus): Checks {
+  const unloaded = domains.problems.filter(({ what }) => what === unloadedDomain)
+  const hint = 'The edge loads it at its next start with more memory.'
+  return orElse(
+    unloaded.map(({ domain, what }) => warning('memory', printableText(`${domain} ${what}`), hint)),
+    nothingFound,
+  )
+}
+
 /** Edges that state `pinnedBytes` report a full store as a problem. */
-function checkStore({ content: { bytes, pinnedBytes, bytesMax } }: EdgeStatus): CheckResult[] {
-  if (pinnedBytes !== undefined || bytes <= fullShare * bytesMax) return []
+function checkStore({ content: { bytes, pinnedBytes, bytesMax } }: EdgeStatus): Checks {
+  if (pinnedBytes !== undefined) return notApplicable
+  if (bytes <= fullShare * bytesMax) return nothingFound
   return [
     warning(
       'store',

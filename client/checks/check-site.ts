@@ -16,12 +16,23 @@ import { collectReceipts } from '../publish/receipts.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import { readAccess } from '../publish/version-access.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { checkNetwork, type NetworkCheckOptions } from './check-network.ts'
-import type { CheckResult } from './check-result.ts'
-import { failed, ok, warning } from './check-result.ts'
+import { checkNetwork, type NetworkCheck, type NetworkCheckOptions, withChain } from './check-network.ts'
+import {
+  type CheckResult,
+  type Checks,
+  failed,
+  notApplicable,
+  notChecked,
+  nothingFound,
+  ok,
+  orElse,
+  warning,
+} from './check-result.ts'
+import { checkStores, mayFailStores } from './check-stores.ts'
+import { forPublisher } from './edges.ts'
 import { checkFunctionRuntime } from './function-runtime.ts'
 import { findUnnamed } from './named-edges.ts'
-import { affecting } from './verdict.ts'
+import { affecting, leavingUnknown, summarise } from './verdict.ts'
 
 const dayMs = 86_400_000
 const refusalHint = "The site is on the operator's deny list there. Only the operator can change that."
@@ -29,34 +40,63 @@ const refusalHint = "The site is on the operator's deny list there. Only the ope
 export async function checkSite(options: NetworkCheckOptions, site: string): Promise<CheckResult[]> {
   const { network, chain } = options
   const { edges } = network
-  const [own, { checks, reports }] = await Promise.all([
-    isFault(chain) ? [] : checkName(chain, edges, site),
+  const [own, ofNetwork] = await Promise.all([
+    withChain(chain, 'name', chain => checkName(chain, edges, site)),
     checkNetwork({ ...options, site }),
   ])
   // Without a version, the visitor's path would only repeat that.
   const hasFailed = own.some(({ state }) => state === 'failed')
-  const shown = checks.filter(
+  const shown = ofNetwork.checks.filter(
     ({ name }) => !hasFailed || [...targetKinds, 'edges', 'changes', 'chain'].includes(name),
   )
-  const noRuntime = hasFailed ? undefined : checkFunctionRuntime(reports)
-  const isAffected = noRuntime && !isFault(chain) && (await hasFunctions(chain, edges, site))
-  return [...own.map(result => affecting('readers', result)), ...shown, ...(isAffected ? [noRuntime] : [])]
+  const behindPages = hasFailed ? notApplicable : await checkBehindPages(options, ofNetwork)
+  return [...own.map(result => affecting('readers', result)), ...shown, ...behindPages]
 }
 
-async function hasFunctions(chain: OpenChain, edges: readonly NetworkEdge[], name: string): Promise<boolean> {
+/** Checks the network, or the domain in `options`, together with the stores and functions of the visited sites. */
+export async function checkWithSites(options: NetworkCheckOptions): Promise<CheckResult[]> {
+  const ofNetwork = await checkNetwork(options)
+  const isNeeded = options.domain !== undefined || ofNetwork.reports.some(mayFailStores)
+  return [...ofNetwork.checks, ...(isNeeded ? await checkBehindPages(options, ofNetwork) : nothingFound)]
+}
+
+/** Checks what a static start page does not need. */
+async function checkBehindPages(
+  options: NetworkCheckOptions,
+  { reports, sites }: NetworkCheck,
+): Promise<Checks> {
+  const noRuntime = checkFunctionRuntime(reports)
+  const isOnServer = options.viewpoint.ownAddress !== undefined
+  const check = async (site: string): Promise<Checks> => {
+    const usesFunctions = () => hasFunctions(options, site).catch(withoutFault)
+    const stores = await checkStores(reports, site, usesFunctions)
+    if (noRuntime === undefined) return stores
+    const isUsed = await usesFunctions()
+    if (isUsed === false) return stores
+    return [
+      isUsed ? affecting('readers', { ...noRuntime, state: 'failed' }) : leavingUnknown('readers', noRuntime),
+      ...stores,
+    ]
+  }
+  const results = (await Promise.all(sites.map(check))).flat()
+  const distinct = summarise('store', results, '')
+  return orElse(isOnServer ? distinct : distinct.map(forPublisher), nothingFound)
+}
+
+/** Faults: chain/*, content/*. */
+async function hasFunctions(
+  { chain, network: { edges } }: NetworkCheckOptions,
+  name: string,
+): Promise<boolean> {
+  if (isFault(chain)) throw chain
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
   const root = await liveVersion(edges, name, contenthash)
   if (root === undefined) return false
   using blocks = readBlocksFrom(edges, chain)
-  const access = await readAccess(blocks.get, parseCid(root)).catch(withoutFault)
-  return access?.hasFunctions ?? false
+  return (await readAccess(blocks.get, parseCid(root))).hasFunctions
 }
 
-async function checkName(
-  chain: OpenChain,
-  edges: readonly NetworkEdge[],
-  name: string,
-): Promise<CheckResult[]> {
+async function checkName(chain: OpenChain, edges: readonly NetworkEdge[], name: string): Promise<Checks> {
   const { expiresAt, contenthash } = await readName(chain.reader, chain.addresses, name)
   const days = Math.floor((expiresAt - (await chain.reader.now()) * 1000) / dayMs)
   const publish = `inxt publish FOLDER ${name}`
@@ -64,7 +104,9 @@ async function checkName(
   if (expiresAt === 0) return [failed('name', `${name} is not registered`, publish)]
   if (days < 0) return [failed('name', `the registration of ${name} has expired`, renew)]
   const term = `${name} is registered${neverExpires(expiresAt) ? '' : ` for ${days} more days`}`
-  const results = [days * dayMs < renewalMs ? warning('name', term, renew) : ok('name', term)]
+  const results: [CheckResult, ...CheckResult[]] = [
+    days * dayMs < renewalMs ? warning('name', term, renew) : ok('name', term),
+  ]
   const root = await liveVersion(edges, name, contenthash)
   if (root === undefined) {
     const what =
@@ -99,9 +141,11 @@ async function checkName(
 
 /** Asks the edges that DNS leaves out whether they have left the site because of a path. */
 async function checkPaths(edges: readonly NetworkEdge[], name: string): Promise<CheckResult[]> {
-  const check = async (edge: NetworkEdge): Promise<CheckResult[]> => {
+  const check = async (edge: NetworkEdge): Promise<Checks> => {
     const answer = await callEdge(edge, edgeApi.why, { query: { name }, timeoutMs: 3000 }).catch(withoutFault)
-    if (answer?.failingPath === undefined) return []
+    if (answer === undefined)
+      return [notChecked('paths', `${edge.address} does not say why DNS leaves it out`)]
+    if (answer.failingPath === undefined) return nothingFound
     const path = printableText(answer.failingPath.slice(0, 100))
     const hint = `Check that ${edge.address} can reach the site's origins and run its functions.`
     return [warning('paths', `${path} fails at ${edge.address} and works at other edges`, hint)]
@@ -132,8 +176,10 @@ async function storageResult(
   site: string,
   needed: number,
 ): Promise<CheckResult> {
-  const { holders = [] } =
+  const { holders } =
     (await callEdge(edge!, edgeApi.holders, { params: { cid: root } }).catch(withoutFault)) ?? {}
+  if (holders === undefined)
+    return notChecked('storage', `${edge!.address} does not say which edges store the files`)
   const what = holders.length === 1 ? '1 edge stores all files' : `${holders.length} edges store all files`
   if (holders.length >= needed) return ok('storage', what)
   const hint = `Publish the site again: inxt publish FOLDER ${site}`

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { testTarget } from '../../services/health/api/testing-targets.ts'
 import type { EdgeReport } from '../edges/status.ts'
+import { ok } from './check-result.ts'
 import { targetResults, unreadFailures } from './check-targets.ts'
 import { verdictOf } from './verdict.ts'
 
@@ -9,7 +10,7 @@ const spared = Array.from({ length: 30 }, (_, i) => testTarget(`site${i}`, { aff
 
 test('only a failure that reaches visitors fails the verdict, however many others there are', () => {
   const others = [...spared, testTarget('a', { state: 'not-checked' }), testTarget('b', { state: 'healthy' })]
-  assert.equal(verdictOf(targetResults(others, true)).readers.state, 'ok')
+  assert.equal(verdictOf([ok('page', ''), ...targetResults(others, true)]).readers.state, 'ok')
   const results = targetResults([...others, testTarget('shop')], true)
   assert.match(
     verdictOf(results).readers.what,

@@ -19,8 +19,17 @@ import { surveyHealth } from '../health/site-health.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { signsSilently } from '../wallet/signs-silently.ts'
-import { type CheckResult, ok, warning } from './check-result.ts'
-import { visitorsFail } from './verdict.ts'
+import {
+  type CheckResult,
+  type Checks,
+  notApplicable,
+  notChecked,
+  nothingFound,
+  ok,
+  orElse,
+  warning,
+} from './check-result.ts'
+import { unknown, visitorsFail } from './verdict.ts'
 
 interface TargetSource extends HealthFilter {
   readonly chain: OpenChain
@@ -32,19 +41,19 @@ interface TargetSource extends HealthFilter {
 const shownMax = 20
 const changesShown = 4
 
-/** Returns no results for edges of an earlier release. Never asks for a passphrase. */
-export async function checkTargets(source: TargetSource): Promise<CheckResult[]> {
+/** Never asks for a passphrase. */
+export async function checkTargets(source: TargetSource): Promise<Checks> {
   const { chain, reports, site, domain, domains } = source
   const able = reports.flatMap(({ edge, status }) =>
     status?.features?.includes('health-checks') ? edge : [],
   )
-  if (able.length === 0) return []
+  if (able.length === 0) return [notChecked('health checks', 'no edge reports them')]
   const isWhole = site === undefined && domain === undefined
   try {
     if (domain !== undefined || !(await signsSilently(chain))) {
       const ofDomains = await Promise.all(domains.map(one => readDomainHealth(able, one)))
       const unread = site === undefined ? [] : unreadFailures(reports)
-      return [...targetResults(ofDomains.flat(), isWhole), ...unread]
+      return orElse([...targetResults(ofDomains.flat(), isWhole), ...unread], nothingFound)
     }
     await using channel = await PrivateEdges.open(chain)
     const { edges, holder } = channel.wayTo(able)
@@ -53,19 +62,27 @@ export async function checkTargets(source: TargetSource): Promise<CheckResult[]>
     const isExplained = (one: SiteFailure): boolean =>
       targets.some(target => target.site === one.site && isTroubled(target))
     const failures = siteFailures.filter(one => isWanted(one) && !isExplained(one)).slice(0, shownMax)
-    return [...failures.map(resultOfFailure), ...targetResults(targets.filter(isWanted), isWhole)]
+    const results = [...failures.map(resultOfFailure), ...targetResults(targets.filter(isWanted), isWhole)]
+    return orElse(results, notApplicable)
   } catch (error) {
     if (!isFault(error)) throw error
-    return [warning('health checks', `their states could not be read: ${error.message}`, error.hint)]
+    return [notChecked('health checks', error.message, error.hint)]
   }
 }
 
 /** Without a signature, edges say that a target fails, but not whose. Cached pages may hide that from other checks. */
-export function unreadFailures(reports: readonly Pick<EdgeReport, 'status'>[]): CheckResult[] {
+export function unreadFailures(reports: readonly Pick<EdgeReport, 'status'>[]): Checks {
   const kinds = reports.flatMap(({ status }) => status?.problems ?? []).map(({ kind }) => kind)
-  if (!kinds.includes('origin') && !kinds.includes('service')) return []
+  if (!kinds.includes('origin') && !kinds.includes('service')) return nothingFound
   const what = 'an origin or a service of this network is failing, and it may belong to this site'
-  return [warning('health checks', what, '`inxt sites` opens your wallet, and shows the state of each site.')]
+  return [
+    unknown(
+      'readers',
+      'health checks',
+      what,
+      '`inxt sites` opens your wallet, and shows the state of each site.',
+    ),
+  ]
 }
 
 /** For a whole network, the healthy targets share one line. */

@@ -10,8 +10,8 @@ import { caaObstacle } from '../../resolver/zone/caa.ts'
 import type { EdgeReport } from '../edges/status.ts'
 import { ok } from './check-result.ts'
 import { sample, suspectsIn } from './choose-hosts.ts'
-import { checkSignatures } from './dnssec.ts'
-import { checkChanges, checkEdges } from './edges.ts'
+import { checkOldDs, checkSignatures } from './dnssec.ts'
+import { checkChanges, checkEdges, withoutRepairs } from './edges.ts'
 import { checkFunctionRuntime } from './function-runtime.ts'
 import { summarise, unknown, verdictOf, visitorsFail } from './verdict.ts'
 import { VisitorPath } from './visitor-path.ts'
@@ -57,6 +57,30 @@ test('signatures are judged as a validating resolver does', () => {
   assert.deepEqual([nearEnd.state, nearEnd.what], ['warning', 'signatures of expired.test expire in 24 h'])
 })
 
+test('a DS record is old once no server has its key or asks for it', () => {
+  const world = createSignedWorld()
+  const name = parseName('signed.test')
+  const [record] = world.answer({ server: '192.0.2.1', name, type: types.DS })!.answers
+  const keys = world.answer({ server: '203.0.113.1', name, type: types.DNSKEY })!
+  const present = dataOctets(record!.data)
+  const other = Uint8Array.of(0, 7, ...present.subarray(2))
+  const asking = (bytes: Uint8Array) => ({
+    answers: [{ ...record!, type: types.CDS, data: { kind: 'raw', bytes } } as const],
+  })
+  const check = (ds: Uint8Array[], ...wanted: Uint8Array[]) =>
+    checkOldDs('signed.test', ds, [keys, ...wanted.map(asking)]).map(({ what }) => what)
+  assert.deepEqual(check([present, other], present), [
+    'the parent of signed.test has a DS record for key 7, which the zone does not use',
+  ])
+  assert.deepEqual(check([present], present), [])
+  // The old key is still published, the new one is only announced, or the zone asks for nothing.
+  assert.deepEqual(check([present, other], other), [])
+  assert.deepEqual(check([present, other], present, other), [])
+  assert.deepEqual(check([present, other]), [])
+  // Without its only DS record, the zone would lose DNSSEC.
+  assert.deepEqual(check([other], present), [])
+})
+
 test('CAA records are read with their parameters', () => {
   const rows = [
     [['0 iodef "mailto:a@example.org"'], 'issue', undefined],
@@ -88,6 +112,7 @@ function reportsOf(
       address,
       version: edge.isEarlier ? '0.5.0' : '0.6.0',
       serving,
+      domains: { problems: [] },
       members: serving.map(host => ({ host, standing: 'alive' })),
       problems: edge.problem ? [{ kind: edge.problem, what: edge.problem, hint: '' }] : [],
       chain: edge.isEarlier ? {} : { sequencer: '192.0.2.1', obstacle },
@@ -131,10 +156,31 @@ test('an edge that is too old for this release is named, and one that does not a
   )
 })
 
+test('a partner that an edge cannot update is a warning, and a healthy one is none', () => {
+  const [report] = reportsOf({})
+  const warnings = (hasOutdatedPartner?: boolean) =>
+    checkEdges([{ ...report!, status: { ...report!.status!, hasPartners: true, hasOutdatedPartner } }], false)
+      .filter(({ state }) => state === 'warning')
+      .map(({ what }) => what)
+  assert.deepEqual(warnings(), [])
+  assert.deepEqual(warnings(true), ['a partner cannot be updated, so it has an older state'])
+})
+
+test('in an open network, only its operator is told to repair a server', () => {
+  const [silent] = checkEdges(reportsOf({}, {}, null), false)
+  for (const own of [undefined, '192.0.2.1', '192.0.2.33'])
+    assert.match(withoutRepairs(silent!, own).hint, /^Only the operator/)
+  assert.match(withoutRepairs(silent!, '192.0.2.3').hint, /systemctl start/)
+  const reported = { ...silent!, name: 'renewal', edge: '192.0.2.2', hint: 'Send ETH.' }
+  assert.equal(withoutRepairs(reported, undefined).hint, 'For its operator: Send ETH.')
+  const ofHolder = { ...reported, name: 'delegation' }
+  assert.equal(withoutRepairs(ofHolder, undefined), ofHolder)
+})
+
 test('a dead follower is a warning, and only a devnet hears of devnets', () => {
   const checks = checkEdges(reportsOf({}, {}, null), false)
   assert.partialDeepStrictEqual(checks, [{ state: 'warning', what: '2 of 3 edges answer; not 192.0.2.3' }])
-  assert.equal(verdictOf(checks).readers.state, 'ok')
+  assert.equal(verdictOf([...checks, ok('page', '')]).readers.state, 'ok')
   assert.equal(verdictOf(checkEdges(reportsOf(null), false)).readers.state, 'failed')
   assert.deepEqual(
     [false, true].map(isDevnet => checkEdges(reportsOf(null), isDevnet)[0]!.hint.includes('devnet')),
@@ -204,9 +250,10 @@ async function checkAdded(hosts: readonly string[], namedDomain?: string) {
     serversOf: async () => (delegated.some(hasIpv4) ? [{ address: edge.address, port: 53 }] : []),
     lacksAddress: async (host: { name: Name }) => isMistyped(host),
     caaAbove: async () => undefined,
-    async ask(zone: string, _: unknown, servers: readonly unknown[]) {
+    async ask(zone: string, names: readonly string[], servers: readonly unknown[]) {
       const isServed = servers.length > 0
-      return { isServed, servers: [ok('name servers', zone)], dnssec: [], hosts: new Map(), caa: [] }
+      const answers = new Map(names.map(name => [name, []]))
+      return { isServed, servers: [ok('name servers', zone)], dnssec: [], hosts: answers, caa: [] }
     },
   } as unknown as ZonePath
   const network = { suffix: 'inxt', edges: [edge], serving: [], delegable: [], helper: undefined }

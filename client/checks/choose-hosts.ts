@@ -23,9 +23,17 @@ export interface ChosenHosts {
   readonly domains: readonly ChosenDomain[]
   /** Total number of domains in the network; `domains` may be a sample. */
   readonly domainCount: number
+  /** Set if the endpoint does not list the domains of the site. */
+  readonly areDomainsUnknown?: boolean
 }
 
 export const noHosts: ChosenHosts = { sites: [], domains: [], domainCount: 0 }
+
+/** Anybody can add a claim, so a domain that is claimed for several sites says nothing about any of them. */
+export function onlySiteOf({ claims }: ChosenDomain): string | undefined {
+  const [site, ...rivals] = new Set(claims.flatMap(({ site }) => site ?? []))
+  return rivals.length === 0 ? site : undefined
+}
 
 const sitesMax = 8
 /** Maximum domains that an edge looks up for one caller at once. */
@@ -76,12 +84,12 @@ export async function hostsOfSite(chain: OpenChain, site: string): Promise<Chose
     const names = await domainsClaimedBy(rpc, addresses, owner)
     return (await inBatches(names, name => listClaims(chain, name))).flat().map(({ claim }) => claim)
   }
-  const all = team?.claims() ?? (await claimsOfOwner().catch(withoutFault)) ?? []
-  const own = all.filter(claim => claim.site === node)
+  const all = team?.claims() ?? (await claimsOfOwner().catch(withoutFault))
+  const own = all?.filter(claim => claim.site === node) ?? []
   const domains = own
     .slice(0, domainsMax)
     .map(({ name, token, owner, isAdded }) => ({ domain: name, claims: [{ token, owner, isAdded, site }] }))
-  return { sites: [site], domains, domainCount: own.length }
+  return { sites: [site], domains, domainCount: own.length, areDomainsUnknown: all === undefined }
 }
 
 /** Faults of the chain. */

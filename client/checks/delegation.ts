@@ -22,6 +22,8 @@ export interface DelegationCheck {
   readonly unclear?: string
   /** True if no name server in the parent zone can be an edge, so resolvers find none. */
   readonly isCutOff?: boolean
+  /** Number of name servers in the parent zone that answer. Only an open network has it. */
+  readonly workingCount?: number
   /** Set if the edges serve the parent zone. They keep its records themselves, so only its glue can be wrong. */
   readonly ownParent?: {
     readonly domain: string
@@ -39,7 +41,7 @@ interface ZoneAbove {
 export type SuffixParent = LookupResult & { readonly above?: ZoneAbove | undefined }
 
 /** Name servers that fit in a 512-octet response with their addresses. RFC 1034 §4.1 requires two. */
-const serversMax = 6
+export const serversMax = 6
 
 export const hostOf = (suffix: string, { peerKey }: Pick<Edge, 'peerKey'>): string =>
   `${serverName(peerKey)}.ns.${suffix}`
@@ -70,11 +72,35 @@ export function unfitEdges(edges: readonly Edge[], serving: readonly string[]): 
   return unfit.length < edges.length ? unfit : []
 }
 
-export function delegationRecords(suffix: string, servers: readonly NameServer[]): string[] {
-  const glue = servers.flatMap(({ host, addresses }) =>
-    addresses.map(address => `${host}. 86400 IN ${address.includes(':') ? 'AAAA' : 'A'} ${address}`),
+export interface DelegationRecord {
+  /** With the final dot, as is the data of an NS record. */
+  readonly name: string
+  readonly type: 'NS' | 'A' | 'AAAA'
+  readonly ttlS: number
+  readonly data: string
+}
+
+export function recordsOf(suffix: string, servers: readonly NameServer[], ttlS: number): DelegationRecord[] {
+  const hosts = servers.map(
+    ({ host }): DelegationRecord => ({ name: `${suffix}.`, type: 'NS', ttlS, data: `${host}.` }),
   )
-  return [...servers.map(({ host }) => `${suffix}. 86400 IN NS ${host}.`), ...glue]
+  const glue = servers.flatMap(({ host, addresses }) =>
+    addresses.map(
+      (data): DelegationRecord => ({ name: `${host}.`, type: data.includes(':') ? 'AAAA' : 'A', ttlS, data }),
+    ),
+  )
+  return [...hosts, ...glue]
+}
+
+export const recordLine = ({ name, ttlS, type, data }: DelegationRecord): string =>
+  `${name} ${ttlS} IN ${type} ${data}`
+
+export function delegationRecords(suffix: string, servers: readonly NameServer[], ttlS = 86_400): string[] {
+  return recordsOf(suffix, servers, ttlS).map(recordLine)
+}
+
+export function tooFewText(suffix: string, workingCount: number): string {
+  return `the parent zone of ${suffix} lists ${workingCount === 0 ? 'no' : 'only one'} name server that works`
 }
 
 /** Queries the parent zone's servers directly, starting at the `roots`, so that no cache delays the result. */
@@ -215,7 +241,7 @@ export async function isResolvedInternally(
 
 export function delegationResult(
   suffix: string,
-  { missing, outdated, unclear, isCutOff, ownParent }: DelegationCheck,
+  { missing, outdated, unclear, isCutOff, workingCount, ownParent }: DelegationCheck,
 ): CheckResult {
   const name = 'delegation'
   if (ownParent !== undefined) {
@@ -228,13 +254,20 @@ export function delegationResult(
     const what = `the parent zone of ${suffix} could not be read: ${unclear}`
     return warning(name, what, 'Check that this machine can reach other name servers at port 53.')
   }
-  if (missing.length + outdated.length === 0) return ok(name, `the parent zone of ${suffix} lists the edges`)
   const removals = outdated.map(record =>
     / IN NS /.test(record) && !record.endsWith(`.${suffix}.`)
       ? `remove ${record} unless that is a secondary server of the edges`
       : `remove ${record}`,
   )
   const changes = missing.map(record => `add ${record}`).concat(removals)
+  if (workingCount !== undefined && workingCount < 2) {
+    const advice =
+      changes.length > 0
+        ? [`The holder of ${suffix} must change that zone:`, ...changes]
+        : ['The network needs more edges.']
+    return (isCutOff ? failed : warning)(name, tooFewText(suffix, workingCount), advice.join('\n'))
+  }
+  if (changes.length === 0) return ok(name, `the parent zone of ${suffix} lists the edges`)
   if (isCutOff) return failed(name, `the parent zone of ${suffix} lists no edge`, changes.join('\n'))
   // Resolvers that follow a wrong address wait for a timeout, or reach somebody else's server.
   const hasWrongGlue = outdated.some(record => / IN (A|AAAA) /.test(record))

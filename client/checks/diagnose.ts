@@ -7,9 +7,10 @@ import { listClaims } from '../edges/registry-from-edges.ts'
 import { labelOf, type SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { checkNetwork, type NetworkCheckOptions } from './check-network.ts'
-import type { CheckResult } from './check-result.ts'
-import { checkSite } from './check-site.ts'
+import { withAdmittedEdges } from './admitted-edges.ts'
+import { type NetworkCheckOptions, withChain } from './check-network.ts'
+import { type CheckResult, type Checks, notApplicable } from './check-result.ts'
+import { checkSite, checkWithSites } from './check-site.ts'
 import { type Verdict, verdictOf } from './verdict.ts'
 
 export interface DiagnosisRequest extends SignedRequest {
@@ -50,9 +51,9 @@ async function checksFor(
   name: string | undefined,
 ): Promise<readonly CheckResult[]> {
   if (!name?.includes('.')) {
-    const checking =
-      name === undefined ? checkNetwork(options).then(({ checks }) => checks) : checkSite(options, name)
-    return (await Promise.all([paymentChecks(options, name), checking])).flat()
+    const checking = name === undefined ? checkWithSites(options) : checkSite(options, name)
+    const checks = Promise.all([paymentChecks(options, name), checking]).then(all => all.flat())
+    return name === undefined ? checks : withAdmittedEdges(options, name, await checks)
   }
   const { chain, network } = options
   const domain = requireDomain(name)
@@ -66,16 +67,19 @@ async function checksFor(
     })
   // Anybody can add a claim, and a stranger's empty account must raise no alarm.
   const [site, ...rivals] = new Set(claims.map(({ label }) => label))
-  const payments = site && rivals.length === 0 ? await paymentChecks(options, site) : []
-  return [...payments, ...(await checkNetwork({ ...options, domain })).checks]
+  const payments = site && rivals.length === 0 ? await paymentChecks(options, site) : notApplicable
+  const checks = await checkWithSites({ ...options, domain })
+  return withAdmittedEdges(options, domain, [...payments, ...checks])
 }
 
 async function paymentChecks(
-  { chain }: NetworkCheckOptions,
+  { chain, network }: NetworkCheckOptions,
   site: string | undefined,
-): Promise<CheckResult[]> {
-  if (isFault(chain) || chain.addresses.contracts.EdgePayments === undefined) return []
-  return (await import('./check-payments.ts')).checkPayments(chain, site)
+): Promise<Checks> {
+  const addresses = isFault(chain) ? network.addresses : chain.addresses
+  if (addresses?.contracts.EdgePayments === undefined) return notApplicable
+  const { checkPayments } = await import('./check-payments.ts')
+  return withChain(chain, 'deposit', chain => checkPayments(chain, site))
 }
 
 /** Returns the Fault of a chain that does not answer or is another one, because edges serve without it. */

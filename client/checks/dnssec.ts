@@ -1,7 +1,7 @@
 // Validates the answers of one name server as a resolver does (RFC 4035 §5), from the DS records of the parent.
 
 import { securityOf } from '../../resolver/delegation/evaluate-claims.ts'
-import { readDnskey } from '../../resolver/dnssec/dnskey.ts'
+import { keyTag, readDnskey } from '../../resolver/dnssec/dnskey.ts'
 import { lifeLeftS, readSignature } from '../../resolver/dnssec/rrsig.ts'
 import { checkSet, newEffort, signerOf } from '../../resolver/dnssec/verify-signatures.ts'
 import { types } from '../../resolver/wire/codes.ts'
@@ -9,7 +9,15 @@ import type { Message } from '../../resolver/wire/message.ts'
 import { foldCase, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { type Rrset, rrsetsOf } from '../../resolver/zone/rrset.ts'
-import { type CheckResult, ok, warning } from './check-result.ts'
+import {
+  type CheckResult,
+  type Checks,
+  notApplicable,
+  nothingFound,
+  ok,
+  orElse,
+  warning,
+} from './check-result.ts'
 import { visitorsFail } from './verdict.ts'
 
 const name = 'DNSSEC'
@@ -57,4 +65,30 @@ export function checkSignatures(
       return warning(name, `signatures of ${zone} expire in ${Math.ceil(leftS / 3600)} h`, hint)
   }
   return ok(name, zone)
+}
+
+/**
+ * Whoever has a replaced key-signing key can forge answers for as long as its DS record stays. `messages` are the
+ * answers of all name servers for DNSKEY and CDS. A zone has no CDS records while it needs the DS record of a lost key.
+ */
+export function checkOldDs(
+  zone: string,
+  ds: readonly Uint8Array[],
+  messages: readonly Pick<Message, 'answers'>[],
+): Checks {
+  const records = messages.flatMap(({ answers }) => answers.slice(0, 100))
+  const dataOf = (wanted: number) =>
+    records.flatMap(({ type, data }) => (type === wanted ? [dataOctets(data)] : []))
+  const tagOf = ([high = 0, low = 0]: Uint8Array): number => (high << 8) | low
+  const wanted = dataOf(types.CDS).map(tagOf)
+  const tags = new Set(ds.map(tagOf))
+  if (!wanted.some(tag => tags.has(tag))) return notApplicable
+  const old = tags.difference(new Set([...wanted, ...dataOf(types.DNSKEY).map(keyTag)]))
+  const hint =
+    'Remove it at the registrar, because whoever has that key can forge answers. ' +
+    'Keep it only if you have just added it for --new-key.'
+  const results = [...old].map(tag =>
+    warning(name, `the parent of ${zone} has a DS record for key ${tag}, which the zone does not use`, hint),
+  )
+  return orElse(results, nothingFound)
 }

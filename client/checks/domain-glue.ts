@@ -1,6 +1,7 @@
 // What `inxt domain check` says of glue: that of the domain itself, and that on which its name servers depend.
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { isListed } from '../../base/edge-list.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { type NameServer, needsGlue } from '../../registry-contract/names/name-servers.ts'
 import { isServerOfSuffix } from '../../services/domains/api/name-server-pair.ts'
@@ -33,7 +34,10 @@ export function checkGlueOf(
   own: readonly NameServer[],
   { edges, suffix, admitted }: Network,
 ): DomainGlue {
-  const able = edges.filter(({ addresses }) => !Array.isArray(admitted) || admitted.includes(addresses[0]))
+  const able = edges.filter(
+    ({ addresses: [address = ''], peerKey }) =>
+      typeof admitted !== 'object' || isListed(admitted, { address, peerKey }),
+  )
   const referral = parent.hosts.map(server =>
     isServerOfSuffix(server.host, suffix) && !needsGlue(claim.name, server)
       ? { ...server, addresses: server.glue ?? [] }

@@ -5,10 +5,12 @@ import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { unsupportedEdges } from '../edges/edge-features.ts'
 import type { EdgeReport } from '../edges/status.ts'
+import { outdatedPartnerHint } from '../partners/outdated-partner.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import { checkCountryDatabases } from '../usage/country-database.ts'
 import { laggingEdges, type Obstacle } from './chain-progress.ts'
-import { type CheckResult, ok, warning } from './check-result.ts'
+import { type CheckResult, type Checks, ok, warning } from './check-result.ts'
+import { checkLoadedDomains } from './check-running-edge.ts'
 import { isLeftOut } from './named-edges.ts'
 import { changesFail, summarise, visitorsFail } from './verdict.ts'
 
@@ -30,6 +32,24 @@ export function startHint(address: string, isDevnet: boolean): string {
   )
 }
 
+/** In an open network, nobody can repair the server of another operator. */
+export function withoutRepairs(result: CheckResult, ownAddress: string | undefined): CheckResult {
+  const { name, hint, edge } = result
+  if (ownAddress !== undefined && (edge === ownAddress || hint.split(/[ ,]|\.(?!\d)/).includes(ownAddress)))
+    return result
+  if (/\bsudo\b/.test(hint))
+    return { ...result, hint: 'Only the operator of an edge can repair it. DNS leaves out edges that fail.' }
+  const ofOthers = [...siteKinds, 'origin', 'record', 'service', 'delegation']
+  const isOfServer = edge !== undefined && !ofOthers.includes(name)
+  return isOfServer ? { ...result, hint: `For its operator: ${hint}` } : result
+}
+
+/** Whoever checks a site or a domain from another machine may have no access to the servers. */
+export function forPublisher(result: CheckResult): CheckResult {
+  const { hint } = result
+  return /\bsudo\b/.test(hint) ? { ...result, hint: `For the operator of the servers: ${hint}` } : result
+}
+
 function isOfOtherSites({ kind, subjects = [] }: EdgeProblem, site: string | undefined): boolean {
   const isComplete = subjects.length > 0 && subjects.length < problemSubjectsMax
   return site !== undefined && siteKinds.includes(kind) && isComplete && !subjects.includes(site)
@@ -48,7 +68,7 @@ export function checkEdges(
   ownAddress?: string,
   alsoCovered: readonly string[] = [],
   site?: string,
-): CheckResult[] {
+): Checks {
   const name = 'edges'
   const silent = reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : []))
   if (silent.length === reports.length)
@@ -57,7 +77,7 @@ export function checkEdges(
     const problems = status.problems?.filter(
       one => !alsoCovered.includes(one.kind) && !isOfOtherSites(one, site),
     )
-    const found = problemsOf({ ...status, problems }, isLeftOut(status.address, all))
+    const found = problemsOf({ ...status, problems }, all)
     return status.address === ownAddress ? found.filter(({ state }) => state === 'failed') : found
   })
   const answering = `${reports.length - silent.length} of ${reports.length} edges answer`
@@ -67,11 +87,15 @@ export function checkEdges(
       : warning(name, `${answering}; not ${silent.slice(0, 8).join(', ')}`, startHint(silent[0]!, isDevnet))
   const tooOld = unsupportedEdges(reports).map(({ what, hint }) => warning('release', what, hint))
   const countries = checkCountryDatabases(statusesOf(reports).filter(({ address }) => address !== ownAddress))
-  return [first, ...tooOld, ...summarise(name, results, ''), ...countries]
+  const partners = statusesOf(reports).some(status => status.hasOutdatedPartner)
+    ? [warning('partner', 'a partner cannot be updated, so it has an older state', outdatedPartnerHint)]
+    : []
+  return [first, ...tooOld, ...summarise(name, results, ''), ...partners, ...countries]
 }
 
-function problemsOf({ address, serving, problems = [] }: EdgeStatus, isDropped: boolean): CheckResult[] {
-  const isServing = serving.includes(address) && !isDropped
+function problemsOf(status: EdgeStatus, all: readonly EdgeStatus[]): CheckResult[] {
+  const { address, serving, problems = [] } = status
+  const isServing = serving.includes(address) && !isLeftOut(address, all)
   const results = problems
     .filter(({ kind }) => !coveredKinds.includes(kind))
     .map(problem => {
@@ -80,8 +104,25 @@ function problemsOf({ address, serving, problems = [] }: EdgeStatus, isDropped: 
       const hint = printableText(problem.hint.replace(protocolPhrases.onThisServer, `on ${address}`))
       return { ...(isFatal ? visitorsFail : warning)(printableText(problem.kind), what, hint), edge: address }
     })
-  if (isServing || results.length > 0) return results
-  return [warning('edges', `DNS does not list ${address}`, doctorHint(address))]
+  for (const one of checkLoadedDomains(status))
+    results.push({ ...one, what: printableText(`${address}: ${one.what}`), edge: address })
+  const cause = whyUnlisted(status, all)
+  if (isServing || (cause === undefined && results.length > 0)) return results
+  const what = printableText(`DNS does not list ${address}${cause === undefined ? '' : `: ${cause}`}`)
+  return [warning('edges', what, doctorHint(address)), ...results]
+}
+
+/** Returns the causes that the edge does not report as a problem. */
+function whyUnlisted(
+  { address, isExcluded, closedPorts = [] }: EdgeStatus,
+  all: readonly EdgeStatus[],
+): string | undefined {
+  if (isExcluded) return 'other edges received wrong data from it'
+  if (closedPorts.length > 0) return `other edges cannot reach ${closedPorts.join(', ')}`
+  const hears = (other: EdgeStatus): boolean =>
+    other.address !== address &&
+    other.members.some(({ host, standing }) => host === address && standing === 'alive')
+  return all.length > 1 && !all.some(hears) ? 'it answers here, but no other edge gets its gossip' : undefined
 }
 
 /** On an open network, the caller checks that it can reach the chain. */

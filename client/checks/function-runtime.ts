@@ -3,7 +3,6 @@
 import { printableText } from '../../base/text/printable-text.ts'
 import type { EdgeReport } from '../edges/status.ts'
 import { type CheckResult, warning } from './check-result.ts'
-import { doctorHint } from './edges.ts'
 
 /** Returns a warning if no edge that answers runs functions. One is enough, because the others pass requests on. */
 export function checkFunctionRuntime(reports: readonly EdgeReport[]): CheckResult | undefined {
@@ -16,6 +15,6 @@ export function checkFunctionRuntime(reports: readonly EdgeReport[]): CheckResul
   return warning(
     'functions',
     printableText(what),
-    `${doctorHint(address)} Edges repeat this check every minute.`,
+    `The operator of ${address} must repair its sandbox. Edges repeat this check every minute.`,
   )
 }

@@ -5,21 +5,23 @@ import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { readDomainStates } from '../domains/domain-states.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { type CheckResult, warning } from './check-result.ts'
+import { type Checks, notApplicable, notChecked, nothingFound, warning } from './check-result.ts'
 
-/** Returns nothing for an open network. Other checks report a chain or edges that do not answer. */
+const name = 'DNSSEC keys'
+
 export async function checkKeyFolders(
   { rpc, addresses }: OpenChain,
-  edge: EdgeEndpoint,
-): Promise<CheckResult[]> {
-  const team = addresses.builtIn && (await readTeam(rpc, addresses).catch(withoutFault))
-  if (team?.rosterOf() === undefined) return []
-  const states = await readDomainStates([edge], team.claims()).catch(withoutFault)
-  const domains = [...(states?.values() ?? [])].flatMap(one => (one.needsKeyFolder ? one.domain : []))
-  if (domains.length === 0) return []
+  edge: EdgeEndpoint | undefined,
+): Promise<Checks> {
+  if (addresses.builtIn === undefined) return notApplicable
+  const team = await readTeam(rpc, addresses).catch(withoutFault)
+  if (team === undefined) return [notChecked(name, 'the domains could not be listed')]
+  if (team.rosterOf() === undefined) return notApplicable
+  const states = await readDomainStates(edge ? [edge] : [], team.claims()).catch(withoutFault)
+  if (states === undefined) return [notChecked(name, 'no edge reports the state of the domains')]
+  const domains = [...states.values()].flatMap(one => (one.needsKeyFolder ? one.domain : []))
+  if (domains.length === 0) return nothingFound
   const hint =
     'Run `inxt domain dns sign --all --to-team` on each such machine. `inxt domain show DOMAIN` names it.'
-  return [
-    warning('DNSSEC keys', `only a member's machine has the keys of ${domains.sort().join(', ')}`, hint),
-  ]
+  return [warning(name, `only a member's machine has the keys of ${domains.sort().join(', ')}`, hint)]
 }

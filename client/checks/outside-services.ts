@@ -9,7 +9,7 @@ import { parseCid } from '../../content/dag/cid.ts'
 import { SourceRequests, urlsOf } from '../../content/ipfs/io/source-requests.ts'
 import { createBeaconEndpoint } from '../../registry-contract/io/beacon-api.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
-import { type CheckResult, failed, ok, warning } from './check-result.ts'
+import { type CheckResult, type Checks, failed, notApplicable, ok, orElse, warning } from './check-result.ts'
 
 export interface ServiceList {
   /** Setting or option that configures the list. */
@@ -39,8 +39,9 @@ const probeCid = 'bafkqaaa'
 const bytesMax = 1024 * 1024
 
 /** Asks all servers at once, and returns one result for each list that is not empty. */
-export function checkServices(lists: readonly ServiceList[], timeoutMs = 8000): Promise<CheckResult[]> {
-  return Promise.all(lists.filter(({ urls }) => urls.length > 0).map(list => checkList(list, timeoutMs)))
+export async function checkServices(lists: readonly ServiceList[], timeoutMs = 8000): Promise<Checks> {
+  const used = lists.filter(({ urls }) => urls.length > 0)
+  return orElse(await Promise.all(used.map(list => checkList(list, timeoutMs))), notApplicable)
 }
 
 async function checkList({ setting, urls, test }: ServiceList, timeoutMs: number): Promise<CheckResult> {

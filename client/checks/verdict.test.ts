@@ -18,7 +18,7 @@ test('a fault of this machine comes first, and no failure advises anything else'
     ],
   )
   assert.equal(verdictOf(checks).changes.state, 'failed')
-  assert.equal(verdictOf(causedBy(cause, [])).changes.state, 'ok')
+  assert.equal(verdictOf(causedBy(cause, [ok('changes', '')])).changes.state, 'ok')
 })
 
 test('a fresh look at the parent zone replaces what the edge remembers of it', () => {

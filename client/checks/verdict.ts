@@ -10,13 +10,20 @@ export interface Judgement {
 
 export type Verdict = Readonly<Record<Affected, Judgement>>
 
+/** A part counts as working only if one of these checks was made. */
+const evidence = { readers: ['name servers', 'page'], changes: ['changes'] }
+
 export function verdictOf(checks: readonly CheckResult[]): Verdict {
   const judge = (part: Affected, works: string): Judgement => {
     const own = checks.filter(({ affects }) => affects === part)
     const failure = own.find(({ state }) => state === 'failed')
     if (failure !== undefined) return { state: 'failed', what: failure.what }
     const doubt = own.find(({ state }) => state === 'warning')
-    return doubt === undefined ? { state: 'ok', what: works } : { state: 'unknown', what: doubt.what }
+    if (doubt !== undefined) return { state: 'unknown', what: doubt.what.replace(/^not checked: /, '') }
+    const wasTried = checks.some(({ name, isUnchecked }) => evidence[part].includes(name) && !isUnchecked)
+    return wasTried
+      ? { state: 'ok', what: works }
+      : { state: 'unknown', what: 'no check of them could be made' }
   }
   return { readers: judge('readers', 'are served'), changes: judge('changes', 'can be made') }
 }
@@ -32,8 +39,13 @@ export function affecting(part: Affected, result: CheckResult): CheckResult {
 
 /** Returns the result of a check that could not run, which leaves the state of `part` unknown. */
 export function unknown(part: Affected, name: string, what: string, hint: string): CheckResult {
-  return { name, state: 'warning', what, hint, affects: part }
+  return leavingUnknown(part, { ...warning(name, what, hint), isUnchecked: true })
 }
+
+export const leavingUnknown = (part: Affected, result: CheckResult): CheckResult => ({
+  ...result,
+  affects: part,
+})
 
 /** Downgrades a failure that other edges compensate for. */
 export function asWarning(result: CheckResult): CheckResult {
@@ -64,7 +76,7 @@ export function isAmong(checks: readonly CheckResult[], own: CheckResult, addres
 
 const shownMax = 5
 
-/** Returns the first few distinct faults, the worst first. Without any, it returns one line that says `works`. */
+/** Returns the first few distinct faults, the worst first. If all results pass, one line says `works`. */
 export function summarise(name: string, results: readonly CheckResult[], works: string): CheckResult[] {
   const rank = ({ state, affects }: CheckResult): number => (state === 'failed' ? 0 : affects ? 1 : 2)
   const faults = results.filter(({ state }) => state !== 'ok').sort((a, b) => rank(a) - rank(b))

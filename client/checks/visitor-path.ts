@@ -2,6 +2,7 @@
 // (visit-host.ts).
 
 import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
+import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
@@ -11,12 +12,13 @@ import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts
 import { rcodes } from '../../resolver/wire/codes.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { caaObstacle, usualAuthority } from '../../resolver/zone/caa.ts'
-import { isServerOfSuffix, pairHosts } from '../../services/domains/api/name-server-pair.ts'
+import { isPublicName, isServerOfSuffix, pairHosts } from '../../services/domains/api/name-server-pair.ts'
 import { askParent } from '../domains/ask-parent.ts'
-import { readDomainStates } from '../domains/domain-states.ts'
+import { type DomainState, readDomainStates } from '../domains/domain-states.ts'
+import { readAdmittedLists } from '../edges/dwindling-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
-import { type CheckResult, ok, warning } from './check-result.ts'
-import type { ChosenDomain, ChosenHosts } from './choose-hosts.ts'
+import { type CheckResult, notChecked, ok, warning } from './check-result.ts'
+import { type ChosenDomain, type ChosenHosts, onlySiteOf } from './choose-hosts.ts'
 import {
   compareDelegation,
   type DelegationCheck,
@@ -28,8 +30,8 @@ import {
 import { doctorHint } from './edges.ts'
 import { findFrontFault } from './front-fault.ts'
 import { glueAdvice, glueChanges, staleAddresses } from './glue.ts'
-import { affecting, asWarning, summarise, unknown, visitorsFail } from './verdict.ts'
-import { checkPages, hasLocalIssuer, type Visit, visitHost } from './visit-host.ts'
+import { affecting, asWarning, leavingUnknown, summarise, unknown, visitorsFail } from './verdict.ts'
+import { checkPages, hasLocalIssuer, usesLocalAuthority, type Visit, visitHost } from './visit-host.ts'
 import type { NameServerAddress, Viewpoint, ZoneAnswers, ZonePath } from './zone-path.ts'
 
 export interface VisitorPathOptions {
@@ -39,6 +41,10 @@ export interface VisitorPathOptions {
   readonly serving: readonly string[]
   /** Addresses that are fit for new name servers. */
   readonly delegable: readonly string[]
+  /** Replaces `compareDelegation` in an open network. */
+  readonly compareOpen?:
+    | ((parent: SuffixParent, registered: readonly RegisteredEdge[]) => Promise<DelegationCheck>)
+    | undefined
   /** An edge that has answered. */
   readonly helper: EdgeEndpoint | undefined
   readonly viewpoint: Viewpoint
@@ -68,6 +74,7 @@ export class VisitorPath {
   /** Results that count only if this machine can use port 53. */
   readonly #zones: CheckResult[] = []
   #reachesDns = false
+  #lacksIpv6 = false
   readonly #visits: Visit[] = []
   readonly #caa = new Map<string, CaaSet | undefined>()
   #registered: Promise<readonly RegisteredEdge[] | undefined> | undefined
@@ -82,11 +89,12 @@ export class VisitorPath {
     { sites, domains, domainCount }: ChosenHosts,
     parent: SuffixParent | undefined,
   ): Promise<{ checks: CheckResult[]; delegation: DelegationCheck | undefined }> {
-    const { suffix, edges, needsPage } = this.#options
-    const isPublic = edges.some(({ dnsPort }) => dnsPort === 53)
+    const { suffix, edges, needsPage, path } = this.#options
     await Promise.all([
       this.#checkSuffix(sites, parent),
-      ...(isPublic ? domains.map(domain => this.#checkDomain(domain, parent)) : []),
+      ...domains.map(domain =>
+        this.#isPublic ? this.#checkDomain(domain, parent) : this.#checkAtEdges(domain, 'domains'),
+      ),
     ])
     const visits = this.#visits.toSorted((a, b) =>
       `${a.host} ${a.edge.address}`.localeCompare(`${b.host} ${b.edge.address}`),
@@ -97,7 +105,15 @@ export class VisitorPath {
       if (certificate === undefined) return []
       return isLocal && issuer === undefined ? { ...certificate, hint: localHint } : certificate
     })
-    const caa = isLocal ? [] : [...this.#caa].map(([zone, set]) => checkCaa(set, zone === suffix, visits))
+    const caa = isLocal
+      ? []
+      : [...this.#caa].map(([zone, set]) =>
+          set || path.reachesRoots
+            ? checkCaa(set, zone === suffix, visits)
+            : notChecked('CAA', 'this machine cannot reach the root servers'),
+        )
+    if (needsPage && visits.length === 0)
+      pages.push(unknown('readers', 'page', 'not checked: DNS leads to no edge that this machine knows', ''))
     const all = [...this.#results, ...this.#zoneResults(), ...caa, ...certificates, ...pages]
     const named = (name: string): CheckResult[] => all.filter(result => result.name === name)
     const subjects = (name: string): string => listed(named(name).map(({ what }) => what))
@@ -105,11 +121,13 @@ export class VisitorPath {
     const hostCount = new Set(visits.map(({ host }) => host)).size
     const ofHosts = hostCount > 1 ? ` of ${subjects('page')}` : ''
     const sample = domainCount > domains.length ? ` (a sample of ${domainCount} domains)` : ''
+    const ofDomains = this.#isPublic ? 'the parent zones list the edges' : 'the edges answer'
+    const ofIpv6 = this.#lacksIpv6 ? ' (IPv6 not checked: this machine has none)' : ''
     const works = {
       delegation: named('delegation')[0]?.what ?? '',
-      domains: `the parent zones list the edges for ${subjects('domains')}${sample}`,
+      domains: `${ofDomains} for ${subjects('domains')}${sample}`,
       'added domains': `served, but not delegated to the edges: ${subjects('added domains')}`,
-      'name servers': `all answer for ${subjects('name servers')}`,
+      'name servers': `all answer for ${subjects('name servers')}${ofIpv6}`,
       DNSSEC: `valid for ${subjects('DNSSEC')}`,
       CAA: 'no record forbids the certificates',
       certificate: `valid at each edge; the first expires at ${certificates.map(({ what }) => what).sort()[0]}`,
@@ -117,6 +135,11 @@ export class VisitorPath {
     }
     const checks = Object.entries(works).flatMap(([name, text]) => summarise(name, named(name), text))
     return { checks, delegation: this.#delegation }
+  }
+
+  /** A parent zone can delegate only to port 53. */
+  get #isPublic(): boolean {
+    return this.#options.edges.some(({ dnsPort }) => dnsPort === 53)
   }
 
   #zoneResults(): CheckResult[] {
@@ -137,7 +160,10 @@ export class VisitorPath {
       parent && this.#registeredEdges(),
     ])
     const result = parent && registered && (await this.#checkDelegation(parent, registered))
-    if (result !== undefined) this.#results.push(result)
+    if (parent !== undefined)
+      this.#results.push(
+        result ?? unknown('readers', 'delegation', 'not checked: the list of edges is missing', ''),
+      )
     // A handshake would make an edge order a certificate that no authority can validate.
     if (result?.state === 'failed') return
     await this.#checkZone(suffix, targets, servers, parent)
@@ -153,8 +179,9 @@ export class VisitorPath {
   }
 
   async #checkDelegation(parent: SuffixParent, registered: readonly RegisteredEdge[]): Promise<CheckResult> {
-    const { suffix, edges, delegable } = this.#options
-    this.#delegation = compareDelegation(suffix, registered, parent, delegable)
+    const { suffix, edges, delegable, compareOpen } = this.#options
+    this.#delegation =
+      (await compareOpen?.(parent, registered)) ?? compareDelegation(suffix, registered, parent, delegable)
     const result = delegationResult(suffix, this.#delegation)
     if (this.#delegation.unclear !== undefined)
       return unknown('readers', result.name, result.what, result.hint)
@@ -176,16 +203,21 @@ export class VisitorPath {
     const delegated = parent.kind === 'delegated' ? parent.hosts : []
     const servers = delegated.map(host => ({ ...host, host: nameText(host.name).slice(0, -1) }))
     const claim = await this.#confirmedClaim({ domain, claims }, servers)
-    if (claim === undefined && domain === namedDomain)
-      return void this.#results.push(await this.#checkElsewhere({ domain, claims }, parent, servers, hint))
+    if (claim === undefined && domain === namedDomain) {
+      const state = await this.#stateOf({ domain, claims })
+      if (servers.length === 0 && isInParent(state)) return this.#checkAtEdges({ domain, claims }, name)
+      if (wasDelegated(state) && !(await this.#leadsHere(domain, parent)))
+        return void this.#results.push(lostResult(domain, parent))
+      return void this.#results.push(await this.#checkElsewhere(domain, parent, servers, hint))
+    }
     // Its visitors may still be with another provider.
     if (claim === undefined) {
-      const isAdded = claims.some(({ isAdded }) => isAdded)
-      return void this.#results.push(
-        isAdded
-          ? ok('added domains', domain)
-          : warning(name, `${domain} is not delegated to the edges`, hint),
-      )
+      if (claims.some(({ isAdded }) => isAdded))
+        return this.#checkAtEdges({ domain, claims }, 'added domains', () =>
+          this.#checkAdded({ domain, claims }, parent, hint),
+        )
+      const where = servers.length === 0 ? '' : `: ${parentText(parent)}`
+      return void this.#results.push(warning(name, `${domain} is not delegated to the edges${where}`, hint))
     }
     const registered = (await this.#registeredEdges()) ?? []
     // The check of the delegation reports the glue of this zone.
@@ -231,27 +263,77 @@ export class VisitorPath {
     await this.#checkZone(domain, targets, addresses, parent, hint)
   }
 
+  /** Asks the edges at their own ports for a domain that no delegation leads to. `name` is that of the check. */
+  async #checkAtEdges(
+    { domain, claims }: ChosenDomain,
+    name: string,
+    ifServed = async (): Promise<CheckResult> => ok(name, domain),
+  ): Promise<void> {
+    const { path, edges, needsPage, namedDomain } = this.#options
+    const hint = `\`inxt domain show ${domain}\` says what is missing.`
+    const servers = this.#edgesAsServers()
+    const answers = await path.ask(domain, [], servers, [], edges)
+    this.#reachesDns ||= answers.isServed
+    if (answers.isSilent) {
+      const result = notChecked(name, `no edge answers queries for ${domain}`)
+      return void this.#zones.push(domain === namedDomain ? leavingUnknown('readers', result) : result)
+    }
+    if (!answers.isServed) {
+      // Unless the user asks about the domain, its visitors may still be with another provider.
+      const result = domain === namedDomain ? visitorsFail : warning
+      return void this.#zones.push(result(name, `the edges refuse to answer for ${domain}`, hint))
+    }
+    this.#results.push(...answers.servers.filter(({ state }) => state !== 'ok'))
+    if (this.#isPublic || domain === namedDomain) this.#results.push(await ifServed())
+    // A handshake would make an edge order a certificate that no authority can validate yet.
+    if (name === 'added domains' || (!needsPage && domain !== namedDomain)) return
+    const site = onlySiteOf({ domain, claims })
+    const targets = claims.some(one => one.site !== undefined) ? [{ host: domain, site }] : []
+    await this.#checkZone(domain, targets, servers, undefined, hint)
+  }
+
+  /** Judges an added domain that the edges serve, although its parent does not list them. */
+  async #checkAdded(chosen: ChosenDomain, parent: LookupResult, hint: string): Promise<CheckResult> {
+    const { domain } = chosen
+    const [state, leadsHere] = await Promise.all([this.#stateOf(chosen), this.#leadsHere(domain, parent)])
+    const name = 'added domains'
+    const isUndelegated = parent.kind !== 'delegated'
+    if (isUndelegated && isInParent(state)) return ok('domains', domain)
+    if (leadsHere) return ok(name, domain)
+    if (wasDelegated(state)) return lostResult(domain, parent)
+    // No public zone can delegate an internal name.
+    if (isUndelegated && !isPublicName(domain)) return ok(name, domain)
+    return warning(name, `${domain} is not delegated to the edges: ${parentText(parent)}`, hint)
+  }
+
+  /** Whether the name servers of another provider, or the resolvers of a company, send its visitors to an edge. */
+  async #leadsHere(domain: string, parent: LookupResult): Promise<boolean> {
+    const { path, edges } = this.#options
+    const own = edges.map(({ address }) => address)
+    if (parent.kind !== 'delegated') return isResolvedInternally(domain, parent, own)
+    const { hosts } = await path.ask(domain, [domain], await path.serversOf(parent, edges), [], edges)
+    return hosts.get(domain)!.some(({ addresses }) => addresses.some(address => own.includes(address)))
+  }
+
+  async #stateOf({ domain, claims }: ChosenDomain): Promise<DomainState | undefined> {
+    const { helper } = this.#options
+    const owned = claims.map(({ owner }) => ({ name: domain, owner }))
+    return (helper && (await readDomainStates([helper], owned).catch(withoutFault)))?.get(domain)
+  }
+
   /** Another provider may serve the visitors, so they are known to fail only if none of its name servers answers. */
   async #checkElsewhere(
-    { domain, claims }: ChosenDomain,
+    domain: string,
     parent: LookupResult,
     servers: readonly { readonly host: string }[],
     hint: string,
   ): Promise<CheckResult> {
-    const { helper } = this.#options
     const what = `${domain} is not delegated to the edges`
-    if (servers.length === 0) {
-      // A look-up sees no delegation of a subdomain whose parent is at the same edges.
-      const owned = claims.map(({ owner }) => ({ name: domain, owner }))
-      const states = helper && (await readDomainStates([helper], owned).catch(withoutFault))
-      const state = states?.get(domain)
-      const isInParent = state?.parent !== undefined && state.delegation === 'edges'
-      return isInParent ? ok('domains', domain) : unknown('readers', 'domains', what, hint)
-    }
-    const hosts = listed(servers.map(({ host }) => host))
+    if (servers.length === 0) return unknown('readers', 'domains', what, hint)
+    const where = parentText(parent)
     return (await this.#isDead(domain, parent))
-      ? visitorsFail('domains', `${what}, and no name server answers for it: its parent lists ${hosts}`, hint)
-      : unknown('readers', 'domains', `${what}: its parent lists ${hosts}`, hint)
+      ? visitorsFail('domains', `${what}, and no name server answers for it: ${where}`, hint)
+      : unknown('readers', 'domains', `${what}: ${where}`, hint)
   }
 
   /** False if this machine may be unable to ask the name servers, such as those with only IPv6. */
@@ -294,11 +376,11 @@ export class VisitorPath {
     ])
     this.#zones.push(...answers.servers, ...answers.dnssec)
     this.#reachesDns ||= answers.isServed
+    this.#lacksIpv6 ||= answers.lacksIpv6
     const visits = (await Promise.all(targets.map(target => this.#visit(target, answers)))).flat()
     this.#visits.push(...visits)
     const caa = answers.caa.length > 0 ? { owner: zone, records: answers.caa } : above
-    if (parent !== undefined && visits.some(({ edge }) => edge.httpsPort !== 0) && (caa || path.reachesRoots))
-      this.#caa.set(zone, caa)
+    if (parent !== undefined && visits.some(({ edge }) => edge.httpsPort !== 0)) this.#caa.set(zone, caa)
   }
 
   async #visit({ host, site }: Target, zone: ZoneAnswers): Promise<Visit[]> {
@@ -328,13 +410,23 @@ export class VisitorPath {
     // The owner may have given the host to another server.
     const isWanted = at(named).length > 0 || (host.endsWith(`.${suffix}`) && (needsPage || !zone.isServed))
     if (!isWanted) return []
-    const chosen = [...new Set([...at(named), ...at(willing.map(({ address }) => address))])]
+    const others = at(willing.map(({ address }) => address)).filter(edge => !named.includes(edge.address))
+    // These serve the site. A domain may admit fewer edges, and only those have its certificate.
+    const isLimited =
+      others.length > 0 && !host.endsWith(`.${suffix}`) && (await readAdmittedLists(edges, host)).length > 0
+    const chosen = [...at(named), ...(isLimited ? [] : others)]
     const visited = (chosen.length > 0 ? chosen : at(serving)).slice(0, edgesMax)
     const fronts = atBrowserPorts(edges)
     const visits = visited.map(async edge => {
       const front = isBehindNat(edge.address, edge.httpPort) ? edge : fronts[edges.indexOf(edge)]!
-      const visit = await visitHost(host, front)
-      if (site === undefined || !visit.page?.status) return visit
+      const isPlain =
+        !this.#isPublic &&
+        !`.${host}`.endsWith(`.${suffix}`) &&
+        (await usesLocalAuthority(front.address, front.httpsPort))
+      if (isPlain && host === this.#options.namedDomain)
+        this.#results.push(notChecked('certificate', `${host} was visited over HTTP`, localHint))
+      const visit = await visitHost(host, isPlain ? { ...front, httpsPort: 0 } : front)
+      if (site === undefined || isPlain || !visit.page?.status) return visit
       const fault = await findFrontFault(edge, front, site, suffix, host)
       return { ...visit, isStale: fault === 'stale' }
     })
@@ -348,6 +440,24 @@ export class VisitorPath {
       .slice(0, edgesMax)
       .map(({ address, dnsPort }) => ({ address, port: dnsPort }))
   }
+}
+
+/** A look-up sees no delegation of a subdomain whose parent is at the same edges. */
+const isInParent = (state: DomainState | undefined): boolean =>
+  state?.parent !== undefined && state.delegation === 'edges'
+
+const wasDelegated = (state: DomainState | undefined): boolean =>
+  state?.problem?.startsWith(protocolPhrases.lostDelegation) === true
+
+function parentText(parent: LookupResult): string {
+  const hosts = parent.kind === 'delegated' ? parent.hosts.map(({ name }) => nameText(name).slice(0, -1)) : []
+  return `its parent lists ${listed(hosts) || 'no name servers'}`
+}
+
+function lostResult(domain: string, parent: LookupResult): CheckResult {
+  const what = `${domain} ${protocolPhrases.lostDelegation}: ${parentText(parent)}`
+  const hint = `\`inxt domain show ${domain}\` prints the records for its registrar. If you moved it out, release it.`
+  return visitorsFail('domains', what, hint)
 }
 
 /** Only warns, because visitors notice such a record only when a certificate expires. */

@@ -20,7 +20,7 @@ import { parentFromEdge } from '../io/edge-dns.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { type CheckResult, ok, warning } from './check-result.ts'
 import { findZoneAbove, type SuffixParent } from './delegation.ts'
-import { checkSignatures } from './dnssec.ts'
+import { checkOldDs, checkSignatures } from './dnssec.ts'
 import { doctorHint, startHint } from './edges.ts'
 import { asWarning, visitorsFail } from './verdict.ts'
 
@@ -34,6 +34,10 @@ export interface Viewpoint {
 export interface ZoneAnswers {
   /** Whether any name server answers authoritatively. */
   readonly isServed: boolean
+  /** Whether none answers at all, which may be the fault of this machine's network. */
+  readonly isSilent: boolean
+  /** Whether some were not asked, because this machine has no IPv6. */
+  readonly lacksIpv6: boolean
   readonly servers: readonly CheckResult[]
   readonly dnssec: readonly CheckResult[]
   /** What the servers that have the zone answer for the address of each host. */
@@ -55,6 +59,7 @@ export interface NameServerAddress {
 
 interface ServerAnswers {
   readonly messages: readonly Message[]
+  readonly cds: Message | undefined
   /** In the same order as the hosts. */
   readonly answers: readonly (HostAnswer | undefined)[]
   readonly caa: readonly string[]
@@ -158,11 +163,14 @@ export class ZonePath implements Disposable {
       ds.length === 0
         ? []
         : good.map(({ messages }) => checkSignatures(zone, ds, messages, nowS, recordsHint))
+    const keyAnswers = good.flatMap(({ messages, cds }) => messages.concat(cds ?? []))
     const hasValid = signed.some(({ state }) => state !== 'failed')
     return {
       isServed: good.length > 0,
+      isSilent: asked.every(one => one === undefined || ('isSilent' in one && one.isSilent)),
+      lacksIpv6: asked.includes(undefined),
       servers: [good.length > 0 ? ok('name servers', zone) : none, ...faults],
-      dnssec: hasValid ? signed.map(asWarning) : signed,
+      dnssec: hasValid ? [...signed.map(asWarning), ...checkOldDs(zone, ds, keyAnswers)] : signed,
       hosts: new Map(hosts.map((host, i) => [host, good.flatMap(({ answers }) => answers[i] ?? [])])),
       caa: good[0]?.caa ?? [],
     }
@@ -199,9 +207,10 @@ export class ZonePath implements Disposable {
     const query = (name: string, type: number): Promise<Message> =>
       queryDns({ server: address, port, name, type, timeoutMs: answerMs, dnssecOk: isSigned })
     try {
-      const [soa, keys, caa, ...found] = await Promise.all([
+      const [soa, keys, cds, caa, ...found] = await Promise.all([
         query(zone, types.SOA),
         isSigned ? query(zone, types.DNSKEY) : undefined,
+        isSigned ? query(zone, types.CDS).catch(withoutFault) : undefined,
         query(zone, types.CAA).catch(withoutFault),
         ...hosts.map(host => query(host, types.A).catch(withoutFault)),
       ])
@@ -210,7 +219,12 @@ export class ZonePath implements Disposable {
       const answers = found.map(
         one => one && { server: address, rcode: rcodeOf(one), addresses: addressesIn(one) },
       )
-      return { messages: [soa, keys, ...found].filter(one => one !== undefined), answers, caa: caaIn(caa) }
+      return {
+        messages: [soa, keys, ...found].filter(one => one !== undefined),
+        cds,
+        answers,
+        caa: caaIn(caa),
+      }
     } catch (error) {
       if (!isFault(error, 'net/unreachable')) throw error
       const { code = '' } = (error.cause ?? {}) as NodeJS.ErrnoException

@@ -1,7 +1,6 @@
 // The machine's side of a service behind a router: connections to an edge, over which the edge sends the requests of
 // visitors (services/discovery/io/tunnels.ts).
 
-import { connect, type Socket } from 'node:net'
 import { addAbortSignal } from 'node:stream'
 import type { TLSSocket } from 'node:tls'
 import { targetOf } from '../../base/api/route.ts'
@@ -14,6 +13,7 @@ import { discoveryApi } from '../../services/discovery/api.ts'
 import { exchangeHeartbeats, heartbeatProtocol } from '../../services/discovery/tunnel-heartbeat.ts'
 import { requestChannel } from '../../services/io/secure-channel.ts'
 import { connectChannel } from '../../services/io/secure-socket.ts'
+import type { LocalService } from './local-service.ts'
 
 export interface CarriedOptions {
   readonly identity: Identity
@@ -22,8 +22,7 @@ export interface CarriedOptions {
   readonly host: string
   /** If true, the edge's first byte only announces a client. */
   readonly isTcp: boolean
-  /** Where the service listens. */
-  readonly target: { readonly host: string; readonly port: number }
+  readonly target: LocalService
   /** Returns the next heartbeat. */
   readonly beat: () => number
   /** Called at the start, and after each interruption. */
@@ -94,7 +93,7 @@ export async function carryRequests(
     socket.once('data', first => {
       used()
       socket.setKeepAlive(true, unusedMs)
-      join(socket, connect({ ...target, allowHalfOpen: true }), isTcp ? first.subarray(1) : first)
+      void target.join(socket, isTcp ? first.subarray(1) : first)
     })
   }
   let pause = new AbortController()
@@ -123,11 +122,4 @@ export async function carryRequests(
   isOpen = false
   heartbeat?.destroy()
   return failure?.why ?? 'the command has ended'
-}
-
-function join(edge: TLSSocket, service: Socket, first: Uint8Array): void {
-  service.write(first)
-  edge.pipe(service).pipe(edge)
-  service.on('error', () => edge.destroy()).on('close', () => edge.end())
-  edge.on('close', () => service.destroy())
 }

@@ -4,6 +4,7 @@ import { createHash } from 'node:crypto'
 import { targetOf } from '../../base/api/route.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { delay } from '../../base/io/clock.ts'
+import { requireSocketPath } from '../../base/io/socket-path.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
 import { discoveryApi, originTunnelName, originType, tcpTunnelName } from '../../services/discovery/api.ts'
 import { heartbeatMs } from '../../services/discovery/instance-targets.ts'
@@ -14,6 +15,7 @@ import type { Network, NetworkEdge } from '../network/network-profile.ts'
 import { type NearestEdge, nearestEdge } from './edge-requests.ts'
 import { carryRequests } from './edge-tunnel.ts'
 import { type Keeping, keepRegistered, localCheck, warnOfHealth } from './keep-registered.ts'
+import { LocalService, type ServiceAddress } from './local-service.ts'
 import { openMachineKey } from './machine-key.ts'
 import { typeOf } from './registered-services.ts'
 import type { Offer, ServiceKind } from './registrar.ts'
@@ -27,7 +29,13 @@ import {
   openFor,
 } from './registration-steps.ts'
 
-export interface ForwardRequest extends OfferRequest {
+export interface ForwardRequest extends Omit<OfferRequest, 'port'> {
+  /** Port that the service listens on. Required unless `socket` is given. */
+  readonly port?: number | undefined
+  /** Path of the service's Unix socket, in place of `host` and `port`. */
+  readonly socket?: string | undefined
+  /** How long a client waits while the service accepts no connection, up to a minute. By default it fails at once. */
+  readonly restartWaitMs?: number | undefined
   /** Host that the service listens on. Defaults to `localhost`. */
   readonly host?: string | undefined
   /** Port at the edges, for a service that is not a web server. By default derived from the name. */
@@ -55,6 +63,7 @@ const searchMs = 30_000
 const avoidMs = 60_000
 /** Each check of an open port reaches the service as an empty connection. */
 const portCheckMs = 30_000
+const restartWaitMsMax = 60_000
 const portCheck = { protocol: 'tcp', timeoutS: 2 } as const
 /** Edges open these ports by default (`discovery.tcpPorts`). */
 const ports = { first: 21_000, count: 1000 }
@@ -71,16 +80,40 @@ export async function forwardService(request: ForwardRequest): Promise<void> {
     throw new Fault('input/invalid', '--allow does not apply to an origin', {
       hint: 'The rules of its site decide who may visit: see `inxt rule add --help`.',
     })
+  if ((request.restartWaitMs ?? 0) > restartWaitMsMax)
+    throw new Fault('input/invalid', `--restart-wait must be ${restartWaitMsMax / 1000}s or less`)
+  const local = localEndOf(request)
   const opened = await openFor(request)
   if (request.signal.aborted) return
-  await new Tunnel(name, `${label}.${opened.domain}`, request, opened).run()
+  await new Tunnel(name, `${label}.${opened.domain}`, request, opened, local).run()
 }
+
+function localAddressOf({ host, port, socket }: ForwardRequest): ServiceAddress {
+  if (socket === undefined && port !== undefined) return { host: host ?? 'localhost', port }
+  if (socket !== undefined && (port ?? host) === undefined) return { path: requireSocketPath(socket) }
+  throw new Fault('input/invalid', 'a tunnel needs either --port, or --socket without --port and --host')
+}
+
+function localEndOf(request: ForwardRequest) {
+  const at = localAddressOf(request)
+  const target = new LocalService(at, request.restartWaitMs)
+  const text = checkOf(request.check ?? 'tcp')
+  const server =
+    'path' in at
+      ? { address: 'localhost', port: text.startsWith('https') ? 443 : 80, socketPath: at.path }
+      : { address: at.host, port: at.port }
+  const name = 'path' in at ? `the socket ${at.path}` : `port ${at.port}`
+  return { target, name, check: target.tolerant(localCheck(text, server)) }
+}
+
+type LocalEnd = ReturnType<typeof localEndOf>
 
 class Tunnel {
   readonly #name: string
   readonly #host: string
   readonly #request: ForwardRequest
   readonly #opened: Opened
+  readonly #local: LocalEnd
   readonly #kind: ServiceKind
   /** Undefined for a web server, which shares the edges' ports. */
   readonly #tcpPort: number | undefined
@@ -97,11 +130,12 @@ class Tunnel {
   #isShown = false
   #failure: string | undefined
 
-  constructor(name: string, host: string, request: ForwardRequest, opened: Opened) {
+  constructor(name: string, host: string, request: ForwardRequest, opened: Opened, local: LocalEnd) {
     this.#name = name
     this.#host = host
     this.#request = request
     this.#opened = opened
+    this.#local = local
     this.#network = opened.network
     this.#isInMaintenance = request.maintenance ?? false
     this.#ended = request.signal
@@ -151,8 +185,7 @@ class Tunnel {
     const isTcp = this.#tcpPort !== undefined
     const web = this.#kind.type === originType ? originTunnelName(this.#host) : this.#host
     const host = isTcp ? tcpTunnelName(this.#host, this.#tcpPort) : web
-    const target = { host: request.host ?? 'localhost', port: request.port }
-    const check = localCheck(checkOf(request.check ?? 'tcp'), target.host, target.port)
+    const { target, check } = this.#local
     const works = (await check?.()) ?? true
     // The registration at another edge has another key, and must not end a maintenance.
     if (this.#hasRegistered || !request.maintenance)
@@ -246,7 +279,7 @@ class Tunnel {
     this.#request.onOpen?.({ ...this.#kind, name, url, secureUrl, edge: edge.address })
     if (!works)
       this.#request.onWarning?.(
-        `port ${this.#request.port} fails its health check, so this machine gets no clients yet`,
+        `${this.#local.name} fails its health check, so this machine gets no clients yet`,
       )
   }
 }

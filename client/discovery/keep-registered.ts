@@ -7,7 +7,7 @@ import type { SignedRecord } from '../../overlay/records/record.ts'
 import { hasHeartbeat } from '../../services/discovery/instance-targets.ts'
 import { isHttp, parseCheck } from '../../services/health/api/check-definition.ts'
 import { CheckResults, type Thresholds } from '../../services/health/api/check-results.ts'
-import { probeServer } from '../../services/health/io/probe-server.ts'
+import { type ProbedServer, probeServer } from '../../services/health/io/probe-server.ts'
 import type { ServiceRequest } from './registered-services.ts'
 import type { Offer, Registrar, ServiceKind } from './registrar.ts'
 
@@ -30,13 +30,13 @@ const intervalMs = 2000
 const timeoutMs = 10_000
 
 /** `check` is the value of --check. */
-export function localCheck(check: string, host: string, port: number): Keeping['check'] {
+export function localCheck(check: string, server: ProbedServer): Keeping['check'] {
   if (check === 'none') return undefined
   if (!check.startsWith(scriptPrefix)) {
     const parsed = parseCheck(check)
     const { failures, successes, intervalS } = parsed
     const patient = isHttp(parsed) ? { timeoutS: timeoutMs / 1000, ...parsed } : parsed
-    const passes = async () => (await probeServer({ address: host, port }, patient)).state !== 'failing'
+    const passes = async () => (await probeServer(server, patient)).state !== 'failing'
     return Object.assign(passes, { failures, successes, intervalS })
   }
   return () => {

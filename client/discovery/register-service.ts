@@ -67,7 +67,9 @@ export async function registerService(request: RegistrationRequest): Promise<Reg
   // Edges cannot run a script or check a private address. A short lease shows them that this machine does.
   // If edges run the check, a machine that cannot reach its own public address must not remove the service.
   const ownCheck =
-    isScript || hosts.every(isPrivateAddress) ? localCheck(check, hosts[0]!, request.port) : undefined
+    isScript || hosts.every(isPrivateAddress)
+      ? localCheck(check, { address: hosts[0]!, port: request.port })
+      : undefined
   const leaseMs = Math.min(
     request.leaseMs ?? leaseMsDefault,
     keeps && ownCheck ? heartbeatMs : Number.POSITIVE_INFINITY,

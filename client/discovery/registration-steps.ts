@@ -50,7 +50,7 @@ export interface Opened {
   readonly query: () => Promise<ServicesQuery>
 }
 
-export async function openFor(request: OfferRequest): Promise<Opened> {
+export async function openFor(request: Omit<OfferRequest, 'port'>): Promise<Opened> {
   const { network, allow } = request
   refuseEmpty('allow', allow, 'all clients')
   const domain = domainBelow(request.under, network.suffix)
@@ -71,7 +71,13 @@ export function networkOf(text: string): string {
 }
 
 /** Returns the fields of a registration that do not depend on its address. */
-export function describedBy({ name, weight = 1, subtypes = [], tags = [], allow = [] }: OfferRequest) {
+export function describedBy({
+  name,
+  weight = 1,
+  subtypes = [],
+  tags = [],
+  allow = [],
+}: Omit<OfferRequest, 'port'>) {
   return {
     name,
     weight,

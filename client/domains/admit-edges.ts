@@ -3,12 +3,14 @@
 import { Fault } from '../../base/fault.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { admittedList, type ZoneSettings } from '../../resolver/changes/change.ts'
 import type { Draft } from '../../resolver/changes/draft.ts'
-import { listEdges } from '../edges/registry-from-edges.ts'
+import { countedEdges } from '../edges/registry-from-edges.ts'
 import { addressesOf } from '../network/network-profile.ts'
 import { askParent } from './ask-parent.ts'
+import { chooseAdmitted, storedListOf } from './choose-admitted.ts'
 import type { DomainSession } from './domain-session.ts'
-import { type Admission, parseAdmission } from './give-secrets.ts'
+import { type Admitted, parseAdmission } from './give-secrets.ts'
 import { nameServersToEnter } from './name-servers.ts'
 
 /**
@@ -19,16 +21,24 @@ export async function admissionOf(
   session: DomainSession,
   typed: string | undefined,
   onWarning: (text: string) => void,
-): Promise<Admission | undefined> {
-  const { edges: before } = session.zone.log.settings
-  if (typed === undefined)
-    return before ?? (isPrivateNetwork(await addressesOf(session.network)) ? 'all' : undefined)
-  const addresses = parseAdmission(typed)
-  if (addresses === 'all') return addresses
-  await requireNameServers(session, addresses)
-  if (before === 'all' || before?.some(address => !addresses.includes(address)))
+): Promise<Admitted | undefined> {
+  const { log } = session.zone
+  const { edges: before, admitted } = log.settings
+  const named = typed === undefined ? undefined : parseAdmission(typed)
+  if (named === 'all') return { edges: named }
+  // A key of the domain cannot change the list.
+  if (named === undefined && (typeof before !== 'object' || session.key !== undefined)) {
+    const edges = before ?? (isPrivateNetwork(await addressesOf(session.network)) ? 'all' : undefined)
+    return edges && { edges, admitted }
+  }
+  const stored = storedListOf(log)
+  const chosen = await chooseAdmitted(await session.chain(), named, stored, onWarning)
+  if (named === undefined) return chosen
+  await requireNameServers(session, chosen.edges as readonly string[])
+  const kept = [chosen.edges, chosen.admitted ?? []].flat()
+  if (before === 'all' || stored.items.some(item => !kept.includes(item)))
     onWarning('Edges that are no longer admitted know the current secrets. Replace the keys of the domain.')
-  return addresses
+  return chosen
 }
 
 /** A name server without the zone-signing key could not answer. */
@@ -52,13 +62,15 @@ async function requireNameServers(
 }
 
 /** Adds the admitted edges to a change if they differ from those of the log. */
-export function admit(draft: Draft, edges: Admission | undefined): void {
-  if (edges !== undefined && `${edges}` !== `${draft.log.settings.edges}`) draft.extras.edges = edges
+export function admit(draft: Draft, choice: Admitted | undefined): void {
+  const textOf = ({ edges, admitted }: ZoneSettings): string => `${edges} ${admitted}`
+  if (choice !== undefined && textOf(choice) !== textOf(draft.log.settings))
+    Object.assign(draft.extras, choice)
 }
 
 /** Returns the name servers to enter at the registrar. */
 export async function nameServersFor(session: DomainSession): Promise<NameServer[]> {
-  const { edges } = session.zone.log.settings
+  const edges = admittedList(session.zone.log.settings)
   const chain = await session.chain()
-  return nameServersToEnter(chain, (await session.claim()).claim, await listEdges(chain), edges)
+  return nameServersToEnter(chain, (await session.claim()).claim, await countedEdges(chain), edges)
 }

@@ -5,6 +5,7 @@ import { parseListenAddress } from '../../base/io/listen-address.ts'
 import { type ClaimEntry, noSite } from '../../registry-contract/names/domain-claims.ts'
 import { confirmationHost, type NameServer } from '../../registry-contract/names/name-servers.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
+import { admittedList } from '../../resolver/changes/change.ts'
 import { impliedRecords } from '../../resolver/changes/implied-records.ts'
 import { checkGlueOf, cutOffSuffix } from '../checks/domain-glue.ts'
 import { leftoverDelegation } from '../checks/leftover-delegation.ts'
@@ -89,7 +90,11 @@ export async function checkSession(
   const edgeAt = (address: string) => edges.find(({ addresses }) => addresses.includes(address))
   const hosts = parent.isDelegated ? parent.ownHosts : await nameServersFor(session)
   const { suffix } = (await session.chain()).addresses
-  const glue = checkGlueOf(claim, parent, hosts, { edges, suffix, admitted: zone.log.settings.edges })
+  const glue = checkGlueOf(claim, parent, hosts, {
+    edges,
+    suffix,
+    admitted: admittedList(zone.log.settings) ?? 'all',
+  })
   const newServers = glue.addresses
     .filter(address => !address.includes(':'))
     .map(address => ({ address, port: edgeAt(address)?.dnsPort ?? 53 }))

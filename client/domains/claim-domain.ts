@@ -4,7 +4,7 @@ import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-tr
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { warnOfOutdatedEdges } from '../edges/edge-features.ts'
-import { listClaims, listEdges } from '../edges/registry-from-edges.ts'
+import { countedEdges, listClaims } from '../edges/registry-from-edges.ts'
 import { labelOf } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
@@ -47,7 +47,7 @@ export async function claimDomain(request: ClaimRequest): Promise<DomainClaim> {
   const siteOwner = await ownerOfSite(chain, label)
   const planned = await new Addition(chain, request).claim({ ...request, domain, site: label })
   const { before, call, released, transaction } = planned
-  const [edges, claims] = await Promise.all([listEdges(chain), listClaims(chain, domain)])
+  const [edges, claims] = await Promise.all([countedEdges(chain), listClaims(chain, domain)])
   // The sequencer of a team chooses the owner, and with it the token.
   const made = addresses.builtIn && (await ownClaim(chain, domain, (await chain.usedWallet()).address))?.claim
   const claim = made?.site === planned.claim.site ? made : planned.claim

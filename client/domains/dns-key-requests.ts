@@ -36,7 +36,7 @@ export interface NewDnsKeyRequest extends DnsKeyRequest {
   readonly isReadOnly?: boolean
   /** Keep the secret from all edges, so RFC 2136 needs a bridge. */
   readonly isLocal?: boolean
-  /** Admits edges to the secrets of the domain: `all`, or addresses separated by commas. */
+  /** Admits edges to the secrets of the domain: `all`, or addresses or keys separated by commas. */
   readonly edges?: string | undefined
   /** A TSIG key of another provider, in BIND's format, to use instead of a new secret. */
   readonly tsigFile?: string | undefined

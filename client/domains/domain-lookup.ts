@@ -25,7 +25,7 @@ import { flagBits } from '../../resolver/wire/header.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { pairHosts } from '../../services/domains/api/name-server-pair.ts'
-import { listClaims, listEdges } from '../edges/registry-from-edges.ts'
+import { countedEdges, listClaims } from '../edges/registry-from-edges.ts'
 import { parentFromEdge, queryEdge } from '../io/edge-dns.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { askParent } from './ask-parent.ts'
@@ -103,7 +103,7 @@ export async function findParent(
 ): Promise<LookupResult> {
   const own = await createDelegationLookup({ roots, timeoutMs: 2000, totalMs: 15_000 }).find(domain)
   if (own.kind !== 'unclear' || chain.addresses.builtIn === undefined) return own
-  const edges = (await listEdges(chain)).slice(0, askedMax)
+  const edges = (await countedEdges(chain)).slice(0, askedMax)
   const told = await Promise.all(edges.map(edge => parentFromEdge(endpointOf(edge), domain, keysTimeoutMs)))
   return told.find(Boolean) ?? own
 }
@@ -128,7 +128,7 @@ export async function domainState(
   const [claims, finding, edges] = await Promise.all([
     listClaims(chain, domain),
     findParent(chain, domain, roots),
-    listEdges(chain),
+    countedEdges(chain),
   ])
   const result = await evaluateOn(
     chain,

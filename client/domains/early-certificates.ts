@@ -3,6 +3,7 @@
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { wildcardFor } from '../../base/text/wildcard-names.ts'
+import { weeklyCertificatesMax } from '../../config/certificate-settings.ts'
 import { impliedNames, showsClaimedSite } from '../../resolver/changes/implied-records.ts'
 import { targetOf } from '../../resolver/changes/name-index.ts'
 import { addressKinds, type RecordSet, setKey } from '../../resolver/changes/record-sets.ts'
@@ -24,9 +25,6 @@ export interface CheckedCertificate extends EarlyCertificate {
   /** Addresses of edges that do not have the certificate yet. */
   readonly missingAt: readonly string[]
 }
-
-/** Let's Encrypt issues this many new certificates a week for one registered domain. */
-const weeklyMax = 50
 
 /** Whether a set is the `record` of an early certificate. Only the present provider needs it. */
 export const isChallengeAlias = ({ type, entries }: RecordSet): boolean =>
@@ -82,10 +80,10 @@ export function earlyCertificates(
 export function certificateWarnings(domain: string, sets: readonly RecordSet[]): string[] {
   const hosts = siteHosts(domain, sets)
   const { size } = new Set([...hosts].map(host => certificateOf(host, hosts)))
-  if (size <= weeklyMax) return []
+  if (size <= weeklyCertificatesMax) return []
   return [
-    `the hosts need ${size} certificates, and Let's Encrypt issues ${weeklyMax} a week for a domain: get them ` +
-      'before the name servers change, or give * a SITE record, whose certificate covers all hosts beside it',
+    `the hosts need ${size} certificates, and Let's Encrypt issues ${weeklyCertificatesMax} a week for a domain: ` +
+      'get them before the name servers change, or give * a SITE record, whose certificate covers all hosts beside it',
   ]
 }
 

@@ -1,12 +1,14 @@
 // Gives secrets to the edges that an owner admits: a zone-signing key, or the secret of a key for RFC 2136.
 
 import { fromHex } from '../../base/bytes.ts'
+import { isListed, isPeerKey } from '../../base/edge-list.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { parseIpv4 } from '../../base/ip-address.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { sealBox } from '../../overlay/io/sealed-box.ts'
 import { type PeerId, peerIdOf, publicKeyOf } from '../../overlay/peer-id.ts'
 import {
+  admittedList,
   type LogId,
   type Secret,
   type Signing,
@@ -25,7 +27,10 @@ import { provenEdges } from '../edges/registry-from-edges.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
+/** The value of --edges: `all`, or IPv4 addresses and keys. */
 export type Admission = NonNullable<ZoneSettings['edges']>
+/** The admitted edges as a change states them. */
+export type Admitted = { readonly edges: Admission } & Pick<ZoneSettings, 'admitted'>
 
 /** Maximum direct recipients. The other admitted edges get the secret from them. */
 const recipientsMax = 16
@@ -36,36 +41,57 @@ export const admissionHint =
 /** Reads the option --edges. Fault input/invalid. */
 export function parseAdmission(typed: string): Admission {
   if (typed === 'all') return typed
-  const addresses = [...new Set(typed.split(',').map(text => text.trim()))].sort()
-  const wrong = addresses.find(address => parseIpv4(address) === undefined)
+  const addresses = [...new Set(typed.split(',').map(text => text.trim().toLowerCase()))].sort()
+  const wrong = addresses.find(address => parseIpv4(address) === undefined && !isPeerKey(address))
   if (wrong !== undefined)
-    throw new Fault('input/invalid', `--edges: ${JSON.stringify(wrong)} is not an IPv4 address`, {
-      hint: admissionHint,
-    })
+    throw new Fault(
+      'input/invalid',
+      `--edges: ${JSON.stringify(wrong)} is not an IPv4 address or the key of an edge`,
+      {
+        hint: admissionHint,
+      },
+    )
   return addresses
 }
 
 /** Returns the keys of admitted edges. Faults: input/invalid, net/unreachable, chain/*. */
-export async function recipientsOf(chain: OpenChain, domain: string, admitted: Admission): Promise<PeerId[]> {
+export async function recipientsOf(chain: OpenChain, domain: string, choice: Admitted): Promise<PeerId[]> {
   const registered = await provenEdges(chain)
-  if (admitted === 'all')
+  const admitted = admittedList(choice)
+  if (admitted === undefined)
     return rendezvous(
       domain,
       registered.map(({ peerKey }) => peerIdOf(fromHex(peerKey)!)),
       recipientsMax,
     )
-  const unknown = admitted.find(address => !registered.some(({ addresses }) => addresses[0] === address))
+  const unknown = admitted.find(
+    item => !isPeerKey(item) && !registered.some(({ addresses }) => addresses[0] === item),
+  )
   if (unknown !== undefined)
     throw new Fault('input/invalid', `no edge is registered at ${unknown}`, {
       hint: '`inxt status` lists the edges.',
     })
+  const edges = registered
+    .map(({ addresses: [address = ''], peerKey }) => ({ address, peerKey }))
+    .filter(edge => isListed(admitted, edge))
+  const keys = edges.map(({ peerKey }) => peerKey)
   // Anybody can register any address, so the key must answer there.
   await using channel = await PrivateEdges.open(chain)
-  const chosen = rendezvous(domain, admitted, recipientsMax)
-  const proofs = await Promise.all(chosen.map(address => channel.prove({ address }).catch(withoutFault)))
+  const addresses = [...new Set(edges.map(({ address }) => address))]
+  const proofs = await Promise.all(
+    rendezvous(domain, addresses, recipientsMax).map(address =>
+      channel.prove({ address, keys }).catch(withoutFault),
+    ),
+  )
   const peers = proofs.flatMap(proof => proof?.peer ?? [])
   if (peers.length > 0) return peers
-  throw new Fault('net/unreachable', `none of the admitted edges answers: ${admitted.join(', ')}`)
+  throw new Fault(
+    'net/unreachable',
+    `none of the admitted edges answers: ${addresses.join(', ') || 'all have left'}`,
+    {
+      hint: admissionHint,
+    },
+  )
 }
 
 export function sealSecret(

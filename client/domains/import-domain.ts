@@ -234,7 +234,7 @@ export async function storeImport(
     const { signing } = next.log.settings
     // A colleague may have signed the zone meanwhile, and may be entering that DS record.
     if (signing && next.log.hasZone && `${signing.keys}` !== `${prepared?.signing.keys}`) prepared = undefined
-    if (prepared !== undefined || request.edges !== undefined) admit(next, edges)
+    if (prepared !== undefined || request.edges !== undefined || edges?.admitted) admit(next, edges)
     if (prepared !== undefined) next.extras.signing = prepared.signing
     else if (signing && !next.log.hasZone)
       Object.assign(next.extras, { signing: null, unusedKeys: signing.team })

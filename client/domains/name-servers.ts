@@ -9,20 +9,16 @@ import type { OpenChain } from '../wallet/chain-access.ts'
 
 type Chain = Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>
 
-/** `admitted` is the setting `edges` of the domain's log. Faults of the chain. */
+/** `admitted` is the list of the domain's log. Faults of the chain. */
 export async function nameServersToEnter(
   chain: Chain,
   claim: ClaimEntry,
   edges: readonly RegisteredEdge[],
-  admitted?: 'all' | readonly string[],
+  admitted?: readonly string[],
 ): Promise<NameServer[]> {
   const { suffix } = chain.addresses
   const { isTrusted } = await standingOf(chain, claim)
-  return nameServersOf(claim, edges, {
-    suffix,
-    isTrusted,
-    admitted: admitted === 'all' ? undefined : admitted,
-  })
+  return nameServersOf(claim, edges, { suffix, isTrusted, admitted })
 }
 
 /** Returns the closest domain above `domain` that the team of a private network has added. */

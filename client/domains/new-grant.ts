@@ -8,7 +8,7 @@ import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import type { TsigKey } from '../../resolver/transfer/tsig.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import type { DomainSession } from './domain-session.ts'
-import { type Admission, recipientsOf, sealSecret } from './give-secrets.ts'
+import { type Admitted, recipientsOf, sealSecret } from './give-secrets.ts'
 
 const secretBytes = 32
 
@@ -16,7 +16,7 @@ const secretBytes = 32
 export async function newGrant(
   session: DomainSession,
   rights: Pick<Grant, 'name' | 'names' | 'types'>,
-  edges: Admission | undefined,
+  edges: Admitted | undefined,
   imported?: TsigKey,
 ): Promise<{ grant: Grant; secret: Uint8Array }> {
   const { domain, zone } = session

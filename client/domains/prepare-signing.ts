@@ -41,7 +41,7 @@ import { changeZone } from './change-zone.ts'
 import { dsTextsOf, entryKeyTextsOf, keysAt } from './check-move.ts'
 import { type ChosenKeys, chooseKeys, type KeyChoices, openFolder } from './choose-keys.ts'
 import type { DomainSession } from './domain-session.ts'
-import { type Admission, recipientsOf, signingOf } from './give-secrets.ts'
+import { type Admitted, recipientsOf, signingOf } from './give-secrets.ts'
 import { dependsOnEdges, keyOctets, requireStillValid } from './guard-domain.ts'
 import { hasKeysAtHand, requireAcceptedKeys } from './known-keys.ts'
 import { inheritedOf, inheritedUntilS, requireDsKnown, withDsSeen, withKeysInUse } from './replace-keys.ts'
@@ -96,7 +96,7 @@ export interface PreparedSigning {
 export async function prepareSigning(
   session: DomainSession,
   parent: Parent,
-  edges: Admission,
+  edges: Admitted,
   options: SigningChoices,
   purpose: Purpose = 'maintain',
 ): Promise<PreparedSigning> {

@@ -8,6 +8,7 @@ import { holderOf } from '../../registry-contract/names/team.ts'
 import type { Security } from '../../resolver/delegation/evaluate-claims.ts'
 import { resultText } from '../../resolver/delegation/explain-domain-problem.ts'
 import { type GlueChange, glueChanges } from '../checks/glue.ts'
+import { admissionFindings, edgesToAsk, findingText } from '../edges/dwindling-edges.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import { claimantNames } from './claimant-names.ts'
@@ -49,6 +50,8 @@ export interface DomainReport {
   readonly pending: { readonly claim: ClaimEntry; readonly servers: readonly NameServer[] } | undefined
   /** What stands in the way of those name servers. */
   readonly warning: string | undefined
+  /** What the owner should do about the admitted edges, on an open network. */
+  readonly edgeWarnings: readonly string[]
 }
 
 /**
@@ -115,5 +118,8 @@ export async function readDomain(
     ),
     pending,
     warning: pending && (await undelegatedSuffix(chain, domain, pending.servers)),
+    edgeWarnings: chain.addresses.builtIn
+      ? []
+      : (await admissionFindings(await edgesToAsk(chain), domain)).map(findingText),
   }
 }

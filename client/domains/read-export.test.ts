@@ -257,3 +257,14 @@ test('a CNAME to a site of the network gets a warning that names the SITE record
     'the CNAME of docs.example.com does not select the site manual: replace it with SITE manual',
   ])
 })
+
+test('text after the data of a record is named', () => {
+  for (const line of ['a ALIAS b.test. c.test.', 'a ALIAS b.test. // why', 'a A 192.0.2.1 // why'])
+    assert.throws(() => read(line), /export:1:\d+: unexpected text/, line)
+  for (const data of ['"x" // why', '"x" # why', '"x",', "'x y'", '( "x"\nb TXT "y" )'])
+    assert.match(read(`a TXT ${data}`).warnings.join(), /a string of its own/, data)
+  for (const target of ['b.test.,', 'https://b.test/'])
+    assert.match(read(`a CNAME ${target}`).warnings.join(), /needs one host name/, target)
+  for (const line of ['a TXT word', 'a TXT "x" "y" ; why', 'a CNAME 1.0/25.2.0.192.in-addr.arpa.'])
+    assert.deepEqual(read(line).warnings, [], line)
+})

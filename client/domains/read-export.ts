@@ -66,7 +66,7 @@ const rootSoa = /^(\$ORIGIN[ \t]+\.\s+)@([ \t]+\d+[ \t]+IN[ \t]+SOA[ \t]+(\S+\.)
 const strayWord = /\tArray(?=[ \t]*\r?$)/gm
 const aliasType = /(?:ALIAS|ANAME|AWS[ \t]+ALIAS[ \t]+(\w+))/.source
 /** After the target, cli53 writes its zone and whether Route 53 follows its health. */
-const aliasData = /([^\s;]+)(?:[ \t]+[^\s;]+[ \t]+(true))?[^;\r]*/.source
+const aliasData = /([^\s;]+)(?:[ \t]+[^\s;]+[ \t]+(?:(true)|false))?([^;\r]*)/.source
 const aliasLine = new RegExp(
   `^(\\S*(?:[ \\t]+(?:\\d\\w*|IN))*[ \\t]+)${aliasType}[ \\t]+${aliasData}(.*)`,
   'i',
@@ -195,7 +195,7 @@ function standardLine(line: string): string {
   const [, head, policy, comment = ''] = barePolicyLine.exec(line) ?? []
   if (policy !== undefined && /[ ;]/.test(policy.trim()))
     return `${head}"${policy.trim()}" ; unquoted ${comment}`
-  return line.replace(aliasLine, '$1CNAME $3 ; alias=$2 evaluate=$4 $5')
+  return line.replace(aliasLine, '$1CNAME $3$5 ; alias=$2 evaluate=$4 $6')
 }
 
 /** Takes the records of a transfer, or of queries. */

@@ -31,6 +31,7 @@ import { readPages } from '../../resolver/changes/read-pages.ts'
 import { domainApi, type SignedChange } from '../../services/domains/api/domains.ts'
 import { requireCurrentEdges } from '../edges/edge-features.ts'
 import type { OnProgress } from '../operations/progress.ts'
+import { outdatedPartnerWarning } from '../partners/outdated-partner.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import { graceMs, timeoutMs, withGrace } from './ask-with-grace.ts'
 import { awaitCertificates } from './await-certificates.ts'
@@ -61,7 +62,7 @@ export interface ZoneOptions {
 }
 
 /** What an edge says about itself with the changes of a domain. */
-type EdgeState = Pick<ResponseOf<typeof domainApi.read>, 'unheard' | 'bytesMax'>
+type EdgeState = Pick<ResponseOf<typeof domainApi.read>, 'unheard' | 'bytesMax' | 'room'>
 
 /** A read of several pages. */
 interface Download {
@@ -95,6 +96,7 @@ export class RemoteZone {
   #isClaimMissing = false
   /** The lowest limit of the edges that state one. */
   #bytesMax = Number.POSITIVE_INFINITY
+  #room = Number.POSITIVE_INFINITY
   /** Whether all edges answered the last read. */
   #isInStep = false
   /** Undefined once the whole log is read. */
@@ -211,6 +213,7 @@ export class RemoteZone {
     const limits = states.flatMap(({ bytesMax }) => bytesMax ?? [])
     const silent = this.#edges.length <= readFromMax ? this.#edges.filter(edge => !answers.has(edge)) : []
     this.#bytesMax = Math.min(...limits)
+    this.#room = Math.min(...states.flatMap(({ room }) => room ?? []))
     this.#isInStep = limits.length === this.#edges.length
     this.#unheard = silent
       .map(({ address }) => address)
@@ -367,6 +370,7 @@ export class RemoteZone {
           abandoned.push(stampOf(change))
           break
         }
+        for (const text of result.warnings ?? []) warnings.add(text)
         if (body === bodies.at(-1))
           return {
             ...result,
@@ -399,7 +403,7 @@ export class RemoteZone {
   }
 
   async #store(change: Change): Promise<ChangeResult> {
-    const result = await this.#spread(change, await this.#propose(change))
+    const result = await this.#spread(change, ...(await this.#propose(change)))
     if (result.confirmed.length >= this.#needed()) return result
     const what = `only ${result.confirmed.join(', ')} stored the change, and not ${result.unconfirmed.join(', ')}`
     throw new Fault('dns/too-few-copies', what)
@@ -407,19 +411,31 @@ export class RemoteZone {
 
   #requireRoom(bodies: readonly string[]): void {
     let log = this.#log
-    if (bodies.reduce((sum, { length }) => sum + length, log.bytes) <= this.#bytesMax) return
+    const sum = bodies.reduce((sum, { length }) => sum + length, log.bytes)
+    if (sum <= Math.min(this.#bytesMax, this.#room)) return
     let bytes = 0
+    let bytesWithAdded = 0
     for (const body of bodies) {
       const next = runToEnd(log.withVerified([readChange({ body, signature: '' })]))
-      if (next.bytes > log.bytes) bytes = Math.max(bytes, next.bytes)
+      if (next.bytes > log.bytes) {
+        bytes = Math.max(bytes, next.bytes)
+        if (next.hasMoreRecordsThan(log)) bytesWithAdded = Math.max(bytesWithAdded, next.bytes)
+      }
       log = next
     }
-    if (bytes <= this.#bytesMax) return
-    const what = `the records of ${log.id.domain} need ${sizeText(bytes)}, and edges store ${sizeText(this.#bytesMax)}`
-    throw new Fault('bytes/too-large', what, {
-      meaning: 'Nothing was changed.',
-      hint: 'Delegate a part of the zone, or ask the operators of the edges to raise zones.bytesMax.',
-    })
+    const refusal = (limit: string, hint: string): Fault =>
+      new Fault('bytes/too-large', `the records of ${log.id.domain} need ${sizeText(bytes)}, and ${limit}`, {
+        meaning: 'Nothing was changed.',
+        hint,
+      })
+    if (bytes > this.#bytesMax) {
+      const hint = 'Delegate a part of the zone, or ask the operators of the edges to raise zones.bytesMax.'
+      throw refusal(`edges store ${sizeText(this.#bytesMax)}`, hint)
+    }
+    if (bytesWithAdded > this.#room) {
+      const hint = 'Ask the operators of the edges for more memory, or to raise zones.totalBytesMax.'
+      throw refusal(`an edge has room for ${sizeText(this.#room)}`, hint)
+    }
   }
 
   async #add(
@@ -485,13 +501,13 @@ export class RemoteZone {
     return this.#held.size === Math.min(readFromMax, this.#edges.length)
   }
 
-  /** Returns the edge that accepted the change. */
-  async #propose({ signed }: Change): Promise<EdgeEndpoint> {
+  /** Returns the edge that accepted the change, and its answer. */
+  async #propose({ signed }: Change): Promise<[EdgeEndpoint, ChangeAnswer]> {
     let failure: unknown
     for (const edge of this.answering) {
       try {
-        await this.#send(edge, { changes: this.#log.beyond(this.#held.get(edge)!), proposed: signed })
-        return edge
+        const changes = this.#log.beyond(this.#held.get(edge)!)
+        return [edge, await this.#send(edge, { changes, proposed: signed })]
       } catch (error) {
         const isOfEdge =
           isEdgeFailure(error) || isFault(error, 'store/full') || isFault(error, 'state/unwritten')
@@ -502,9 +518,10 @@ export class RemoteZone {
     throw failure
   }
 
-  async #spread(change: Change, first: EdgeEndpoint): Promise<ChangeResult> {
+  async #spread(change: Change, first: EdgeEndpoint, answer: ChangeAnswer): Promise<ChangeResult> {
     const before = this.#log
     const confirmed = new Set([first])
+    const answers = [answer]
     this.#log = runToEnd(before.withVerified([change]))
     await withGrace(
       this.#edges,
@@ -513,14 +530,20 @@ export class RemoteZone {
         // A compaction must arrive together with the changes before it.
         if (edge === first || (change.compaction && !this.#held.has(edge))) return
         const changes = [...before.beyond(this.#held.get(edge) ?? before.ids()), change.signed]
-        const { ids } = await this.#send(edge, { changes }, signal)
-        if (ids.includes(change.id)) confirmed.add(edge)
+        const answer = await this.#send(edge, { changes }, signal)
+        answers.push(answer)
+        if (answer.ids.includes(change.id)) confirmed.add(edge)
       },
     )
     for (const edge of confirmed) this.#held.set(edge, this.#log.ids())
     const addresses = (isConfirmed: boolean): string[] =>
       this.#edges.flatMap(edge => (confirmed.has(edge) === isConfirmed ? edge.address : [])).sort()
-    return { change, confirmed: addresses(true), unconfirmed: addresses(false) }
+    return {
+      change,
+      confirmed: addresses(true),
+      unconfirmed: addresses(false),
+      ...(answers.some(one => one.hasOutdatedPartner) && { warnings: [outdatedPartnerWarning] }),
+    }
   }
 
   #send(edge: EdgeEndpoint, body: Omit<ChangeBody, 'owner'>, signal?: AbortSignal) {
@@ -530,6 +553,7 @@ export class RemoteZone {
   }
 }
 
+type ChangeAnswer = ResponseOf<typeof domainApi.change>
 type ChangeBody = { owner: string; changes: readonly Change['signed'][]; proposed?: Change['signed'] }
 
 const tooFew = (what: string): Fault =>

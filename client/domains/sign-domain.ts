@@ -28,7 +28,7 @@ import { servedKeys, zoneOpener } from './served-records.ts'
 import { timeText } from './zone-keys.ts'
 
 export interface SignDomainRequest extends DomainRequest, SigningChoices {
-  /** Admits edges to the secrets of the domain: `all`, or addresses separated by commas. */
+  /** Admits edges to the secrets of the domain: `all`, or addresses or keys separated by commas. */
   readonly edges?: string | undefined
   /** Only continue a rollover, and ask no registry for DNSSEC. */
   readonly advance?: boolean | undefined
@@ -166,12 +166,12 @@ async function withdraw(
   choices: SigningChoices,
 ): Promise<string | undefined> {
   const { log } = session.zone
-  const { signing, edges } = log.settings
+  const { signing, edges, admitted } = log.settings
   if (!signing || edges === undefined || !log.hasZone || isPresigned(log)) return 'the edges do not sign it'
   if (isWithdrawn(signing)) return undefined
   let prepared: PreparedSigning
   try {
-    prepared = await prepareSigning(session, parent, edges, choices, 'withdraw')
+    prepared = await prepareSigning(session, parent, { edges, admitted }, choices, 'withdraw')
   } catch (error) {
     if (!isFault(error)) throw error
     return error.message

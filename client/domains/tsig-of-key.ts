@@ -9,6 +9,7 @@ import { keyAlgorithm, keyAuthor, keyStatement } from '../../resolver/changes/ch
 import { keyLogName } from '../../resolver/changes/key-log.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
+import { chooseAdmitted } from './choose-admitted.ts'
 import { type Admission, recipientsOf, sealSecret } from './give-secrets.ts'
 import { RemoteZone } from './remote-zone.ts'
 
@@ -18,6 +19,7 @@ export interface TsigRequest {
   readonly team?: string | undefined
   /** Edges that get the secret, and so can change every domain of the key. A private network admits all. */
   readonly edges?: Admission | undefined
+  readonly onWarning?: (text: string) => void
 }
 
 export interface Tsig {
@@ -47,8 +49,10 @@ export async function setUpTsig(chain: OpenChain, request: TsigRequest): Promise
     hkdfSync('sha256', Buffer.from(privateKey.slice(2), 'hex'), network, 'inxt TSIG secret', 32),
   )
   const { by } = keyAuthor(secret)
+  const admitted =
+    edges === 'all' ? { edges } : await chooseAdmitted(chain, edges, undefined, request.onWarning)
   const grant = {
-    ...sealSecret(id, by, secret, await recipientsOf(chain, id.domain, edges)),
+    ...sealSecret(id, by, secret, await recipientsOf(chain, id.domain, admitted)),
     name: 'tsig',
     names: [],
     types: [],
@@ -63,7 +67,7 @@ export async function setUpTsig(chain: OpenChain, request: TsigRequest): Promise
     { by: 'owner', sign: text => wallet.sign(text) },
     'give the secret to the edges',
     draft => {
-      if (draft.log.keys.length === 0) Object.assign(draft.extras, { edges, grant })
+      if (draft.log.keys.length === 0) Object.assign(draft.extras, admitted, { grant })
     },
   )
   const name = id.domain

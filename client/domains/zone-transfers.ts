@@ -122,7 +122,8 @@ export async function setPrimary(request: PrimaryRequest): Promise<RecordChange>
   const key = await readTsigFile(request.tsigFile)
   const { by } = keyAuthor(key.secret)
   const known = zone.log.keys.find(({ id }) => id === by)
-  const added = known === undefined ? await importKey(session, key, request.tsigFile) : undefined
+  const added =
+    known === undefined ? await importKey(session, key, request.tsigFile, request.onWarning) : undefined
   const { names, types, name } = requireShared(zone.log, known ?? added?.grant, request.tsigFile)
   if (!names.includes('*') || !types.includes('*'))
     throw new Fault('input/invalid', `the key ${name} may not change all records, as a transfer does`)
@@ -142,8 +143,13 @@ export async function setPrimary(request: PrimaryRequest): Promise<RecordChange>
   return { ...change, difference: withoutImpliedLines(change.difference) }
 }
 
-async function importKey(session: DomainSession, key: TsigKey, file: string) {
-  const edges = await admissionOf(session, undefined, () => {})
+async function importKey(
+  session: DomainSession,
+  key: TsigKey,
+  file: string,
+  onWarning = (_text: string): void => {},
+) {
+  const edges = await admissionOf(session, undefined, onWarning)
   if (edges === undefined)
     throw new Fault('input/invalid', `${session.domain} admits no edges to the secret in ${file}`, {
       hint: `Import the key first: inxt key dns add ${session.domain} primary --tsig-file ${file} --edges LIST`,

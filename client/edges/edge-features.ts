@@ -21,6 +21,8 @@ type Reports = readonly {
   readonly status: Announcement | undefined
 }[]
 
+type StatusReport = Awaited<ReturnType<typeof readFeatures>>[number]
+
 export interface MissingFeature {
   readonly addresses: readonly string[]
   /** Such as `192.0.2.1 runs release 0.6.0, which lacks the hand-over of zones`. */
@@ -45,7 +47,10 @@ export function readFeatures(edges: readonly EdgeEndpoint[], timeoutMs = 3000) {
 
 /** Works like `readFeatures`, but an edge that does not answer gets the latest status that the others remember. */
 export async function recallFeatures(edges: readonly EdgeEndpoint[]): Promise<Reports> {
-  const reports = await readFeatures(edges)
+  return withRemembered(await readFeatures(edges))
+}
+
+export function withRemembered(reports: readonly StatusReport[]): Reports {
   const remembered = reports.flatMap(({ status }) => status?.peerFeatures ?? [])
   remembered.sort((a, b) => b.startedAt - a.startedAt)
   return reports.map(({ edge, status }) => ({

@@ -19,7 +19,7 @@ import {
   zoneFileName,
 } from '../../resolver/dnssec/validate-publication.ts'
 import { openValidated } from '../../resolver/owner-zones/zone-entry.ts'
-import { admittedByZone } from '../../resolver/zone/admitted-edges.ts'
+import { admittedByZone, type EdgeAddress } from '../../resolver/zone/admitted-edges.ts'
 import { canHaveAddresses } from '../../resolver/zone/domain-zone.ts'
 import { readBlocksFrom, readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -29,6 +29,8 @@ import { listEdges } from './registry-from-edges.ts'
 
 export interface AdmittedEdges {
   readonly edges: readonly RegisteredEdge[]
+  /** The keys of all admitted edges. Another edge may have taken over the address of one. */
+  readonly keys: readonly string[]
   /** Whether every edge of the network is admitted. */
   readonly isOpen: boolean
 }
@@ -59,7 +61,7 @@ export async function admittedEdges(
   )
   if (edges.length === 0)
     throw new Fault('net/unreachable', `none of the edges that may serve ${name} answers`)
-  return { edges, isOpen: isAdmitted === undefined }
+  return { edges, keys: admitted.map(({ peerKey }) => peerKey), isOpen: isAdmitted === undefined }
 }
 
 /** Reads the zone with the CID `zone` from the edges. Returns undefined if all edges are admitted. */
@@ -77,14 +79,16 @@ export function admissionOf(
   files: PublishedFiles,
   name: string,
   host: string,
-): ((edge: Pick<RegisteredEdge, 'addresses'>) => boolean) | undefined {
+): ((edge: Pick<RegisteredEdge, 'addresses'> & Pick<EdgeAddress, 'peerKey'>) => boolean) | undefined {
   const result = validatePublication(files, Math.floor(Date.now() / 1000))
   if ('refusal' in result)
     throw new Fault('config/invalid', `the zone of ${name} is not served: ${result.why}`)
   const zone = openValidated(result.zone, files, name)
   if (!result.zone.isSigned && canHaveAddresses(zone, zone.apex)) return undefined
   const isAdmitted = admittedByZone(zone, host)
-  return isAdmitted && (({ addresses }) => isAdmitted({ address: addresses.find(isIPv4) ?? '' }))
+  return (
+    isAdmitted && (({ addresses, peerKey }) => isAdmitted({ address: addresses.find(isIPv4) ?? '', peerKey }))
+  )
 }
 
 export async function readZoneFiles(live: readonly EdgeEndpoint[], root: string): Promise<PublishedFiles> {

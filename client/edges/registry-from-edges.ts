@@ -3,7 +3,7 @@
 
 import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { callEdge, type EdgeEndpoint, endpointOf } from '../../base/io/edge-client.ts'
 import {
   claimsOn,
   confirmClaims,
@@ -18,6 +18,7 @@ import { takeFirstEdges } from '../io/first-reads.ts'
 import { addressesOf, isDevnet, type Network, type NetworkEdge } from '../network/network-profile.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import { type OpenChain, openEndpoints, type Patience } from '../wallet/chain-access.ts'
+import { edgeReports, isDead } from './status.ts'
 
 /** Edges that are queried at a time. Each of them knows the others, and can look up the holders of a CID. */
 const askedMax = 8
@@ -52,6 +53,24 @@ export async function listEdges({ rpc, addresses, edges }: EdgeSource): Promise<
     if (!isFault(error)) throw error
     return askEdges(edges, error, async edge => requireSome((await callEdge(edge, edgeApi.edges)).edges))
   }
+}
+
+/** Returns those of `edges` that gossip has given up. */
+export async function findDead(edges: readonly RegisteredEdge[]): Promise<ReadonlySet<RegisteredEdge>> {
+  const reports = await edgeReports({ edges: edges.map(endpointOf) })
+  const statuses = reports.map(({ status }) => status)
+  return new Set(edges.filter((_, i) => !statuses[i] && isDead(reports[i]!.edge.address, statuses)))
+}
+
+/** As `listEdges`, without the lapsed entries of dead edges. An edge of release 0.7.0 serves without renewing. */
+export async function countedEdges(source: EdgeSource): Promise<readonly RegisteredEdge[]> {
+  return await withoutAbandoned(await listEdges(source))
+}
+
+export async function withoutAbandoned(edges: readonly RegisteredEdge[]): Promise<readonly RegisteredEdge[]> {
+  if (!edges.some(({ isLapsed }) => isLapsed)) return edges
+  const dead = await findDead(edges)
+  return edges.filter(edge => !(edge.isLapsed && dead.has(edge)))
 }
 
 /** As `listEdges`, but the key and the IPv4 address in the list of an edge are confirmed on the chain. */
@@ -109,7 +128,7 @@ export async function changeBlocksOf(
 }
 
 export async function edgesInRegistry(source: EdgeSource): Promise<NetworkEdge[]> {
-  const registered = await listEdges(source)
+  const registered = await countedEdges(source)
   return registered
     .flatMap(({ addresses: [address], dnsPort, httpPort, httpsPort, overlayPort, peerKey }) =>
       address === undefined ? [] : [{ address, dnsPort, httpPort, httpsPort, overlayPort, peerKey, pid: 0 }],

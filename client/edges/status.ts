@@ -2,7 +2,8 @@
 
 import { type EdgeStatus, edgeApi, type ProblemKind } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { realClock } from '../../base/io/clock.ts'
+import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
 import type { Network, NetworkEdge } from '../network/network-profile.ts'
 
@@ -13,6 +14,8 @@ export interface EdgeReport {
 }
 
 const timeoutMs = 3000
+/** Lets an edge answer that only gossip cannot reach. */
+const deadMsMin = 500
 
 export const stalledHint =
   'Unless the chain itself has stopped, their operators must add working endpoints to chain.rpc. `inxt doctor` shows ' +
@@ -22,15 +25,54 @@ export function hasProblem({ problems }: Pick<EdgeStatus, 'problems'>, kind: Pro
   return problems?.some(problem => problem.kind === kind) ?? false
 }
 
-/** Requests the status of every edge of the network, all at the same time. */
-export function edgeReports({ edges }: Pick<Network, 'edges'>): Promise<EdgeReport[]> {
-  return Promise.all(
-    edges.map(async edge => ({
-      edge,
-      status: await callEdge(edge, edgeApi.status, { timeoutMs }).catch(() => undefined),
-    })),
-  )
+type Statuses = readonly (EdgeStatus | undefined)[]
+
+const standingAt = ({ members }: EdgeStatus, address: string): string[] =>
+  members.flatMap(({ host, standing }) => (host === address ? standing : []))
+
+/**
+ * Whether the gossip of an open network has given up an edge: all that answered have declared it dead, or forgotten it.
+ * An edge that answered is not dead.
+ */
+export function isDead(address: string, statuses: Statuses): boolean {
+  const answers = statuses.filter(status => status !== undefined)
+  const hasGivenUp = (status: EdgeStatus): boolean =>
+    status.chain.sequencer === undefined &&
+    status.address !== address &&
+    standingAt(status, address).every(standing => standing === 'dead')
+  return answers.length > 0 && answers.every(hasGivenUp)
 }
+
+/** Requests the status of every edge at the same time. Dead edges get only a little longer than the others took. */
+export async function edgeReports<Edge extends EdgeEndpoint = NetworkEdge>({
+  edges,
+}: {
+  readonly edges: readonly Edge[]
+}): Promise<{ readonly edge: Edge; readonly status: EdgeStatus | undefined }[]> {
+  const beganAt = realClock.now()
+  const pending = new Map(edges.map(edge => [edge, new AbortController()]))
+  const answers: EdgeStatus[] = []
+  // An edge that has just started knows no other, so one that merely lacks an edge proves nothing.
+  const isHopeless = ({ address }: Edge): boolean =>
+    isDead(address, answers) && (answers.length > 1 || standingAt(answers[0]!, address).length > 0)
+  let cancel = (): void => {}
+  const ask = async ([edge, { signal }]: [Edge, AbortController]) => {
+    const status = await callEdge(edge, edgeApi.status, { timeoutMs, signal }).catch(() => undefined)
+    pending.delete(edge)
+    if (status !== undefined) answers.push(status)
+    cancel()
+    if (pending.size > 0 && [...pending.keys()].every(isHopeless))
+      cancel = realClock.after(Math.max(deadMsMin, realClock.now() - beganAt), () => {
+        for (const request of pending.values()) request.abort()
+      })
+    return { edge, status }
+  }
+  return await Promise.all([...pending].map(ask))
+}
+
+/** The fault of a request that is not sent to a dead edge. */
+export const deadFault = (): Fault =>
+  new Fault('net/unreachable', 'the other edges have lost contact with it')
 
 /** The edges that answer now. Fault net/unreachable if none does. */
 export async function liveEdges(network: Pick<Network, 'edges'>): Promise<readonly NetworkEdge[]> {
@@ -67,7 +109,7 @@ export function noEdgeAnswers(edges: readonly NetworkEdge[]): Fault {
   return new Fault('net/unreachable', what, {
     hint: edges.some(({ pid }) => pid !== 0)
       ? '`inxt devnet` starts them again.'
-      : 'Check that they are running, and that this machine can reach them. `sudo inxt doctor` on a server ' +
-        'finds the cause.',
+      : 'Check that they are running, and that this machine can reach them. Their operator finds the cause ' +
+        'with `inxt doctor` on a server.',
   })
 }

@@ -163,8 +163,8 @@ async function change(
     const signature = await wallet.sign(secretText(name, secret))
     const message = utf8(JSON.stringify({ ...secret, signature, copies }))
     await askInTurn(admitted.edges, async ({ addresses: [address = ''], httpPort }) => {
-      const { peer } = await channel.prove({ address })
-      const edge = channel.encrypted({ address, httpPort })
+      const { peer } = await channel.prove({ address, keys: admitted.keys })
+      const edge = channel.encrypted({ address, httpPort, keys: admitted.keys })
       const body = sealBox(message, publicKeyOf(peer), secretsPurpose)
       return callEdge(edge, publisherApi.setSecret, { params: { name }, body, timeoutMs })
     })

@@ -9,7 +9,7 @@ import { isEncrypted } from '../encryption/keep-encrypted.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
 import type { Flaw } from './flaw.ts'
 import { type Finding, type GateOptions, passGate, withoutAllowed } from './gate.ts'
-import { type LiveSite, liveContenthash } from './live-site.ts'
+import { type LiveSite, liveContenthash, liveHistoryOf } from './live-site.ts'
 import { type CommitOptions, commitOf, findOlderCommit, type NextCommit } from './older-commit.ts'
 import { hasStartPage } from './start-page.ts'
 
@@ -17,6 +17,7 @@ interface Version {
   readonly root: CID
   readonly get: GetBlock
   readonly flaws?: readonly Flaw[] | undefined
+  readonly isDryRun?: boolean
 }
 
 const lookupsAtOnce = 16
@@ -28,24 +29,36 @@ export async function checkFiles(
   isLive: boolean,
   options: GateOptions,
 ): Promise<void> {
-  await passGate(await compareFiles(site, next, isLive, options), options)
+  const findings = await compareFiles(site, next, isLive, options)
+  if (isLive && !next.isDryRun) for (const { loss } of next.flaws ?? []) await loss?.forget()
+  await passGate(findings, options)
 }
 
 /** May run during the upload, because an older commit discloses nothing. Faults: publish/*, chain/*. */
 export async function checkCommit(site: LiveSite, next: NextCommit, options: CommitOptions): Promise<void> {
-  await passGate(await findOlderCommit(site, next, options.repository), options)
+  await passGate(await findOlderCommit(liveHistoryOf(site), next, options.repository), options)
 }
 
-/** The folder of a preview was inspected before its upload. Faults: publish/stopped, chain/*. */
-export async function checkPromotion(site: LiveSite, next: Version, options: CommitOptions): Promise<void> {
+/** Returns the version's commit. Its folder was inspected before the upload. Faults: publish/stopped, chain/*. */
+export async function checkPromotion(
+  site: LiveSite,
+  next: Version,
+  options: CommitOptions,
+): Promise<string | undefined> {
   const root = formatCid(next.root)
+  const notes = await site.notes()
+  const commit = commitOf(notes, root)
+  const previewedAt = notes.find(({ isPreview, versions }) => isPreview && versions[0]?.root === root)?.at
   const findings = await Promise.all([
     compareFiles(site, next, true, options),
-    site
-      .notes()
-      .then(notes => findOlderCommit(site, { root, commit: commitOf(notes, root) }, options.repository)),
+    findOlderCommit(
+      { ...liveHistoryOf(site), notes: async () => notes },
+      { root, commit, previewedAt },
+      options.repository,
+    ),
   ])
   await passGate(findings.flat(), options)
+  return commit
 }
 
 async function compareFiles(
@@ -60,12 +73,12 @@ async function compareFiles(
   const flaws = (next.flaws ?? []).flatMap(flaw => withoutAllowed(flaw, allow) ?? [])
   if (flaws.length === 0 && !lacksStartPage) return []
   const root = await liveRootOf(site)
-  if (root === undefined) return flaws
+  if (root === undefined) return flaws.filter(({ loss }) => !loss)
   // An encrypted site hides its paths, so nobody can tell whether a flaw is new.
   if ((await isEncrypted(next.root, next.get)) && (await isEncrypted(root, site.get)))
-    return flaws.map(flaw => ({ ...flaw, isWarning: true }))
+    return flaws.map(flaw => ({ ...flaw, isWarning: !(flaw.loss && isLive) }))
   const live = versionFiles(site.get, root)
-  const findings = (await Promise.all(flaws.map(flaw => splitByLive(flaw, live)))).flat()
+  const findings = (await Promise.all(flaws.map(flaw => splitByLive(flaw, live, isLive)))).flat()
   if (lacksStartPage && (await answers(live)))
     findings.push({
       check: 'no-start-page',
@@ -82,7 +95,7 @@ async function liveRootOf({ edges, name, rights }: LiveSite): Promise<CID | unde
 }
 
 /** Turns the part of a flaw that is live already into a warning. What cannot be read counts as new. */
-async function splitByLive(flaw: Flaw, live: VersionFiles): Promise<Finding[]> {
+async function splitByLive(flaw: Flaw, live: VersionFiles, goesLive: boolean): Promise<Finding[]> {
   const isLive = (path: string) => flaw.isIn(live, path).catch(withoutFault)
   const advice = `The same is true of the live version. ${flaw.advice}`
   const warning = { ...flaw, advice, isWarning: true }
@@ -91,6 +104,8 @@ async function splitByLive(flaw: Flaw, live: VersionFiles): Promise<Finding[]> {
   const areLive: (boolean | undefined)[] = []
   for (let i = 0; i < paths.length; i += lookupsAtOnce)
     areLive.push(...(await Promise.all(paths.slice(i, i + lookupsAtOnce).map(isLive))))
+  if (flaw.loss)
+    return [{ ...flaw, isWarning: !goesLive, paths: paths.filter((_, i) => areLive[i] !== false) }]
   return [
     { ...warning, paths: paths.filter((_, i) => areLive[i]) },
     { ...flaw, paths: paths.filter((_, i) => !areLive[i]) },

@@ -1,7 +1,14 @@
 // The checks of the gate, and the exceptions that an owner states as `CHECK` or `CHECK:PATTERN`.
 
 const fileChecks = ['ignored-files', 'image-secrets', 'leftover-files', 'lfs-pointers'] as const
-const checks = [...fileChecks, 'project-root', 'no-start-page', 'older-commit'] as const
+const checks = [
+  ...fileChecks,
+  'project-root',
+  'mistyped-rules',
+  'no-start-page',
+  'older-commit',
+  'unfinished-merge',
+] as const
 
 export type Check = (typeof checks)[number]
 

@@ -31,9 +31,38 @@ test('no permanent exception is suggested for an older commit', async () => {
   await assert.rejects(passGate(found, {}), { hint: /add --allow no-start-page --allow older-commit\.$/ })
 })
 
+test('no permanent exception is suggested for an unfinished merge or build', async () => {
+  for (const check of ['unfinished-merge', 'leftover-files'] as const)
+    await assert.rejects(passGate([{ check, what: '', advice: 'Finish it.' }], {}), {
+      hint: `Finish it. If it is intended, add --allow ${check}.`,
+    })
+})
+
 test('a caller that can ask gets the findings, and decides', async () => {
   await passGate(ignored('a'), {
     askToAllow: async ({ details }) => details?.[0] === 'Ignored: a. Remove them.',
   })
   await assert.rejects(passGate(ignored('a'), { askToAllow: async () => false }), { code: 'publish/stopped' })
+})
+
+test('a stop says whether the version is private, incomplete or outdated', async () => {
+  const finding = (check: Finding['check']): Finding => ({ check, what: 'Found', advice: 'Mend it.' })
+  for (const [findings, kinds] of [
+    [[...ignored('a'), { ...finding('older-commit'), isWarning: true }], 'private'],
+    [[finding('older-commit')], 'outdated'],
+    [[...ignored('a'), finding('lfs-pointers'), finding('no-start-page')], 'private and incomplete'],
+  ] as const)
+    await assert.rejects(passGate(findings, {}), {
+      meaning: `The version seems to be ${kinds}, so the site stays as it is.`,
+    })
+})
+
+test('after a refusal, the hint names no exception', async () => {
+  await assert.rejects(
+    passGate(ignored('a'), { askToAllow: async () => false }),
+    ({ hint }: { hint: string }) => {
+      assert.match(hint, /^Remove them\./)
+      return !hint.includes('allow')
+    },
+  )
 })

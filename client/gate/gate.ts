@@ -30,6 +30,18 @@ export interface GateOptions {
 }
 
 const exceptionsShown = 5
+const kinds: Readonly<Record<Check, string>> = {
+  'ignored-files': 'private',
+  'image-secrets': 'private',
+  'project-root': 'private',
+  'leftover-files': 'incomplete',
+  'lfs-pointers': 'incomplete',
+  'no-start-page': 'incomplete',
+  'unfinished-merge': 'incomplete',
+  'mistyped-rules': 'faulty',
+  'older-commit': 'outdated',
+}
+const inWorkflow = 'To pass an option, start this workflow by hand, and put it in PUBLISH_OPTIONS.'
 
 /** Faults: publish/stopped, and input/invalid for an unknown exception. */
 export async function passGate(findings: readonly Finding[], options: GateOptions): Promise<void> {
@@ -44,7 +56,12 @@ export async function passGate(findings: readonly Finding[], options: GateOption
     return
   const advice = new Set(stops.map(finding => finding.advice))
   throw new Fault('publish/stopped', stops.map(headlineOf).join('\n'), {
-    hint: [...advice, ...(askToAllow ? [] : [howToAllow(stops)])].join(' '),
+    meaning: `The version seems to be ${kindsOf(stops)}, so the site stays as it is.`,
+    hint: [
+      ...advice,
+      ...(askToAllow ? [] : [howToAllow(stops)]),
+      ...('PUBLISH_OPTIONS' in process.env ? [inWorkflow] : []),
+    ].join(' '),
   })
 }
 
@@ -62,6 +79,10 @@ export function withoutAllowed<Found extends Finding>(
   return paths.length > 0 ? { ...finding, paths } : undefined
 }
 
+function kindsOf(stops: readonly Finding[]): string {
+  return new Intl.ListFormat('en-GB').format(new Set(stops.map(({ check }) => kinds[check])))
+}
+
 function headlineOf({ what, paths }: Finding): string {
   return printableText(paths ? `${what}: ${listed(paths)}` : what)
 }
@@ -70,14 +91,19 @@ function paragraphOf(finding: Finding): string {
   return `${headlineOf(finding)}. ${printableText(finding.advice)}`
 }
 
+/** Without paths, `leftover-files` is an interrupted build. */
+function isTemporary({ check, paths }: Finding): boolean {
+  return check === 'older-commit' || check === 'unfinished-merge' || (check === 'leftover-files' && !paths)
+}
+
 function howToAllow(stops: readonly Finding[]): string {
   // A permanent exception would let every later mistake through.
-  if (stops.some(({ check }) => check === 'older-commit'))
+  if (stops.some(isTemporary))
     return `If it is intended, add ${stops.map(({ check }) => `--allow ${check}`).join(' ')}.`
   const entries = stops.flatMap(({ check, paths }) => {
     if (paths === undefined) return check
     return paths.length > exceptionsShown ? `${check}:PATTERN` : paths.map(path => exceptionFor(check, path))
   })
-  const list = entries.map(entry => JSON.stringify(entry)).join(', ')
+  const list = [...new Set(entries)].map(entry => JSON.stringify(entry)).join(', ')
   return `If it is intended, add "allow": [${list}] to inxt.json, or pass each entry with --allow.`
 }

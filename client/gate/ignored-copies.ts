@@ -2,12 +2,16 @@
 //
 // Builds also generate ignored files beside their sources. So what this build wrote, and what the pages use, is public.
 
-import { statSync } from 'node:fs'
+import { createHash } from 'node:crypto'
+import { createReadStream, statSync } from 'node:fs'
 import { join, sep } from 'node:path'
+import { pipeline } from 'node:stream/promises'
+import { unreadable } from '../../base/io/file.ts'
 import { createSelection, type SelectionOptions } from '../../content/io/excluded-files.ts'
 import { type FolderScan, requireFolder, type ScannedFile } from '../../content/io/scan-folder.ts'
 import { serverOnlyFiles } from '../../content/io/server-only-files.ts'
 import { isAsset } from '../../services/publish/api/smoke-test-paths.ts'
+import { isCiJob } from '../project/git-checkout.ts'
 import { repositoryOf } from '../project/repository.ts'
 import { type Flaw, hasFile } from './flaw.ts'
 import { listFiles, listIgnored, outermostMatch, publicFiles } from './ignored-files.ts'
@@ -35,7 +39,9 @@ export async function findIgnoredCopies(
   scan: FolderScan,
   options: CopyOptions,
 ): Promise<Flaw | undefined> {
-  const copies = await listCopies(requireFolder(folder), scan, options)
+  const all = await listCopies(requireFolder(folder), scan, options)
+  // A job has generated its ignored folders. A single file among tracked ones may be a credential that a step wrote.
+  const copies = isCiJob(process.env) ? all.filter(({ entry }) => !entry.endsWith('/')) : all
   const entries = new Map((await privateAmong(copies, scan)).map(({ path, entry }) => [path, entry]))
   if (entries.size === 0) return undefined
   return {
@@ -85,18 +91,43 @@ async function listCopies(output: string, scan: FolderScan, options: CopyOptions
   const byEntry = Map.groupBy(originals, ({ entry }) => entry)
   const { isIncluded } = createSelection(output, options)
   const inclusionOf = outermostMatch(path => isIncluded(path.replace(/\/$/, '')))
-  return [...scan.files.values()].flatMap(file => {
+  const isSource = (path: string) => !join(repository, path).startsWith(output + sep)
+  const sizeOf = (path: string) => sizeBefore(join(repository, path), options.buildStartedAt)
+  // Ignored folders are not searched for other names, because caches and packages are full of originals.
+  const single = [...ignored].filter(path => !path.endsWith('/') && isSource(path))
+  const bySize = Map.groupBy(single, sizeOf)
+  let shared: Map<number | undefined, string[]> | undefined
+
+  async function isAmong(paths: readonly string[], file: ScannedFile): Promise<boolean> {
+    for (const path of paths)
+      if ((await hashOf(join(repository!, path))) === (await hashOf(file.source))) return true
+    return false
+  }
+
+  async function entryOf(file: ScannedFile): Promise<string | undefined> {
     const path = file.path.normalize()
-    const original = [...parentsOf(path, path.length), path]
-      .flatMap(entry => byEntry.get(entry) ?? [])
-      .find(({ parent }) => {
-        const source = join(repository, parent, file.path)
-        return !source.startsWith(output + sep) && isOriginal(source, file, options.buildStartedAt)
-      })
-    return original && !tracked?.has(path) && !inclusionOf(file.path)
-      ? { ...file, entry: original.entry }
-      : []
-  })
+    if (file.content || tracked?.has(path) || inclusionOf(file.path)) return undefined
+    const namesakes = [...parentsOf(path, path.length), path].flatMap(entry => byEntry.get(entry) ?? [])
+    for (const { parent, entry } of namesakes) {
+      const source = parent + file.path
+      if (isSource(source) && sizeOf(source) === file.sizeBytes && (await isAmong([source], file)))
+        return entry
+    }
+    if (file.sizeBytes === 0 || !(await isAmong(bySize.get(file.sizeBytes) ?? [], file))) return undefined
+    // The ignored file may itself be the copy, such as an editor's backup of a page.
+    shared ??= Map.groupBy(
+      (await listFiles(repository!, '--cached', '--others', '--exclude-standard')) ?? [],
+      one => (isSource(one) ? sizeBefore(join(repository!, one)) : undefined),
+    )
+    return (await isAmong(shared.get(file.sizeBytes) ?? [], file)) ? undefined : path
+  }
+
+  const copies: Copy[] = []
+  for (const file of scan.files.values()) {
+    const entry = await entryOf(file)
+    if (entry !== undefined) copies.push({ ...file, entry })
+  }
+  return copies
 }
 
 /** Returns '', `a/` and `a/b/` for `a/b/c` and for `a/b/c/`. */
@@ -105,12 +136,21 @@ function parentsOf(entry: string, depth = depthMax): string[] {
   return ['', ...parents.slice(0, depth)]
 }
 
-function isOriginal(source: string, copy: ScannedFile, buildStartedAt = Number.POSITIVE_INFINITY): boolean {
+async function hashOf(path: string): Promise<string> {
+  const hash = createHash('sha256')
+  await pipeline(createReadStream(path), hash).catch(cause => {
+    throw unreadable(path, cause)
+  })
+  return hash.digest('hex')
+}
+
+/** Returns undefined for what is no file, and for a file that the build wrote. */
+function sizeBefore(path: string, buildStartedAt = Number.POSITIVE_INFINITY): number | undefined {
   try {
-    const { size, mtimeMs, ctimeMs } = statSync(source)
+    const file = statSync(path)
     // An unpacked file may be dated in the future, and a hard link renews the time of the last change.
-    return size === copy.sizeBytes && Math.min(mtimeMs, ctimeMs) < buildStartedAt
+    return file.isFile() && Math.min(file.mtimeMs, file.ctimeMs) < buildStartedAt ? file.size : undefined
   } catch {
-    return false
+    return undefined
   }
 }

@@ -12,7 +12,7 @@ import { serverOnlyFiles } from '../../content/io/server-only-files.ts'
 import { ruleFiles } from '../../edge/sites/rule-files.ts'
 import { isAsset } from '../../services/publish/api/smoke-test-paths.ts'
 import { repositoryOf } from '../project/repository.ts'
-import { git } from '../project/run-git.ts'
+import { requireGit } from '../project/run-git.ts'
 import { type Flaw, hasFile } from './flaw.ts'
 
 /** Takes a relative path, which ends with '/' for a folder. */
@@ -24,7 +24,7 @@ export const publicFiles = new Set<string>([...ruleFiles, 'robots.txt', 'sitemap
 const companionEnding = /(?<=\.(m?js|css))\.(map|gz|br|LICENSE\.txt)$/
 /** Webpack's names for the parts of a bundle, which no file spells out. */
 const chunkName = /((^|\/)\d+(\.[\w-]+)*|\.chunk)\.(m?js|css)$/
-export const isPage = (path: string): boolean => /\.html?$/i.test(path)
+const isPage = (path: string): boolean => /\.html?$/i.test(path)
 /** A page may also name a private file, as in `action="config.php"`. */
 const isForBrowsers = (path: string): boolean => isAsset(path) || isPage(path)
 /** Number of an ignored folder's files that are looked up in the live version. */
@@ -105,14 +105,11 @@ export function outermostMatch(matches: (path: string) => boolean): (path: strin
 async function askGit(top: string): Promise<IsIgnored | undefined> {
   const repository = repositoryOf(top)
   if (repository === undefined) return undefined
+  // This comes first, because git fails to list the ignored files from deep inside an ignored folder.
+  if (repository !== top && ![...((await listFiles(top, '--cached')) ?? [])].some(isPage)) return undefined
   const ignored = await listIgnored(top)
-  // Git may be missing, or refuse the repository of another user.
-  if (ignored === undefined) return readIgnoreFile(top)
-  if (ignored.size === 0 || ignored.has('./')) return undefined
-  if (repository !== top) {
-    const tracked = ignored.has('index.html') ? undefined : await listFiles(top, '--cached')
-    if (![...(tracked ?? [])].some(isPage)) return undefined
-  }
+  if (!ignored?.size || ignored.has('./')) return undefined
+  if (repository !== top && ignored.has('index.html')) return undefined
   return path => ignored.has(path.normalize())
 }
 
@@ -133,7 +130,7 @@ export async function listIgnored(folder: string): Promise<Set<string> | undefin
 /** Returns paths in NFC, because git and the file system of macOS may disagree. */
 export async function listFiles(folder: string, ...filters: string[]): Promise<Set<string> | undefined> {
   // The tag of -t protects a space at the start of the first name.
-  const text = await git(folder, '-c', 'core.fsmonitor=', 'ls-files', '-z', '-t', ...filters)
+  const text = await requireGit(folder, '-c', 'core.fsmonitor=', 'ls-files', '-z', '-t', ...filters)
   if (text === undefined) return undefined
   return new Set(text.split('\0').flatMap(line => line.slice(2).normalize() || []))
 }

@@ -5,7 +5,6 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { bytesOfFile, scanFolder } from '../../content/io/scan-folder.ts'
 import { createSteps } from '../operations/progress.ts'
-import { BuildOutput } from '../project/build-output.ts'
 import { importSite } from '../publish/hash-folder.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { resolveIn } from '../site-checks/local-site.ts'
@@ -13,6 +12,9 @@ import { versionFiles } from '../smoke-test/version-files.ts'
 import type { CopyOptions } from './ignored-copies.ts'
 import { inspectFolder } from './inspect-folder.ts'
 import { commit, type Files, gitIn, lfsPointer, write } from './testing-repository.ts'
+
+// These tests describe a laptop, wherever they run.
+for (const name of ['CI', 'TF_BUILD', 'JENKINS_URL']) delete process.env[name]
 
 function folderWith(t: TestContext, files: Files, add: typeof write = write): string {
   const folder = mkdtempSync(join(tmpdir(), 'inxt-gate-'))
@@ -99,30 +101,45 @@ test('a copied file of any type is found, unless the pages use it or the build w
   }
 })
 
-test('an ignored document is found by its text, whatever the address of its page', async t => {
-  const text = "---\ntitle: Pay\n---\n# Next year\nThe board's plan is to *raise* all\nsalaries in spring.\n"
-  const page = '<h1>Next year</h1><p>The board&rsquo;s plan is to <em>raise</em> all salaries in spring.</p>'
-  const many = Object.fromEntries(Array.from({ length: 5000 }, (_, i) => [`big/${i}`, '']))
-  const rows: [ignored: string, files: Files, expected: string][] = [
-    ['a.md', { 'content/a.md': text, 'content/b.md': '# Next year' }, 'content/a.md'],
-    ['drafts', { 'drafts/2027/a.md': text.replaceAll('\n', '\r\n') }, 'drafts/'],
-    ['a.md', { 'a.md': '# Next year\n\nRemember to write about the new office.' }, ''],
-    ['a.md', { 'a.md': `${text}\nOld ending`, 'content/b.md': text }, ''],
-    ['a.md', { 'a.md': text, 'src/page.tsx': page }, ''],
-    ['a.md', { 'a.md': '', 'out/a.md': text }, ''],
-    ['node_modules', { 'node_modules/theme/a.md': text }, ''],
-    ['a.html', { 'a.html': `---\nlayout: page\n---\n${page}{% include footer.html %}` }, 'a.html'],
-    ['pay', { 'pay/index.html': `---\n---\n${page}` }, 'pay/'],
-    ['a.html', { 'a.html': '---\n---\n<h1><p><em>Hi</em></p></h1>' }, ''],
-    ['old', { 'old/a.html': `<main>${page}</main>` }, ''],
-    ['big\nz.md', { ...many, 'big/deep/a.md': text, 'z.md': text }, 'z.md'],
+test('only an exact copy counts, also under another name', async t => {
+  const rows: [Files, string][] = [
+    [{ 'static/a.sql': 'members', 'out/a.sql': 'example' }, ''],
+    [{ 'data/a.sql': 'members', 'out/a-3f.txt': 'members' }, 'a-3f.txt'],
+    [{ 'a.sql': 'example', 'static/a.txt': 'example', 'out/a.txt': 'example' }, ''],
+    [{ 'notes.md': '- Search', 'out/a.html': '<button>Search</button>' }, ''],
   ]
-  for (const [ignored, files, expected] of rows) {
-    const site = { '.gitignore': `out\n${ignored}`, 'out/index.html': '', 'out/pay/index.html': page }
-    const output = join(folderWith(t, { ...site, ...files }, commit), 'out')
-    assert.equal(await flawsOf(output), expected, Object.keys(files).join())
-    assert.equal(await flawsOf(output, { buildStartedAt: Date.now() - 60_000 }), '')
+  for (const [files, expected] of rows) {
+    const folder = folderWith(t, { '.gitignore': 'out\n*.sql\n*.md', 'out/index.html': '', ...files }, commit)
+    assert.equal(await flawsOf(join(folder, 'out')), expected, Object.keys(files).join())
   }
+})
+
+test('in CI, the copies of an ignored folder pass, but not an ignored file in a tracked folder', async t => {
+  const files = empty('www/index.html www/key.json www/raw/a.md out/index.html out/key.json out/raw/a.md')
+  const folder = folderWith(t, { '.gitignore': 'out\nkey.json\nraw', ...files }, commit)
+  t.mock.property(process, 'env', { ...process.env, CI: 'false' })
+  assert.equal(await flawsOf(join(folder, 'out')), 'key.json,raw/a.md')
+  process.env.CI = 'true'
+  assert.equal(await flawsOf(join(folder, 'out')), 'key.json')
+  assert.equal(await flawsOf(join(folder, 'www')), 'key.json,raw/')
+})
+
+test('a merge stops until it is committed', async t => {
+  const folder = folderWith(t, { 'index.html': 'first' }, commit)
+  gitIn(folder, ['checkout', '-b', 'sale'])
+  const sale = commit(folder, { 'index.html': 'sale' })
+  gitIn(folder, ['checkout', 'main'])
+  commit(folder, { 'index.html': 'news' })
+  assert.throws(() => gitIn(folder, ['cherry-pick', 'sale']))
+  assert.equal(await flawsOf(folder), 'unfinished-merge')
+  gitIn(folder, ['cherry-pick', '--abort'])
+  assert.throws(() => gitIn(folder, ['merge', 'sale']))
+  gitIn(folder, ['add', '--all'])
+  assert.equal(await flawsOf(folder), 'unfinished-merge')
+  commit(folder, { 'index.html': 'both' })
+  // The hook post-merge sees this state.
+  write(folder, { '.git/MERGE_HEAD': `${sale}\n` })
+  assert.equal(await flawsOf(folder), '')
 })
 
 test('what a submodule ignores is found', async t => {
@@ -183,8 +200,8 @@ test('tracked, included and excluded files pass, and so does a folder without gi
   assert.equal(await flawsOf(folder, { ignore: ['private'] }), '')
 })
 
-test('.gitignore decides if git fails, and for a folder that was sent to the dashboard', async t => {
-  assert.equal(await flawsOf(folderWith(t, { ...club, '.git': 'damaged' })), 'backup.sql,private/')
+test('a failure of git stops, and .gitignore decides for a folder that was sent to the dashboard', async t => {
+  await assert.rejects(flawsOf(folderWith(t, { ...club, '.git': 'damaged' })), /git cannot read/)
   assert.equal(await flawsOf(folderWith(t, club), { isConfined: true }), 'backup.sql,private/')
 })
 
@@ -244,26 +261,4 @@ test('an ignored folder that is live may get new images, but no new data', async
   assert.equal(await isLive(t, folder, live), true)
   write(folder, empty('files/salaries.csv'))
   assert.equal(await isLive(t, folder, live), false)
-})
-
-test('an ignored document is live only if its page shows some of it already', async t => {
-  const text = 'Our plans. We raise all salaries in spring.'
-  const files = { '.gitignore': 'out\na.md', 'news/a.md': text, 'out/index.html': `<h1>News</h1>${text}` }
-  const output = join(folderWith(t, files, commit), 'out')
-  assert.equal(await isLive(t, output, { 'index.html': '<h1>News</h1>' }), false)
-  assert.equal(await isLive(t, output, { 'index.html': '<h1>News</h1>Our plans. None yet.' }), true)
-})
-
-test("a page of another branch's preview is live only if its content is", async t => {
-  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: folderWith(t, {}) })
-  const base = folderWith(t, {}, commit)
-  const script = { startsEmpty: false, hidesLeftovers: false, isWatched: false, onNote() {} }
-  const output = new BuildOutput(join(base, 'dist'), { ...script, base, draft: 'sale' })
-  gitIn(base, ['checkout', '-b', 'sale'])
-  await output.prepare()
-  write(output.folder, { 'index.html': 'new' })
-  await output.finish(true)
-  gitIn(base, ['checkout', 'main'])
-  assert.equal(await isLive(t, output.folder, { 'index.html': 'old' }), false)
-  assert.equal(await isLive(t, output.folder, { 'index.html': 'new' }), true)
 })

@@ -1,13 +1,15 @@
-// Looks for private and incomplete files in a folder. Nothing here uses the network.
+// Looks for private, incomplete and mistyped files in a folder. Nothing here uses the network.
 
-import type { FolderScan } from '../../content/io/scan-folder.ts'
+import { ignoreMistakes } from '../../content/io/excluded-files.ts'
+import { bytesOfFile, type FolderScan } from '../../content/io/scan-folder.ts'
 import type { Flaw } from './flaw.ts'
 import { type CopyOptions, findIgnoredCopies } from './ignored-copies.ts'
 import { findIgnoredFiles } from './ignored-files.ts'
-import { findIgnoredSources } from './ignored-sources.ts'
 import { findLeftovers } from './leftover-files.ts'
 import { findLfsPointers } from './lfs-pointers.ts'
+import { findMistypedPatterns, findMistypedRules } from './mistyped-rules.ts'
 import { findProjectRoot } from './project-root.ts'
+import { findUnfinishedMerge } from './unfinished-merge.ts'
 
 /** `scan` is not encrypted yet. Fault config/unreadable. */
 export async function inspectFolder(folder: string, scan: FolderScan, options: CopyOptions): Promise<Flaw[]> {
@@ -15,9 +17,11 @@ export async function inspectFolder(folder: string, scan: FolderScan, options: C
     findProjectRoot(scan),
     findIgnoredFiles(folder, scan, options),
     findIgnoredCopies(folder, scan, options),
-    findIgnoredSources(folder, scan, options),
+    options.isConfined ? undefined : findUnfinishedMerge(folder),
     findLeftovers(folder, scan),
     findLfsPointers(scan),
+    findMistypedRules(path => bytesOfFile(scan, path)),
+    findMistypedPatterns(ignoreMistakes(folder, options), [...scan.files.keys()]),
   ])
   return flaws.flat().filter(flaw => flaw !== undefined)
 }

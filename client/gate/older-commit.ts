@@ -1,15 +1,17 @@
-// Finds a version that would replace newer work: a slow build, a repeated CI job, a stale clone or an old preview.
+// Finds a version that would replace work which its publisher has not seen (docs/publishing/checks.md).
 
-import { Fault, withoutFault } from '../../base/fault.ts'
-import type { VersionNote } from '../../services/publish/api/publisher.ts'
+import { Fault } from '../../base/fault.ts'
+import type { NotedVersion, VersionNote } from '../../services/publish/api/publisher.ts'
+import { isCiJob } from '../project/git-checkout.ts'
+import { jobTrigger } from '../project/job-trigger.ts'
+import { git } from '../project/run-git.ts'
 import { cidOf } from '../publish/point-name.ts'
-import { siteHistory, versionsRead } from '../publish/version-history.ts'
-import { compareCommits } from './commit-order.ts'
+import { branchOnceContained, compareCommits, contains, othersCommitted } from './commit-order.ts'
 import type { Finding, GateOptions } from './gate.ts'
-import { type LiveSite, liveContenthash } from './live-site.ts'
+import { wasPublishedHere } from './published-here.ts'
 
 export interface CommitOptions extends GateOptions {
-  /** Folder in the git repository that is asked whether the version's commit is older than the live one. */
+  /** Folder in the git repository that is asked whether the version has seen the live commit. */
   readonly repository?: string | undefined
 }
 
@@ -18,58 +20,110 @@ export interface NextCommit {
   readonly commit: string | undefined
   /** Content hash of the site when the build began. */
   readonly liveBeforeBuild?: string | undefined
+  /** When the build began, in ms since the epoch. */
+  readonly startedAt?: number | undefined
+  /** When the version became a preview, if it is being promoted. */
+  readonly previewedAt?: number | undefined
+}
+
+interface Publisher {
+  readonly name: string
+  /** Whether it is a deploy key instead of a person. */
+  readonly isKey: boolean
+  readonly isOwn: boolean
+}
+
+export interface LiveHistory {
+  readonly name: string
+  readonly contenthash: string
+  readonly notes: () => Promise<readonly VersionNote[]>
+  /** Who published the live version. It costs a request, so it is asked only if something is amiss. */
+  readonly publisher: () => Promise<Publisher | undefined>
 }
 
 /** Faults: publish/conflict, chain/*. */
 export async function findOlderCommit(
-  site: LiveSite,
-  { root, commit, liveBeforeBuild }: NextCommit,
+  site: LiveHistory,
+  next: NextCommit,
   repository: string | undefined,
 ): Promise<Finding[]> {
-  const contenthash = liveContenthash(site.rights)
-  const liveRoot = cidOf(contenthash)
-  if (liveRoot === root) return []
-  const notes = commit && liveRoot ? await site.notes() : []
-  const live = commitOf(
-    notes.filter(({ isPreview }) => !isPreview),
-    liveRoot,
+  const { commit, liveBeforeBuild = site.contenthash, startedAt = 0, previewedAt = Infinity } = next
+  const liveRoot = cidOf(site.contenthash)
+  const isChanged = liveBeforeBuild !== site.contenthash
+  if (liveRoot === next.root || (!commit && !isChanged)) return []
+  const list = (await site.notes()).find(
+    ({ isPreview, versions }) => !isPreview && versions.some(({ root }) => root === liveRoot),
   )
-  const order = commit && live && commit !== live ? await compareCommits(repository, commit, live) : undefined
-  // Of two overlapping CI jobs, the later commit must win even if it finishes last.
-  if (order?.kind === 'newer') return []
-  if (liveBeforeBuild !== undefined && liveBeforeBuild !== contenthash && order?.kind !== 'older')
-    throw new Fault(
-      'publish/conflict',
-      `${site.name} was changed during the build${live ? `, to commit ${short(live)}` : ''}`,
-      {
-        meaning: 'This version may lack that change, so it was not made live.',
-        hint: `See \`inxt history ${site.name}\`. Merge that change, and publish again.`,
-      },
-    )
-  if (!commit || !live || !order) return []
-  const finding = (relation: string, more = ''): Finding => ({
-    check: 'older-commit',
-    what: `Commit ${short(commit)} ${relation} the live commit ${short(live)}${more}`,
-    advice:
-      `Publish a commit that contains ${short(live)}, for example after \`git pull\`. ` +
-      `To go back, use \`inxt rollback ${site.name}\`.`,
-  })
-  const diverged = {
-    ...finding('does not contain'),
-    advice: 'Unless that commit was amended, rebased or squashed, the site loses its changes.',
-    isWarning: true,
+  const live = list?.versions.find(({ root }) => root === liveRoot)
+  const compare = async (one: string | undefined) =>
+    one && live?.commit ? compareCommits(repository, one, live.commit) : 'unknown'
+  const trigger = await jobTrigger(commit)
+  const order = await compare(commit)
+  // A CI job has no reflog, but knows where its branch was before the push.
+  const isPushedOver = order !== 'same' && contains(await compare(trigger?.before))
+  const isSuccessor = order === 'newer' || isPushedOver
+  // The list of kept versions is dated by the start of the job that wrote it.
+  const liveStartedAt = list?.at ?? Infinity
+  if (isChanged && !isSuccessor && liveStartedAt >= (trigger?.at ?? startedAt))
+    throw await conflict(site, live?.commit)
+  if (!commit || !list || !live?.commit) return []
+
+  const stop = async (what: string, advice: string, isWarning = false): Promise<Finding[]> => {
+    const by = (await site.publisher())?.name ?? 'somebody else'
+    const text = `Commit ${short(commit)} ${what} the live commit ${short(live.commit!)}, which ${by} published`
+    return [{ check: 'older-commit', what: text, advice, isWarning }]
   }
-  if (order.kind === 'older') return [finding('is an ancestor of')]
-  if (await wasPublishedBefore(site, notes, commit, live)) return [finding('was first published before')]
-  if (order.kind === 'diverged') return [diverged]
-  if (!('committedAt' in order)) return []
-  // A commit that was made after the live one was published cannot be its ancestor.
-  const mayBeAncestor = order.committedAt <= firstNotedAt(notes, live)
-  if (order.kind === 'unfetched')
-    return [mayBeAncestor ? finding('does not contain', ', which this clone lacks') : diverged]
-  // Stopping would also fail the later of two quick pushes.
-  const advice = 'A shallow clone cannot tell. Fetch the whole history, so that an older commit is stopped.'
-  return mayBeAncestor ? [{ ...finding('may be older than'), advice, isWarning: true }] : []
+  const goBack = `To go back, use \`inxt rollback ${site.name}\`.`
+  const publishNewest = `Publish the newest commit. ${goBack}`
+  const isJob = isCiJob(process.env)
+  const isLate = liveStartedAt >= Math.min(trigger?.at ?? Infinity, previewedAt)
+  const wasReplaced = order !== 'same' && list.versions.some(version => version.commit === commit)
+  // Only a new push brings a commit back.
+  if (isJob && wasReplaced && (isLate || !isPushedOver))
+    return stop('was replaced by', `A repeated job would bring it back. Push a new commit. ${goBack}`)
+  if (contains(order) ? !live.isModified : isPushedOver) return []
+  // A runner may use one clone for all jobs, so that its memory would let a repeated job through.
+  const mayRemember = repository !== undefined && (!isJob || contains(order))
+  if (mayRemember && (await remembers(repository, site.name, commit, live))) return []
+  if (order === 'older') return stop('is an ancestor of', `Run \`git pull\` first. ${goBack}`)
+  if (order === 'lacks')
+    return stop('does not contain', 'Pull or merge that commit, so that the site keeps its changes.')
+  if (order === 'unknown') {
+    if (wasReplaced) return stop('was replaced by', publishNewest)
+    return isLate ? stop('was pushed or previewed before', publishNewest) : []
+  }
+  const by = await site.publisher()
+  // The changes in a job's checkout come from its build.
+  if (by?.isKey || (by?.isOwn && isJob)) return []
+  return by?.isOwn || repository === undefined || (await othersCommitted(repository, live.commit, commit))
+    ? stop(
+        'may lack the uncommitted changes to',
+        'If they were not committed since, the site loses them.',
+        true,
+      )
+    : stop('lacks the uncommitted changes to', 'Have them committed, and pull.')
+}
+
+/** Whether the clone has published the live version, or its branch once contained it. */
+async function remembers(
+  repository: string,
+  name: string,
+  commit: string,
+  live: NotedVersion,
+): Promise<boolean> {
+  // What the clone remembers says nothing about an old preview.
+  if ((await git(repository, 'rev-parse', 'HEAD')) !== commit) return false
+  if (await wasPublishedHere(repository, name, live)) return true
+  return !live.isModified && (await branchOnceContained(repository, live.commit!))
+}
+
+async function conflict(site: LiveHistory, commit: string | undefined): Promise<Fault> {
+  const by = (await site.publisher())?.name
+  const details = `${commit ? `, to commit ${short(commit)}` : ''}${by ? `, by ${by}` : ''}`
+  return new Fault('publish/conflict', `${site.name} was changed during the build${details}`, {
+    meaning: 'This version may lack that change, so it was not made live.',
+    hint: `See \`inxt history ${site.name}\`. If the site lacks your change, publish a commit that contains both.`,
+  })
 }
 
 export function commitOf(notes: readonly VersionNote[], root: string | undefined): string | undefined {
@@ -77,30 +131,3 @@ export function commitOf(notes: readonly VersionNote[], root: string | undefined
 }
 
 const short = (commit: string): string => commit.slice(0, 7)
-
-/** Returns infinity if no note names the commit. */
-function firstNotedAt(notes: readonly VersionNote[], commit: string): number {
-  return Math.min(
-    ...notes.flatMap(({ at, versions }) => (versions.some(one => one.commit === commit) ? at : [])),
-  )
-}
-
-/** Reads the history on chain, because a rollback reorders the kept versions and renews their note. */
-async function wasPublishedBefore(
-  { chain, name }: LiveSite,
-  notes: readonly VersionNote[],
-  commit: string,
-  live: string,
-): Promise<boolean> {
-  const noted = notes.flatMap(({ versions }) => versions)
-  const previewedAt = firstNotedAt(notes, commit)
-  const wasLive = notes.some(note => !note.isPreview && note.versions.some(one => one.commit === commit))
-  if (!wasLive && previewedAt >= firstNotedAt(notes, live)) return false
-  const history = (await siteHistory(chain, name, versionsRead).catch(withoutFault)) ?? []
-  const [ours, theirs] = [commit, live].map(wanted =>
-    history.findLast(({ cid }) => noted.some(one => one.root === cid && one.commit === wanted)),
-  )
-  if (theirs === undefined) return false
-  if (wasLive) return ours !== undefined && ours.block < theirs.block
-  return theirs === history[0] || previewedAt < theirs.at
-}

@@ -77,7 +77,8 @@ async function readPrivateValues({ secretFolders = [], publicValues = [] }: Priv
         if (errorCodeOf(error) === 'EISDIR') return ''
         throw error
       })
-      for (const [name, value] of Object.entries(parseSecretFile(text, file))) all.push([file, name, value])
+      for (const [name, value] of Object.entries(parseSecretFile(text, file).values))
+        all.push([file, name, value])
     }
   }
   const allowed = new Set(

@@ -3,7 +3,7 @@
 import { posix } from 'node:path'
 import { fileText } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { bytesOfFile, type FolderScan } from '../../content/io/scan-folder.ts'
 import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
 import { builtFolders, finishedFolders } from '../project/find-output.ts'
@@ -62,7 +62,7 @@ async function firstWithIndex(files: VersionFiles, folders: readonly string[]): 
 async function readJson(files: VersionFiles, path: string): Promise<Record<string, unknown>> {
   try {
     const bytes = await files.read(path)
-    return Object(bytes && parseJsonText(fileText(bytes)))
+    return Object(bytes && parseJsonText(fileText(bytes), keepLastKey))
   } catch (error) {
     if (isFault(error) || error instanceof SyntaxError) return {}
     throw error

@@ -15,22 +15,16 @@ export function write(folder: string, files: Files): void {
   }
 }
 
-export function gitIn(folder: string, args: readonly string[], date?: string): string {
+export function gitIn(folder: string, args: readonly string[]): string {
   const author = ['-c', 'user.name=Ann', '-c', 'user.email=ann@example.com']
-  const env = { ...process.env, GIT_COMMITTER_DATE: date }
-  return execFileSync('git', [...author, ...args], {
-    cwd: folder,
-    env,
-    encoding: 'utf8',
-    stdio: 'pipe',
-  }).trim()
+  return execFileSync('git', [...author, ...args], { cwd: folder, encoding: 'utf8', stdio: 'pipe' }).trim()
 }
 
 /** Creates the repository if necessary, and returns the hash of the commit. */
-export function commit(folder: string, files: Files, date?: string): string {
+export function commit(folder: string, files: Files): string {
   write(folder, files)
   gitIn(folder, ['init', '--initial-branch=main'])
   gitIn(folder, ['add', '--all'])
-  gitIn(folder, ['commit', '--no-gpg-sign', '--allow-empty', '-m', 'Change the site'], date)
+  gitIn(folder, ['commit', '--no-gpg-sign', '--allow-empty', '-m', 'Change the site'])
   return gitIn(folder, ['rev-parse', 'HEAD'])
 }

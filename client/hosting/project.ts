@@ -3,7 +3,7 @@
 import { readFileSync, statSync } from 'node:fs'
 import { homedir } from 'node:os'
 import { dirname, resolve } from 'node:path'
-import { fromUtf8 } from '../../base/bytes.ts'
+import { asUtf8, fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
@@ -24,7 +24,8 @@ export async function readProject(file: string): Promise<Project> {
     const found = statSync(pathBeside(file, path), { throwIfNoEntry: false })
     // Python's virtual environments are often a folder named `.env`.
     if (!found?.isFile()) return undefined
-    const text = found.size > composeBytesMax ? undefined : fromUtf8(readFileSync(pathBeside(file, path)))
+    const text =
+      found.size > composeBytesMax ? undefined : fromUtf8(asUtf8(readFileSync(pathBeside(file, path))))
     if (text !== undefined && !text.includes('\0')) return text
     throw new Fault('config/invalid', `${path} must be UTF-8 text of at most ${composeBytesMax} bytes`)
   }

@@ -155,7 +155,8 @@ export function memberKeyFile({ suffix, chainId }: Pick<Addresses, 'suffix' | 'c
   return join(settingsFolder(), 'members', `${suffix}-${chainId}.json`)
 }
 
-async function readSource(source: string): Promise<Network> {
+/** Reads the profile at a URL, in a file or a devnet's folder, or of a domain. Faults as for `addNetwork`. */
+export async function readSource(source: string): Promise<Network> {
   if (isEdgeUrls(source)) return (await import('./follow-network.ts')).profileFromEdges(source)
   if (/^https?:\/\//i.test(source)) {
     const text = await download(source)

@@ -22,7 +22,10 @@ export interface ProvenEdge {
   readonly peer: PeerId
 }
 
-type Edge = Pick<EdgeEndpoint, 'address' | 'peerKey'>
+type Edge = Pick<EdgeEndpoint, 'address' | 'peerKey'> & {
+  /** The only keys that may answer at the address, such as those that the owner of a site admits. */
+  readonly keys?: readonly string[] | undefined
+}
 type Registered = EdgeEndpoint & { readonly peerKey: string; readonly overlayPort: number }
 type Encrypted<E> = E & Edge & { readonly connect: () => Promise<Duplex> }
 
@@ -52,8 +55,8 @@ export class PrivateEdges implements AsyncDisposable {
   }
 
   /** Finds the registered key that answers at the address of an edge. Fault net/unreachable. */
-  prove({ address }: Edge): Promise<ProvenEdge> {
-    return this.#tryKeys(address, async edge => {
+  prove(at: Edge): Promise<ProvenEdge> {
+    return this.#tryKeys(at, async edge => {
       const peer = peerOf(edge.peerKey)
       if (await isEarlierEdge(edge)) (await this.connect(peer, 'api')).destroy()
       this.#proven.add(edge)
@@ -67,11 +70,11 @@ export class PrivateEdges implements AsyncDisposable {
 
   /** Requests to the result never use plain HTTP. */
   encrypted<E extends Edge>(edge: E): Encrypted<E> {
-    const claims = this.#claimsTo(edge.address)
+    const claims = this.#claimsTo(edge)
     const known =
       claims.find(one => this.#proven.has(one)) ??
       claims.find(({ peerKey }) => claims.length === 1 || peerKey === edge.peerKey)
-    const connect = () => this.#tryKeys(edge.address, ({ peerKey }) => this.connect(peerOf(peerKey), 'api'))
+    const connect = () => this.#tryKeys(edge, ({ peerKey }) => this.connect(peerOf(peerKey), 'api'))
     return { ...known, ...edge, peerKey: known?.peerKey, connect }
   }
 
@@ -103,13 +106,13 @@ export class PrivateEdges implements AsyncDisposable {
   }
 
   /** Anybody can register any address, so several keys may claim one. */
-  #claimsTo(address: string): Registered[] {
-    return this.#registered.filter(edge => edge.address === address)
+  #claimsTo({ address, keys }: Edge): Registered[] {
+    return this.#registered.filter(edge => edge.address === address && (keys?.includes(edge.peerKey) ?? true))
   }
 
-  async #tryKeys<T>(address: string, use: (edge: Registered) => Promise<T>): Promise<T> {
-    const claims = this.#claimsTo(address)
-    if (claims.length === 0) throw new Fault('net/unreachable', `no edge is registered at ${address}`)
+  async #tryKeys<T>(at: Edge, use: (edge: Registered) => Promise<T>): Promise<T> {
+    const claims = this.#claimsTo(at)
+    if (claims.length === 0) throw new Fault('net/unreachable', `no edge is registered at ${at.address}`)
     return askInTurn(claims, use, error => isFault(error, 'net/unreachable'))
   }
 }

@@ -38,12 +38,12 @@ export async function openValueAccess(
   name: string,
 ): Promise<ValueAccess> {
   const { zonehash } = await readName(chain.reader, chain.addresses, name)
-  const { edges } = await admittedEdges(chain, live, name, cidOf(zonehash))
+  const { edges, keys } = await admittedEdges(chain, live, name, cidOf(zonehash))
   const wallet = await chain.openWallet()
   let grant = { renewAt: 0, text: '' }
   return {
     name,
-    edges: edges.map(edge => channel.encrypted(endpointOf(edge))),
+    edges: edges.map(edge => channel.encrypted({ ...endpointOf(edge), keys })),
     async authorize() {
       const terms = { name, root: valuesRoot, untilAt: Date.now() + grantMs, holder: channel.holder }
       if (Date.now() > grant.renewAt)

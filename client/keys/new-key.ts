@@ -76,7 +76,8 @@ export async function newKey(
   if (!scopes.includes('dns')) return made
   // The key exists by now, so the caller must get its token whatever happens.
   try {
-    return { ...made, tsig: await setUpTsig(chain, { privateKey, team: address, edges }) }
+    const onWarning = (text: string): void => void warnings.push(text)
+    return { ...made, tsig: await setUpTsig(chain, { privateKey, team: address, edges, onWarning }) }
   } catch (error) {
     if (!isFault(error)) throw error
     return { ...made, warnings: [...warnings, `the key does not work for RFC 2136: ${error.message}`] }

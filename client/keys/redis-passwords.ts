@@ -10,6 +10,7 @@ import { encodePassword, passwordText } from '../../registry-contract/signed/red
 import { requireRight } from '../access/rights.ts'
 import { warnOfOutdatedEdges } from '../edges/edge-features.ts'
 import { readAdmission } from '../edges/edges-of-site.ts'
+import { listEdges } from '../edges/registry-from-edges.ts'
 import { PrivateEdges, type ProvenEdge } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { labelOf, type SignedRequest, withWallet } from '../operations/signed-request.ts'
@@ -56,8 +57,15 @@ export async function createRedisAccess(request: RedisRequest): Promise<RedisAcc
   await requireRight(chain, wallet.address, 'values', name)
   const { zonehash } = await readName(chain.reader, chain.addresses, name)
   const isAdmitted = await readAdmission(live, name, `${name}.${suffix}`, cidOf(zonehash))
-  const admitted = live.filter(({ address }) => isAdmitted?.({ addresses: [address] }) ?? true)
-  const edges = await redisEdges(chain, admitted)
+  const entries = isAdmitted && (await listEdges(chain)).filter(isAdmitted)
+  const admitted = live.filter(
+    edge => entries?.some(({ addresses }) => addresses.includes(edge.address)) ?? true,
+  )
+  const edges = await redisEdges(
+    chain,
+    admitted,
+    entries?.map(({ peerKey }) => peerKey),
+  )
   const generation = await readGeneration(chain, name, generationKey)
   const untilAt = 1000 * (Math.floor(Date.now() / 1000) + days * dayS)
   const urlFor = async (authority: string, receivers: readonly RedisEdge[]): Promise<string> => {
@@ -78,11 +86,15 @@ export async function createRedisAccess(request: RedisRequest): Promise<RedisAcc
 }
 
 /** Returns the edges that accept Redis clients and have proved their key. Fault net/unreachable if there is none. */
-async function redisEdges(chain: OpenChain, admitted: readonly NetworkEdge[]): Promise<RedisEdge[]> {
+async function redisEdges(
+  chain: OpenChain,
+  admitted: readonly NetworkEdge[],
+  keys: readonly string[] | undefined,
+): Promise<RedisEdge[]> {
   await using channel = await PrivateEdges.open(chain)
   const ask = async (edge: NetworkEdge): Promise<RedisEdge | undefined> => {
     const { redisPort: port } = await callEdge(edge, edgeApi.status, { timeoutMs: 10_000 })
-    return port ? { ...(await channel.prove(edge)), address: edge.address, port } : undefined
+    return port ? { ...(await channel.prove({ ...edge, keys })), address: edge.address, port } : undefined
   }
   const asked = admitted.map(ask)
   const edges = (await Promise.all(asked.map(one => one.catch(withoutFault)))).flatMap(one => one ?? [])

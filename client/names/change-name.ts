@@ -19,6 +19,7 @@ import type { Replacement } from '../publish/replaced-version.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
 import { warnOfSource } from '../publish/source-warning.ts'
 import { confirmLaterVersion, type UndoOptions, undoArgsOf } from '../publish/undo.ts'
+import { buyMissingInxt } from '../wallet/buy-inxt.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { type Step, sendSteps } from '../wallet/send-steps.ts'
@@ -98,6 +99,9 @@ export function dayText(at: number): string {
   return at > instantMax ? 'an unlimited date' : new Date(at).toISOString().slice(0, 10)
 }
 
+/** With a permit. A renewal cannot be estimated while the wallet lacks its rent. */
+const renewalGas = 125_000
+
 /** Extends the term of a name on an open network. Anybody may pay. Faults: input/invalid, wallet/*, chain/*. */
 export function renewName(request: RenewRequest): Promise<ChangedName> {
   const { years, withinDays: within } = request
@@ -111,13 +115,18 @@ export function renewName(request: RenewRequest): Promise<ChangedName> {
     if (within !== undefined && !(await expiresWithin(session, within))) return undefined
     session.wallet.print?.(await registrar.calls.approveAndRenew(name.label, years))
     const { rent } = await registrar.price(name.label, years)
-    const call = await registrar.calls.renew(name.label, years)
     const term = counted(years, 'year')
     const done = `${name.label} is renewed for ${term}`
-    const attempt = renewalAttempt(call, name.label, years)
     const what =
       owner === registrar.address ? `renew for ${term}` : `renew for ${term}, for its owner ${owner}`
-    return session.send([{ what, done, call, attempt, inxt: rent }]).catch(error => {
+    const expense = { what, gas: renewalGas, isGuess: true, inxt: rent }
+    const hasBought = await buyMissingInxt(request, session.wallet, session.chain.addresses, [expense])
+    const call = await registrar.calls.renew(name.label, years)
+    const attempt = renewalAttempt(call, name.label, years)
+    const sending = hasBought
+      ? createSteps(request.onProgress).step(done, () => session.wallet.send(call, attempt))
+      : session.send([{ what, done, call, attempt, inxt: rent }])
+    return sending.catch(error => {
       throw termOr(error, name.label)
     })
   })

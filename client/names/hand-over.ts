@@ -8,7 +8,8 @@ import { readName } from '../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { handoverApi, offerMs, offerText } from '../../services/handover/api.ts'
 import { requireRight } from '../access/rights.ts'
-import { listEdges } from '../edges/registry-from-edges.ts'
+import { findDead, listEdges } from '../edges/registry-from-edges.ts'
+import { deadFault } from '../edges/status.ts'
 import { labelOf, withWallet } from '../operations/signed-request.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -54,7 +55,9 @@ const listedMax = 10
 
 /** Any edge may hold logs, statistics or a volume, so the result names those that have not confirmed. */
 export async function offerHandOver(chain: OpenChain, wallet: Wallet, label: string, to: string | null) {
-  const edges = await listEdges(chain)
+  const all = await listEdges(chain)
+  const dead = chain.addresses.builtIn ? new Set() : await findDead(all)
+  const edges = all.filter(edge => !(edge.isLapsed && dead.has(edge)))
   const terms = { to, at: Date.now() }
   const body = {
     ...terms,
@@ -65,11 +68,11 @@ export async function offerHandOver(chain: OpenChain, wallet: Wallet, label: str
   let isShared = false
   await mapConcurrently(edges, concurrentMax, async edge => {
     const address = edge.addresses[0]!
-    const answer = await callEdge(endpointOf(edge), handoverApi.offer, {
-      params: { name: label },
-      body,
-      timeoutMs,
-    }).catch(error => {
+    const call = { params: { name: label }, body, timeoutMs }
+    const sent = dead.has(edge)
+      ? Promise.reject(deadFault())
+      : callEdge(endpointOf(edge), handoverApi.offer, call)
+    const answer = await sent.catch(error => {
       if (!isFault(error)) throw error
       failures.push(`${address}: ${error.message}`)
       unconfirmed.push(address)

@@ -6,6 +6,7 @@ import { durationText } from '../operations/duration-text.ts'
 import { createSteps } from '../operations/progress.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { requireNotReserved } from '../publish/reserved-labels.ts'
+import { buyMissingInxt } from '../wallet/buy-inxt.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { consentToExpenses } from '../wallet/cost-consent.ts'
 import { type ChangedName, changeName } from './change-name.ts'
@@ -44,7 +45,8 @@ export async function registerName(request: RegisterRequest): Promise<ChangedNam
       },
       ...(premium === 0n ? [] : [{ what: 'premium for a recently released name', gas: 0, inxt: premium }]),
     ]
-    await consentToExpenses(request, wallet, expenses, await registrar.payment.balance())
+    if (!(await buyMissingInxt(request, wallet, chain.addresses, expenses)))
+      await consentToExpenses(request, wallet, expenses, await registrar.payment.balance())
     const done = `${name.label} is registered${chain.addresses.builtIn ? '' : ` for ${counted(years, 'year')}`}`
     return createSteps(request.onProgress).step(done, report => {
       const words = {

@@ -13,7 +13,7 @@ import { askOpenEdgesWith } from '../../base/io/pinned/plain-consent.ts'
 import type { Infer } from '../../base/schema.ts'
 import { hex, parse, wholeNumber } from '../../base/schema.ts'
 import { hasKey } from '../../base/text/endpoint-url.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { allowsPlain } from '../../overlay/io/allows-plain.ts'
 import { isEdgeUrls, parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { type Addresses, parseAddresses } from '../../registry-contract/deployment/contract-addresses.ts'
@@ -170,7 +170,12 @@ function keyIn(rpc: string, { address, httpPort }: Pick<NetworkEdge, 'address' |
 function checkProfile(text: string, subject: string): Infer<typeof profile> {
   let what = `${subject}: it has no "addresses"`
   try {
-    const checked = parse(profile, parseJsonText(text), 'state/broken', `${subject}: its content`)
+    const checked = parse(
+      profile,
+      parseJsonText(text, keepLastKey),
+      'state/broken',
+      `${subject}: its content`,
+    )
     if (checked.addresses !== undefined || checked.addressesFile !== '') return checked
   } catch (error) {
     what = isFault(error) ? error.message : `${subject}: it is not JSON`

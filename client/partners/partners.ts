@@ -6,6 +6,7 @@ import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { allSites, grantLifeMsMax, partnersRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isMadeByEdges, type RecordSet } from '../../resolver/changes/record-sets.ts'
 import {
@@ -177,8 +178,7 @@ export async function addPartner(request: AddPartnerRequest): Promise<PartnerSta
 /** Returns the partnerships of both directions. Faults as `invitePartner`. */
 export async function listPartners(request: SignedRequest): Promise<readonly PartnerState[]> {
   try {
-    const list = (ask: Ask) => ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
-    return (await withEdges(request, false, list)).partners
+    return await withWallet(request, partnersOf)
   } catch (cause) {
     if (!isFault(cause, 'chain/unreachable')) throw cause
     throw new Fault(cause.code, cause.message, {
@@ -188,6 +188,11 @@ export async function listPartners(request: SignedRequest): Promise<readonly Par
       hint: `${cause.hint} The team of a partner sees your state with \`inxt partner list\`.`,
     })
   }
+}
+
+export async function partnersOf(chain: OpenChain, wallet: Wallet): Promise<readonly PartnerState[]> {
+  const list = (ask: Ask) => ask((edge, signed) => callEdge(edge, partnerApi.list, signed))
+  return (await withEdgesOf(chain, wallet, false, list)).partners
 }
 
 /** Returns the key of the backups at a partner. The first call begins the daily backups. Faults as `invitePartner`. */
@@ -349,23 +354,30 @@ function withEdges<T>(
   needsAll: boolean,
   use: (ask: Ask, chain: OpenChain) => Promise<T>,
 ): Promise<T> {
-  return withWallet(request, async (chain, wallet) => {
-    if (!isPrivateNetwork(chain.addresses))
-      throw new Fault('input/invalid', 'only private networks have partners', {
-        hint: 'In an open network, the edges of other operators serve your sites already.',
-      })
-    await using channel = await PrivateEdges.open(chain)
-    const terms = { name: allSites, root: partnersRoot, untilAt: Date.now() + grantLifeMsMax }
-    const authorization = await signedGrant(wallet, { ...terms, holder: channel.holder })
-    const edges = await edgesInRegistry(chain)
-    if (needsAll) await requireCurrentEdges(edges)
-    const ask: Ask = call =>
-      askInTurn(edges, edge => call(channel.encrypted(edge), { authorization, timeoutMs })).catch(
-        async error => {
-          if (isEdgeFailure(error)) await requireCurrentEdges(edges)
-          throw error
-        },
-      )
-    return await use(ask, chain)
-  })
+  return withWallet(request, (chain, wallet) => withEdgesOf(chain, wallet, needsAll, use))
+}
+
+async function withEdgesOf<T>(
+  chain: OpenChain,
+  wallet: Wallet,
+  needsAll: boolean,
+  use: (ask: Ask, chain: OpenChain) => Promise<T>,
+): Promise<T> {
+  if (!isPrivateNetwork(chain.addresses))
+    throw new Fault('input/invalid', 'only private networks have partners', {
+      hint: 'In an open network, the edges of other operators serve your sites already.',
+    })
+  await using channel = await PrivateEdges.open(chain)
+  const terms = { name: allSites, root: partnersRoot, untilAt: Date.now() + grantLifeMsMax }
+  const authorization = await signedGrant(wallet, { ...terms, holder: channel.holder })
+  const edges = await edgesInRegistry(chain)
+  if (needsAll) await requireCurrentEdges(edges)
+  const ask: Ask = call =>
+    askInTurn(edges, edge => call(channel.encrypted(edge), { authorization, timeoutMs })).catch(
+      async error => {
+        if (isEdgeFailure(error)) await requireCurrentEdges(edges)
+        throw error
+      },
+    )
+  return await use(ask, chain)
 }

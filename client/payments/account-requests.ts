@@ -9,7 +9,7 @@ import { openChainOf } from '../publish/publication-session.ts'
 import { payingTeam } from '../team/change-open-team.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 import { type AccountState, overviewOf } from './account-overview.ts'
-import { debtWarnings, refusalWarnings } from './account-warnings.ts'
+import { debtWarnings, goneEdgeWarnings, refusalWarnings } from './account-warnings.ts'
 import { type AccountPlan, OwnerAccount } from './owner-account.ts'
 import type { Review } from './review-edges.ts'
 import { type AccountRequest, sendAsOwner, sendAsTeam } from './send-changes.ts'
@@ -53,7 +53,11 @@ export async function readAccount(
       : requireAddress(request.address, 'an address')
   const account = await OwnerAccount.read(chain, payer.toLowerCase())
   const state = await overviewOf(account)
-  const more = await Promise.all([debtWarnings(account), refusalWarnings(chain, state)])
+  const more = await Promise.all([
+    debtWarnings(account),
+    refusalWarnings(chain, state),
+    goneEdgeWarnings(account, state),
+  ])
   return { ...state, warnings: [...state.warnings, ...more.flat()] }
 }
 

@@ -1,4 +1,4 @@
-// What only the edges can tell an owner about an account: its debts, and the sites that they refuse.
+// What only the edges can tell an owner about an account: its debts, the sites that they refuse, and which are gone.
 
 import { withoutFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
@@ -6,11 +6,13 @@ import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { total } from '../../registry-contract/payments/bills.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
 import { isLow } from '../../registry-contract/payments/funds.ts'
+import { admissionFindings, edgesToAsk, findingText } from '../edges/dwindling-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { signsSilently } from '../wallet/signs-silently.ts'
 import type { AccountState } from './account-overview.ts'
+import { paidEdgeFindings } from './gone-edges.ts'
 import type { OwnerAccount } from './owner-account.ts'
-import { inBatches } from './paid-edges.ts'
+import { batchSize, inBatches } from './paid-edges.ts'
 import { findRefusals } from './refused-sites.ts'
 
 /** Edges need a minute to notice that a cause has `ended`. */
@@ -23,6 +25,20 @@ export async function refusalWarnings(
   return (await findRefusals(chain, sites, edges))
     .filter(({ cause }) => ended === undefined || cause !== ended)
     .map(({ what, hint }) => `Edge ${what}. ${hint}`)
+}
+
+/** Edges answer a limited number of such questions, so only the first sites are covered. */
+export async function goneEdgeWarnings(
+  account: OwnerAccount,
+  { names = [] }: AccountState,
+): Promise<string[]> {
+  const asked = await edgesToAsk(account.chain)
+  const admitted = names.slice(0, batchSize).map(({ name }) => admissionFindings(asked, name))
+  const findings = await Promise.all([paidEdgeFindings(account, asked), ...admitted])
+  return findings
+    .flat()
+    .filter(({ level }) => level !== 'advice')
+    .map(findingText)
 }
 
 /** Edges do not bill an empty account, so the chain knows only a part of its debt. The rest needs a signature. */

@@ -11,7 +11,7 @@ import type {
   EntryOnChain,
   PaymentContracts,
 } from '../../registry-contract/payments/io/read-payments.ts'
-import { listEdges } from '../edges/registry-from-edges.ts'
+import { countedEdges } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export type Owed = Omit<Due, 'standing'>
@@ -56,7 +56,7 @@ export async function unpaidByReports(
   edge: EntryOnChain,
   { now, hasBonus = true }: { now: number; hasBonus?: boolean | undefined },
 ) {
-  const edges = await listEdges(chain)
+  const edges = await countedEdges(chain)
   const contract = new VoucherContract(contracts, reportsOfEdges(edges))
   const { claims, lost, charges, reports } = await contract.unpaid(edge, now, { hasBonus })
   return {

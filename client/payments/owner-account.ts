@@ -27,6 +27,7 @@ import {
 } from '../../registry-contract/payments/io/payment-contract.ts'
 import { type Approvers, PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { type Prices, priceNames, pricesText } from '../../registry-contract/payments/prices.ts'
+import { findDead } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { batchSize, examine, inBatches, type PaidEdge, paidEdges } from './paid-edges.ts'
 
@@ -296,13 +297,15 @@ export class OwnerAccount {
   async #choose({ named = [], isKeeping, ...given }: EdgeChoice): Promise<Candidate[]> {
     const { payer, contracts, terms } = this.state
     const [all, periodS] = await Promise.all([paidEdges(this.chain, contracts), contracts.periodS()])
+    const dead = await findDead(all)
+    const live = all.filter(edge => !dead.has(edge))
     const examineAll = (edges: readonly PaidEdge[]) =>
-      inBatches(edges, edge => examine(edge, all, periodS, this.chain.addresses.suffix))
+      inBatches(edges, edge => examine(edge, live, periodS, this.chain.addresses.suffix))
     if (named.length > 0) return examineAll([...new Set(named.map(text => requireEdge(all, text)))])
     const kept = all.filter(({ entry }) => isKeeping && terms?.caps.has(entry))
     const pricesMax = { ...(isKeeping && terms?.pricesMax), ...given.pricesMax }
     const policy = { ...defaultPolicy, ...given, pricesMax }
-    const waiting = all
+    const waiting = live
       .filter(edge => edge.owner !== payer && !kept.includes(edge) && !terms?.dropped?.includes(edge.entry))
       .slice(0, Math.max(examinedMin, 10 * policy.count))
     const examined: Candidate[] = []

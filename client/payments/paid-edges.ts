@@ -59,7 +59,10 @@ async function pricesOf(edge: PaidEdge, periodS: number): Promise<Prices> {
 export async function scoreOf(edge: PaidEdge, all: readonly PaidEdge[], suffix: string): Promise<number> {
   // The suffix is a name that always exists. Its explanation lists the edges near the client, and those left out.
   const call = { query: { name: `${suffix}.`, client: edge.address }, timeoutMs }
-  const peers = all.filter(({ owner }) => owner !== edge.owner).slice(0, peerCount)
+  const peers = all
+    .filter(({ owner }) => owner !== edge.owner)
+    .sort((a, b) => Number(a.isLapsed ?? false) - Number(b.isLapsed ?? false))
+    .slice(0, peerCount)
   const answers = await Promise.all(
     peers.map(other => callEdge(other, edgeApi.why, call).catch(withoutFault)),
   )

@@ -8,28 +8,17 @@ import { withoutFault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile, writeWhole } from '../../base/io/file.ts'
 import { type Infer, parseJson } from '../../base/schema.ts'
-import { currentBranch } from './git-checkout.ts'
 
-/** Branch of a build that is not for the live site. */
-const draft = v.optional(v.string())
-const builtFile = v.object({
-  path: v.string(),
-  stamp: v.string(),
-  draft,
-  /** Git branch of the build, unless that was the default branch and for the live site. */
-  checkout: v.optional(v.string()),
-  /** False if a build only changed the file, which may then be somebody's only copy. */
-  isCreated: v.boolean(),
-})
 const buildRecord = v.object({
-  files: v.array(builtFile),
-  leftovers: v.array(v.object({ path: v.string(), stamp: v.string() })),
-  unfinished: v.optional(v.object({ draft, startedAt: v.number() })),
-  /** Folder of the project. */
-  base: v.optional(v.string()),
+  files: v.array(v.object({ path: v.string(), stamp: v.string() })),
+  /** Paths that may have been published although no build wrote them. Release 0.7.0 has no such list. */
+  placed: v.optional(v.array(v.string())),
+  /** Whether a build has created the folder. */
+  isCreated: v.optional(v.boolean()),
+  /** Where the earlier output waits during a build. */
+  aside: v.optional(v.string()),
 })
 
-export type BuiltFile = Infer<typeof builtFile>
 export type BuildRecord = Infer<typeof buildRecord>
 
 /** Resolves the links of a path that may not exist yet. */
@@ -46,37 +35,21 @@ export async function readBuildRecord(folder: string): Promise<BuildRecord> {
   const record = await readTextFile(file, fileLimits.large)
     .then(text => parseJson(buildRecord, text, 'config/invalid', file))
     .catch(withoutFault)
-  return record ?? { files: [], leftovers: [] }
+  return record ?? { files: [] }
 }
 
-export function writeBuildRecord(folder: string, record: BuildRecord): Promise<void> {
-  return writeWhole(recordFile(folder), JSON.stringify(record), { file: 0o600, folder: 0o700 })
+/** A cache that cannot be written stops no build: without a record, old files are kept instead of deleted. */
+export async function writeBuildRecord(folder: string, record: BuildRecord): Promise<void> {
+  const modes = { file: 0o600, folder: 0o700 }
+  await writeWhole(recordFile(folder), JSON.stringify(record), modes).catch(() => {})
 }
 
-/** Returns a text that changes with each write, also one that keeps the modification time. */
+/** Returns a text that changes when the file is edited, but not when it is moved. */
 export function stampOf(path: string): string | undefined {
   try {
-    const { size, mtimeMs, ctimeMs } = lstatSync(path)
-    return `${size} ${mtimeMs} ${ctimeMs}`
+    const { size, mtimeMs } = lstatSync(path)
+    return `${size} ${mtimeMs}`
   } catch {
     return undefined
   }
-}
-
-export interface Leftovers {
-  /** Paths that the last build did not write. */
-  readonly unwritten: string[]
-  /** Paths whose content was built on another branch than the current one. */
-  readonly previewed: string[]
-}
-
-/** Leaves out the files that have changed since, as in a build outside INXT. */
-export async function leftoversIn(folder: string): Promise<Leftovers> {
-  const { files, leftovers, base = folder } = await readBuildRecord(folder)
-  const unchanged = (list: typeof leftovers) =>
-    list.flatMap(({ path, stamp }) => (stampOf(join(folder, path)) === stamp ? path : []))
-  const drafts = files.filter(({ checkout }) => checkout !== undefined)
-  const branch = drafts.length > 0 ? await currentBranch(base) : undefined
-  const previewed = new Set(unchanged(drafts.filter(({ checkout }) => checkout !== branch)))
-  return { unwritten: unchanged(leftovers).filter(path => !previewed.has(path)), previewed: [...previewed] }
 }

@@ -4,9 +4,9 @@ import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { parse as parseToml } from 'smol-toml'
 import { Fault } from '../../base/fault.ts'
-import { readTextFile } from '../../base/io/file.ts'
+import { readOptionalText, readTextFile } from '../../base/io/file.ts'
 import { type Infer, parse, type Schema } from '../../base/schema.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 
 /** Returns the first of the paths that exists below `root`. */
 export function firstExisting(root: string, paths: readonly string[]): string | undefined {
@@ -18,7 +18,7 @@ export async function readConfig<S extends Schema>(root: string, file: string, s
   const text = await readTextFile(join(root, file))
   let value: unknown
   try {
-    value = file.endsWith('.toml') ? parseToml(text) : parseJsonText(text)
+    value = file.endsWith('.toml') ? parseToml(text) : parseJsonText(text, keepLastKey)
   } catch (cause) {
     const { message, line } = cause as Error & { line?: number }
     throw new Fault(
@@ -36,6 +36,16 @@ export async function readConfig<S extends Schema>(root: string, file: string, s
   if (JSON.stringify(config).includes('\ufffd'))
     throw new Fault('config/invalid', `${file} is not in UTF-8: save it in this encoding`)
   return config
+}
+
+/** Other hosts take the last of two equal keys, and so does `readConfig`. Call it for a file that was read. */
+export async function repeatedKeyNotes(root: string, file: string): Promise<string[]> {
+  const notes: string[] = []
+  if (/\.jsonc?$/.test(file))
+    parseJsonText((await readOptionalText(join(root, file))) ?? '{}', ({ line, what }) =>
+      notes.push(`${file}:${line}: ${what}`),
+    )
+  return notes
 }
 
 /** Generated configurations list every kind of binding, most of them as empty lists within objects. */

@@ -3,18 +3,18 @@ import { mkdir, mkdtemp, realpath, rm, utimes, writeFile } from 'node:fs/promise
 import { tmpdir } from 'node:os'
 import { basename, dirname, join, relative } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { gitIn } from '../gate/testing-repository.ts'
 import { findDescription, findProject, projectOfOutput } from './find-project.ts'
-import { planBuild, planOutput } from './plan-build.ts'
+import { isKnownOutput, planBuild } from './plan-build.ts'
 import { Project } from './project.ts'
 import { parseProject } from './project-file.ts'
-import { git } from './run-git.ts'
 
 type Files = Readonly<Record<string, string | object>>
 
 async function repositoryWith(t: TestContext, files: Files): Promise<string> {
   const folder = await realpath(await mkdtemp(join(tmpdir(), 'inxt-repository-')))
   t.after(() => rm(folder, { recursive: true }))
-  await mkdir(join(folder, '.git'))
+  gitIn(folder, ['init'])
   for (const [path, content] of Object.entries(files)) {
     await mkdir(dirname(join(folder, path)), { recursive: true })
     await writeFile(join(folder, path), typeof content === 'string' ? content : JSON.stringify(content))
@@ -185,25 +185,15 @@ test('without "url", a project is built as it is configured', async t => {
     assert.throws(() => parseProject(JSON.stringify({ url }), 'inxt.json'), /"url" must be/)
 })
 
-test('only a generator that runs alone starts with an empty output', async t => {
-  const hugo = { 'hugo.toml': '', '.gitignore': 'public/' }
-  const eleventy = (scripts: object) => ({ '.eleventy.js': '', 'package.json': { scripts } })
-  const rows: [files: Files, startsEmpty: boolean, hidesLeftovers: boolean][] = [
-    [hugo, true, true],
-    [{ ...hugo, '.gitignore': 'other/' }, true, false],
-    [{ ...hugo, 'public/.git': '' }, true, false],
-    [eleventy({ build: 'npx @11ty/eleventy --output=www' }), true, false],
-    [eleventy({ build: 'tsc -b && eleventy' }), false, false],
-    [eleventy({ build: 'eleventy', prebuild: 'make' }), false, false],
-    [{ '.eleventy.js': 'dir: { input: "www/pages", output: "www" }' }, false, false],
-    [{ '_config.yml': 'keep_files: [downloads]' }, false, false],
+test('the output of a generator is known as such, unless it has the sources', async t => {
+  const rows: [files: Files, isKnown: boolean][] = [
+    [{ 'hugo.toml': '' }, true],
+    [{ '.eleventy.js': '', 'package.json': { scripts: { build: 'tsc -b && eleventy --output=www' } } }, true],
+    [{ '.eleventy.js': 'dir: { input: "www/pages", output: "www" }' }, false],
   ]
-  for (const [files, startsEmpty, hidesLeftovers] of rows) {
-    const top = await repositoryWith(t, files)
-    await git(top, 'init')
-    const project = await findProject(top, { url: 'auto' })
-    const plan = await planOutput(project, project.build!, project.outputFolder()!)
-    assert.deepEqual(plan, { startsEmpty, hidesLeftovers }, JSON.stringify(files))
+  for (const [files, isKnown] of rows) {
+    const project = await findProject(await repositoryWith(t, files), { url: 'auto' })
+    assert.equal(isKnownOutput(project, project.outputFolder()!), isKnown, JSON.stringify(files))
   }
 })
 

@@ -82,7 +82,12 @@ function branchName(ref: string): string {
   return ref.replace(/^refs\/(heads|remotes\/origin)\//, '')
 }
 
-function checkoutOfJob(variables: Variables): Checkout | undefined {
+/** Azure and Jenkins do not set `CI`. */
+export function isCiJob({ CI = '', TF_BUILD, JENKINS_URL }: Variables): boolean {
+  return !/^(false|0|)$/i.test(CI) || Boolean(TF_BUILD || JENKINS_URL)
+}
+
+export function checkoutOfJob(variables: Variables): Checkout | undefined {
   const ref = firstSet(variables, ['GITHUB_REF', 'BUILD_SOURCEBRANCH']) ?? ''
   const id =
     /^refs\/pull\/(\d+)\//.exec(ref)?.[1] ??

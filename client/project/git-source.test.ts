@@ -24,3 +24,24 @@ test('only the repository of the working folder runs the programs that its confi
   assert.deepEqual(await gitSource(join(folder, 'dist'), folder), { ...source, isModified: true })
   assert.ok(existsSync(mark))
 })
+
+test('an untracked folder has no commit, but an ignored output has', async () => {
+  await using parent = await mkdtempDisposable(join(tmpdir(), 'inxt-git-'))
+  const git = (...words: string[]) =>
+    execFileSync('git', words, { cwd: parent.path, encoding: 'utf8' }).trim()
+  const add = async (folder: string, file = 'index.html') => {
+    await mkdir(join(parent.path, folder), { recursive: true })
+    await writeFile(join(parent.path, folder, file), 'dist/')
+  }
+  await add('.', '.gitignore')
+  await add('site')
+  git('init', '--initial-branch=main')
+  git('add', '.')
+  git('-c', 'user.name=Ann', '-c', 'user.email=ann@example.com', 'commit', '--no-gpg-sign', '-m', 'Begin')
+  const head = git('rev-parse', 'HEAD')
+  const commits = { '.': head, site: head, dist: head, flyer: undefined, 'downloads/flyer': undefined }
+  for (const [folder, commit] of Object.entries(commits)) {
+    await add(folder, 'new.html')
+    assert.equal((await gitSource(join(parent.path, folder))).commit, commit, folder)
+  }
+})

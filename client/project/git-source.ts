@@ -1,5 +1,6 @@
 // The git commit and branch from which a version is published.
 
+import { withoutFault } from '../../base/fault.ts'
 import { messageLengthMax } from '../../services/publish/api/version-message.ts'
 import type { GitSource } from '../publish/version-notes.ts'
 import { currentBranch } from './git-checkout.ts'
@@ -10,7 +11,8 @@ const branchVariables = ['GITHUB_HEAD_REF', 'GITHUB_REF_NAME', 'CI_COMMIT_REF_NA
 
 /** Unlike `git status`, this runs no program that the configuration of the repository names. */
 export async function gitBranch(folder: string): Promise<string | undefined> {
-  if ((await git(folder, 'rev-parse', '--verify', 'HEAD')) === undefined) return undefined
+  // Serving a project needs no git, and a publication reports the failure later.
+  if ((await git(folder, 'rev-parse', '--verify', 'HEAD').catch(withoutFault)) === undefined) return undefined
   return branchOf(folder)
 }
 
@@ -28,14 +30,23 @@ async function changesOf(folder: string, workingFolder: string): Promise<string 
   return git(folder, 'status', '--porcelain', '--untracked-files=no')
 }
 
+/** A folder that git ignores is not untracked: it is the output of the commit's build. */
+async function isUntracked(folder: string): Promise<boolean> {
+  const options = ['--others', '--exclude-standard', '--directory', '--no-empty-directory']
+  return (await git(folder, '-c', 'core.fsmonitor=false', 'ls-files', ...options)) === './'
+}
+
 export async function gitSource(folder: string, workingFolder = '.'): Promise<GitSource> {
   const commit = await git(folder, 'rev-parse', '--verify', 'HEAD')
   if (commit === undefined) return {}
-  const [branch, changes, subjects] = await Promise.all([
+  const [branch, changes, subjects, hasNoCommit] = await Promise.all([
     branchOf(folder),
     changesOf(folder, workingFolder),
     commitSubjects(folder, [commit]),
+    isUntracked(folder),
   ])
+  const ofBranch = branch ? { branch: branch.slice(0, 255) } : {}
+  if (hasNoCommit) return ofBranch
   const subject = subjects
     .get(commit)
     ?.replace(/\p{Cc}+/gu, ' ')
@@ -44,7 +55,7 @@ export async function gitSource(folder: string, workingFolder = '.'): Promise<Gi
     .trim()
   return {
     commit,
-    ...(branch && { branch: branch.slice(0, 255) }),
+    ...ofBranch,
     ...(changes && { isModified: true }),
     ...(subject && { subject }),
   }
@@ -58,7 +69,7 @@ export async function commitSubjects(
   if (commits.length === 0) return new Map()
   // The configuration of a repository can name a program that checks signatures.
   const options = ['--no-walk', '--ignore-missing', '--no-show-signature', '--format=%H %s']
-  const text = await git(folder, 'log', ...options, ...commits, '--')
+  const text = await git(folder, 'log', ...options, ...commits, '--').catch(() => undefined)
   const lines = text ? text.split('\n') : []
   return new Map(lines.map(line => [line.split(' ', 1)[0]!, line.split(' ').slice(1).join(' ')]))
 }

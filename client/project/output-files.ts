@@ -1,18 +1,10 @@
-// Lists the files of an output folder, and moves them out of a build's way and back.
+// Lists and moves the files of an output folder.
 
-import { existsSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync } from 'node:fs'
-import { basename, dirname, join } from 'node:path'
-import { stampOf } from './build-record.ts'
+import { cpSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
+import { dirname, join } from 'node:path'
 
-/** Never published. */
+/** Subfolder of an output for the files that no build wrote. Never published. */
 export const privateFolder = '.inxt'
-const asideFolder = '.inxt-aside'
-const skipped = new Set(['.git', 'node_modules', privateFolder])
-/** Keeps a generator from reading the moved pages as its sources. */
-const ending = '.aside'
-
-/** A sibling is on the same file system, and outlives a build that deletes its output. */
-const asideOf = (folder: string): string => join(dirname(folder), asideFolder, basename(folder))
 
 /** Returns relative paths. Follows no link, and enters no other repository. */
 export function filesIn(folder: string, prefix = ''): string[] {
@@ -20,7 +12,7 @@ export function filesIn(folder: string, prefix = ''): string[] {
     const entries = readdirSync(join(folder, prefix), { withFileTypes: true })
     if (prefix !== '' && entries.some(({ name }) => name === '.git')) return []
     return entries
-      .filter(({ name }) => !skipped.has(name))
+      .filter(({ name }) => name !== '.git')
       .flatMap(one => (one.isDirectory() ? filesIn(folder, `${prefix}${one.name}/`) : prefix + one.name))
   } catch {
     // The publication reports a folder that is missing or unreadable.
@@ -28,42 +20,24 @@ export function filesIn(folder: string, prefix = ''): string[] {
   }
 }
 
-/** Returns false if the file has to stay, such as in a folder that is a mount point. */
-export function moveFile(from: string, to: string): boolean {
+/** Replaces a file at `to`. At every moment, one of the two paths has the whole file. */
+export function moveFile(from: string, to: string): void {
+  mkdirSync(dirname(to), { recursive: true })
   try {
-    mkdirSync(dirname(to), { recursive: true })
     renameSync(from, to)
-    return true
-  } catch {
-    return false
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error
+    const copy = join(dirname(to), '.inxt-copy')
+    rmSync(copy, { force: true })
+    cpSync(from, copy, { preserveTimestamps: true, verbatimSymlinks: true })
+    renameSync(copy, to)
+    rmSync(from)
   }
 }
 
-/** Returns the paths that were moved. */
-export function setAside(folder: string, paths: readonly string[]): string[] {
-  const aside = asideOf(folder)
-  const moved = paths.filter(path => moveFile(join(folder, path), join(aside, path + ending)))
-  removeEmptyParents(folder, moved)
-  return moved
-}
-
-/** Deletes the files that a build has replaced or that are `obsolete`. Returns the paths of those that came back. */
-export function putBack(folder: string, obsolete: ReadonlySet<string> = new Set()): string[] {
-  const aside = asideOf(folder)
-  if (!existsSync(aside)) return []
-  const paths = filesIn(aside).flatMap(name => (name.endsWith(ending) ? name.slice(0, -ending.length) : []))
-  const returned: string[] = []
-  for (const path of paths) {
-    const [from, to] = [join(aside, path + ending), join(folder, path)]
-    const isReplaced = stampOf(to) !== undefined && !existsSync(`${to}/`)
-    if (isReplaced || obsolete.has(path)) rmSync(from, { force: true })
-    else if (moveFile(from, to)) returned.push(path)
-  }
-  removeEmptyParents(
-    dirname(folder),
-    paths.map(path => join(asideFolder, basename(folder), path)),
-  )
-  return returned
+export function createIgnoredFolder(folder: string): void {
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, '.gitignore'), '*\n')
 }
 
 export function removeEmptyParents(top: string, paths: readonly string[]): void {

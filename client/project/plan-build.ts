@@ -1,19 +1,18 @@
 // What must run to build a project: the installation of its packages, and its command with the address of the site.
 
 import { existsSync } from 'node:fs'
-import { join, relative, resolve } from 'node:path'
+import { basename, join, relative, resolve } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableLines } from '../../base/text/printable-text.ts'
-import type { OutputOptions } from './build-output.ts'
 import { realFolder } from './build-record.ts'
 import type { Deployment } from './build-variables.ts'
-import { findCall, onlyCall, outputOption, withOptions } from './generators/scripts.ts'
+import { builtFolders } from './find-output.ts'
+import { findCall, withOptions } from './generators/scripts.ts'
 import { lacksPackages, type PackageManager, packageManagerOf } from './package-manager.ts'
 import type { BuildStep, Project } from './project.ts'
 import { projectFileName } from './project-file.ts'
 import { emptySubmodules, foldersUpToRepository } from './repository.ts'
-import { git } from './run-git.ts'
 import { pathWithin } from './site-draft.ts'
 
 export interface BuildPlan extends BuildStep {
@@ -59,26 +58,12 @@ async function withAddress(plan: BuildPlan, project: Project, origin: string): P
   return { ...plan, command, variables: { ...plan.variables, ...variables }, files, notes }
 }
 
-/** Decides how much of `folder`, a real path, is moved out of the way of the build. */
-export async function planOutput(
-  { base, framework, addressedGenerator }: Project,
-  command: string,
-  folder: string,
-): Promise<Pick<OutputOptions, 'startsEmpty' | 'hidesLeftovers'>> {
-  const { generator, scripts } = framework
-  const call = generator?.keepsOldFiles ? onlyCall(command, generator, scripts) : undefined
-  if (generator === undefined || call === undefined) return { startsEmpty: false, hidesLeftovers: false }
-  const startsEmpty =
-    folder === realFolder(resolve(base, outputOption(call, generator) ?? generator.output)) &&
-    pathWithin(folder, resolve(base, generator.sources ?? '')) === undefined &&
-    !/ --(cleanDestinationDir|delete-output-directory)\b/.test(call)
-  // `hugo server` leaves drafts in the output every day. A work tree there may be that of the branch gh-pages.
-  const hidesLeftovers =
-    addressedGenerator?.id === 'hugo' &&
-    command.endsWith(call) &&
-    !existsSync(join(folder, '.git')) &&
-    (await git(base, 'check-ignore', '--', join(folder, 'index.html'))) !== undefined
-  return { startsEmpty, hidesLeftovers }
+/** Whether `folder`, a real path, is where the framework writes, or has a site under a name that only outputs have. */
+export function isKnownOutput({ base, framework }: Project, folder: string): boolean {
+  const sources = realFolder(resolve(base, framework.generator?.sources ?? ''))
+  if (pathWithin(folder, sources) !== undefined) return false
+  if (framework.folder !== undefined && folder === realFolder(resolve(base, framework.folder))) return true
+  return [...builtFolders, '_site'].includes(basename(folder)) && existsSync(join(folder, 'index.html'))
 }
 
 /** Hugo reports success with an empty theme, and writes no pages. */

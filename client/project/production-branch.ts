@@ -1,4 +1,4 @@
-// Decides whether a checkout goes live or becomes a preview, in a project that names its production branch.
+// Decides whether a checkout goes live or becomes a preview.
 
 import { Fault } from '../../base/fault.ts'
 import type { Checkout } from './git-checkout.ts'
@@ -22,7 +22,7 @@ const branchLengthMax = 255
 
 /** Fault input/invalid if the checkout is unknown and the user has not chosen. */
 export function chooseTarget(
-  productionBranch: string,
+  productionBranch: string | undefined,
   found: Checkout | undefined,
   wanted: WantedTarget,
 ): PublishTarget {
@@ -31,23 +31,24 @@ export function chooseTarget(
   if (wanted.preview || wanted.production) return { isPreview: wanted.preview === true, branch }
   if (checkout === undefined)
     throw new Fault('input/invalid', 'the git branch of this folder is unknown', {
-      meaning: `Only the branch ${productionBranch} goes live, and git is missing or cannot read a repository here.`,
+      meaning: `Only the branch ${productionBranch} goes live, and this folder is not in a repository.`,
       hint: 'Add --production or --preview.',
     })
   if (checkout.kind === 'branch' && checkout.name === productionBranch) return { isPreview: false, branch }
-  const note = `${describe(checkout)} becomes a preview: only ${productionBranch} goes live without --production`
+  const rule = productionBranch ? `only ${productionBranch} goes live without` : 'it goes live only with'
+  const note = `${describe(checkout)} becomes a preview: ${rule} --production`
   return { isPreview: true, branch, note }
 }
 
 function effectiveCheckout(
-  productionBranch: string,
+  productionBranch: string | undefined,
   found: Checkout | undefined,
   { branch }: WantedTarget,
 ): Checkout | undefined {
   if (found?.kind === 'pull request') return found
   if (branch) return { kind: 'branch', name: branch }
-  const isTip = found?.kind === 'commit' && found.tipOf.includes(productionBranch)
-  return isTip ? { kind: 'branch', name: productionBranch } : found
+  const isTip = found?.kind === 'commit' && found.tipOf.some(name => name === productionBranch)
+  return isTip && productionBranch ? { kind: 'branch', name: productionBranch } : found
 }
 
 /** Names a pull request by its number, because forks share branch names, and with them addresses and links. */

@@ -2,7 +2,7 @@
 
 import stripJsonComments from 'strip-json-comments'
 import { Fault } from '../../base/fault.ts'
-import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
+import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { parseNamedPaths } from '../../services/publish/api/smoke-test-paths.ts'
 import { exceptionErrors } from '../gate/exceptions.ts'
 
@@ -81,9 +81,7 @@ export function parseProject(text: string, source: string): ProjectFile {
       ]
     return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a string`]
   })
-  // Both would silently publish what a pattern should leave out.
-  const repeated = repeatedKeyIn(text)
-  if (repeated !== undefined) errors.push(`"${repeated}" is given twice`)
+  // Such a pattern would silently leave nothing out.
   if (JSON.stringify(json).includes('\ufffd')) errors.push('it is not in UTF-8')
   return errors.length > 0 ? fail(errors) : (json as ProjectFile)
 }

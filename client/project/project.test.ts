@@ -124,12 +124,12 @@ test('a project file is read, and each error is reported', () => {
   }
   assert.deepEqual(parseProject(JSON.stringify(whole), 'inxt.json'), whole)
   const rows: [text: string, says: RegExp][] = [
-    ['{', /JSON/],
+    ['{', /inxt\.json: line 1: /],
     ['[]', /not a JSON object/],
     ['{"folders":"x","name":1}', /"folders" is unknown.*\ninxt.json: "name" must be a string/],
     ['{"ignore":"*.map"}', /"ignore" must be a list/],
     ['{"build":""}', /"build" must be a string/],
-    ['{"ignore":["a"],"ignore":["b"]}', /"ignore" is given twice/],
+    ['{"ignore":["a"],"ignore":["b"]}', /line 1: "ignore" appears twice/],
     ['{"ignore":["caf\ufffd"]}', /not in UTF-8/],
   ]
   for (const [text, says] of rows)

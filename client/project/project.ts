@@ -16,7 +16,7 @@ import {
   workerVariables,
 } from './build-variables.ts'
 import { addCloudflare, hasPagesWorker, pagesFunctionsOf } from './cloudflare.ts'
-import { firstExisting } from './config-files.ts'
+import { firstExisting, repeatedKeyNotes } from './config-files.ts'
 import { detectFramework, type Framework } from './detect-framework.ts'
 import {
   builtFolders,
@@ -323,6 +323,8 @@ export class Project {
       addApplicationFallback(draft, this.framework)
     if (isOwnLayout && wrangler !== undefined)
       draft.notes.push(`${optionsFile} applies instead of ${wrangler.file}`)
+    for (const file of [this.#hosts.wrangler?.file ?? [], vercel ? 'vercel.json' : []].flat())
+      draft.notes.push(...(await repeatedKeyNotes(root, file)))
     const unread = [
       netlify ? [] : netlifyFile,
       vercel ? [] : 'vercel.json',

@@ -6,6 +6,7 @@ import { utf8 } from '../../base/bytes.ts'
 import { readOptionalText } from '../../base/io/file.ts'
 import type { Built } from '../../content/io/bundle-functions.ts'
 import { createSelection } from '../../content/io/excluded-files.ts'
+import { seriousMistakes } from '../../edge/sites/file-mistakes.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseHeaders } from '../../edge/sites/headers.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
@@ -86,6 +87,7 @@ export class SiteDraft {
   addRedirect(line: string, source: string): void {
     const { errors, notes } = parseRedirects(line)
     if (this.#accepts(source, [...errors, ...notes])) this.redirects.push(line)
+    this.#nameMistakes(source, '_redirects', line)
   }
 
   addHeaders(path: string, fields: readonly (readonly [string, string])[], source: string): void {
@@ -96,6 +98,12 @@ export class SiteDraft {
     const { errors, notes } = parseHeaders(lines.join('\n'))
     if (this.#accepts(source, [...errors, ...notes.filter(({ line }) => line === 1)]))
       this.headers.push(...lines)
+    this.#nameMistakes(source, '_headers', lines.join('\n'))
+  }
+
+  /** The gate knows only the line of the generated file. */
+  #nameMistakes(source: string, file: string, text: string): void {
+    for (const { what } of seriousMistakes(file, text)) this.notes.push(`${source}: ${what}`)
   }
 
   #addUrlStyle(style: Partial<UrlStyle>): void {

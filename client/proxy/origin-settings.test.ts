@@ -15,8 +15,9 @@ async function rulesAfter(change: OriginChange, files: Record<string, string>): 
 
 test('the concurrency is set and removed, and the other settings stay', async () => {
   for (const origin of ['https://a.example', 'tunnel:home']) {
+    const kept = { shield: true, headers: { 'X-A': 'b' }, balance: 'address', restartWait: '5s' } as const
     const filesWith = (concurrency?: number) =>
-      Object.fromEntries(proxySiteFiles({ origin, shield: true, concurrency }))
+      Object.fromEntries(proxySiteFiles({ origin, ...kept, concurrency }))
     assert.equal(await rulesAfter({ concurrency: 4 }, filesWith()), filesWith(4)['_proxy.json'])
     assert.equal(await rulesAfter({ concurrency: 'automatic' }, filesWith(4)), filesWith()['_proxy.json'])
   }

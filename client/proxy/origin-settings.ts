@@ -11,6 +11,7 @@ import { failurePageName } from '../../edge/sites/rule-files.ts'
 import { smokeTestFile } from '../../services/publish/api/smoke-test-paths.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import { requireOrigin } from './proxy-site.ts'
+import { withAssetRule } from './uncached-assets.ts'
 
 export interface OriginSettings {
   /** Servers that `_redirects` rules forward requests to. */
@@ -25,6 +26,8 @@ export interface OriginChange {
   readonly url?: string | undefined
   /** Number of requests that each edge sends to the origin at once. `_proxy.json` loses its comments. */
   readonly concurrency?: number | 'automatic' | undefined
+  /** Lifetime, such as `1h`, of a rule for pictures, styles, scripts and fonts. `_proxy.json` loses its comments. */
+  readonly cacheAssets?: string | undefined
   readonly rules?: string | undefined
   /** HTML that visitors get while the origin fails. An empty text removes the page. */
   readonly errorPage?: string | undefined
@@ -73,7 +76,7 @@ export class RuleFiles {
   }
 
   /** Returns the text of each file by its name. All other rules stay as they are. Fault input/invalid. */
-  changed({ url, concurrency, rules, errorPage }: OriginChange): ReadonlyMap<string, string> {
+  changed({ url, concurrency, cacheAssets, rules, errorPage }: OriginChange): ReadonlyMap<string, string> {
     const { origins, isEditable } = this.settings
     if (!isEditable)
       throw new Fault(
@@ -91,6 +94,7 @@ export class RuleFiles {
     if (url !== undefined) this.#moveOrigin(files, requireOrigin(url))
     if (concurrency !== undefined)
       setConcurrency(files, concurrency === 'automatic' ? undefined : concurrency)
+    if (cacheAssets !== undefined) addAssetRule(files, cacheAssets)
     requireValidRules(files.get(proxyFileName) ?? '{}')
     return files
   }
@@ -112,14 +116,27 @@ export class RuleFiles {
   }
 }
 
+function parsedRules(files: ReadonlyMap<string, string>) {
+  const text = requireValidRules(files.get(proxyFileName) ?? '{}')
+  return parseJsonText(text) as {
+    origins?: Record<string, { concurrency?: number }>
+    cache?: Record<string, unknown>[]
+  }
+}
+
+function addAssetRule(files: Map<string, string>, lifetime: string): void {
+  const file = parsedRules(files)
+  const changed = { ...file, cache: withAssetRule(file.cache ?? [], lifetime) }
+  files.set(proxyFileName, `${JSON.stringify(changed, null, 2)}\n`)
+}
+
 function setConcurrency(files: Map<string, string>, concurrency: number | undefined): void {
   const [origin, ...others] = parseRedirects(files.get('_redirects')!).redirects.origins
   if (others.length > 0)
     throw new Fault('input/invalid', 'the site has several origins, and each has its own concurrency', {
       hint: `Set "concurrency" for one of them in ${proxyFileName}, and pass the file to --rules.`,
     })
-  const text = requireValidRules(files.get(proxyFileName) ?? '{}').replace(/^\ufeff/, '')
-  const file = parseJsonText(text) as { origins?: Record<string, { concurrency?: number }> }
+  const file = parsedRules(files)
   const { origins = {} } = file
   // The file may spell the origin in another way. Of several spellings, the last one applies.
   const key = Object.keys(origins).findLast(name => originNameOf(name) === origin) ?? origin!

@@ -11,7 +11,12 @@ export interface ProxySite {
   readonly ca?: string | undefined
   readonly http2?: boolean | undefined
   readonly fallbacks?: readonly string[] | undefined
-  readonly balance?: boolean | undefined
+  /** True for round-robin; `address` sends each client to the same server. */
+  readonly balance?: boolean | 'address' | undefined
+  /** How long a request waits for an origin that accepts no connection: seconds, or a time such as `10s`. */
+  readonly restartWait?: number | string | undefined
+  /** Header fields of every request to the origin. The values are public. */
+  readonly headers?: Readonly<Record<string, string>> | undefined
   /** A health check such as `http:/health status=200`, or `none`. */
   readonly check?: string | undefined
   readonly healthPath?: string | undefined

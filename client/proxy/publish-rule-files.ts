@@ -10,7 +10,9 @@ export function publishRuleFiles(
   files: ReadonlyMap<string, string>,
   request: Omit<PublishRequest, 'folder'>,
 ): Promise<Publication> {
-  return withFiles(files, folder => publishFolder({ ...request, folder, isTemporary: true }))
+  // There is no inxt.json and no --allow, which the gate would suggest if it had nobody to ask.
+  const { askToAllow = async () => false } = request
+  return withFiles(files, folder => publishFolder({ ...request, askToAllow, folder, isTemporary: true }))
 }
 
 export async function withFiles<T>(

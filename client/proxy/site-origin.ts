@@ -8,11 +8,12 @@ import { planPublication } from '../publish/dry-run.ts'
 import type { SessionOptions } from '../publish/publication-session.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
 import { readLiveVersion } from '../publish/read-live-version.ts'
-import { pageMs, requestPage } from '../smoke-test/request-page.ts'
+import { answerOf, pageMs, visitAt } from '../smoke-test/request-page.ts'
 import { type OriginChange, type OriginSettings, RuleFiles } from './origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from './proxy-site.ts'
 import { publishRuleFiles, withFiles } from './publish-rule-files.ts'
 import { startPageWarning } from './start-page-warning.ts'
+import { assetWarning } from './uncached-assets.ts'
 
 export interface ProxyRequest extends SiteRequest, SessionOptions {
   readonly settings: ProxySite
@@ -34,7 +35,7 @@ export async function proxySite(request: ProxyRequest): Promise<Publication> {
     if (!request.replace) await requireNothingLost(publication)
     return publishFolder({ ...publication, source: { message: 'Forward requests to the origin' } })
   })
-  await warnOfFailure(request, published)
+  await warnOfOrigin(request, published, name)
   return published
 }
 
@@ -51,27 +52,37 @@ export async function changeOrigin(request: OriginRequest): Promise<Publication>
   const source = { message: 'Change the origin settings' }
   const published = await publishRuleFiles(files, { ...request, name: await siteOf(request), source })
   for (const note of published.ruleNotes) request.onWarning?.(note)
-  await warnOfFailure(request, published)
+  await warnOfOrigin(request, published)
   return published
 }
 
-/** Only a request shows whether the edges may contact the origin, and whether it answers. */
-async function warnOfFailure(
+/**
+ * Only a request shows whether the edges may contact the origin, and whether it answers. `newSite` is the name of a
+ * site that has no cache rules yet.
+ */
+async function warnOfOrigin(
   { network: { edges }, onWarning }: SiteRequest,
   { urls: [url], holders }: Publication,
+  newSite?: string,
 ): Promise<void> {
   const edge = edges.find(({ address }) => address === holders[0])
   if (edge === undefined || url === undefined) return
   const { hostname } = new URL(url)
-  const plain = await requestPage(edge, hostname)
+  const plain = await visitAt(edge, hostname)
   // The edge redirects to HTTPS without contacting the origin.
-  const page = plain.status === 308 ? (await visitHost(hostname, edge, pageMs)).page : plain
+  const overHttps = plain.status === 308
+  const page = overHttps ? (await visitHost(hostname, edge, pageMs)).page : answerOf(plain)
   if (page === undefined)
     return onWarning?.(
       `The origin was not tested, because ${hostname} has no certificate yet. Open ${url} later.`,
     )
   const warning = startPageWarning(page, hostname)
-  if (warning !== undefined) onWarning?.(warning)
+  if (warning !== undefined) return onWarning?.(warning)
+  if (newSite === undefined || onWarning === undefined || page.status !== 200) return
+  const visit = (path: string) => visitAt(edge, hostname, path, '', { overHttps })
+  const { body } = overHttps ? await visit('/') : plain
+  const uncached = await assetWarning(newSite, hostname, `${body}`, visit)
+  if (uncached !== undefined) onWarning(uncached)
 }
 
 /** The live version may have pages, or access rules without which the origin would be open to all. */

@@ -29,14 +29,14 @@ export function sendCodeKey(
   const { chain } = session.account
   return session.steps.step('the edges of the site have the key of its code', async () => {
     const { zonehash } = await readName(chain.reader, chain.addresses, name)
-    const { edges, isOpen } = await admittedEdges(chain, session.monitor.live(), name, cidOf(zonehash))
+    const { edges, keys, isOpen } = await admittedEdges(chain, session.monitor.live(), name, cidOf(zonehash))
     await using channel = await PrivateEdges.open(chain)
     const whenRegistered = registrationWaiter(session.monitor, name)
     const send = async ({ addresses: [address = ''], httpPort }: RegisteredEdge): Promise<void> => {
-      const { peer } = await channel.prove({ address })
+      const { peer } = await channel.prove({ address, keys })
       const call = { authorization, body: sealBox(key, publicKeyOf(peer), codeKeyPurpose) }
       await whenRegistered(() =>
-        callEdge(channel.encrypted({ address, httpPort }), publisherApi.setCodeKey, call),
+        callEdge(channel.encrypted({ address, httpPort, keys }), publisherApi.setCodeKey, call),
       )
     }
     await retry(

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { parseName } from '../../resolver/wire/name.ts'
 import type { EdgeReport } from '../edges/status.ts'
 import type { Network } from '../network/network-profile.ts'
-import { checkNewNetwork, warnIfUndelegated } from './delegation-warning.ts'
+import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegation-warning.ts'
 
-const network = { suffix: 'cdn.example' } as Network
+const network = { suffix: 'cdn.example', rpc: 'edge://' } as Network
 const undelegated = [{ kind: 'delegation', isFailing: true }]
 const report = (ageS: number, problems?: object[]) =>
   ({ edge: {}, status: { startedAt: Date.now() - ageS * 1000, problems } }) as EdgeReport
@@ -47,4 +48,43 @@ test('a suffix that cannot be delegated gets no warning', async () => {
     const local = { suffix, edges: [{ dnsPort }] } as unknown as Network
     await checkNewNetwork([report(0)], { network: local, onWarning: assert.fail })
   }
+})
+
+test('a publisher on an open network is warned while fewer than two name servers work', async () => {
+  const serving = ['192.0.2.1', '192.0.2.2', '192.0.2.3']
+  const warningOf = async (
+    delegated: number[] | undefined,
+    reporting = 0,
+    suffix = 'cdn.example',
+    dnsPort = 53,
+    liar = '',
+  ) => {
+    const reports = serving.map((address, i) => ({
+      edge: { address, dnsPort },
+      status: { address, serving, problems: i < reporting ? undelegated : [] },
+    })) as unknown as EdgeReport[]
+    const hosts = delegated?.map(n => ({
+      name: parseName(`e-${n}.ns.${suffix}`),
+      addresses: [`192.0.2.${n}`],
+    }))
+    const parent = hosts && ({ kind: 'delegated', hosts, ttlS: 0, ds: [] } as const)
+    const edges = reports.map(({ edge }) => edge)
+    const warnings: string[] = []
+    const request = {
+      network: { ...network, suffix, edges },
+      onWarning: (text: string) => warnings.push(text),
+    }
+    await checkOpenNetwork(reports, request, async ({ address }) =>
+      address === liar ? { kind: 'delegated', hosts: [], ttlS: 0, ds: [] } : parent,
+    )
+    return warnings.join('\n')
+  }
+  assert.match(await warningOf([8, 9]), /lists no name server that works\. Visitors cannot find/)
+  assert.match(await warningOf([1, 9]), /lists only one name server that works/)
+  assert.match(await warningOf([1, 2], 2), /lists no name server/)
+  assert.equal(await warningOf([1, 2, 9], 1), '')
+  assert.equal(await warningOf([1, 2], 0, 'cdn.example', 53, serving[0]), '')
+  assert.equal(await warningOf(undefined), '')
+  assert.equal(await warningOf([9], 0, 'inxt'), '')
+  assert.equal(await warningOf([9], 0, 'cdn.example', 5300), '')
 })

@@ -1,7 +1,7 @@
 // `inxt publish --dry-run`: what a publication would change and cost. Nothing is uploaded or sent, and no
 // passphrase is needed.
 
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import { estimateCommit, estimateGas, readGasPrice } from '../../registry-contract/io/wallet/fees.ts'
@@ -66,8 +66,17 @@ export async function planPublication(
   if (isFree) await requireReleased(chain, name, record)
   const live = isFree ? undefined : await liveVersion(edges, name, record.contenthash)
   using blocks = readBlocksFrom(edges, chain)
-  const next = { ...localTree(imported), root: imported.root, flaws: imported.flaws }
-  const site = { name, chain, edges, rights, get: blocks.get, notes: () => readNotes(chain, edges, name) }
+  const next = { ...localTree(imported), root: imported.root, flaws: imported.flaws, isDryRun: true }
+  const account = publisher ?? (await readWalletAddress(chain.walletFile).catch(withoutFault))
+  const site = {
+    name,
+    chain,
+    edges,
+    rights,
+    account,
+    get: blocks.get,
+    notes: () => readNotes(chain, edges, name),
+  }
   await checkFiles(site, next, isLive, request)
   if (isLive) await checkCommit(site, { root: formatCid(next.root), commit: request.source?.commit }, request)
   const changes = await compareVersions(

@@ -16,8 +16,8 @@ import type { PrivateValueOptions } from '../gate/private-values.ts'
 import { addressesOf, type Network, type NetworkEdge } from '../network/network-profile.ts'
 import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
-import { checkNewNetwork, warnIfUndelegated } from './delegation-warning.ts'
-import { checkReleases } from './earlier-edges.ts'
+import { checkNewNetwork, checkOpenNetwork, warnIfUndelegated } from './delegation-warning.ts'
+import { checkProxyFields, checkReleases } from './earlier-edges.ts'
 import { type Imported, type ImportedSite, importSite } from './hash-folder.ts'
 import type { OwnedName } from './point-name.ts'
 import { keepsPrivate } from './preview-links.ts'
@@ -37,6 +37,8 @@ export interface FolderRequest
   readonly name: string
   /** Site already imported as blocks, published instead of the folder. */
   readonly imported?: ImportedSite | undefined
+  /** Replaces the inspection of the folder. */
+  readonly flaws?: NonNullable<ImportedSite['flaws']>
   /** Whether the folder will be gone by the next publication. */
   readonly isTemporary?: boolean
   /** Account that sent the folder from another machine. Each sender's code is encrypted with its own secret. */
@@ -51,6 +53,8 @@ export interface FolderRequest
   readonly source?: VersionSource | undefined
   /** Content hash of the site when the build began. */
   readonly liveBeforeBuild?: string | undefined
+  /** When the build began, in ms since the epoch. Of two overlapping jobs, the later one wins. */
+  readonly startedAt?: number | undefined
   /** Called before the upload if this publication has registered a new name. */
   readonly onRegistered?: () => Promise<void>
   /** Called when the edges store the content and before the name changes. Throw an error to cancel. */
@@ -102,6 +106,7 @@ export async function prepareUpload(
   const session = stack.use(await openSession(request, name, preparing))
   const imported = await importing
   if (isLive) await checkReleases(session, imported.root, request.allowEarlierEdges)
+  await checkProxyFields(session, imported.root, request.allowEarlierEdges)
   const summary = summaryOf(name, imported)
   const statuses = session.reports.flatMap(({ status }) => status ?? [])
   if (isLive) await requireProgress(session.account.chain, statuses, session.copies)
@@ -114,10 +119,12 @@ export async function prepareUpload(
   const { root } = summary
   const grant = await signGrant(session.account.wallet, name, root)
   const upload = async () => {
-    const isNewPrivateSite = owned.isNew && session.account.chain.addresses.builtIn !== undefined
+    const isPrivate = session.account.chain.addresses.builtIn !== undefined
     const [stored] = await Promise.all([
       uploadMissingBlocks(session, imported, grant),
-      isNewPrivateSite && checkNewNetwork(session.reports, request),
+      isPrivate
+        ? owned.isNew && checkNewNetwork(session.reports, request)
+        : checkOpenNetwork(session.reports, request),
     ])
     return { ...summary, ...stored, ...(await storeCode(session, imported, name, grant)) }
   }

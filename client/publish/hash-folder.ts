@@ -73,7 +73,7 @@ export type SiteBlocks = Pick<Imported, 'root' | 'blocks' | 'earlier'>
 export interface ImportedSite extends Imported {
   readonly hasFunctions: boolean
   readonly hasOrigins: boolean
-  /** Findings for the gate. Absent for content from IPFS. */
+  /** Findings for the gate. */
   readonly flaws?: readonly Flaw[]
   /** Undefined if all files are public. */
   readonly sealed: PrivateFiles | undefined

@@ -17,6 +17,7 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { checkRules } from '../../edge/sites/io/check-rules.ts'
 import { ruleFiles } from '../../edge/sites/rule-files.ts'
 import { parseEdgePolicy, policyFile } from '../../resolver/selection/edge-policy.ts'
+import { findMistypedRules } from '../gate/mistyped-rules.ts'
 import type { DagSource } from '../io/ipfs-source.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
 import type { Steps } from '../operations/progress.ts'
@@ -56,6 +57,9 @@ export async function importDag(
     ...brokenLinks.slice(0, shownMax).map(path => `the symlink ${path} points to nothing in the site`),
   ]
   for (const note of ruleNotes) await steps.note(note)
+  const flaws = await findMistypedRules(async path =>
+    sizes.has(path) ? readSiteFile(get, root, path, fileLimits.json) : undefined,
+  )
   return {
     root,
     blocks: dag.blocks,
@@ -68,6 +72,7 @@ export async function importDag(
     hasFunctions: sizes.has(optionsFile),
     hasOrigins: rules.hasOrigins,
     sealed: undefined,
+    flaws: flaws.map(flaw => ({ ...flaw, isWarning: options.skipUnsupported })),
   }
 }
 

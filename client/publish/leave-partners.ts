@@ -6,6 +6,7 @@ import { listed } from '../../base/text/counted.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { partnerApi, type Withdrawal } from '../../services/partners/api.ts'
 import type { EdgeReport } from '../edges/status.ts'
+import { outdatedPartnerWarning } from '../partners/outdated-partner.ts'
 import { signGrant } from './upload-missing-blocks.ts'
 
 interface NextVersion {
@@ -18,7 +19,7 @@ interface NextVersion {
 
 const timeoutMs = 15_000
 
-/** Warns if a partner had the site. For a static version, no partner is contacted. */
+/** Warns if a partner had the site, or cannot be updated. For a static version, no partner is contacted. */
 export async function leavePartners(
   { name, root, wallet, reports }: NextVersion,
   onWarning: ((text: string) => void) | undefined,
@@ -37,6 +38,8 @@ export async function leavePartners(
       `The edge that talks to the partners did not answer. They may serve the last version of ${name} for now.`,
     )
   for (const warning of withdrawalWarnings(name, { left, unreached })) onWarning?.(warning)
+  if (unreached.length === 0 && answers.some(answer => answer?.hasOutdatedPartner))
+    onWarning?.(outdatedPartnerWarning)
 }
 
 export function withdrawalWarnings(site: string, { left, unreached, readers = [] }: Withdrawal): string[] {

@@ -27,8 +27,9 @@ import type { Action } from '../../registry-contract/names/rights.ts'
 import { isPinSource } from '../../registry-contract/signed/pinning-key.ts'
 import { deniedByTeam, publishingRefusal, readRights, type SiteRights } from '../access/rights.ts'
 import type { Steps } from '../operations/progress.ts'
+import { buyMissingInxt } from '../wallet/buy-inxt.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
-import { type CostSummary, type Expense, limitToShown } from '../wallet/gas-cost.ts'
+import { type ConfirmCost, type Expense, limitToShown } from '../wallet/gas-cost.ts'
 
 export interface Account {
   readonly chain: OpenChain
@@ -36,8 +37,7 @@ export interface Account {
   readonly registrar: NameTransactions
 }
 
-/** Shows the cost to the payer. Throws Fault wallet/refused without consent. */
-export type ConfirmCost = (cost: CostSummary) => Promise<void>
+export type { ConfirmCost }
 
 /** Typical gas for setting a name's content for the first time. Later changes cost less. */
 const contentGas = 90_000
@@ -143,15 +143,19 @@ export async function ownName(
   if (next !== undefined && followsText(before) !== undefined)
     await steps.note(`after this, ${name} no longer ${followsText(before)}`)
   const costsMoney = !isPrivate && chain.addresses.chainId !== devnetChainId
-  if ((isFree || isClearedFirst || next !== undefined) && costsMoney && wallet.print === undefined) {
+  const isPaid = costsMoney ? isFree || isClearedFirst || next !== undefined : isFree && !isPrivate
+  if (isPaid && wallet.print === undefined) {
     const expenses = await expensesOf(account, name, {
       price: isFree ? rent + premium : undefined,
       isClearedFirst,
       next,
     })
-    const [gasPrice, balances] = await Promise.all([wallet.gasPrice(), chain.balancesOf(wallet.address)])
-    await confirm({ expenses, gasPrice, ...balances, payer: wallet.address })
-    limitToShown(wallet, { expenses, gasPrice })
+    const hasBought = await buyMissingInxt({ confirm, steps }, wallet, chain.addresses, expenses)
+    if (costsMoney && !hasBought) {
+      const [gasPrice, balances] = await Promise.all([wallet.gasPrice(), chain.balancesOf(wallet.address)])
+      await confirm({ expenses, gasPrice, ...balances, payer: wallet.address })
+      limitToShown(wallet, { expenses, gasPrice })
+    }
   }
   const role = isFree || owner === registrar.address ? 'is registered to' : 'can be published by'
   const allowed = roster

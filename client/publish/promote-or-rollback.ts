@@ -11,12 +11,13 @@ import { requireProgress } from '../checks/chain-progress.ts'
 import { checkPromotion } from '../gate/check-version.ts'
 import { liveSiteOf } from '../gate/live-site.ts'
 import type { CommitOptions } from '../gate/older-commit.ts'
+import { notePublished } from '../gate/published-here.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
-import { checkReleases } from './earlier-edges.ts'
+import { checkProxyFields, checkReleases } from './earlier-edges.ts'
 import type { VersionFiles } from './import-version.ts'
 import { importVersion } from './import-version.ts'
 import { cidOf, contenthashOf } from './point-name.ts'
@@ -78,7 +79,8 @@ export async function switchVersion(
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
   await session.keepProtection(owned, cid)
   await checkReleases(session, cid, request.allowEarlierEdges)
-  if (!isReturn) await checkPromotion(liveSiteOf(session, name), next, request)
+  await checkProxyFields(session, cid, request.allowEarlierEdges)
+  const commit = isReturn ? undefined : await checkPromotion(liveSiteOf(session, name), next, request)
   if (!isReturn) await confirmPreviewBuild(request, name, versionFiles(blocks.get, cid))
   const { keyId } = await readAccess(blocks.get, cid)
   if (keyId !== undefined) await version.ensureCodeKey(keyId)
@@ -90,6 +92,7 @@ export async function switchVersion(
   const live = test
     ? await test.deploy({ holders: stored.holders, goLive })
     : { ...(await goLive()), removedPages: [] }
+  await notePublished(request.repository, name, { root, commit })
   if (originWarning !== undefined) request.onWarning?.(originWarning)
   await warnOfChangedImmutable(
     await replaced.fileChanges(),

@@ -58,7 +58,7 @@ export interface SessionOptions extends AsksFirst {
   readonly openWallet?: OpenWallet | undefined
   /** Called for a transaction that an earlier run has sent, and that is not sent again. */
   readonly onEarlier?: ChainOptions['onEarlier']
-  /** Called before anything is spent, except on a devnet. Throw an error to cancel. */
+  /** Called before anything is spent, except on a devnet. Throw to cancel; return 'buy' to allow buying INXT. */
   readonly confirm?: ConfirmCost
   /** Called before a change that cannot be undone, or that weakens protection. Without it, the answer is no. */
   readonly ask?: Ask<ConsentQuestion>

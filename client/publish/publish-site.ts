@@ -22,7 +22,15 @@ import { type Publication, type PublishRequest, publishFolder } from './publish.
 export interface PublishOptions
   extends Omit<
       PublishRequest,
-      'folder' | 'name' | 'siteKey' | 'generated' | 'omitted' | 'bundled' | 'liveBeforeBuild'
+      | 'folder'
+      | 'name'
+      | 'siteKey'
+      | 'generated'
+      | 'omitted'
+      | 'bundled'
+      | 'liveBeforeBuild'
+      | 'startedAt'
+      | 'flaws'
     >,
     SiteChoices {
   /** Skip features of another host's project that edges cannot run, instead of failing the publication. */

@@ -5,7 +5,9 @@
 import { formatCid } from '../../content/dag/cid.ts'
 import { checkCommit } from '../gate/check-version.ts'
 import { liveSiteOf } from '../gate/live-site.ts'
+import { notePublished } from '../gate/published-here.ts'
 import type { DataChanges } from '../key-value/sql/data-changes.ts'
+import { jobTrigger } from '../project/job-trigger.ts'
 import { warnOfChangedImmutable } from '../site-checks/changed-immutable.ts'
 import { PublicationTest, type TestedVersion } from '../smoke-test/publication-test.ts'
 import { type FolderRequest, type FolderSummary, prepareUpload, type StoredCode } from './hash-and-upload.ts'
@@ -23,6 +25,7 @@ export interface Publication extends FolderSummary, StoredSite, StoredCode, Test
  */
 export async function publishFolder(request: PublishRequest, changes?: DataChanges): Promise<Publication> {
   const { source, dropEarlier, newKey, liveBeforeBuild } = request
+  const startedAt = (await jobTrigger(source?.commit))?.at ?? request.startedAt
   await using stack = new AsyncDisposableStack()
   const { session, owned, imported, upload } = await prepareUpload(request, true, stack)
   const { root } = imported
@@ -30,7 +33,7 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
   using replaced = new ReplacedVersion(owned, session.blocks.get, { ...localTree(imported), root })
   using test = new PublicationTest(session, request, next)
   const originWarning = await replaced.keepOrigin(request)
-  const commit = { root: formatCid(root), commit: source?.commit, liveBeforeBuild }
+  const commit = { root: formatCid(root), commit: source?.commit, liveBeforeBuild, startedAt }
   const checking = checkCommit(liveSiteOf(session, owned.label), commit, request)
   checking.catch(() => {})
   const summary = await upload()
@@ -39,8 +42,9 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
     holders: summary.holders,
     changes,
     prepare: () => request.onStored?.({ name: summary.name, root: summary.root }),
-    goLive: () => session.goLive(owned, root, { source, dropEarlier: dropEarlier || newKey }),
+    goLive: () => session.goLive(owned, root, { source, startedAt, dropEarlier: dropEarlier || newKey }),
   })
+  await notePublished(request.repository, owned.label, commit)
   if (originWarning !== undefined) request.onWarning?.(originWarning)
   await warnOfChangedImmutable(await replaced.fileChanges(), next, request.onWarning)
   return { ...summary, ...live, ...(await replaced.describe()) }

@@ -11,7 +11,7 @@ import { sizeText, utf8 } from '../../base/bytes.ts'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { cacheFolder } from '../../base/io/environment-variables.ts'
 import { fileLimits, readBytes, writeWhole } from '../../base/io/file.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import {
   type FolderScan,
   generatedFile,
@@ -121,7 +121,7 @@ export async function sealPrivateFiles(
 async function readOptions(scan: FolderScan): Promise<Record<string, unknown>> {
   const text = (await textOf(scan, optionsFile))!
   try {
-    return { ...(parseJsonText(text.trim() === '' ? '{}' : text) as object) }
+    return { ...(parseJsonText(text.trim() === '' ? '{}' : text, keepLastKey) as object) }
   } catch (cause) {
     throw new Fault('config/invalid', `${optionsFile}: ${(cause as Error).message}`, { cause })
   }

@@ -4,7 +4,7 @@ import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { fileLimits } from '../../base/io/file.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { middlewareName, optionsFile } from '../../edge/sites/function-routes.ts'
@@ -37,7 +37,7 @@ export async function readAccess(get: GetBlock, root: CID): Promise<VersionAcces
 
 function sealedPartOf(text: string): v.InferOutput<typeof sealedOptions>['private'] | undefined {
   try {
-    return v.parse(sealedOptions, parseJsonText(text)).private
+    return v.parse(sealedOptions, parseJsonText(text, keepLastKey)).private
   } catch {
     return undefined
   }

@@ -10,7 +10,7 @@ import type { NetworkEdge } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { cidOf, followsText } from './point-name.ts'
 import { bestUrl, siteUrls } from './site-urls.ts'
-import { branchHost, readNotes, type VersionSource, versionHost } from './version-notes.ts'
+import { branchHost, readNotesWithPast, type VersionSource, versionHost } from './version-notes.ts'
 
 export interface SiteVersion {
   /** Null if the name was set to no content, or to content that edges do not serve. */
@@ -72,17 +72,22 @@ export async function describeVersions(
   label: string,
   countMax: number,
 ): Promise<{ versions: DescribedVersion[]; previews: SitePreview[] }> {
-  const [all, rights, notes] = await Promise.all([
+  const [all, rights, { notes, past }] = await Promise.all([
     siteHistory(chain, label, Math.max(countMax, versionsRead)),
     readRights(chain, label),
-    readNotes(chain, edges, label),
+    readNotesWithPast(chain, edges, label),
   ])
   await requireAnyRight(chain, rights)
   const { suffix } = chain.addresses
   const urlOf = (host: string | undefined): string | null => (host && bestUrl(siteUrls(host, edges))) || null
   const kept = notes.find(note => !note.isPreview)?.versions ?? []
+  const described = [...kept, ...past.flatMap(note => note.versions)].filter(
+    ({ commit, message, branch }) => commit ?? message ?? branch,
+  )
   const versions = all.slice(0, countMax).map((version, i) => {
-    const { root, ...source } = kept.find(({ root }) => root === version.cid) ?? { root: undefined }
+    const isThis = ({ root }: { root: string }): boolean => root === version.cid
+    const { root: _, ...source } = described.find(isThis) ?? { root: undefined }
+    const root = kept.find(isThis)?.root
     const isRollback = version.cid !== null && all.slice(i + 1).some(({ cid }) => cid === version.cid)
     const url = urlOf(root && versionHost(root, label, suffix))
     return { ...version, byName: rights.nameOf(version.by), ...source, isRollback, url }

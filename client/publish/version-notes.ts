@@ -98,9 +98,31 @@ export async function readNoteList(
   return { notes, listedAt: answers.map(answer => answer?.listedAt ?? 0) }
 }
 
-function askForNotes(chain: OpenChain, edges: readonly NetworkEdge[], name: string) {
+/** As `readNotes`, and the earlier lists of kept versions, which edges up to release 0.7.0 lack. Faults: chain/*. */
+export async function readNotesWithPast(
+  chain: OpenChain,
+  edges: readonly NetworkEdge[],
+  name: string,
+): Promise<{ notes: VersionNote[]; past: VersionNote[] }> {
+  const answers = await askForNotes(chain, edges, name, { past: 'true' })
+  const lists = answers.map(answer => ({ notes: answer?.past ?? [] }))
+  const [notes, past] = await Promise.all([
+    signedNotes(chain, name, answers, undefined),
+    signedNotes(chain, name, lists, undefined),
+  ])
+  return { notes, past }
+}
+
+function askForNotes(
+  chain: OpenChain,
+  edges: readonly NetworkEdge[],
+  name: string,
+  query: { readonly past?: 'true' } = {},
+) {
   const ask = (edge: NetworkEdge) =>
-    callAsMember(chain, edge, publisherApi.keptVersions, { params: { name }, timeoutMs }).catch(withoutFault)
+    callAsMember(chain, edge, publisherApi.keptVersions, { params: { name }, query, timeoutMs }).catch(
+      withoutFault,
+    )
   return Promise.all(edges.slice(0, edgesAsked).map(ask))
 }
 
@@ -139,6 +161,8 @@ export interface NextLiveVersion {
   /** Without it, the version keeps what an earlier note says about it. */
   readonly source?: VersionSource | undefined
   readonly dropEarlier?: boolean | undefined
+  /** Dates the list, so that an overlapping job can tell which of the two started later. */
+  readonly startedAt?: number | undefined
 }
 
 /**
@@ -149,7 +173,7 @@ export interface NextLiveVersion {
 export async function keepVersions(
   session: NoteSession,
   name: OwnedName,
-  { root, source, dropEarlier }: NextLiveVersion,
+  { root, source, dropEarlier, startedAt }: NextLiveVersion,
   { notes, listedAt, isEarly }: NoteList,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
   const live = cidOf(name.contenthash)
@@ -165,7 +189,7 @@ export async function keepVersions(
   const known = notes.flatMap(({ versions }) => versions).find(version => version.root === root)
   const { branch: _, ...first } = source === undefined ? { ...known, root } : { ...source, root }
   const versions = [first, ...(isDropped ? [] : earlier)].slice(0, keptVersionsMax)
-  const at = timeAfter([last?.at ?? 0, ...listedAt], Date.now())
+  const at = timeAfter([last?.at ?? 0, ...listedAt], startedAt ?? Date.now())
   const condition = isEarly ? { listedAt: Math.max(0, ...listedAt) } : {}
   const sent = await sendNote(session, name.label, { at, isPreview: false, versions }, condition).catch(
     error => {

@@ -1,10 +1,12 @@
 // Finds what `inxt publish` would refuse in a version that the edges have fetched by themselves.
 
 import type { CID } from 'multiformats/cid'
+import { fileText } from '../../base/bytes.ts'
 import { fileLimits } from '../../base/io/file.ts'
 import { listDirectory } from '../../content/dag/list-directory.ts'
 import { type GetBlock, resolvePath } from '../../content/dag/resolve-path.ts'
 import { isSecretName } from '../../content/io/excluded-files.ts'
+import { findingText, seriousMistakes } from '../../edge/sites/file-mistakes.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { type RuleFile, readRules, ruleFiles } from '../../edge/sites/rule-files.ts'
 import { readSiteFile } from '../io/read-blocks-from-edges.ts'
@@ -27,5 +29,8 @@ export async function versionWarnings(get: GetBlock, root: CID): Promise<string[
     const effect = file === proxyFileName ? 'the site is closed' : `the edges ignore all of ${file}`
     return `${effect} because of an error${line === 0 ? '' : ` in line ${line}`}: ${what}`
   })
-  return [...secrets.slice(0, shownMax), ...errors.slice(0, shownMax)]
+  const mistakes = Object.entries(files).flatMap(([file, bytes]) =>
+    seriousMistakes(file, fileText(bytes)).map(one => findingText(file, one)),
+  )
+  return [secrets, errors, mistakes].flatMap(all => all.slice(0, shownMax))
 }

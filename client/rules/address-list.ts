@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
+import { csvNote, looksLikeCsv } from '../../base/text/csv.ts'
 import { ruleLimits } from '../../services/rules/api.ts'
 
 /** `source` names the list in errors. Fault input/invalid. */
@@ -13,7 +14,9 @@ export function parseAddressList(text: string, source: string): string[] {
     if (entry === '') continue
     if (parseIpNetwork(entry) === undefined) {
       const what = `${source}, line ${i + 1}: ${JSON.stringify(entry.slice(0, 60))} is not an address or a network`
-      throw new Fault('input/invalid', what, { hint: 'Write one on each line, such as 192.0.2.0/24.' })
+      throw new Fault('input/invalid', looksLikeCsv(text) ? `${what}; ${csvNote}` : what, {
+        hint: 'Write one on each line, such as 192.0.2.0/24.',
+      })
     }
     found.add(entry)
   }

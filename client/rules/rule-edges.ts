@@ -27,7 +27,7 @@ import {
   outdatedEdges,
   refuseOutdated,
 } from '../edges/edge-features.ts'
-import { type EdgeReport, edgeReports, requireLive } from '../edges/status.ts'
+import { deadFault, type EdgeReport, edgeReports, isDead, requireLive } from '../edges/status.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { withWallet } from '../operations/signed-request.ts'
@@ -156,7 +156,7 @@ export class RuleEdges implements AsyncDisposable {
 
   async #askForBans(call: (edge: NetworkEdge) => Promise<Bans>) {
     const outcomes = await Promise.all(
-      this.#reports.map(({ edge }) => whenRegistered(() => call(edge)).catch(asFault)),
+      this.#reports.map(one => this.#unlessDead(one, () => whenRegistered(() => call(one.edge)))),
     )
     const answers = [] as EdgeBans[]
     const faults = new Map<string, Fault>()
@@ -218,9 +218,10 @@ export class RuleEdges implements AsyncDisposable {
     const query = { share: warn && ('partners' as const) }
     const warnings = new Set<string>()
     const faults = new Map<string, Fault>()
-    const sendTo = async ({ edge }: EdgeReport): Promise<void> => {
-      const answer = await callEdge(this.#channel.encrypted(edge), ruleApi.change, { ...call, query }).catch(
-        asFault,
+    const sendTo = async (report: EdgeReport): Promise<void> => {
+      const { edge } = report
+      const answer = await this.#unlessDead(report, () =>
+        callEdge(this.#channel.encrypted(edge), ruleApi.change, { ...call, query }),
       )
       // An edge may refuse a repeated change whose signer has left since.
       const isStored = this.#stored.get(edge)?.some(({ signature }) => signature === change.signature)
@@ -251,6 +252,11 @@ export class RuleEdges implements AsyncDisposable {
       `${count} confirmed ${what}. These did not:${faultLines(faults)}`,
       change.rule ? {} : { hint },
     )
+  }
+
+  async #unlessDead<T>({ edge, status }: EdgeReport, call: () => Promise<T>): Promise<T | Fault> {
+    const statuses = this.#reports.map(one => one.status)
+    return status === undefined && isDead(edge.address, statuses) ? deadFault() : await call().catch(asFault)
   }
 
   #decoded(change: RuleChange): RuleChange {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ruleWarnings } from './rule-warnings.ts'
+import { hostsOutside } from './unknown-hosts.ts'
 
 test('a blocked path that looks like a folder gets a hint', () => {
   const site = { host: 'shop.inxt', isTeam: true, others: [] }
@@ -8,4 +9,18 @@ test('a blocked path that looks like a folder gets a hint', () => {
     [...ruleWarnings({ action: 'block', when: { paths: ['/admin/', '/a/*', '/b.php'] } }, site)],
     ['The path /admin/ is one page. /admin/* also covers the pages below it.'],
   )
+})
+
+test('an unknown method gets a warning', () => {
+  const site = { host: 'shop.inxt', isTeam: true, others: [] }
+  assert.deepEqual(
+    [...ruleWarnings({ action: 'block', when: { methods: ['PSOT', 'POST', 'PROPFIND'] } }, site)],
+    ['PSOT is not a common HTTP method: check its spelling.'],
+  )
+})
+
+test("a host outside the site's domains is found", () => {
+  const own = ['shop.inxt', '*.inxt', 'example.com', 'www.example.com', '*.example.com']
+  const others = ['exmaple.com', 'myexample.com', '*.example.org', 'blog.inxt']
+  assert.deepEqual(hostsOutside(['shop.inxt', 'example.com'], [...own, ...others]), others)
 })

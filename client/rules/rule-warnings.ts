@@ -1,5 +1,6 @@
 // Says where a new rule protects less, or more, than its owner may expect.
 
+import { methodWarnings } from '../../edge/rules/rule-mistake.ts'
 import {
   conditionNames,
   conditionTraits,
@@ -21,6 +22,7 @@ interface SiteFacts {
 export function* ruleWarnings(rule: SiteRule, { host, isTeam, others }: SiteFacts): Generator<string> {
   const { action, when, unless } = rule
   const isForInsiders = ruleTraits[action].needsLogin || (action === 'block' && unless?.addresses)
+  for (const text of methodWarnings([...(when?.methods ?? []), ...(unless?.methods ?? [])])) yield `${text}.`
   if (isForInsiders) {
     if (when?.hosts?.includes(host) === false)
       yield `The rule leaves the other hosts of the site open, such as ${host}. They may show the same pages.`

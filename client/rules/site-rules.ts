@@ -5,6 +5,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { requireEncodable } from '../../edge/earlier-releases/encoded-rule.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
+import { ruleMistake } from '../../edge/rules/rule-mistake.ts'
 import { isInForce, isProtective, type RuleChange, type SiteRule } from '../../services/rules/api.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { keepsPrivate } from '../publish/preview-links.ts'
@@ -19,6 +20,7 @@ import { deleteSecrets, storeSecrets } from './rule-secrets.ts'
 import { addIfWorking, canBreakPages, pageOfRule, removeIfWorking } from './rule-smoke-test.ts'
 import { ruleWarnings } from './rule-warnings.ts'
 import { judgeSignIn } from './sign-in-test.ts'
+import { findUnknownHosts } from './unknown-hosts.ts'
 
 export type NewRule = SiteRule | Omit<Extract<SiteRule, { action: 'password' }>, 'secret'>
 
@@ -80,7 +82,10 @@ export function listRules(request: SiteRequest): Promise<SiteRules> {
       request.onWarning?.(`The rules of _proxy.json are not listed: ${error.message}`)
       return undefined
     })
-    await warnOfOldCountries(request, [...inForce(changes).map(({ rule }) => rule), ...(inFile?.rules ?? [])])
+    const live = [...inForce(changes).map(({ rule }) => rule), ...(inFile?.rules ?? [])]
+    await warnOfOldCountries(request, live)
+    for (const what of new Set(live.flatMap(rule => ruleMistake(rule)?.what ?? [])))
+      request.onWarning?.(`Replace a rule that does not work: ${what}.`)
     return {
       rules: inForce(changes).map(({ id, at, by, rule }) => ({
         id,
@@ -112,6 +117,9 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
       })
     const present = inForce((await edges.read()).changes)
     const same = present.find(one => isSameRule(one.rule, rule))
+    const mistake = ruleMistake(rule)?.what
+    if (mistake && same === undefined) throw new Fault('input/invalid', mistake)
+    if (mistake) onWarning?.(`Replace a rule that does not work: ${mistake}.`)
     if (rule.action === 'allow' && same === undefined) {
       const skipped = rule.skips
         ? `the ${rule.skips.join(', ')} rules`
@@ -141,6 +149,7 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
     const others = present.filter(one => one !== same)
     for (const text of ruleWarnings(rule, { host, isTeam: await keepsPrivate(chain), others }))
       onWarning?.(text)
+    if (onWarning) for (const text of await findUnknownHosts(rule, chain, name)) onWarning(text)
     await warnOfOldCountries(request, [rule])
     const sign = () => edges.sign({ id: newRuleId(), at: Date.now(), summary, rule })
     let added = same ?? (await sign())

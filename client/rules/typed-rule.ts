@@ -120,7 +120,7 @@ function given(fields: object): object | undefined {
 
 const words = (texts?: string[]) => texts?.flatMap(text => text.split(',')).map(text => text.trim())
 /** A path may contain a comma, but `/a,/b` as one pattern would protect neither page. */
-const paths = (texts?: string[]) => texts?.flatMap(text => text.split(/,\s*(?=\/)/))
+const paths = (texts?: string[]) => texts?.flatMap(text => text.trim().split(/\s*,\s*(?=\/)/))
 const capitals = (texts?: string[]) => words(texts)?.map(text => text.toUpperCase())
 /** `domainToASCII` would silently cut a path off. */
 const hosts = (texts?: string[]) =>
@@ -136,7 +136,7 @@ async function addresses(typed?: string[], files: string[] = []): Promise<string
 function parameterOf(typed: string): object {
   if (typed.includes('&'))
     refuse(`${typed} has several parameters, but a query condition names one. Write %26 for an & in a value`)
-  const [name = '', value] = typed.replace(/^\?/, '').split(/=(.*)/s)
+  const [name = '', value] = typed.trim().replace(/^\?/, '').split(/=(.*)/s)
   return given({ name: decodeQueryText(name), value: value && decodeQueryText(value) })!
 }
 

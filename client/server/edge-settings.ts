@@ -9,7 +9,7 @@ import { type GivenSettings, readSettings } from '../../config/io/read-settings.
 import { privateDefaults } from '../../config/private-defaults.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
-import { earlierFormatOf } from '../../services/io/folder-format.ts'
+import { earlierFormatOf, isNewFolder } from '../../services/io/folder-format.ts'
 import { offerEdgeSecret } from './offer-edge-secret.ts'
 import { ownEdgeOf } from './own-edge.ts'
 
@@ -52,7 +52,8 @@ export async function edgeSettings(options: EdgeOptions): Promise<GivenSettings 
 async function networkDefaults(settings: Settings, data: string): Promise<Partial<Settings>> {
   // The commands that need this file report its faults.
   const addresses = await readAddresses(settings['chain.addresses']).catch(withoutFault)
-  return addresses && isPrivateNetwork(addresses) ? privateDefaults(await measureMachine(data)) : {}
+  if (!addresses || !isPrivateNetwork(addresses)) return {}
+  return privateDefaults(await measureMachine(data), isNewFolder(data))
 }
 
 /** Applies the limit of stores to databases too, unless these could outgrow it under release 0.5.0 (format 2). */

@@ -2,7 +2,7 @@
 
 import { unescape as decode } from 'node:querystring'
 import { isFault } from '../../base/fault.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { type FolderScan, isFile, textOf } from '../../content/io/scan-folder.ts'
 import type { SiteVersion } from '../../edge/sites/find-file.ts'
 import { FunctionRoutes, optionsFile } from '../../edge/sites/function-routes.ts'
@@ -42,7 +42,7 @@ export async function functionPaths(scan: FolderScan): Promise<FunctionPaths> {
   if (options === undefined) return { runsBeforeFile: () => false, answersRest: false }
   const invoked = await textOf(scan, routesFile)
   try {
-    const { pages, answersRest } = Object(parseJsonText(options.trim() || '{}'))
+    const { pages, answersRest } = Object(parseJsonText(options.trim() || '{}', keepLastKey))
     const routes = new FunctionRoutes([...scan.files.keys()], {
       pages: pages === true,
       answersRest: answersRest === true,

@@ -40,5 +40,5 @@ export async function importFiles(files: Files, within = '.') {
   }
   /** Returns `file` or the target of the redirect for each URL. Both lists are separated by spaces. */
   const visit = async (urls: string) => (await Promise.all(urls.split(' ').map(answer))).join(' ')
-  return { imported, rules, warnings, visit }
+  return { imported, rules, notes: prepared.notes, warnings, visit }
 }

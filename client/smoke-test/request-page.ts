@@ -68,16 +68,26 @@ export async function requestPage(
   cookie = '',
   options: PageOptions = {},
 ): Promise<PageAnswer> {
+  return answerOf(await visitAt(edge, host, path, cookie, options), options.totalMs)
+}
+
+/** Like `requestPage`, but returns the response itself. */
+export function visitAt(
+  edge: EdgeEndpoint,
+  host: string,
+  path = '/',
+  cookie = '',
+  options: PageOptions = {},
+): Promise<PageVisit> {
   const { totalMs = pageMs, overHttps = false, followsTo } = options
   const hasHttps = Boolean(edge.httpsPort)
   const schemes = hasHttps ? (['http:', 'https:'] as const) : (['http:'] as const)
-  const visit = await visitPage(
+  return visitPage(
     request =>
       sendAsSmokeTest(fields => send(edge, request, { ...fields, host, ...(cookie && { cookie }) }, options)),
     { host, path, isSecure: overHttps && hasHttps },
     { totalMs, after: keepAliveClock.after, follows: followsTo ? schemes : [], permittedPaths: followsTo },
   )
-  return answerOf(visit, totalMs)
 }
 
 async function send(
@@ -108,7 +118,7 @@ async function send(
   return response.status === 421 && way.peerKey !== undefined ? over(await openTls(true)) : response
 }
 
-function answerOf({ failure, status, headers, body, error }: PageVisit, totalMs: number): PageAnswer {
+export function answerOf({ failure, status, headers, body, error }: PageVisit, totalMs = pageMs): PageAnswer {
   if (failure === 'timeout' || failure === 'hanging-body')
     return { status: null, about: `no complete response in ${totalMs} ms`, failure, isLate: true }
   if (status === null) return { status, about: error?.message ?? '', failure: 'no-answer' }

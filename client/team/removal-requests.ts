@@ -13,6 +13,7 @@ import { type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { type Exposure, readExposure } from '../theft/exposure.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type EndingServices, endingServices } from './ending-services.ts'
+import { type KnownSecrets, readKnownSecrets } from './known-secrets.ts'
 import { findLateKeys } from './late-keys.ts'
 import { findMember, type ListedMember, listMembers, requireAdministrator, requireRoles } from './members.ts'
 import { requireOtherCopies } from './only-copies.ts'
@@ -53,6 +54,8 @@ export interface TeamRemoval extends Parties, team.RemovalPlan, EndingServices {
   readonly isTeam: true
   /** What an edge knew or made; absent for a person. */
   readonly exposure?: Exposure
+  /** What a person had or could get; absent for an edge. */
+  readonly knownSecrets?: KnownSecrets
 }
 
 /** Until a network of release 0.3.0 converts, names belong to members, and need an heir. */
@@ -122,11 +125,12 @@ export function isHarmless(removal: Removal, choices: team.RemovalChoices): bool
   return [removal.names, removal.dnsKeys, removal.unreadDomains].every(list => list.length === 0)
 }
 
-/** Leaves out the chosen heir, the sites that were searched for services, and what an edge knew: none is revoked. */
+/** Leaves out the chosen heir, the sites that were searched for services, and what the member knew: none is revoked. */
 const consequencesOf = (removal: Removal): object => ({
   ...removal,
   heir: undefined,
   exposure: undefined,
+  knownSecrets: undefined,
   writableSites: undefined,
 })
 
@@ -173,10 +177,12 @@ async function readRemoval(chain: OpenChain, wallet: Wallet, request: RemovalReq
   if (list.isTeam) {
     const plan = await team.planRemoval(chain, member, { sender: wallet.address })
     const ending = await endingServices(chain, plan, { keepsKeys: request.keepsKeys })
-    const exposure =
-      member.role === 'edge' &&
-      (await readExposure(chain, wallet, (await readTeam(chain.rpc, chain.addresses))!, member))
-    return { isTeam: true, ...parties, ...plan, ...ending, ...(exposure && { exposure }) }
+    const present = (await readTeam(chain.rpc, chain.addresses))!
+    const known =
+      member.role === 'edge'
+        ? { exposure: await readExposure(chain, wallet, present, member) }
+        : { knownSecrets: await readKnownSecrets(chain, wallet, present, plan) }
+    return { isTeam: true, ...parties, ...plan, ...ending, ...known }
   }
   const held = await namesHeldBy(chain, member.account)
   const names = held.flatMap(({ owner, label }) => (owner === member.account ? label : []))

@@ -1,8 +1,9 @@
 // The warnings before a member is removed or a name is assigned. Commands print them, and the dashboard draws them.
 
 import type { Exposure } from '../theft/exposure.ts'
-import { exposureWarnings } from '../theft/exposure-sentences.ts'
+import { exposureWarnings, secretsOf, unreadOf } from '../theft/exposure-sentences.ts'
 import type { EndingServices } from './ending-services.ts'
+import type { KnownSecrets } from './known-secrets.ts'
 import type { InheritancePlan } from './plan-inheritance.ts'
 import type { RemovalPlan } from './remove-member.ts'
 
@@ -35,7 +36,7 @@ export const keyTexts = ({ keys, deployKeys, dnsKeys }: EndingKeys): string[] =>
 ]
 
 export function teamWarnings(
-  plan: RemovalPlan & EndingServices & { readonly exposure?: Exposure },
+  plan: RemovalPlan & EndingServices & { readonly exposure?: Exposure; readonly knownSecrets?: KnownSecrets },
   wording: Wording,
 ): string[] {
   const { name, role } = plan.member
@@ -65,6 +66,34 @@ export function teamWarnings(
     ),
     ...commonWarnings(plan, name, wording),
     ...(plan.exposure === undefined ? [] : exposureWarnings(name, plan.exposure)),
+    ...(plan.knownSecrets === undefined ? [] : knownSecretWarnings(name, plan.knownSecrets)),
+  ]
+}
+
+/** Lists are complete, because each entry needs an action. */
+function knownSecretWarnings(name: string, known: KnownSecrets): string[] {
+  const complete = { list: (items: readonly string[]) => items.join(', ') }
+  return [
+    ...sentenceIf(
+      complete,
+      known.signedDomains,
+      list =>
+        `${name} may have copies of the DNSSEC keys of ${list}, which resolvers trust until they are replaced. ` +
+        'For each domain, run `inxt domain dns sign DOMAIN --roll ksk`, and then the same with `--roll zsk`.',
+    ),
+    ...(known.recoveryKeys?.map(
+      partner =>
+        `${name} may have the recovery key, which opens the backups at ${partner.name}. ` +
+        `After the removal, run \`inxt partner key ${partner.id} --replace\`, and store the new key.`,
+    ) ?? [`No edge has listed the partners, so it is unknown whether ${name} has a recovery key.`]),
+    ...sentenceIf(
+      complete,
+      secretsOf(known),
+      list =>
+        `${name} could read the secrets of ${list}. Get new ones from their issuers. ` +
+        'Set each with `inxt secret set`.',
+    ),
+    ...unreadOf(known),
   ]
 }
 

@@ -6,14 +6,14 @@ import type { Exposure } from './exposure.ts'
 const about = (items: readonly string[], text: (list: string) => string): string[] =>
   items.length === 0 ? [] : [text(items.join(', '))]
 
-function secretsOf({ secrets }: Exposure): string[] {
+export function secretsOf({ secrets }: Pick<Exposure, 'secrets'>): string[] {
   const sites = [...new Set(secrets.map(({ site }) => site))]
   return sites.map(
     site => `${site} (${secrets.flatMap(one => (one.site === site ? one.key : [])).join(', ')})`,
   )
 }
 
-const unreadOf = ({ unread }: Exposure): string[] =>
+export const unreadOf = ({ unread }: Pick<Exposure, 'unread'>): string[] =>
   about(unread, list => `No edge has listed the secrets or keys of ${list}. Check them yourself.`)
 
 export const serverKnowledge = (server: string): string =>

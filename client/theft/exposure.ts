@@ -96,7 +96,12 @@ export function admittedBy(roster: Roster, server: string): string[] {
     .map(({ account, isEdge, role }) => `${nameOf(roster, account)} (${isEdge ? 'edge' : role})`)
 }
 
-async function readSecrets(chain: OpenChain, wallet: Wallet, sites: readonly string[], server: Server) {
+export async function readSecrets(
+  chain: OpenChain,
+  wallet: Wallet,
+  sites: readonly string[],
+  server: Server,
+) {
   if (sites.length === 0) return []
   const { PrivateEdges } = await import('../io/private-edges.ts')
   await using channel = await PrivateEdges.open(chain)

@@ -2,7 +2,7 @@
 
 import type { CountryDatabase } from '../../base/api/edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { type CheckResult, ok, warning } from '../checks/check-result.ts'
+import { type CheckResult, type Checks, notApplicable, ok, warning } from '../checks/check-result.ts'
 
 type Reported = { readonly countries?: CountryDatabase | undefined } | undefined
 
@@ -49,11 +49,12 @@ export function checkCountryDatabase(database: CountryDatabase): CheckResult {
 }
 
 /** Returns the worst result among the edges at which the database matters. */
-export function checkCountryDatabases(statuses: readonly Reported[]): CheckResult[] {
+export function checkCountryDatabases(statuses: readonly Reported[]): Checks {
   const results = statuses
     .flatMap(status => status?.countries ?? [])
     .filter(({ isUsedByRules, error }) => isUsedByRules || error !== undefined)
     .sort((a, b) => a.builtAt - b.builtAt)
     .map(checkCountryDatabase)
-  return [results.find(({ state }) => state !== 'ok') ?? results[0] ?? []].flat()
+  const worst = results.find(({ state }) => state !== 'ok') ?? results[0]
+  return worst === undefined ? notApplicable : [worst]
 }

@@ -1,15 +1,20 @@
 // Statistics of a site for its owner: the sums of what all edges counted.
 
 import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { counted } from '../../base/text/counted.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { allSites, type GrantHolder, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { UsageResponse } from '../../services/publish/api/publisher.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { dayOf, lastDays } from '../../services/usage/api/usage.ts'
 import { VisitorSketch } from '../../services/usage/api/visitor-sketch.ts'
 import { type Signer, signedGrant } from '../access/signed-grant.ts'
+import { addressesOf } from '../network/network-profile.ts'
 import { labelOf, openWayToEdges, type SignedRequest } from '../operations/signed-request.ts'
+import { type SiteRequest, siteOf } from '../operations/site-request.ts'
+import { assetNote } from '../proxy/uncached-assets.ts'
 import { collectFigures, requireDays } from './edge-figures.ts'
 
 export interface Traffic {
@@ -82,7 +87,7 @@ export interface SiteStatistics {
   readonly edges: readonly (Traffic & { readonly address: string })[]
   /** Edges whose figures are missing in the sums. */
   readonly missingEdges: readonly { readonly address: string; readonly why: string }[]
-  /** Sentences that say what the figures of the other edges lack. */
+  /** Sentences that say what the figures of the other edges lack, and what the edges could cache. */
   readonly notes: readonly string[]
   /** Totals of the services other than traffic. */
   readonly services: readonly { readonly service: string; readonly unit: string; readonly amount: number }[]
@@ -129,6 +134,16 @@ export async function readStatistics(request: TrafficRequest): Promise<SiteStati
   const asked = { ...(await openWayToEdges(request, stack)), days, details, now: Date.now() }
   if (names.length === 1) return [await siteStatistics({ ...asked, name: names[0]! })]
   return await statisticsOfSites(asked, names)
+}
+
+/** Returns today's note on files without a lifetime. An open network is not asked, because that needs a wallet. */
+export async function readAssetNote(request: SiteRequest): Promise<string | undefined> {
+  const ask = async (): Promise<string | undefined> => {
+    if (!isPrivateNetwork(await addressesOf(request.network))) return undefined
+    const [found] = await readStatistics({ ...request, sites: [await siteOf(request)], days: 1 })
+    return found!.notes.find(note => note.includes('--cache-assets'))
+  }
+  return ask().catch(error => void withoutFault(error))
 }
 
 /** Fault of the first edge if no edge gives figures. */
@@ -189,6 +204,7 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     missingEdges,
     notes: [
       ...valid.flatMap(({ address, usage }) => noteOn(address, usage) ?? []),
+      ...assetNotes(name, all),
       ...(hidesPaths
         ? ['Paths may be private links, so they are shown only with the right to read logs.']
         : []),
@@ -256,6 +272,15 @@ function noteOn(address: string, usage: Usage): string | undefined {
     '0.5.0 or earlier. These are missing from visitors, page views, bots and referrers, and blocked ones count as ' +
     'cache hits and errors.'
   )
+}
+
+function assetNotes(name: string, usage: Usage): string[] {
+  const rows = usage.filter(({ service, unit }) => service === 'traffic' && unit === 'uncached-assets')
+  const lastDay = rows
+    .map(({ day }) => day)
+    .sort()
+    .at(-1)
+  return lastDay === undefined ? [] : [assetNote(name, sumsOf(rows, '').get('uncached-assets')!, lastDay)]
 }
 
 function countriesOf(usage: Usage): [country: string, requests: number][] {

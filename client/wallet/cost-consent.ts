@@ -7,27 +7,30 @@ import type { Receipt, Wallet } from '../../registry-contract/io/wallet/wallet.t
 import { createSteps, type OnProgress } from '../operations/progress.ts'
 import type { Ask, CostQuestion } from '../operations/question.ts'
 import {
+  type ConfirmCost,
   type CostSummary,
   type Expense,
   gasCostMax,
   guessedPriceMax,
   layer1Fee,
   limitToShown,
+  purchaseIn,
 } from './gas-cost.ts'
 
-interface Payer {
-  readonly confirm?: (cost: CostSummary) => Promise<void>
+export interface Payer {
+  readonly confirm?: ConfirmCost
   readonly onProgress?: OnProgress
 }
 
 function totalOf(cost: CostSummary) {
   const gas = cost.expenses.reduce((sum, expense) => sum + BigInt(expense.gas), 0n)
   const inxt = cost.expenses.reduce((sum, expense) => sum + expense.inxt, 0n)
-  return { gas, inxt, wei: gas * cost.gasPrice.now + layer1Fee(cost) }
+  return { gas, inxt, wei: gas * cost.gasPrice.now + layer1Fee(cost) + (purchaseIn(cost)?.wei ?? 0n) }
 }
 
 /** Nothing costs anything on a private network. */
-const isFree = (cost: CostSummary): boolean => cost.gasPrice.max === 0n && totalOf(cost).inxt === 0n
+const isFree = (cost: CostSummary): boolean =>
+  cost.gasPrice.max === 0n && totalOf(cost).inxt === 0n && !purchaseIn(cost)
 
 /** Returns undefined if there is nothing to pay. */
 export function costQuestion(cost: CostSummary): CostQuestion | undefined {
@@ -41,7 +44,9 @@ export function costQuestion(cost: CostSummary): CostQuestion | undefined {
     eth: amountText(eth),
     inxt: amount === 0n ? '' : amountText(amount),
   })
-  const rows = expenses.map(one => row(one.what, BigInt(one.gas), BigInt(one.gas) * gasPrice.now, one.inxt))
+  const rows = expenses.map(one =>
+    row(one.what, BigInt(one.gas), BigInt(one.gas) * gasPrice.now + (one.purchase?.wei ?? 0n), one.inxt),
+  )
   if (fee > 0n) rows.push(row('fee for layer 1', undefined, fee))
   if (rows.length > 1) rows.push(row('total', gas, wei, inxt))
   const priceMax = guessedPriceMax(cost)
@@ -63,7 +68,7 @@ export function requireBalance(cost: CostSummary): void {
   const { wei, inxt } = totalOf(cost)
   const short = [
     { currency: 'ETH', balance: cost.eth, needed: wei },
-    { currency: 'INXT', balance: cost.inxt ?? inxt, needed: inxt },
+    { currency: 'INXT', balance: cost.inxt ?? inxt, needed: inxt - (purchaseIn(cost)?.inxt ?? 0n) },
   ].filter(({ balance, needed }) => balance < needed)
   if (short.length === 0) return
   const has = short.map(one => `${amountText(one.balance, 'down')} ${one.currency}`).join(' and ')
@@ -74,29 +79,31 @@ export function requireBalance(cost: CostSummary): void {
 }
 
 /** A `confirm` for a caller that answers questions. Faults: wallet/empty, wallet/refused. */
-export async function askForCost(cost: CostSummary, ask: Ask): Promise<void> {
+export async function askForCost(cost: CostSummary, ask: Ask): Promise<'buy' | undefined> {
   const question = costQuestion(cost)
-  if (question === undefined) return
+  if (question === undefined) return undefined
   requireBalance(cost)
   if (!(await ask(question)))
     throw new Fault('wallet/refused', 'Nothing was sent.', { hint: 'Try again, and accept the cost.' })
+  return 'buy'
 }
 
 /** The gas of a plan is an estimate, and its price changes with each block. */
 const gasTolerancePercent = 125n
 
-/** Asks only if the cost is above the one that the payer has accepted with a plan. Faults as `askForCost`. */
+/** Asks only for a purchase, or for more than the payer has accepted with a plan. Faults as `askForCost`. */
 export async function askIfAboveShown(
   cost: CostSummary,
   shown: { readonly rentWei: bigint; readonly gasWei: bigint },
   { ask, onWarning }: { readonly ask: Ask; readonly onWarning: (text: string) => void },
-): Promise<void> {
+): Promise<'buy' | undefined> {
+  if (purchaseIn(cost)) return askForCost(cost, ask)
   const { inxt, wei } = totalOf(cost)
-  if (inxt <= shown.rentWei && 100n * wei <= gasTolerancePercent * shown.gasWei) return
+  if (inxt <= shown.rentWei && 100n * wei <= gasTolerancePercent * shown.gasWei) return undefined
   onWarning(
     `The cost has risen from ${amountText(shown.rentWei)} INXT and about ${amountText(shown.gasWei)} ETH.`,
   )
-  await askForCost(cost, ask)
+  return askForCost(cost, ask)
 }
 
 export async function noConsent(): Promise<void> {

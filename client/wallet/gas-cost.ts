@@ -11,6 +11,8 @@ export interface Expense {
   readonly bytes?: number
   /** In 1e-18 INXT. */
   readonly inxt: bigint
+  /** INXT that the transaction buys from the network's shop, and its exact cost beside the gas. */
+  readonly purchase?: { readonly inxt: bigint; readonly wei: bigint }
 }
 
 export interface CostSummary {
@@ -21,6 +23,16 @@ export interface CostSummary {
   /** Payer's balance, in 1e-18 INXT. Undefined if the transactions cost no INXT. */
   readonly inxt?: bigint
   readonly payer: string
+}
+
+/**
+ * Shows the cost to the payer, and throws without consent. INXT is bought only if it resolves with 'buy', so that a
+ * callback that accepts every cost does not accept any price.
+ */
+export type ConfirmCost = (cost: CostSummary) => Promise<unknown>
+
+export function purchaseIn({ expenses }: CostSummary): Expense['purchase'] {
+  return expenses.find(({ purchase }) => purchase)?.purchase
 }
 
 type Gas = Pick<CostSummary, 'expenses' | 'gasPrice'>

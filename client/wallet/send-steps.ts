@@ -14,6 +14,8 @@ export interface Step {
   /** In INXT wei. */
   readonly inxt?: bigint
   readonly attempt?: Attempt
+  /** For a call that cannot be estimated before the earlier steps are sent. */
+  readonly guessedGas?: number
 }
 
 /** `inxt` is the balance of the wallet, if it is to be shown. Printed transactions are only estimated. */
@@ -24,7 +26,8 @@ export async function sendSteps(
   inxt?: bigint,
 ): Promise<Receipt[]> {
   const expenses = await Promise.all(
-    steps.map(async ({ what, call, inxt = 0n }) => {
+    steps.map(async ({ what, call, inxt = 0n, guessedGas }) => {
+      if (guessedGas !== undefined) return { what, gas: guessedGas, isGuess: true, inxt }
       return { what, gas: await wallet.estimate(call), bytes: call.data.length / 2, inxt }
     }),
   )

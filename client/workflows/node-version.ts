@@ -11,7 +11,13 @@ export interface NodeImage {
 }
 
 const usual = { image: 'node:24-trixie', major: 24 }
-const codeNames: Readonly<Record<string, string>> = { hydrogen: '18', iron: '20', jod: '22', krypton: '24' }
+const codeNames: Readonly<Record<string, string>> = {
+  hydrogen: '18',
+  iron: '20',
+  jod: '22',
+  krypton: '24',
+  lithium: '26',
+}
 const majorMin = 18
 /** Earlier minor versions have no image with Debian 12, whose curl and pip the jobs need. */
 const minorMin: Readonly<Record<number, number>> = { 18: 17, 20: 4 }
@@ -30,6 +36,8 @@ export function nodeImageFor(base: string, ofHost: string | undefined): NodeImag
   )
   const wanted = ofHost ?? named[0]
   if (wanted === undefined) return usual
+  // The tag follows the releases, as the alias of nvm does.
+  if (wanted.trim().toLowerCase() === 'lts/*') return { ...usual, image: 'node:lts-trixie' }
   const version = versionFor(wanted) ?? ''
   const [major = 0, minor = Infinity] = version.split('.').map(Number)
   const instead = (node: NodeImage): NodeImage => ({
@@ -45,7 +53,7 @@ export function nodeImageFor(base: string, ofHost: string | undefined): NodeImag
 /** Reduces an alias of nvm, or the last alternative of a range, to a version. */
 function versionFor(wanted: string): string | undefined {
   const text = wanted.split('||').at(-1)!.trim().toLowerCase()
-  if (text === '*' || text === 'lts/*') return `${usual.major}`
+  if (text === '*') return `${usual.major}`
   if (text.startsWith('lts/')) return new Map(Object.entries(codeNames)).get(text.slice(4))
   const least = /^(?:>=?|\^) *v?(\d+)/.exec(text)?.[1]
   if (least === undefined) return /^[=~]?v?(\d+(\.\d+){0,2})/.exec(text)?.[1]

@@ -75,6 +75,8 @@ test("a workflow has the project's Node.js, a locale and Git LFS", async () => {
     [{ '.nvmrc': '# pinned\nv20.11.1\r\n', ...engines('>=18') }, '20.11.1-bookworm'],
     [{ '.nvmrc': '20', 'site/.nvmrc': 'lts/jod' }, '22-bookworm'],
     [{ '.tool-versions': 'ruby 3\nnodejs 26.1.0' }, '26.1.0-trixie'],
+    [{ '.nvmrc': 'lts/*\n' }, 'lts-trixie'],
+    [{ '.nvmrc': 'lts/lithium' }, '26-trixie'],
     [engines('>=18'), '24-trixie'],
     [engines('^20.19 || ^22.12'), '22-bookworm'],
     [engines('>=20 <21'), '20-bookworm'],
@@ -100,6 +102,16 @@ test("a preview at GitLab starts no pipeline without the team's jobs", async () 
     assert.equal(JSON.stringify(rules).includes('$CI_MERGE_REQUEST_IID'), hasRequestRule)
   }
   assert.equal(parse((await plan('gitlab', page)).text).workflow.rules[0].if, '$CI_MERGE_REQUEST_IID')
+})
+
+test('a run that is started by hand passes its options to the command', async () => {
+  const { on, jobs } = parse((await plan('github', page)).text)
+  const { run, env } = jobs.production.steps.at(-1)
+  assert.deepEqual(Object.keys(on.workflow_dispatch.inputs), ['PUBLISH_OPTIONS'])
+  assert.equal(jobs.production.if, "github.ref == 'refs/heads/main'")
+  assert.match(env.PUBLISH_OPTIONS, /inputs\.PUBLISH_OPTIONS/)
+  const { script } = parse((await plan('gitlab', page)).text)['publish-shop']
+  for (const command of [run, script[0]]) assert.match(command, /^inxt publish .* \$PUBLISH_OPTIONS$/)
 })
 
 test('adding the production branch keeps the rest of inxt.json', () => {

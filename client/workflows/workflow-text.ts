@@ -26,7 +26,8 @@ const installInxt = [
   `curl -fsSL -o /tmp/inxt.tgz "\${INXT_PACKAGE_URL:?set this variable to the URL of the npm package of INXT}"`,
   'npm install -g /tmp/inxt.tgz',
 ]
-const publishLive = 'inxt publish --production --yes'
+/** A run that is started by hand can pass the option that a check has printed. */
+const publishLive = 'inxt publish --production --yes $PUBLISH_OPTIONS'
 const publishPreview =
   'inxt publish --preview --yes --json > /tmp/preview.json || { grep -v inxt-preview= /tmp/preview.json; exit 1; }'
 const readLink = (visibility: string): string[] => [
@@ -73,19 +74,34 @@ export function githubWorkflow({ name, productionBranch, folder, image, install 
   }
   return yamlText({
     name: `Publish ${name}`,
-    on: { push: { branches: [productionBranch] }, pull_request: {} },
+    on: {
+      push: { branches: [productionBranch] },
+      pull_request: {},
+      workflow_dispatch: {
+        inputs: {
+          PUBLISH_OPTIONS: { description: 'Options for inxt publish, such as --allow older-commit' },
+        },
+      },
+    },
     permissions: { contents: 'read' },
     concurrency: `inxt-${name}-${expression('github.ref')}`,
     env: locale,
     defaults: { run: { shell: 'bash', ...(folder !== '' && { 'working-directory': folder }) } },
     jobs: {
       production: {
-        if: "github.event_name == 'push'",
+        if: `github.ref == 'refs/heads/${productionBranch}'`,
         ...runner,
         environment: 'production',
         steps: [
           ...setUp,
-          { name: 'Publish', run: publishLive, env: { INXT_KEY: expression('secrets.INXT_KEY') } },
+          {
+            name: 'Publish',
+            run: publishLive,
+            env: {
+              INXT_KEY: expression('secrets.INXT_KEY'),
+              PUBLISH_OPTIONS: expression('inputs.PUBLISH_OPTIONS'),
+            },
+          },
         ],
       },
       preview: {
@@ -135,6 +151,7 @@ export function gitlabWorkflow(plan: WorkflowPlan, pipeline?: string): string {
     }),
     [`publish-${name}`]: {
       ...runner,
+      variables: { ...runner.variables, PUBLISH_OPTIONS: '' },
       rules: [onProduction],
       resource_group: `inxt-${name}`,
       environment: { name: 'production' },

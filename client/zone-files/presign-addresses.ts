@@ -8,9 +8,10 @@
 // one set of addresses only, and a signature for each set would make the file half as large again. Browsers avoid the
 // extra round trip by requesting the addresses at the same time.
 
+import { isPeerKey } from '../../base/edge-list.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, readTextFile } from '../../base/io/file.ts'
-import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
+import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import {
   type AdmittedEdge,
@@ -26,6 +27,7 @@ import type { RecordData } from '../../resolver/wire/rdata.ts'
 import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { linkName } from '../../resolver/zone/domain-zone.ts'
+import { isEdgeRecordName, withEdgeRecords } from '../../resolver/zone/edge-records.ts'
 import { siteAlpn } from '../../resolver/zone/edge-tls.ts'
 import { linkSet } from '../../resolver/zone/suffix-zone.ts'
 
@@ -54,7 +56,7 @@ export interface AddressOptions {
 
 export interface AdmittedAddresses {
   readonly owners: readonly Name[]
-  readonly edges: readonly AdmittedEdge[]
+  readonly edges: readonly ListedEdge[]
   readonly sets: readonly (readonly number[])[]
   /** HTTPS record (at most one) for each owner name that has none in the file. */
   readonly https: readonly RecordData[]
@@ -82,6 +84,10 @@ export function admit(
   { hosts = [], https = true, content }: AddressOptions,
   apex: Name,
 ): AdmittedAddresses {
+  if (!list.some(({ ipv4, ipv6 }) => ipv4 ?? ipv6))
+    throw new Fault('config/invalid', 'none of the admitted edges has an address', {
+      hint: 'Name edges that are still registered in the file of --edges.',
+    })
   const owners = (hosts.length === 0 ? ['@'] : hosts).map(text => ownerOf(text, apex))
   const all = Array.from({ length: list.length }, (_, i) => i)
   const isShort = list.length <= everySetMax
@@ -92,7 +98,7 @@ export function admit(
     sets: addressSets(list.length, near, isShort ? everySetMax : nearMax),
     https: https
       ? httpsData(
-          list.map(({ httpsPort }) => ({ httpsPort })),
+          list.filter(({ ipv4, ipv6 }) => ipv4 ?? ipv6).map(({ httpsPort }) => ({ httpsPort })),
           siteAlpn,
         )
       : [],
@@ -107,6 +113,10 @@ function ownerOf(text: string, apex: Name): Name {
 }
 
 export interface ListedEdge extends AdmittedEdge {
+  /** Key of the registry entry. With a key, an entry needs no address. */
+  readonly key?: string
+  /** The address by which the owner's file names an edge that may have moved since. */
+  readonly listed?: string
   readonly httpsPort?: number
   readonly near?: readonly number[]
 }
@@ -124,18 +134,24 @@ export function parseEdges(text: string, file: string): ListedEdge[] {
   }
   const wrong: string[] = []
   const edges = list.map((entry: Record<string, unknown> | null, i) => {
-    const { ipv4, ipv6, httpsPort, near } = entry ?? {}
+    const { ipv4, ipv6, httpsPort, near, key, listed } = entry ?? {}
     const four = typeof ipv4 === 'string' ? parseIpv4(ipv4) : undefined
     const six = typeof ipv6 === 'string' ? parseIpv6(ipv6) : undefined
     const isNear = near === undefined || (Array.isArray(near) && near.every(other => Number.isInteger(other)))
-    const isWell = (ipv4 === undefined || four) && (ipv6 === undefined || six) && (four ?? six) && isNear
+    const isWell =
+      (ipv4 === undefined || four) && (ipv6 === undefined || six) && (four ?? six ?? key) && isNear
     if (!isWell)
       wrong.push(`${file}: edge ${i} needs a valid ipv4 or ipv6, and near must be a list of numbers`)
+    const isKey = typeof key === 'string' && isPeerKey(key)
+    if (key !== undefined && !isKey)
+      wrong.push(`${file}: the key of edge ${i} must be 0x and 64 digits of 0-9a-f`)
     if (httpsPort !== undefined && !isPort(httpsPort))
       wrong.push(`${file}: edge ${i} has an invalid httpsPort`)
     return {
       ...(four && { ipv4: four }),
       ...(six && { ipv6: six }),
+      ...(isKey && { key }),
+      ...(typeof listed === 'string' && parseIpv4(listed) && { listed }),
       ...(isPort(httpsPort) && { httpsPort }),
       ...(Array.isArray(near) && { near }),
     }
@@ -167,8 +183,11 @@ export function withAddresses(
     values.map(data => ({ name, type, class: classes.IN, ttlS: addressTtlS, data }))
   const zone = createZone(own, apex)
   const links = owners.flatMap(owner => (owner.startsWith('\x01*') ? [] : (linkName(zone, owner) ?? [])))
+  const keyed = edges.flatMap(({ key, ipv4, listed }) =>
+    (key ?? ipv4) ? { key, address: ipv4 && addressText(ipv4), listed } : [],
+  )
   return [
-    ...own,
+    ...(keyed.some(({ key }) => key) ? withEdgeRecords(own, apex, keyed) : own),
     ...owners.flatMap(name => [
       ...addressTypes.flatMap(type => recordsOf(name, type, firstAddresses(edges, type))),
       // An HTTPS record makes browsers insist on a certificate, which a wildcard here does not get.
@@ -182,7 +201,8 @@ export function withAddresses(
 export function siteRecordsText(records: readonly ResourceRecord[], { owners }: AdmittedAddresses): string {
   const names = new Set(owners.flatMap(owner => [owner, `\x08_dnslink${owner}`]))
   return records
-    .filter(({ name, type }) => names.has(foldCase(name)) && (type === types.HTTPS || type === types.TXT))
+    .filter(({ name }) => names.has(foldCase(name)) || isEdgeRecordName(labelsOf(name)[0] ?? ''))
+    .filter(({ type }) => type === types.HTTPS || type === types.TXT)
     .map(({ name, type, data }) => `${foldCase(name)} ${dataText(data, type)}`)
     .sort()
     .join('\n')

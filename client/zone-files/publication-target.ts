@@ -11,6 +11,7 @@ import { domainRefusal } from '../../registry-contract/names/domain-rights.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import { differenceLines } from '../../resolver/changes/draft.ts'
 import {
+  dataOfEntry,
   isMadeByEdges,
   type RecordSet,
   recordsOfSet,
@@ -23,7 +24,9 @@ import { keyTag } from '../../resolver/dnssec/dnskey.ts'
 import { readSignature } from '../../resolver/dnssec/rrsig.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { foldCase, isWithin, labelsOf, type Name, nameText, parseName } from '../../resolver/wire/name.ts'
+import { dataOctets } from '../../resolver/wire/rdata.ts'
 import type { ResourceRecord } from '../../resolver/wire/record.ts'
+import { type EdgeRecord, isEdgeRecordName, parseEdgeRecord } from '../../resolver/zone/edge-records.ts'
 import { pairHosts } from '../../services/domains/api/name-server-pair.ts'
 import { askParent, type Parent } from '../domains/ask-parent.ts'
 import { unconfirmedWarnings } from '../domains/change-zone.ts'
@@ -42,7 +45,7 @@ import {
   servedRecords,
 } from '../domains/served-records.ts'
 import { zoneWarnings } from '../domains/zone-warnings.ts'
-import { listClaims, listEdges } from '../edges/registry-from-edges.ts'
+import { countedEdges, listClaims } from '../edges/registry-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { otherClaimWarnings } from './other-claims.ts'
@@ -96,6 +99,14 @@ export class PublicationTarget {
   get serial(): number | undefined {
     const soa = this.#served.file?.sets.find(({ type }) => type === 'SOA')?.entries[0]
     return soa && Number(soa.data.split(' ')[2])
+  }
+
+  /** Returns the keys that the published zone file admits. */
+  get edgeRecords(): EdgeRecord[] {
+    const sets = this.#served.file?.sets.filter(({ name, type }) => type === 'TXT' && isEdgeRecordName(name))
+    return (sets ?? []).flatMap(({ entries }) =>
+      entries.map(entry => parseEdgeRecord(dataOctets(dataOfEntry('TXT', entry)))),
+    )
   }
 
   /** Edges answer for a domain only when its claim is confirmed. */
@@ -192,7 +203,7 @@ export class PublicationTarget {
     if (claim === undefined) return records => records
     const hosts = this.#parent?.isDelegated
       ? this.#parent.hosts
-      : await nameServersToEnter(this.#site.chain, claim, await listEdges(this.#site.chain))
+      : await nameServersToEnter(this.#site.chain, claim, await countedEdges(this.#site.chain))
     const made = (name: string, type: string, data: string) =>
       recordsOfSet({ name, type, entries: [{ ttlS: 3600, data }] }, apex)
     return records => {

@@ -9,6 +9,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { fileLimits, readTextFile, readWholeFile, writeWhole } from '../../base/io/file.ts'
+import { addressText } from '../../base/ip-address.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { addressTypes } from '../../resolver/dnssec/presigned-addresses.ts'
 import { decodePresignedAddresses } from '../../resolver/dnssec/presigned-addresses-codec.ts'
@@ -23,6 +25,7 @@ import { readZoneFile } from '../../resolver/zone/io/zone-file-with-includes.ts'
 import { parsePublishedFile } from '../domains/published-file.ts'
 import { askServers } from '../domains/scan-zone.ts'
 import { nowInS, timeText, zoneOf } from '../domains/zone-keys.ts'
+import { RegisteredKeys } from '../edges/registered-keys.ts'
 import { edgeReports, liveEdges } from '../edges/status.ts'
 import type { Network, NetworkEdge } from '../network/network-profile.ts'
 import { createSteps, type Steps } from '../operations/progress.ts'
@@ -38,6 +41,7 @@ import {
 } from '../publish/publish-zone.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import { registeredEdges } from '../publish/zone-edges.ts'
+import { followEdges } from './follow-edges.ts'
 import {
   type AddressOptions,
   admit,
@@ -98,11 +102,12 @@ export async function keepZoneFile(
   request: ZoneFileRequest & { readonly onReason?: (reason: string) => void },
 ): Promise<PublishedZone | undefined> {
   await using session = await openSession(request)
-  const why = request.asIs ? undefined : await reasonToSign(session, request)
   const target = await targetOf(session, request)
   const { isUnreadable } = target
   if (isUnreadable) await useOwnCopy(session, request, target)
-  else if (why === undefined && (await rootOfFiles(filesOf(request))) === target.root) return undefined
+  const why = request.asIs ? undefined : await reasonToSign(session, request, target)
+  if (!isUnreadable && why === undefined && (await rootOfFiles(filesOf(request))) === target.root)
+    return undefined
   request.onReason?.(why ?? 'this version is not published')
   const run = () => publish(session, request, target, why !== undefined)
   return await (isUnreadable && why !== undefined ? restoreOnFailure(filesOf(request), run) : run())
@@ -203,7 +208,7 @@ async function publish(
   if (!dropMx) target.requireComparable()
   const keys = request.newKey ? [] : target.trustedKeys
   const served = { keys, serial: target.serial, withNameServers: await target.nameServerFix() }
-  const signed = isToSign ? await sign(session, request, served) : undefined
+  const signed = isToSign ? await sign(session, request, served, target) : undefined
   const files = filesOf(request)
   const { records } = readZoneFile(files.zone, target.apex)!
   await target.check(records, dropMx)
@@ -252,16 +257,15 @@ async function sign(
   session: PublishSession,
   request: ZoneFileRequest,
   served: ServedVersion,
+  target: PublicationTarget,
 ): Promise<SignedZone> {
   const zone = zoneName(request, session)
   const folder = await mkdtemp(join(tmpdir(), 'inxt-edges-'))
   try {
     const { edges: given, places = true, out, bundle, ...rest } = request
     const files = filesOf(request)
-    const edges = given ?? join(folder, 'edges.json')
-    if (places && given === undefined) {
-      await writeFile(edges, JSON.stringify(await registeredEdges(session.chain, session.live)))
-    }
+    const edges = join(folder, 'edges.json')
+    if (places) await writeFile(edges, await edgesToSign(session, given, target, session.onWarning))
     const admitted =
       files.places === undefined
         ? { hosts: [] }
@@ -274,8 +278,30 @@ async function sign(
   }
 }
 
+/** Returns the text of a file of edges, with the present addresses of those that the owner admits. */
+async function edgesToSign(
+  { chain, live }: PublishSession,
+  file: string | undefined,
+  target: PublicationTarget,
+  onWarning: (text: string) => void = () => {},
+): Promise<string> {
+  if (file === undefined) return JSON.stringify(await registeredEdges(chain, live))
+  const text = await readTextFile(file, fileLimits.json)
+  const listed = parseEdges(text, file)
+  if (isPrivateNetwork(chain.addresses)) return text
+  const registry = await RegisteredKeys.read(
+    chain,
+    listed.flatMap(({ ipv4 }) => (ipv4 ? addressText(ipv4) : [])),
+  )
+  return JSON.stringify(followEdges(listed, target.edgeRecords, registry, onWarning))
+}
+
 /** The reason as text; undefined if the signed version is still good. */
-async function reasonToSign(session: PublishSession, request: ZoneFileRequest): Promise<string | undefined> {
+async function reasonToSign(
+  session: PublishSession,
+  request: ZoneFileRequest,
+  target: PublicationTarget,
+): Promise<string | undefined> {
   const { zone, places } = filesOf(request)
   const { file } = request
   const [source, signed] = await Promise.all([file, zone].map(writtenAt))
@@ -287,23 +313,20 @@ async function reasonToSign(session: PublishSession, request: ZoneFileRequest): 
   const { records } = readZoneFile(zone, apex)!
   const { freshness, endsAtS } = lifetimeOf(spansOf(records), nowInS())
   if (freshness !== 'fresh') return `signatures expire at ${timeText(endsAtS)}`
-  return places && (await reasonForPlaces({ places, records }, session, request))
+  return places && (await reasonForPlaces({ places, records }, session, request, target))
 }
 
 async function reasonForPlaces(
   signed: { places: string; records: readonly ResourceRecord[] },
   session: PublishSession,
   request: ZoneFileRequest,
+  target: PublicationTarget,
 ): Promise<string | undefined> {
   const bytes = await readWholeFile(signed.places, fileLimits.large).catch(() => undefined)
   if (bytes === undefined) return 'no addresses have been signed yet'
   const bundle = decodePresignedAddresses(bytes)
   if (bundle.serial !== serialOf(signed.records)) return 'the presigned addresses belong to another version'
-  const { edges } = request
-  const listed =
-    edges === undefined
-      ? parseEdges(JSON.stringify(await registeredEdges(session.chain, session.live)), 'the edge registry')
-      : parseEdges(await readTextFile(edges, fileLimits.json), edges)
+  const listed = parseEdges(await edgesToSign(session, request.edges, target), 'the edge registry')
   const admitted = listed
     .flatMap(({ ipv4, ipv6 }) => [ipv4, ipv6])
     .filter(addressBytes => addressBytes !== undefined)
@@ -314,7 +337,7 @@ async function reasonForPlaces(
   const wanted = admit(listed, { ...request, ...(await siteOptions(session, request)) }, apex)
   const isSame =
     siteRecordsText(withAddresses(own, apex, wanted), wanted) === siteRecordsText(signed.records, wanted)
-  return isSame ? undefined : 'the content of the site or the HTTPS port of its edges has changed'
+  return isSame ? undefined : 'the content of the site, or a key or the HTTPS port of its edges has changed'
 }
 
 function setText(addresses: readonly Uint8Array[]): string {

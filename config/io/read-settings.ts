@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { readTextFile } from '../../base/io/file.ts'
 import type { Log } from '../../base/io/log.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { parseJsonText, type RepeatedKey } from '../../base/text/json-with-comments.ts'
 import type { Settings } from '../all-settings.ts'
 import { type Layer, namesIn, type RenamedSetting, renamedIn, settingsFrom } from '../merge-settings.ts'
 import { presets } from '../presets.ts'
@@ -19,6 +19,8 @@ export interface SettingsSources {
 export interface GivenSettings {
   readonly settings: Settings
   readonly renamed: readonly RenamedSetting[]
+  /** Keys that the file has twice, each with its line. The last value counts, as in earlier releases. */
+  readonly repeated: readonly RepeatedKey[]
 }
 
 /**
@@ -30,17 +32,26 @@ export async function readSettings(
   defaultsFor?: (given: Settings, givenNames: ReadonlySet<string>) => Promise<Partial<Settings>>,
 ): Promise<GivenSettings> {
   const layers: Layer[] = []
+  const repeated: RepeatedKey[] = []
   if (preset !== undefined) layers.push(presetLayer(preset))
-  if (config !== undefined) layers.push(await readLayer(config))
+  if (config !== undefined) layers.push(await readLayer(config, key => repeated.push(key)))
   layers.push(assignmentLayer(set))
   if (defaultsFor)
     layers.unshift({ source: 'defaults', values: await defaultsFor(settingsFrom(layers), namesIn(layers)) })
-  return { settings: settingsFrom(layers), renamed: renamedIn(layers) }
+  return { settings: settingsFrom(layers), renamed: renamedIn(layers), repeated }
 }
 
-export function logRenamed(renamed: readonly RenamedSetting[], log: Log): void {
+export function logWarnings({ renamed, repeated }: GivenSettings, log: Log): void {
+  for (const { line, what } of repeated)
+    log.warn({ line, what }, 'the settings file has a key twice: remove one')
   for (const { source, oldName, newName } of renamed)
     log.warn({ source, oldName, newName }, 'a setting is given under its old name: use the new one')
+}
+
+/** Fault config/invalid. */
+export function refuseRepeated(repeated: readonly RepeatedKey[], file = ''): void {
+  if (repeated.length > 0)
+    throw new Fault('config/invalid', repeated.map(({ line, what }) => `${file}:${line}: ${what}`).join('\n'))
 }
 
 function presetLayer(name: string): Layer {
@@ -51,10 +62,10 @@ function presetLayer(name: string): Layer {
 }
 
 /** Throws Fault config/unreadable or config/invalid. */
-export async function readLayer(path: string): Promise<Layer> {
+export async function readLayer(path: string, onRepeated?: (key: RepeatedKey) => void): Promise<Layer> {
   const text = await readTextFile(path)
   try {
-    return { source: path, values: parseJsonText(text) }
+    return { source: path, values: parseJsonText(text, onRepeated) }
   } catch (cause) {
     throw new Fault('config/invalid', `${path}: not JSON: ${(cause as Error).message}`, { cause })
   }

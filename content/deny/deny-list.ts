@@ -19,15 +19,6 @@ export const ownDenyFile = 'own.deny'
 /** The version of that file that the edge last applied. */
 export const appliedDenyFile = 'deny-lists/own.deny'
 
-export interface DenySources {
-  /** Text of `ownDenyFile`. */
-  readonly own: string
-  /** For each entry of `content.denyLists`, the `sourceDigest` of its URL or path, and that of its text. */
-  readonly others: readonly string[][]
-}
-
-export const sourceDigest = (text: string): string => hash('sha256', text)
-
 const rulesMax = 2_000_000
 const ruleLengthMax = 2048
 /** Wildcard rules per name or CID, which are searched linearly. */

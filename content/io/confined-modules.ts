@@ -8,7 +8,7 @@ import { join, posix } from 'node:path'
 import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, tooLarge } from '../../base/io/file.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 
 type Json = Readonly<Record<string, unknown>>
 
@@ -181,7 +181,7 @@ export class ConfinedModules {
     if (this.#parsed.has(path)) return this.#parsed.get(path)!
     if (lstatSync(source).size > fileLimits.text) throw tooLarge(path, fileLimits.text)
     try {
-      this.#parsed.set(path, objectOf(parseJsonText(fileText(readFileSync(source)))))
+      this.#parsed.set(path, objectOf(parseJsonText(fileText(readFileSync(source)), keepLastKey)))
     } catch (cause) {
       throw new Fault('config/invalid', `${path} is not valid JSON`, { cause })
     }

@@ -65,6 +65,7 @@ export interface DiskStore extends BlockStore {
    */
   saveVerified(): Promise<void>
   pinnedBy(cid: CID): readonly CID[]
+  readonly unpinned: EvictionPolicy['unpinned']
   /** Both CIDs are canonical. */
   isPinnedBy(root: string, block: string): boolean
   /** What other threads need for `readBlockFiles`. */
@@ -187,6 +188,7 @@ function createStore(options: DiskStoreOptions, parts: Parts): DiskStore {
     pinStored: (root, blocks) => eviction.pinStored(formatCid(root), blocks),
     unpin: root => eviction.unpin(formatCid(root)),
     pinnedBy: cid => eviction.ownersOf(formatCid(cid)).map(root => parseCid(root)),
+    unpinned: () => eviction.unpinned(),
     isPinnedBy: (root, block) => eviction.isPinnedBy(root, block),
     usage: () => eviction.usage(),
     saveVerified: () => verified.save(join(folder, 'verified')),

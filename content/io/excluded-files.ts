@@ -10,6 +10,7 @@ import ignorePackage from 'ignore'
 import { fileText } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, tooLarge, unreadable } from '../../base/io/file.ts'
+import { ignoreMistake } from '../ignore-mistake.ts'
 
 export interface SelectionOptions {
   /** Includes names that begin with a dot. */
@@ -59,7 +60,7 @@ const packageAssets = 'assets/node_modules/'
 const secretNames = new RegExp(
   [
     String.raw`^\.env(\..*)?$|\.env$`,
-    String.raw`^\.(git|hg|svn|bzr|ssh|gnupg|aws|azure|gcloud|docker|kube|inxt|terraform|vault-token)$`,
+    String.raw`^\.(git|hg|svn|bzr|ssh|gnupg|aws|azure|gcloud|docker|kube|inxt(-aside)?|terraform|vault-token)$`,
     String.raw`^\.(npmrc|yarnrc(\.yml)?|pypirc|netrc|pgpass|my\.cnf|htpasswd|git-credentials|s3cfg|boto)$`,
     String.raw`^\.dev\.vars(\..*)?$`,
     String.raw`^\.[a-z]*_history$`,
@@ -137,6 +138,22 @@ export function createSelection(folder: string, options: SelectionOptions): Sele
     },
     leadsToIncluded: path => [...included].some(one => one.startsWith(`${path}/`)),
   }
+}
+
+export interface MistypedPattern {
+  readonly pattern: string
+  /** Begins with the place of the pattern. */
+  readonly what: string
+}
+
+/** Returns the patterns that would not leave out what they are meant to. Faults as `createSelection`. */
+export function ignoreMistakes(folder: string, { ignore = [] }: SelectionOptions): MistypedPattern[] {
+  const lines = readIgnoreFile(folder).split('\n')
+  return [...lines, ...ignore].flatMap((pattern, i) => {
+    const what = ignoreMistake(pattern)
+    const place = i < lines.length ? `${ignoreFile}:${i + 1}` : 'ignore'
+    return what === undefined ? [] : { pattern, what: `${place}: ${what}` }
+  })
 }
 
 function readIgnoreFile(folder: string): string {

@@ -40,6 +40,10 @@ export class ObjectLists {
     return this.#spaces.get(space)!
   }
 
+  areComplete(): boolean {
+    return [...this.#spaces.values()].every(pins => pins.areComplete())
+  }
+
   /** Returns the spaces whose objects could be lost with this edge. */
   unshared(): readonly string[] {
     return this.#findUnshared()

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import type { SelectionOptions } from './excluded-files.ts'
-import { canBeIncluded, scanFolder } from './scan-folder.ts'
+import { canBeIncluded, isWorthNoting, scanFolder } from './scan-folder.ts'
 
 let home = ''
 before(async () => {
@@ -48,7 +48,7 @@ const secrets = [
   '.dev.vars',
   '.git-credentials',
 ]
-const secretFolders = ['.git/', '.ssh/', '.aws/', 'sub/.git/', '.inxt/']
+const secretFolders = ['.git/', '.ssh/', '.aws/', 'sub/.git/', '.inxt/', '.inxt-aside/']
 
 describe('the files of a site', () => {
   test('.well-known is published, other hidden names are listed', async () => {
@@ -141,6 +141,14 @@ describe('the files of a site', () => {
     })
   })
 
+  test('a rule file in UTF-16 is published in UTF-8, and other files stay as they are', async () => {
+    const top = await folder([])
+    for (const name of ['_headers', 'a.txt']) await writeFile(join(top, name), '\ufeff/é', 'utf16le')
+    const { files } = await scanFolder(top)
+    assert.deepEqual(files.get('_headers')!.content, new TextEncoder().encode('/é'))
+    assert.equal(files.get('a.txt')!.content, undefined)
+  })
+
   test('the ignore file may be saved by Windows', async () => {
     const top = await folder(['a/x', 'b/x', 'c'], { '.inxtignore': '\ufeffa/\r\nb/\r\n' })
     assert.deepEqual((await scan(top)).files, ['c'])
@@ -212,4 +220,26 @@ test('the migrations of a database are left out, unless they are included or a p
   assert.ok(!files.includes('migrations/1.sql'))
   assert.deepEqual((await scan(top, { include: ['migrations'] })).reasons, {})
   assert.deepEqual((await scan(await folder(paths, { '_functions.json': '{}' }))).reasons, {})
+})
+
+test('the files of git and INXT are left out without a note', async () => {
+  const top = await folder([
+    '.git/HEAD',
+    '.github/a.yml',
+    '.gitignore',
+    'inxt.json',
+    '.env',
+    '.git-credentials',
+  ])
+  const { skipped } = await scanFolder(top, { ignore: ['inxt.json'] })
+  assert.equal(skipped.length, 6)
+  assert.deepEqual(
+    skipped.filter(isWorthNoting).map(({ path }) => path),
+    ['.env', '.git-credentials'],
+  )
+})
+
+test('a folder that is nested too deeply gets advice about its depth', async () => {
+  const top = await folder([`${'a/'.repeat(260)}index.html`])
+  await assert.rejects(scanFolder(top), { message: /more than 256 folders deep/, hint: /Move its files up/ })
 })

@@ -6,7 +6,7 @@
 import { hash } from 'node:crypto'
 import { type BigIntStats, existsSync, lstatSync, readdirSync, realpathSync, statSync } from 'node:fs'
 import { join, relative, sep } from 'node:path'
-import { fileText, fromUtf8 } from '../../base/bytes.ts'
+import { asUtf8, fileEncoding, fileText, fromUtf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { fileLimits, readWholeFile, unreadable } from '../../base/io/file.ts'
 import { createYield } from '../../base/io/yield.ts'
@@ -72,6 +72,10 @@ const filesMax = 2_000_000
 
 export const canBeIncluded = ({ reason }: SkippedEntry): boolean => reason in exclusions
 
+/** Nobody expects the files of git or INXT on a site. */
+export const isWorthNoting = ({ path }: SkippedEntry): boolean =>
+  !/(^|\/)(\.git(hub|ignore|attributes|modules|keep|lab-ci\.yml)?|\.inxt(ignore)?|inxt\.json)\/?$/.test(path)
+
 export function skipText({ path, reason }: SkippedEntry): string {
   return `${path}: ${skipReasons[reason]}`
 }
@@ -115,7 +119,11 @@ export async function scanFolder(folder: string, options: SelectionOptions = {})
     new Set(scan.files.keys()),
     options.isConfined === true,
   )
-  const added = [...filesOf(options.generated), ...filesOf(bundle?.files)]
+  const added = [
+    ...(await convertedFiles(scan, options)),
+    ...filesOf(options.generated),
+    ...filesOf(bundle?.files),
+  ]
   const migrations = await migrationsOf(scan)
   if (added.length + migrations.length === 0) return scan
   const whole = replaceFiles(scan, bundle?.replaces ?? (() => false), added)
@@ -161,6 +169,26 @@ function bytesOf(files: FolderScan['files']): number {
   let bytes = 0
   for (const { sizeBytes } of files.values()) bytes += sizeBytes
   return bytes
+}
+
+const readByEdges = [
+  '_redirects',
+  '_headers',
+  '_edges',
+  '_smoke-test',
+  '_proxy.json',
+  '_functions.json',
+  '_routes.json',
+]
+
+/** Edges read only UTF-8, and Windows PowerShell writes UTF-16. */
+async function convertedFiles(scan: FolderScan, { generated }: SelectionOptions): Promise<ScannedFile[]> {
+  const converted: ScannedFile[] = []
+  for (const path of readByEdges.filter(name => !generated?.has(name))) {
+    const bytes = await bytesOfFile(scan, path)
+    if (bytes && fileEncoding(bytes) !== 'utf-8') converted.push(generatedFile(path, asUtf8(bytes)))
+  }
+  return converted
 }
 
 export function generatedFile(path: string, content: Uint8Array): ScannedFile {
@@ -244,7 +272,10 @@ async function scanWithin(scan: Scan, visit: Visit): Promise<ScannedFolder> {
   const { selection, skipped, files } = scan
   const above = [...visit.above, visit.source]
   if (above.length > depthMax)
-    throw new Fault('content/unsupported', `${visit.source}: more than ${depthMax} folders deep`)
+    throw new Fault('content/unsupported', `${visit.source}: more than ${depthMax} folders deep`, {
+      meaning: 'The folder is nested too deeply to be published.',
+      hint: 'Move its files up, or list it in .inxtignore.',
+    })
   const entries = new Map<string, ScannedFile | ScannedFolder>()
   const start = join(visit.source, sep)
   for (const name of namesIn(visit.source)) {
@@ -280,7 +311,10 @@ async function scanWithin(scan: Scan, visit: Visit): Promise<ScannedFolder> {
       entries.set(name, file)
       files.set(path, file)
       if (files.size > filesMax)
-        throw new Fault('content/unsupported', `${scan.top}: more than ${filesMax} files`)
+        throw new Fault('content/unsupported', `${scan.top}: more than ${filesMax} files`, {
+          meaning: 'The folder has too many files to be published.',
+          hint: 'Publish only the output of your build, or list folders in .inxtignore.',
+        })
     }
   }
   return { path: visit.path, entries }

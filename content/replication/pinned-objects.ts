@@ -73,6 +73,11 @@ export class PinnedObjects {
     return this.bytesOf(root) !== undefined
   }
 
+  areComplete(): boolean {
+    const { complete, pinned } = this.#pinned.roots()
+    return complete.length === pinned.length
+  }
+
   bytesOf(root: string): number | undefined {
     return this.#pinned.bytesOf(root)
   }

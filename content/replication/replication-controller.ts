@@ -7,8 +7,9 @@
 //   cached        a visitor requested it here, a name still refers to it, and there is spare space: edges with visitors
 //                 become providers, so popular sites have many
 //   unreferenced  a name referred to it recently: visitors can finish the version that they began, while there is space
-//   fallback      it is served in place of a newer version that cannot be fetched (served-versions.ts)
-// A root without a reason is released, not deleted: its blocks are evicted when the space is needed. A root that a name
+//   fallback      it is served in place of a newer version that cannot be fetched (served-versions.ts), or may be
+//                 needed again, like the zone file of a released domain
+// A root without a reason is released: its blocks lose their pins, and can be evicted or deleted. A root that a name
 // refers to is released only when enough other edges have it. A failed fetch is retried after a pause, so that sites
 // without providers do not delay the others.
 
@@ -27,7 +28,7 @@ export type ReplicationOptions = UnreferencedOptions & {
   readonly store: Pick<BlockStore, 'pin' | 'unpin' | 'usage'>
   /** Named roots that this edge is responsible for. */
   readonly assigned: Roots & Iterable<string>
-  /** Returns the earlier versions that are served in place of newer ones. */
+  /** Returns the roots that stay without a name, such as earlier versions that are served in place of newer ones. */
   readonly fallbacks?: () => Roots
   /** Denied roots are never stored. Partial roots are stored without their denied blocks. */
   readonly denied?: { hasRoot(root: string): boolean; partialRoots(): Roots }
@@ -56,6 +57,10 @@ export interface ReplicationController {
    * false if it is not pinned, because the store is short of space.
    */
   blockUploaded(root: CID, cid: CID, now: number): boolean
+  /** An uploader is told which blocks are stored. */
+  uploadBegun(root: CID, now: number): void
+  /** Whether no upload is unfinished, and every root that this edge should store is complete. */
+  isSettled(): boolean
   /** Stores an uploaded site; resolves when it is complete. `admit` and Faults as for `PinnedSites.pin`. */
   holdUploaded(root: CID, now: number, admit?: (size: PinnedSize) => void): Promise<void>
   /** A visitor requested a part of the site. Never throws. */
@@ -137,6 +142,12 @@ export function createReplicationController(options: ReplicationOptions): Replic
 
   return {
     blockUploaded: uploads.blockArrived,
+    uploadBegun: uploads.note,
+    isSettled: () =>
+      uploads.isEmpty() &&
+      running.size === 0 &&
+      toFetch().length === 0 &&
+      pinnedSites.roots().pinned.every(pinnedSites.isComplete),
     async holdUploaded(root, now, admit) {
       uploaded.set(formatCid(root), now + ttlMs)
       try {

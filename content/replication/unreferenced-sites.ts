@@ -20,7 +20,7 @@ export interface UnreferencedOptions {
 }
 
 const dayMs = 86_400_000
-const doubtfulTtlMs = 7 * dayMs
+export const doubtfulTtlMs = 7 * dayMs
 /** named-roots.ts notices within a minute that a name has expired. */
 const noticedMs = 120_000
 /** Unreferenced sites are released while more than this share of the store is pinned. */

@@ -49,6 +49,12 @@ export class EvictionPolicy {
     return [...this.#rare.entries.keys(), ...this.#common.entries.keys(), ...this.#pinned.entries.keys()]
   }
 
+  /** Returns the blocks without a pin, each with a number that changes when it is used or loses a pin. */
+  unpinned(): Map<string, number> {
+    const entries = [...this.#rare.entries, ...this.#common.entries]
+    return new Map(entries.map(([key, { usedAt }]) => [key, usedAt]))
+  }
+
   /** Moves a block to the part for its pins, as the most recently used one. */
   touch(key: string): void {
     // Pinned blocks have no order.

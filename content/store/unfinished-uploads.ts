@@ -20,6 +20,9 @@ export interface UploadsOptions {
 export interface UnfinishedUploads {
   /** A block of the site was stored, or had been stored before. Returns whether it is pinned. */
   blockArrived(root: CID, cid: CID, now: number): boolean
+  /** An upload has begun or goes on. It may rely on any stored block, also without a pin. */
+  note(root: CID, now: number): void
+  isEmpty(): boolean
   /** `PinnedSites` owns the pins from now on. */
   end(root: CID): void
   /** Ends uploads that received no block for `ttlMs`. */
@@ -40,17 +43,20 @@ export function createUnfinishedUploads({ store, isPinned, ttlMs }: UploadsOptio
     sumBytes -= uploads.get(root)?.pinnedBytes ?? 0
     uploads.delete(root)
   }
+  const note = (root: CID, now: number, addedBytes = 0): void => {
+    const key = formatCid(root)
+    sumBytes += addedBytes
+    uploads.set(key, { pinnedBytes: (uploads.get(key)?.pinnedBytes ?? 0) + addedBytes, untilAt: now + ttlMs })
+  }
   return {
+    note,
+    isEmpty: () => uploads.size === 0,
     blockArrived(root, cid, now) {
       const { pinnedBytes: before, bytesMax } = store.usage()
-      if (sumBytes >= uploadsShare * bytesMax || before >= pinnedShare * bytesMax) return false
-      store.pin(root, cid)
-      const addedBytes = store.usage().pinnedBytes - before
-      const key = formatCid(root)
-      const pinnedBytes = (uploads.get(key)?.pinnedBytes ?? 0) + addedBytes
-      sumBytes += addedBytes
-      uploads.set(key, { pinnedBytes, untilAt: now + ttlMs })
-      return true
+      const hasRoom = sumBytes < uploadsShare * bytesMax && before < pinnedShare * bytesMax
+      if (hasRoom) store.pin(root, cid)
+      note(root, now, store.usage().pinnedBytes - before)
+      return hasRoom
     },
     end: root => remove(formatCid(root)),
     expire(now) {

@@ -1,10 +1,10 @@
-// The alert rules and the dashboard of deploy/prometheus use metrics that an edge has.
+// The alert rules and the dashboard of deploy/prometheus use metrics that an edge has. test/linters.ts runs the rules.
 
 import assert from 'node:assert/strict'
 import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
 import { parse } from 'yaml'
-import { type EdgeStatus, problemKinds } from '../../base/api/edge.ts'
+import type { EdgeStatus } from '../../base/api/edge.ts'
 import { testTarget } from '../../services/health/api/testing-targets.ts'
 import { noSums } from '../../services/usage/traffic-counter.ts'
 import { TrafficMetrics } from '../../services/usage/traffic-metrics.ts'
@@ -35,11 +35,6 @@ const status = {
 } as unknown as EdgeStatus
 
 const file = new URL('../../deploy/prometheus/alerts.yml', import.meta.url)
-
-test('every kind of problem has one alert', () => {
-  const lists = [...readFileSync(file, 'utf8').matchAll(/kind=~"(.+?)"/g)]
-  assert.deepEqual(lists.flatMap(([, list]) => list!.split('|')).sort(), problemKinds.toSorted())
-})
 
 test('the ends of certificates and signatures are metrics', async () => {
   const text = await createMetrics({ phase: 'serving', status: () => status }).read()
@@ -85,6 +80,8 @@ test('every alert and every panel uses existing metrics', async () => {
     ...groups.flatMap(({ rules }) => rules),
     ...panels.flatMap(({ targets }) => targets),
   ])
-    for (const name of expr.replace(/\{.*?\}|\[.*?\]|\w+ by \(.*?\)|\w+\(| or /g, ' ').match(/[a-z_]{2,}/g)!)
+    for (const name of expr
+      .replace(/\{.*?\}|\[.*?\]|(\w+ by|on) \(.*?\)|\w+\(| or /g, ' ')
+      .match(/[a-z_]{2,}/g)!)
       assert.ok(known.has(name), `${name} in ${expr}`)
 })

@@ -5,16 +5,19 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { knownChain, undoBlocksOn } from '../../registry-contract/deployment/known-chains.ts'
+import { createChain } from '../../registry-contract/io/chain-endpoint.ts'
 import { openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { type Follower, followChain } from '../../registry-contract/io/follow-chain.ts'
 import { createRpcs } from '../../registry-contract/io/json-rpc.ts'
 import type { Changes } from '../../registry-contract/names/registry.ts'
 import { Team } from '../../registry-contract/names/team.ts'
+import { createEndpointQuorum } from '../../registry-contract/sync/endpoint-quorum.ts'
 import type { SyncProgress } from '../../registry-contract/sync/sync-registry.ts'
 import { agreedRpc, recordsByBlock } from '../../services/access/agreed-calls.ts'
 import type { ChainPart } from '../../services/chain/chain-part.ts'
 import { createFaultLog } from '../../services/chain/fault-log.ts'
+import { Renewals } from '../../services/chain/follow-renewals.ts'
 import { ChainTurns } from '../../services/chain/take-turns.ts'
 import type { EdgeContext, StorageContext } from '../../services/edge-context.ts'
 import { OpenTeamFollower } from '../../services/team/follow-open-teams.ts'
@@ -126,7 +129,21 @@ export async function openChain(
   const team = (): Team => teams?.at(follower.registry.head()?.number ?? -1) ?? openTeams?.teams ?? noTeam
   const teamHeight = (): number => openTeams?.height ?? follower.status().height
   const standing = { isCurrent: builtIn !== undefined, isBehind: false, isIncomplete: false }
-  return { follower, standing, endpoints, addresses, changeBlocks, builtIn, team, teamHeight, records, turns }
+  const chain = createEndpointQuorum({ endpoints: endpoints.map(createChain), now: realClock.now })
+  const renewals = builtIn ? undefined : await Renewals.open(context, { chain, follower, addresses })
+  return {
+    follower,
+    standing,
+    endpoints,
+    addresses,
+    changeBlocks,
+    builtIn,
+    renewals,
+    team,
+    teamHeight,
+    records,
+    turns,
+  }
 }
 
 const progressLogMs = 5_000

@@ -5,7 +5,7 @@ import type { CID } from 'multiformats/cid'
 import { listedMax } from '../../base/api/peers.ts'
 import { isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { startInterval } from '../../base/io/interval.ts'
+import { alignedMs, startInterval } from '../../base/io/interval.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
 import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { Shell } from '../../base/io/shell.ts'
@@ -16,11 +16,13 @@ import { deniedFault, guardBlocks, guardStore } from '../../content/deny/guard-b
 import type { Provider } from '../../content/fetch/provider-lookup.ts'
 import { createReverseConnections, hasReverseConnection } from '../../content/fetch/reverse-connections.ts'
 import { isDiskFull } from '../../content/io/disk-space.ts'
-import { openDiskStore } from '../../content/io/disk-store.ts'
+import { type DiskStore, openDiskStore } from '../../content/io/disk-store.ts'
 import { createGateway } from '../../content/io/edge-gateway-client.ts'
 import { ObjectLists } from '../../content/io/object-lists.ts'
 import { createPinnedRootsFile } from '../../content/io/pinned-roots-file.ts'
+import { ReferenceHolders } from '../../content/io/reference-holders.ts'
 import { startScrubbing } from '../../content/io/run-scrub.ts'
+import { UnreferencedBlocks } from '../../content/io/unreferenced-blocks.ts'
 import { AssignedRoots } from '../../content/replication/assigned-roots.ts'
 import { createPinnedSites, siteBlocksMax } from '../../content/replication/pinned-sites.ts'
 import {
@@ -71,11 +73,12 @@ export async function openContent(
   context: StorageContext,
   network: Network,
   reputation: Pick<Reputation, 'of' | 'observe' | 'suspect'>,
+  isPrivateNetwork: boolean,
 ): Promise<ContentPart> {
   const { settings, folder, meter, stack, log } = context
   const enforcer = new DenyListEnforcer(context, network)
   const { denied } = enforcer
-  const denySources = await loadDenyList(context, list => enforcer.apply(list))
+  await loadDenyList(context, list => enforcer.apply(list))
   const damaged = new DamagedBlocks(context)
   const disk = await openDiskStore({
     shell: startShell(context),
@@ -135,7 +138,13 @@ export async function openContent(
   const versions = await followVersions(context, network, guarded, isStored)
   enforcer.guard({ store, blocks: unguarded, pinnedSites, versions })
   const assigned = assignRoots(network, settings['content.replicas'], denied)
-  const replication = startReplication(context, network, { store, pinnedSites, assigned, denied, versions })
+  const holders = new ReferenceHolders(folder)
+  const parts = { store, pinnedSites, assigned, denied, versions }
+  // In an open network, any owner could make an edge keep everything.
+  const replication = startReplication(context, network, parts, isPrivateNetwork ? holders : undefined)
+  const spared: (() => readonly string[])[] = []
+  if (isPrivateNetwork)
+    deleteUnreferenced(context, network, disk, { replication, objects, referenceHolders: holders }, spared)
   const bytesPerS = settings['store.scrubBytesPerS']
   const positionFile = join(folder, 'scrubbed')
   if (bytesPerS > 0) {
@@ -152,12 +161,13 @@ export async function openContent(
     rootsWith: cid => store.pinnedBy(cid),
     gateway,
     suppliers,
+    spareWhileThereIsRoom: roots => void spared.push(roots),
+    referenceHolders: holders,
     pinnedSites,
     objects,
     replication,
     versions,
     denied,
-    denySources,
     onDenyListChange,
     followHosts: domains => enforcer.followHosts(domains),
     hasDeniedHost: label => enforcer.hasDeniedHost(label),
@@ -334,26 +344,70 @@ function assignRoots(network: Network, replicas: number, denied: DeniedContent):
   }
 }
 
+const knowsNames = (network: Network): boolean =>
+  network.follower.status().behindMs < behindMsMax &&
+  network.standing.isCurrent &&
+  !network.withdrawals.of(network.overlay.peer)?.hasWrongClock
+
+function deleteUnreferenced(
+  { settings, folder, damage, stack, log }: StorageContext,
+  network: Network,
+  store: DiskStore,
+  {
+    replication,
+    objects,
+    referenceHolders: holders,
+  }: Pick<ContentPart, 'replication' | 'objects' | 'referenceHolders'>,
+  spared: readonly (() => readonly string[])[],
+): void {
+  const blocks = new UnreferencedBlocks({
+    folder,
+    store,
+    named: () => [...network.named, ...holders.dormantRoots()],
+    spared: () => spared.flatMap(roots => roots()),
+    isSettled: () =>
+      holders.areLoaded() &&
+      damage.list().length === 0 &&
+      knowsNames(network) &&
+      replication.isSettled() &&
+      objects.areComplete(),
+    isShortOfSpace: () => isDiskFull(folder),
+    now: realClock.now,
+  })
+  const round = async (): Promise<void> => {
+    if (!holders.areLoaded()) log.info({}, 'all blocks are kept, because a zone or a bucket is not loaded')
+    const count = await blocks.round()
+    if (count > 0) log.info({ count }, 'blocks that nothing refers to were deleted')
+  }
+  const roundMs = Math.max(reconcileMs, settings['content.unreferencedTtlMs'])
+  stack.defer(startInterval(roundMs, round, err => log.error({ err }, 'deleting unreferenced blocks failed')))
+}
+
 function startReplication(
   context: StorageContext,
   network: Network,
   parts: Pick<ContentPart, 'store' | 'pinnedSites' | 'denied' | 'versions'> & { assigned: Assigned },
+  holders: ReferenceHolders | undefined,
 ): ReplicationController {
-  const { settings, meter, stack } = context
+  const { settings, folder, meter, stack } = context
   const replication = createReplicationController({
     ...parts,
     named: network.named,
-    fallbacks: () => parts.versions.fallbacks(),
+    fallbacks() {
+      const [served, dormant] = [parts.versions.fallbacks(), holders?.dormantRoots()]
+      return { has: root => served.has(root) || dormant?.has(root) === true }
+    },
     ...createAnnouncer(context, network),
     uploadTtlMs: settings['content.uploadTtlMs'],
     unreferencedTtlMs: settings['content.unreferencedTtlMs'],
-    hasOtherCopies: root => hasEnoughOtherCopies(network, root, settings['content.replicas']),
+    // An edge with a full disk is assigned nothing, and yet keeps its sites.
+    hasOtherCopies: async root =>
+      (await hasEnoughOtherCopies(network, root, settings['content.replicas'])) && !isDiskFull(folder),
+    // Only in a private network does a release free the disk.
     mayRelease: () =>
+      (holders === undefined ? !isDiskFull(folder) : holders.areLoaded()) &&
       !context.damage.has(...listsOfVersions) &&
-      network.follower.status().behindMs < behindMsMax &&
-      network.standing.isCurrent &&
-      !network.withdrawals.of(network.overlay.peer)?.hasWrongClock &&
-      !isDiskFull(context.folder),
+      knowsNames(network),
     clockHistory: realClockHistory,
     startDelayMs,
     retryMs: 5 * reconcileMs,
@@ -364,8 +418,9 @@ function startReplication(
   const reconcile = (): void => {
     isDue = false
     cancel()
+    holders?.updateMark()
     replication.reconcile(realClock.now())
-    cancel = realClock.after(reconcileMs, reconcile)
+    cancel = realClock.after(alignedMs(reconcileMs), reconcile)
   }
   // Coalesces the changes of one turn of the event loop.
   network.onChange(() => {

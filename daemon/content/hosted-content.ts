@@ -32,6 +32,7 @@ export function hostedContent(
   const sourceOf = (label: string) => followedSource(network.follower.registry.lookup(label, 0)?.contenthash)
   return {
     objects: content.objects,
+    referenceHolders: content.referenceHolders,
     sourceOf,
     *followingSites() {
       for (const { label, contenthash } of network.follower.registry.names())

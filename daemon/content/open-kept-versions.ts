@@ -31,6 +31,7 @@ import {
   type StoredNote,
   trimNotes,
 } from '../../services/publish/note-statements.ts'
+import { openPastLists } from '../../services/publish/past-lists.ts'
 import type { SharedStatements } from '../../services/statement-exchange.ts'
 import type { Activity } from '../../services/team/activity.ts'
 
@@ -113,7 +114,8 @@ function readAhead({ log, stack }: EdgeContext, network: Network, kept: KeptVers
   network.onChain(({ labels }) => {
     for (const label of labels) if (kept.listedAt(label) !== undefined) due.add(label)
   })
-  stack.defer(startInterval(readAheadMs, readNext, err => log.error({ err }, 'reading who published failed')))
+  const pauseMs = (): number => (due.size > 0 ? readAheadMs : 2 * readAheadMs)
+  stack.defer(startInterval(pauseMs, readNext, err => log.error({ err }, 'reading who published failed')))
   return (label: string): void => void due.add(label)
 }
 
@@ -148,9 +150,11 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
     network.changed()
   }
   const noteActions: (() => void)[] = []
+  const pastLists = await openPastLists(rules, statements)
   const notes: SharedStatements<StoredNote> = await statements.open(
     noteKind(rules, (label, added) => {
       trimNotes(rules, notes, label, added)
+      pastLists.keep(label, added)
       makeDue(label)
       cancelChange ??= realClock.after(batchMs, changed)
       for (const action of noteActions) action()
@@ -166,6 +170,7 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
   })
   const makeDue = readAhead(context, network, kept, history)
   network.addReferences(() => kept.roots())
+  parts.content.spareWhileThereIsRoom(() => kept.listedRoots())
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
   let guard: PreviewGuard | undefined
   return {
@@ -200,7 +205,12 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
         const visible = kept
           .signedNotesOf(name)
           .filter(({ by, note }) => signer === undefined || !note.isPreview || by === signer)
-        return { notes: visible.map(({ note }) => note), listedAt: kept.listedAt(name) }
+        const hasPast = request.query.past === 'true' && visible.some(({ note }) => !note.isPreview)
+        return {
+          notes: visible.map(({ note }) => note),
+          listedAt: kept.listedAt(name),
+          ...(hasPast && { past: pastLists.of(name) }),
+        }
       }),
       ...serve(publisherApi.keepVersions, async ({ params, query, body }) => {
         // After name/invalid, the publisher would wait a minute for the registration.

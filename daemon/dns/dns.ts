@@ -47,7 +47,8 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
   )
   const state = publishedState(settings, parts)
   const hasStartPage = names.hasStartPage === true
-  const thread = stack.use(new DnsThread({ settings, log, protection, state, hasStartPage }))
+  const isOnlyEdge = (): boolean => network.registered().length === 1
+  const thread = stack.use(new DnsThread({ settings, log, protection, state, hasStartPage, isOnlyEdge }))
   const { group } = thread
   context.addThreadMeters(shareMeter(group, meter))
   group.each(link => answerPassedQueries(link, handlers))

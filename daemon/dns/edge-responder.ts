@@ -106,6 +106,7 @@ function edgesOf({ network, clients, named }: AnswerSources): EdgeSelection & Se
         name: serverName(edge.peerKey),
         address: addresses()(edge),
         dnsPort: edge.dnsPort,
+        peerKey: edge.peerKey,
       })),
     ),
   }

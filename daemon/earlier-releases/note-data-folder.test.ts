@@ -7,8 +7,12 @@ import { silentLog } from '../../base/io/log.ts'
 import { damageFile, damageKinds } from '../../base/io/testing-damage.ts'
 import { updateInventory } from '../../services/backups/io/deleted-files.ts'
 import { findDamage } from '../../services/backups/io/find-damage.ts'
-import { noteFile, readEarlierRelease } from '../../services/io/earlier-releases/folder-note.ts'
-import { markFolder } from '../../services/io/folder-format.ts'
+import {
+  noteFile,
+  readEarlierRelease,
+  writeEarlierRelease,
+} from '../../services/io/earlier-releases/folder-note.ts'
+import { isNewFolder, markFolder } from '../../services/io/folder-format.ts'
 import { noteEarlierRelease } from './note-data-folder.ts'
 
 for (const kind of [...damageKinds, 'a deletion'] as const)
@@ -32,3 +36,15 @@ for (const kind of [...damageKinds, 'a deletion'] as const)
     await Promise.all(copies.map(harm))
     assert.deepEqual([await start(), await start()], [[noteFile], [noteFile]])
   })
+
+test('a folder that this release creates stays new, and one of release 0.7.0 never is', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-note-'))
+  t.after(() => rm(folder, { recursive: true }))
+  assert.ok(isNewFolder(folder))
+  await noteEarlierRelease(folder, silentLog)
+  await markFolder(folder, silentLog)
+  assert.ok(isNewFolder(folder))
+  await writeEarlierRelease(folder, { format: 0, sites: [], roots: [] })
+  await noteEarlierRelease(folder, silentLog)
+  assert.ok(!isNewFolder(folder))
+})

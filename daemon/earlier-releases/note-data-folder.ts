@@ -26,7 +26,7 @@ export async function noteEarlierRelease(folder: string, log: Pick<Log, 'warn'>)
     if (isInInventory(folder, noteFile)) await damage.setAside(noteFile, deletedText)
     const format = await earlierFormatOf(folder)
     const versions = format === 1 ? await servedVersions(folder) : { sites: [], roots: [] }
-    await writeEarlierRelease(folder, { format, ...versions })
+    await writeEarlierRelease(folder, { format, isNew: format === 0, ...versions })
   } catch (error) {
     if (!isFault(error)) throw error
     log.warn({ what: error.message }, 'the versions of the earlier release get the current defaults')

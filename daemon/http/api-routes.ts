@@ -43,6 +43,7 @@ export function apiRoutes(
   const ownRoutes = createRoutes(routesOptions(context, sources, pipeline))
   const registryRoutes = createRegistryRoutes({
     registry: network.follower.registry,
+    lapsed: network.renewals?.lapsed,
     changeBlocks: sources.api.changeBlocks,
     now: realClock.now,
     file: join(folder, 'registry.bin'),

@@ -6,6 +6,7 @@ import type { GatewayOptions } from '../../edge/gateway/dags.ts'
 import type { OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { StreamHandler } from '../../edge/io/serve-stream.ts'
 import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
+import type { Welcome } from '../../edge/pipeline/welcome-page.ts'
 import type { OriginState } from '../../edge/proxy/origin-state.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import type { SiteAccess } from '../../services/access/site-access.ts'
@@ -83,6 +84,8 @@ interface ApiSources {
   readonly sign: GatewayOptions['sign'] & {}
   /** The dashboard for https://SUFFIX/. */
   readonly dashboard?: StreamHandler | undefined
+  /** Undefined in a private network. */
+  readonly readWelcome?: (() => Promise<Welcome>) | undefined
 }
 
 /** The parts that count and measure requests. */

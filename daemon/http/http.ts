@@ -92,6 +92,7 @@ export async function openHttp(context: ServiceContext, sources: HttpSources): P
     versions,
     privacy,
     routes: privacy.guard(sources.edge.health.guard(confirmed(routes))),
+    readWelcome: sources.api.readWelcome,
     findDashboard:
       sources.api.dashboard &&
       openTeamDashboard({

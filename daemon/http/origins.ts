@@ -3,6 +3,7 @@
 import { totalmem } from 'node:os'
 import { realClock } from '../../base/io/clock.ts'
 import { throttleReport } from '../../base/io/log-throttle.ts'
+import { requireSocketPath } from '../../base/io/socket-path.ts'
 import { originAddress } from '../../config/web-server.ts'
 import {
   type BodyFilesOptions,
@@ -17,8 +18,9 @@ import { createOriginPull, type OriginPull, type OriginPullOptions } from '../..
 import type { ConnectionSettings } from '../../edge/proxy/origin-server.ts'
 import { allocateOriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
 import { withSlots } from '../../edge/proxy/request-slots.ts'
+import { withRestartWait } from '../../edge/proxy/restart-wait.ts'
 import { createProxy } from '../../edge/proxy/reverse-proxy.ts'
-import { connectionSlots } from '../../edge/proxy/site-slots.ts'
+import { connectionSlots, waitingRequests } from '../../edge/proxy/site-slots.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { applicationIn, tunnelIn } from '../../edge/sites/redirects.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
@@ -56,16 +58,22 @@ export function openOriginState(
   return new OriginState(memory, { ...realClock, files })
 }
 
-/** A reverse proxy for one origin chosen by the operator: any address, and the whole cache. */
+/** A reverse proxy for one origin chosen by the operator: any address or `unix:PATH`, and the whole cache. */
 export function openProxy(url: string, context: Part, shared = openOriginState(context)): Handler {
   const { settings, stack } = context
-  const client = createOrigin({ url, ...originTimeouts(settings) })
+  const to = url.startsWith('unix:')
+    ? { url: 'http://localhost', socketPath: requireSocketPath(url.slice('unix:'.length)) }
+    : { url }
+  const client = createOrigin({ ...to, ...originTimeouts(settings) })
   stack.defer(() => client.close())
   const options = { ...proxyOptions(context), ...shared.of('', url) }
   const acquire = connectionSlots(options, settings['origin.connectionsMax'])
-  const origin = withBuffering(withSlots(client, acquire, options), '', options)
+  const waitMs = settings['origin.restartWaitMs']
+  const waiting = waitingRequests(options, settings['origin.waitingPerSiteMax'])
+  const patient = withRestartWait(withSlots(client, acquire, options), { ...options, waitMs, waiting })
+  const origin = withBuffering(patient, '', options)
   const passesHost = settings['origin.passHost'] === 'on'
-  return createProxy({ ...options, origin, passesHost })
+  return createProxy({ ...options, origin, passesHost, ...(waitMs > 0 && { backoffMs: 0 }) })
 }
 
 export interface OriginSources extends Pick<OriginPullOptions, 'secretsOf' | 'tenureOf' | 'otherEdges'> {

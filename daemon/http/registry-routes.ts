@@ -3,12 +3,12 @@
 // Some Ethereum endpoints list the events of so few blocks at a time that a command could not read the history itself.
 // Commands check on the chain what they get here.
 
-import { edgeApi } from '../../base/api/edge.ts'
+import { edgeApi, listedEdgesMax } from '../../base/api/edge.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
-import { memoize } from '../../base/memoize.ts'
+import { memoize, memoizePair } from '../../base/memoize.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { encodeJson } from '../../edge/json-response.ts'
 import { serve } from '../../edge/serve-route.ts'
@@ -17,18 +17,21 @@ import { readCheckpoint } from '../../registry-contract/io/checkpoint-file.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 
-/** No command needs more edges. Each takes about 250 bytes of the response. */
-const edgesMax = 1000
 const claimsMax = 100
 const blocksMax = 50
 
 /** Limits on concurrent downloads. A million names keep the disk busy for a second. */
 const copiesMax = { all: 8, client: 2 }
 
-function edgesResponse(edges: readonly EdgeEntry[]): ResponseOf<typeof edgeApi.edges> {
+function edgesResponse(
+  edges: readonly EdgeEntry[],
+  lapsed?: ReadonlySet<string>,
+): ResponseOf<typeof edgeApi.edges> {
+  const rank = ({ peerKey }: EdgeEntry): number => (lapsed?.has(peerKey) ? 1 : 0)
   return {
     edges: edges
-      .slice(0, edgesMax)
+      .toSorted((a, b) => rank(a) - rank(b))
+      .slice(0, listedEdgesMax)
       .map(({ peerKey, owner, operatorKey, address, ipv6, dnsPort, httpPort, httpsPort, overlayPort }) => ({
         peerKey,
         owner,
@@ -38,12 +41,15 @@ function edgesResponse(edges: readonly EdgeEntry[]): ResponseOf<typeof edgeApi.e
         httpsPort,
         overlayPort,
         addresses: [address, ipv6].filter(text => text !== ''),
+        ...(lapsed?.has(peerKey) && { isLapsed: true }),
       })),
   }
 }
 
 export interface RegistryRoutesOptions {
   readonly registry: Pick<Registry, 'edges' | 'claims' | 'labelOf'>
+  /** Returns the keys of the lapsed entries in an open network. */
+  readonly lapsed?: (() => ReadonlySet<string>) | undefined
   readonly changeBlocks: ChangeBlocks
   /** Path of the stored registry. */
   readonly file: string
@@ -51,7 +57,13 @@ export interface RegistryRoutesOptions {
   readonly now: () => number
 }
 
-export function createRegistryRoutes({ registry, changeBlocks, file, now }: RegistryRoutesOptions): Routes {
+export function createRegistryRoutes({
+  registry,
+  lapsed,
+  changeBlocks,
+  file,
+  now,
+}: RegistryRoutesOptions): Routes {
   const limits = createClientLimits(now)
   /** Client network of each running download. */
   const copies: string[] = []
@@ -64,7 +76,11 @@ export function createRegistryRoutes({ registry, changeBlocks, file, now }: Regi
     }
   }
   // Anybody can ask for these as often as they like, so a request must not cost a look at all entries.
-  const edgeList = memoize(registry.edges, edges => encodeJson(edgesResponse(edges)))
+  const edgeList = memoizePair(
+    registry.edges,
+    () => lapsed?.(),
+    (edges, keys) => encodeJson(edgesResponse(edges, keys)),
+  )
   const claimsOf = memoize(registry.claims, claims => Map.groupBy(claims, ({ name }) => name))
   return {
     ...serve(edgeApi.registry, ({ client: address }) => {

@@ -22,8 +22,9 @@ export async function openSavedCache(
   const memoryBytes = memoryBytesOf(settings)
   const diskBytes = settings['cache.diskBytesMax']
   // After a change of these, a saved response would be wrong, or may have missed a purge.
-  const terms = [sliceBytesOf(settings), settings['cache.setCookie'], settings['origin.proxy']].join(' ')
-  const folder = await CacheFolder.open(context.folder, terms, log)
+  const terms = [sliceBytesOf(settings), settings['cache.setCookie'], settings['origin.proxy']]
+  if (settings['cache.heuristicPercent'] > 0) terms.push('heuristic')
+  const folder = await CacheFolder.open(context.folder, terms.join(' '), log)
   // A record takes whole blocks of the disk, which are twice the size of a page.
   const recordBytesMax = Math.floor(Math.min(2 * memoryBytes, diskBytes / 4))
   const bodies = { bytesMax: diskBytes - recordBytesMax, folder: context.folder, savedIn: folder.bodies }

@@ -57,6 +57,50 @@ test(
   },
 )
 
+for (const [socketCount, isSharedPort] of [
+  [1, true],
+  [2, true],
+  [1, false],
+] as const)
+  test(
+    `workers that start on demand follow ${socketCount} ${isSharedPort ? 'shared' : 'unshared'} sockets`,
+    options,
+    async t => {
+      const servers = Array.from({ length: socketCount }, () => createServer())
+      let port = 0
+      for (const server of servers) port = await listenTcp(server, 'HTTP', { address, port, isSharedPort })
+      const ports = {
+        'dns.port': 0,
+        'dns.tlsPort': 0,
+        'dns.httpsPort': 0,
+        'http.port': port,
+        'http.tlsPort': 0,
+      }
+      const held = ownListeners(ports).map(({ descriptor }) => descriptor)
+      const next = spawn(
+        process.execPath,
+        [join(import.meta.dirname, 'testing-next-workers.ts'), JSON.stringify(ports)],
+        {
+          stdio: ['pipe', 'pipe', 'inherit', ...held],
+          env: { PATH: process.env['PATH'], LISTEN_FDNAMES: held.map(() => 'listener').join(':') },
+        },
+      )
+      t.after(() => next.kill('SIGKILL'))
+      await Promise.all(servers.map(server => once(server.close(), 'close')))
+
+      const visitors = Array.from({ length: isSharedPort ? 20 : 0 }, () => connect(port, address))
+      await Promise.all(visitors.map(visitor => once(visitor, 'connect')))
+      for (const visitor of visitors) visitor.write('GET / HTTP/1.0\r\nHost: welcome.inxt\r\n\r\n')
+      next.stdin!.write('start')
+      await once(next.stdout!, 'data')
+      for (const visitor of visitors) assert.match(await text(visitor), /^HTTP\/1.1 200/)
+      // A further thread binds the port in this way.
+      const further = createServer()
+      await listenTcp(further, 'HTTP', { address, port, isSharedPort: true })
+      further.close()
+    },
+  )
+
 test('descriptors that the launcher has lost are not closed', () => {
   const script = `
     import { receiveSockets } from ${JSON.stringify(join(import.meta.dirname, 'held-sockets.ts'))}

@@ -22,10 +22,16 @@ const portSettings = ['dns.port', 'dns.tlsPort', 'dns.httpsPort', 'http.port', '
 type Ports = Pick<Settings, (typeof portSettings)[number]>
 
 function listenerAt(descriptor: number, settings: Ports): OpenSocket | undefined {
-  const [transport, address, port] = nativeTcp()?.describeListener(descriptor)?.split(' ') ?? []
+  const [transport, address, port, sharing] = nativeTcp()?.describeListener(descriptor)?.split(' ') ?? []
   if (address === undefined || port === '0') return undefined
   if (!portSettings.some(name => settings[name] === Number(port))) return undefined
-  return { descriptor, transport: transport as OpenSocket['transport'], address, port: Number(port) }
+  return {
+    descriptor,
+    transport: transport as OpenSocket['transport'],
+    address,
+    port: Number(port),
+    isShared: sharing === 'shared',
+  }
 }
 
 /** Returns the sockets of all threads at the HTTP and DNS ports. */

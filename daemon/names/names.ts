@@ -13,7 +13,6 @@ import type { HeaderSource } from '../../registry-contract/sync/header-sources.t
 import type { ChainPart } from '../../services/chain/chain-part.ts'
 import type { StorageContext } from '../../services/edge-context.ts'
 import type { EdgeEvents } from '../../services/edge-events.ts'
-import { withPeer } from '../../services/live-edges.ts'
 import type { Network } from '../../services/live-network.ts'
 import { attesterRoutes } from '../../services/names/attester-routes.ts'
 import { withDisputed } from '../../services/names/disputed-sites.ts'
@@ -26,6 +25,7 @@ import {
   createAttestation,
   createAttesterClient,
   drawAttesters,
+  tooFewAttesters,
 } from '../../services/names/io/attesters.ts'
 import { claimsDigest, digestOf, NameDigests } from '../../services/names/io/name-digests.ts'
 import { createProofs, type Proofs } from '../../services/names/io/name-proofs.ts'
@@ -92,13 +92,13 @@ export class NameCache {
       onChange: labels => events.emit('chain', { labels, edges: false, claims: false, gaps: 0 }),
     })
     const draw = () => proved.draw(Date.now())
-    const others = memoize(registry.edges, all =>
-      all.map(withPeer).filter(({ peer }) => peer !== overlay.peer),
-    )
+    const others = memoize(network.registered, all => all.filter(({ peer }) => peer !== overlay.peer))
     const drawn = memoizePair(draw, others, drawAttesters)
     if (context.settings['chain.attestedHeaders'] === 'on')
       this.#attesters = () => (draw() === noDraw ? [] : drawn())
     const sources = { addresses, digests, records: overlay.records, ask: this.#ask, attest: this.#attest }
+    const members = memoize(network.members, all => new Set(all.map(({ peer }) => peer)))
+    const isLive = ({ peer }: Attester): boolean => members().has(peer)
     let lag: Standing = { ...chain.standing }
     const updateStanding = (): void => {
       const missesEvents = missed.wrong() !== undefined
@@ -108,6 +108,7 @@ export class NameCache {
         isIncomplete: lag.isIncomplete || missed.isLasting(),
         missesEvents,
         disputedSites: lag.disputedSites,
+        unattested: lag.isBehind ? tooFewAttesters(this.#attesters(), isLive) : undefined,
       }
       if (isDeepStrictEqual(standing, chain.standing)) return
       Object.assign(chain.standing, standing)
@@ -122,10 +123,7 @@ export class NameCache {
       wake: () => follower.wake(),
       digests: ownDigests,
       attesters: drawn,
-      liveAttesters() {
-        const live = new Set(network.members().map(({ peer }) => peer))
-        return drawn().filter(({ peer }) => live.has(peer)).length
-      },
+      liveAttesters: () => drawn().filter(isLive).length,
       ask: async attester => {
         const view = await this.#ask(attester)
         // The names of an edge that is behind include those of later blocks.
@@ -154,6 +152,8 @@ export class NameCache {
     })
     const settle = async (): Promise<void> => {
       watch.tick()
+      // Attesters die and return while the lag stays the same.
+      if (lag.isBehind) updateStanding()
       const { isCurrent } = chain.standing
       proved.prune(isCurrent ? follower.status().minedAt : undefined)
       if (isCurrent) proved.confirmDraw(draws()[0], Date.now())

@@ -85,7 +85,10 @@ test('an edge learns from another where a client is', async () => {
   const edges = [await edge(1), await edge(2), await edge(3)]
   const client = parsePrefix('9.9.9.0/24')!
   const [first, , third] = edges
-  assert.equal(third!.clients.nearestEdges(client, 1)[0]!.peer, third!.overlay.peer)
+  // Once a round trip on loopback is measured, that edge is as near as the third, and takes turns with it.
+  const firstChoices = Array.from({ length: 10 }, () => third!.clients.nearestEdges(client, 1)[0]!.peer)
+  assert.ok(firstChoices.includes(third!.overlay.peer))
+  assert.equal(third!.clients.describe(client).choice.source, 'here')
   await eventually(
     'the first has a coordinate',
     () => (first!.overlay.coordinateOf(first!.overlay.peer)?.base.error ?? 1) < 1,

@@ -11,32 +11,25 @@ import { noSite } from '../../registry-contract/names/domain-claims.ts'
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import { sourceOf } from '../../resolver/replica/zone-sources.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
-import type { ChainPart } from '../../services/chain/chain-part.ts'
+import { outsideFiles, stateSourceOf } from '../../services/backups/io/state-source.ts'
 import type { ContentPart } from '../../services/content/content-part.ts'
-import { logKey } from '../../services/domains/change-logs.ts'
 import { hostText } from '../../services/domains/confirm-claims.ts'
 import type { DomainZones } from '../../services/domains/domain-zones.ts'
 import type { Domains } from '../../services/domains/domains.ts'
-import { type SecretDigests, updateDigests } from '../../services/functions/secret-digests.ts'
 import type { BaseHost } from '../../services/host.ts'
-import type { StatementPart } from '../../services/io/open-statements.ts'
 import type { Network } from '../../services/live-network.ts'
 import { callReceiver } from '../../services/notifications/io/call-receiver.ts'
-import type { Notice } from '../../services/notifications/notices.ts'
 import { webhookRequest } from '../../services/notifications/webhook-request.ts'
-import { versionTag } from '../../services/partners/backups/access-list.ts'
 import type { BackUp } from '../../services/partners/backups/backup-schedule.ts'
-import { type ChainRights, readChainRights } from '../../services/partners/backups/chain-rights.ts'
 import type { HostSideOptions } from '../../services/partners/host-side.ts'
 import { openWire } from '../../services/partners/io/open-wire.ts'
 import { partnerAddresses } from '../../services/partners/io/partner-addresses.ts'
 import { StoredBackups } from '../../services/partners/io/stored-backups.ts'
 import type { OwnContent } from '../../services/partners/mirror-plan.ts'
 import { Partners } from '../../services/partners/partners.ts'
-import type { Previews } from '../../services/publish/io/previews.ts'
-import type { KeptVersions } from '../../services/publish/kept-versions.ts'
 import type { RuleStore } from '../../services/rules/rules.ts'
 import { storeForCopies } from './store-for-copies.ts'
+import { watchEpoch } from './watch-epoch.ts'
 
 interface Parts {
   readonly network: Network
@@ -44,11 +37,13 @@ interface Parts {
   readonly domains: Domains
   readonly domainZones: DomainZones
   readonly siteRules: RuleStore
-  readonly chain: ChainPart
-  readonly statements: StatementPart
-  readonly previews: Previews | undefined
-  readonly kept: KeptVersions
-  readonly backUp: BackUp | undefined
+  readonly backUp: BackupCommand | undefined
+}
+
+export interface BackupCommand {
+  readonly run: BackUp
+  /** The settings file that it saves. */
+  readonly config: string | undefined
 }
 
 /** How long the answer of a parent zone stands in for the claim monitor, which reads it a moment later. */
@@ -64,11 +59,17 @@ export async function openPartners(host: BaseHost, parts: Parts): Promise<Partne
     wire: openWire(host),
     tell: tellOwner(host),
     backups: backUp && {
-      backUp,
+      backUp: backUp.run,
+      state: stateSourceOf(
+        host.folder,
+        () => parts.siteRules.secretStore,
+        () => outsideFiles(backUp.config, host.settings, host.folder),
+      ),
       storedFor: id => new StoredBackups(host.folder, id),
       newSeed: () => randomBytes(32).toString('hex'),
     },
   })
+  await watchEpoch(host, partners)
   const { table } = partners.hosting
   network.addReferences(() => table.roots)
   table.onRoots(() => network.changed())
@@ -77,28 +78,9 @@ export async function openPartners(host: BaseHost, parts: Parts): Promise<Partne
   return partners
 }
 
-/** Begins to read at the first call, so a network without a partner does no work. */
-function followRights(host: BaseHost, chain: ChainPart, rules: RuleStore, secrets: SecretDigests) {
-  let isWanted = false
-  let rights: ChainRights | undefined
-  host.every(500, 'reading the rights for partners', async () => {
-    if (!isWanted || rules.secretStore === undefined) return
-    await updateDigests(secrets, rules.secretStore).catch(withoutFault)
-    const height = chain.teamHeight()
-    if (rights?.height === height) return
-    const { endpoints, addresses } = chain
-    const state = { rpc: endpoints[0]!, addresses, registry: host.registry, team: chain.team(), height }
-    rights = (await readChainRights(state, rights).catch(withoutFault)) ?? rights
-  })
-  return () => {
-    isWanted = true
-    return rights
-  }
-}
-
 function ownContent(
   host: BaseHost,
-  { network, content, domains, domainZones, siteRules, chain, previews, kept, statements }: Parts,
+  { network, content, domains, domainZones, siteRules }: Parts,
 ): OwnContent {
   const zones = memoize(
     () => domainZones.zones(),
@@ -108,7 +90,6 @@ function ownContent(
     () => content.denied.list,
     () => randomUUID(),
   )
-  const secrets: SecretDigests = new Map()
   const lookedUp = new Map<string, { readonly hosts: readonly string[]; readonly at: number }>()
   const zoneOf: OwnContent['zoneOf'] = domain => {
     if (claimsTo(host.registry.claims(), domain).length === 0) return 'released'
@@ -134,37 +115,6 @@ function ownContent(
       !host.mayBeTestRestore(),
     domains: () => [...new Set(host.registry.claims().map(({ name }) => name))],
     zoneOf,
-    sites: () =>
-      [...host.registry.names()].map(({ label, contenthash }) => {
-        if (content.denied.sites().has(label) || content.denied.hasName(label))
-          return { label, state: 'denied' }
-        return { label, state: contenthash === '0x' ? 'unpublished' : 'live' }
-      }),
-    rights: followRights(host, chain, siteRules, secrets),
-    secretsOf: label => secrets.get(label)?.digest,
-    dnsRevocations: () =>
-      Object.fromEntries(
-        host.registry.claims().flatMap(({ name: domain, owner }) => {
-          const changes =
-            domains.logs.find({ domain, owner })?.keyChanges.filter(({ revoke }) => revoke) ?? []
-          return changes.length === 0
-            ? []
-            : [[logKey({ domain, owner }), changes.map(({ signed }) => signed)]]
-        }),
-      ),
-    statements: () =>
-      [
-        ...[...host.registry.names()].flatMap(({ label }) => statements.rowsOf('orders', label)),
-        ...statements.rowsOf('notifications', '*').filter(row => (row.statement as Notice).type !== 'told'),
-      ].map(({ kind, label, statement }) => ({ kind, label, statement })),
-    // Time 0 includes expired previews, because the clock may be ahead.
-    versionsOf: label => [
-      ...kept
-        .notesOf(label, 0)
-        .flatMap(note => note.versions.map(({ root }) => versionTag(root, note.isPreview))),
-      ...(previews?.of(label, 0) ?? []).map(({ root }) => versionTag(root, true)),
-    ],
-    denySources: content.denySources,
     rootOf: host.sites.rootOf,
     obstacleOf(label) {
       const { denied } = content
@@ -184,7 +134,6 @@ function ownContent(
           inSlice().then(() => list.deniesName(names, path) || list.deniesCid(parseCid(root), path)),
       }
     },
-    hasUnknownRules: label => siteRules.of(label) === 'unknown',
     rulesOf: label => siteRules.inForce(label),
     listServers: servers => domainZones.listPartners(servers),
     addressesOf: async name =>

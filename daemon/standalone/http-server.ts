@@ -15,7 +15,7 @@ import type { Certificate } from '../../base/io/tls-parameters.ts'
 import { expandWildcards } from '../../base/io/wildcard-listeners.ts'
 import { createMeter, type Meter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { logRenamed, readSettings } from '../../config/io/read-settings.ts'
+import { logWarnings, readSettings } from '../../config/io/read-settings.ts'
 import { serveHttp } from '../../edge/io/server.ts'
 import type { SecureOptions } from '../../edge/io/tls/accept-tls.ts'
 import type { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
@@ -53,9 +53,10 @@ export interface StandaloneHttpOptions extends DomainOptions {
 export async function serveHttpStandalone(options: StandaloneHttpOptions): Promise<void> {
   const { gateway } = options
   const allowed = gateway?.allow.length ? [`gateway.allow=${gateway.allow.join()}`] : []
-  const { settings, renamed } = await readSettings({ ...options, set: [...options.set, ...allowed] })
+  const given = await readSettings({ ...options, set: [...options.set, ...allowed] })
+  const { settings } = given
   const log = createLog({ name: 'standalone', level: options.logLevel ?? 'info' })
-  logRenamed(renamed, log)
+  logWarnings(given, log)
   const meter = createMeter()
   const stopped = shutdownSignal()
   await using stack = new AsyncDisposableStack()

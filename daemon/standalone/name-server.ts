@@ -12,7 +12,7 @@ import { createLog, type Log } from '../../base/io/log.ts'
 import { onReloadSignal, shutdownSignal } from '../../base/io/shutdown-signal.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
-import { logRenamed, readSettings } from '../../config/io/read-settings.ts'
+import { logWarnings, readSettings } from '../../config/io/read-settings.ts'
 import { createZoneResponder } from '../../resolver/authoritative/responder.ts'
 import { signWhileServing } from '../../resolver/dnssec/io/online-signing.ts'
 import { withQueryLog } from '../../resolver/io/query-log.ts'
@@ -65,9 +65,10 @@ export async function serveDnsStandalone(options: StandaloneOptions): Promise<vo
       hint: 'Use `inxt serve dns example.com=FILE`, or `inxt serve --help` for other servers.',
     })
   }
-  const { settings, renamed } = await readSettings(options)
+  const given = await readSettings(options)
+  const { settings } = given
   const log = createLog({ name: 'standalone', level: options.logLevel ?? 'info' })
-  logRenamed(renamed, log)
+  logWarnings(given, log)
   await using stack = new AsyncDisposableStack()
   const stopped = shutdownSignal()
   // Watching begins before the files are read, so that no change is missed.

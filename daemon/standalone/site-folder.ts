@@ -17,9 +17,9 @@ import type { Meter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import { formatCid } from '../../content/dag/cid.ts'
 import { openDiskStore } from '../../content/io/disk-store.ts'
-import type { SelectionOptions } from '../../content/io/excluded-files.ts'
+import { ignoreMistakes, type SelectionOptions } from '../../content/io/excluded-files.ts'
 import { importFolder } from '../../content/io/import-folder.ts'
-import { fileStamp, scanFiles, scanFolder, skipText } from '../../content/io/scan-folder.ts'
+import { fileStamp, isWorthNoting, scanFiles, scanFolder, skipText } from '../../content/io/scan-folder.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
@@ -109,7 +109,11 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     const hasStart =
       ['index.html', optionsFile].some(name => scan.files.has(name)) || rules.redirects.rules.length > 0
     if (!hasStart) log.warn({ folder: selection.folder }, noStartPage)
-    options.onNotes?.(hasStart ? rules.notes : [...rules.notes, noStartPage])
+    const mistakes = ignoreMistakes(selection.folder, selection)
+      .map(({ what }) => what)
+      .concat(rules.mistakes)
+    if (options.onNotes) options.onNotes([...mistakes, ...rules.notes, ...(hasStart ? [] : [noStartPage])])
+    else for (const what of mistakes) log.warn({ what }, 'a rule of the site does not work as it is written')
     if (scan.files.has(optionsFile) && settings['functions.run'] !== 'off') {
       // A server goes on with the files, and logs why it runs no functions.
       const installing = installPackage('workerd')
@@ -117,7 +121,7 @@ export async function openFolder(options: SiteOptions): Promise<ServedFolder> {
     }
     if (rules.notes.length > 0)
       log.warn({ notes: rules.notes }, 'some rules of the site are skipped or ambiguous')
-    const { skipped } = scan
+    const skipped = scan.skipped.filter(isWorthNoting)
     if (skipped.length > 0) {
       const first = skipped.slice(0, skippedShown).map(skipText)
       log.warn({ count: skipped.length, first }, 'some files are not served')

@@ -27,12 +27,14 @@ import { openEdgeSelector } from '../../services/selection/select-edges.ts'
 import { Activity } from '../../services/team/activity.ts'
 import { awaitNames, openChain } from '../chain/chain.ts'
 import { openSiteAccess } from '../chain/open-site-access.ts'
+import { watchRenewals } from '../chain/watch-renewals.ts'
 import { openContent } from '../content/content.ts'
 import type { BaseParts } from '../create-host.ts'
 import { createNetwork } from '../create-network.ts'
 import { createLoadMeter } from '../io/measure-load.ts'
 import { NameCache } from '../names/names.ts'
 import { openOverlay } from '../overlay/overlay.ts'
+import { refuseReplacedEdge } from '../partners/watch-epoch.ts'
 
 export interface CoreParts extends BaseParts {
   readonly events: EdgeEvents
@@ -58,6 +60,8 @@ export async function joinNetwork(
   await awaitNames(context, chain)
   onNamesKnown(chain)
   await markDeletedFiles()
+  if (isPrivateNetwork(chain.addresses) && !copy.isUnconfirmed)
+    await refuseReplacedEdge(context, chain.follower.registry)
   await refuseDuplicateIdentity(context, chain.follower.registry, copy)
   const overlay = await openOverlay(
     context,
@@ -69,13 +73,14 @@ export async function joinNetwork(
   events.on('chain', ({ edges, teams }) => void ((edges || teams) && overlay.registryChanged()))
   chain.builtIn?.possibleEdges.watch(overlay)
   const followed = await openFollowedRoots(context, chain.follower.registry)
-  const network = createNetwork(events, chain, overlay, followed, context.stack)
+  const network = createNetwork(events, chain, overlay, followed, context)
   const statements = openStatements(context, network, isPrivateNetwork(chain.addresses))
   chain.turns?.connect(network)
+  if (chain.renewals) watchRenewals(context, chain.renewals, network)
   const draws = followDraws(context, chain)
   const attesterRoutes = await names.start(events, network, draws)
   const reputation = openReputation(context, network, draws)
-  const content = await openContent(context, network, reputation)
+  const content = await openContent(context, network, reputation, isPrivateNetwork(chain.addresses))
   watchLimits(context, content, isPrivateNetwork(chain.addresses))
   const health = await Health.open(context, { network, chain, content, copy })
   startAudits(context, network, content, reputation, createEvidenceFolder(context, chain))

@@ -17,6 +17,7 @@ import type { EdgeGateway } from '../gateway/edge-gateway.ts'
 import { checkOrigins } from '../health/check-origins.ts'
 import { openHttp } from '../http/http.ts'
 import type { HttpSources } from '../http/http-sources.ts'
+import { openWelcome } from '../http/welcome.ts'
 import { openPortMapping } from '../io/port-mapping.ts'
 import type { EarlyServices } from './open-early-services.ts'
 import type { NamingParts } from './open-naming.ts'
@@ -118,6 +119,7 @@ async function httpSources(
       routes: partRoutes(context, parts, dns),
       sign: signerFor(context, chain, network.overlay),
       dashboard: parts.dashboard?.forTeam,
+      readWelcome: chain.builtIn ? undefined : openWelcome(context.settings, chain, host.clock),
     },
     traffic: {
       countryOfClient: sites.countryOfClient,

@@ -13,13 +13,13 @@ import { DomainZones } from '../../services/domains/domain-zones.ts'
 import { type Domains, openDomains } from '../../services/domains/domains.ts'
 import { openDomainSockets } from '../../services/domains/io/domain-sockets.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
-import type { BackUp } from '../../services/partners/backups/backup-schedule.ts'
 import type { Partners } from '../../services/partners/partners.ts'
 import type { TeamPrivacy } from '../../services/privacy/team-privacy.ts'
 import { openPreviews, type Previews } from '../../services/publish/io/previews.ts'
 import { type CidSubdomains, createCidSubdomains } from '../../services/publish/roots-with-subdomain.ts'
 import { openKeptVersions, type VersionsPart } from '../content/open-kept-versions.ts'
 import { createNames } from '../dns/site-names.ts'
+import type { BackupCommand } from '../partners/partners.ts'
 import { openPartners } from '../partners/partners.ts'
 import { openPrivacy } from '../privacy/privacy.ts'
 import { openZones } from '../zones/open-owner-zones.ts'
@@ -57,7 +57,7 @@ export async function openNaming(
     siteRules,
     checks,
   }: Pick<EarlyServices, 'host' | 'discovery' | 'admission' | 'siteRules' | 'checks'>,
-  backUp: BackUp | undefined,
+  backUp: BackupCommand | undefined,
 ): Promise<NamingParts> {
   const { events, chain, network, content, access } = core
   const suffix = context.settings['edge.suffix']
@@ -91,6 +91,7 @@ export async function openNaming(
     partnerServers: {
       includes: (domain, server): boolean => partners?.owning.isPartnerServer(domain, server) ?? false,
       adviceFor: (domain, servers): string[] => partners?.owning.registrarAdvice(domain, servers) ?? [],
+      hasOutdated: (): boolean => partners?.hasOutdatedPartner ?? false,
     },
   })
   content.followHosts(domains)
@@ -108,10 +109,6 @@ export async function openNaming(
         domainZones,
         siteRules,
         backUp,
-        chain,
-        previews,
-        kept: otherVersions.kept,
-        statements: core.statements,
       })
     : undefined
   chain.builtIn?.checkDomains(domain => partners?.hosting.requireFree(domain))

@@ -71,6 +71,7 @@ export async function openReports(
     closedPorts: reachability.own,
     peerFeatures: isPrivate ? await rememberPeerFeatures(context, network) : undefined,
     hasPartners: () => naming.partners?.owning.hasPartners === true,
+    hasOutdatedPartner: () => naming.partners?.hasOutdatedPartner === true,
     problems: () => health.problems.list(),
     backup: () => health.backup,
     countries: countryOfClient.status,

@@ -75,7 +75,7 @@ export function partRoutes(
     }),
     preparation: preparationRoute(naming.certificates?.preparation),
     tlsKeys: chain.builtIn && tlsKeyRoutes(core, naming.certificates),
-    profile: profileRoute(context.settings, chain),
+    profile: profileRoute(context.settings, chain, core.network),
     zoneKeys: chain.builtIn && zoneKeyRoutes(core, naming.domainZones.secrets),
     chain: chain.builtIn?.routes({
       keys,

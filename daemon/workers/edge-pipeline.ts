@@ -16,7 +16,7 @@ import { tenuresOfHosts } from './host-tenures.ts'
 import { openWorkerOrigins } from './origins.ts'
 import { watchAnswers } from './real-answers.ts'
 import { isForMainThread } from './route-requests.ts'
-import { pathBytesPerWorker } from './thread-count.ts'
+import { pathBytesPerWorker, workerCount } from './thread-count.ts'
 import { openTraffic } from './traffic.ts'
 import { openDecisions } from './version-decisions.ts'
 import { openWorkerContent } from './worker-content.ts'
@@ -46,7 +46,7 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     openApplication,
   })
   const content = functions?.withGuardedFiles(stored.content) ?? stored.content
-  const versions = new SiteVersions(content, pathBytesPerWorker(context.threadCount))
+  const versions = new SiteVersions(content, pathBytesPerWorker(workerCount(settings)))
   stored.onDenyListChange(() => versions.clear())
   const hasGateway = settings['gateway.domain'] !== ''
   const isForMain = isForMainThread({

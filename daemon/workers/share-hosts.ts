@@ -5,6 +5,7 @@
 
 import { isDeepStrictEqual } from 'node:util'
 import type { Clock } from '../../base/io/clock.ts'
+import { alignedMs } from '../../base/io/interval.ts'
 import { createEpoch } from '../../base/io/threads/leased-answers.ts'
 import type { ThreadGroup } from '../../base/io/threads/thread-group.ts'
 import type { Sites } from '../../edge/dependencies.ts'
@@ -174,7 +175,7 @@ export class SharedHosts implements Disposable {
     this.refresh([...labels, ...this.#stale])
     this.#uncheckedCount = Math.max(0, this.#uncheckedCount - count)
     const { pauseMs } = this.#uncheckedCount > 0 ? sweep : patrol
-    this.#cancelStep = this.#sources.clock.after(pauseMs, () => this.#step())
+    this.#cancelStep = this.#sources.clock.after(alignedMs(pauseMs), () => this.#step())
   }
 }
 

@@ -1,4 +1,4 @@
-// Chooses the number of HTTP workers, and the memory in which each of them keeps the paths of files.
+// Chooses the largest number of HTTP workers, and the memory in which each of them keeps the paths of files.
 
 import { availableParallelism, totalmem } from 'node:os'
 import type { Settings } from '../../config/all-settings.ts'

@@ -7,7 +7,7 @@ import type { EdgeContext } from '../../services/edge-context.ts'
 export interface WorkerContext extends EdgeContext {
   /** Link to the main thread. */
   readonly link: Link
-  readonly threadCount: number
+  readonly threadCount: () => number
   /**
    * Registers a function that sends what its part has counted. It runs each second, when the main thread collects
    * the counters, and at the end.

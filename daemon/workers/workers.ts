@@ -4,6 +4,7 @@ import { Worker } from 'node:worker_threads'
 import { HttpWorkers } from '../../edge/io/workers/http-workers.ts'
 import type { EdgeContext } from '../../services/edge-context.ts'
 import { withLimitLog } from '../../services/monitoring/refused-requests-log.ts'
+import { createReplacedCheck } from './replaced-script.ts'
 import { workerCount } from './thread-count.ts'
 import { settingsChanged, type WorkerData, type WorkerRole } from './worker-setup.ts'
 
@@ -12,6 +13,8 @@ export function startWorkers(context: EdgeContext, role: WorkerRole): HttpWorker
   const data: WorkerData = { role, settings, folder }
   const workers = new HttpWorkers({
     count: workerCount(settings),
+    startsOnDemand: settings['http.workers'] === 0,
+    isScriptReplaced: createReplacedCheck(new URL('./worker-thread.ts', import.meta.url)),
     log,
     meter: withLimitLog(meter, log),
     spawn(given) {

@@ -11,6 +11,7 @@ import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { keepAliveClock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
+import { memoryLimits } from '../../base/io/measure-machine.ts'
 import { openStateFile } from '../../base/io/state-file.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { readFile } from '../../content/dag/read-file.ts'
@@ -80,6 +81,8 @@ export async function openZones(
       isOneTeam: isPrivateNetwork,
       zonesMax: settings['zones.countMax'],
       bytesMax: settings['zones.totalBytesMax'],
+      // Validated zones are outside the heap, and may take a quarter of the memory.
+      keptBytesMax: isPrivateNetwork ? memoryLimits().memoryBytes / 4 / packedPerByte : 0,
       log,
       meter,
     },
@@ -99,6 +102,10 @@ export async function openZones(
     ]
   })
   zones.refresh(withZone(network, domains))
+  content.referenceHolders.add({
+    isLoaded: () => domains.logs.areAllLoaded && !zones.hasLeftOut,
+    dormantRoots: () => domains.logs.publishedRoots(),
+  })
   domains.logs.onChange(claimant => zones.refresh([logKey(claimant)]))
   domains.onChange(() => {
     zones.refresh(namedInLogs(domains))

@@ -137,6 +137,12 @@ test('the warnings before a removal keep their facts in view, and no command', (
     signedDomains: names,
     expiringZones: [{ name: 'example.org', endsAtS: null }],
     exposure: { secrets: [], signedDomains: names, keys: [], members: [], unread: [] },
+    knownSecrets: {
+      secrets: [],
+      signedDomains: names,
+      unread: [],
+      recoveryKeys: [{ id: 'one', name: 'cdn.example.net' }],
+    },
     unreadSites: names,
     unreadDomains: names,
     followedKeys: names,
@@ -150,6 +156,6 @@ test('the warnings before a removal keep their facts in view, and no command', (
   assert.doesNotMatch(plain, /inxt|--|folder/)
   assert.match(
     plain,
-    /lacks the DNSSEC keys.*keys on the computer of ada.*replace its keys after the removal/s,
+    /lacks the DNSSEC keys.*keys on the computer of ada.*replace its keys after the removal.*recovery key/s,
   )
 })

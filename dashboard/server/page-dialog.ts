@@ -4,7 +4,7 @@ import * as v from 'valibot'
 import { parse } from '../../base/schema.ts'
 import type { Ask } from '../../client/operations/question.ts'
 import { askIfAboveShown } from '../../client/wallet/cost-consent.ts'
-import type { CostSummary } from '../../client/wallet/gas-cost.ts'
+import type { ConfirmCost } from '../../client/wallet/gas-cost.ts'
 import { consentMethod } from '../overviews/action-events.ts'
 import type { ActionContext } from './action-context.ts'
 
@@ -20,7 +20,7 @@ const wei = v.pipe(v.string(), v.regex(/^\d{1,78}$/))
 const shownCost = v.optional(v.object({ rentWei: wei, gasWei: wei }))
 
 /** Returns the `confirm` of a publication whose plan the page has shown. Fault input/invalid. */
-export function confirmShownCost(page: Page, field: unknown): (cost: CostSummary) => Promise<void> {
+export function confirmShownCost(page: Page, field: unknown): ConfirmCost {
   const shown = parse(shownCost, field, 'input/invalid', 'the shown cost')
   // Callers of release 0.3.0 send no cost, and answer no question.
   if (shown === undefined) return async () => {}

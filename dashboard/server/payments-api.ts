@@ -1,7 +1,7 @@
 // Answers of the dashboard about accounts and earnings.
 
 import { LRUCache } from 'lru-cache'
-import { listEdges } from '../../client/edges/registry-from-edges.ts'
+import { countedEdges, listEdges } from '../../client/edges/registry-from-edges.ts'
 import { newestTime } from '../../client/payments/owner-account.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { openNetworkChain, type WalletChoice } from '../../client/wallet/network-chain.ts'
@@ -66,7 +66,7 @@ function overviewsOn(chain: OpenChain): PaymentOverviews {
     addresses,
     registeredEdges: () => listEdges(chain),
     bills: filter => billsOn(chain, filter),
-    vouchers: async contracts => new VoucherContract(contracts, reportsOfEdges(await listEdges(chain))),
+    vouchers: async contracts => new VoucherContract(contracts, reportsOfEdges(await countedEdges(chain))),
   })
 }
 

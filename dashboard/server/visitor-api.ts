@@ -13,7 +13,7 @@ import { siteLabel } from '../../client/project/read-project.ts'
 import { planPublication } from '../../client/publish/dry-run.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { openNetworkChain } from '../../client/wallet/network-chain.ts'
-import { ignoreFile } from '../../content/io/excluded-files.ts'
+import { isWorthNoting } from '../../content/io/scan-folder.ts'
 import { json } from '../../edge/json-response.ts'
 import { collectJson } from '../../edge/semantics/body.ts'
 import { fieldValue, type IngressRequest, type IngressResponse } from '../../edge/semantics/message.ts'
@@ -264,7 +264,8 @@ export class VisitorRoutes implements AsyncDisposable {
       changes: changes.slice(0, changesShown),
       changed: changes.length,
       skipped: skipped
-        .flatMap(({ path }) => ([ignoreFile, '.gitignore'].includes(path) ? [] : path))
+        .filter(isWorthNoting)
+        .map(({ path }) => path)
         .slice(0, changesShown),
       foldersWithoutIndex,
       ruleNotes: [...findings, ...ruleNotes],

@@ -25,14 +25,15 @@ groups:
           summary: "Other edges cannot reach {{ $value }} ports of {{ $labels.instance }}"
           description: DNS does not list this edge. Open the ports in its firewall; `inxt doctor` names them.
       - alert: EdgeSick
-        expr: inxt_problem{kind=~"clock|disk|twin|changes|split|probes|damage"} == 1
+        expr: inxt_problem{kind!="stale"} == 1 or inxt_warning{kind=~"probes|damage"} == 1
         for: 2m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has a problem: {{ $labels.kind }}"
           description: Visitors or changes are affected. `inxt doctor` names the cause and the solution.
       - alert: EdgeNeedsAttention
-        expr: inxt_warning{kind=~"space|limit|backup|endpoint|stalled|sandbox|engine|application|partner|webhook|pages|ipv6|slow|repaired|file|account|jump|restore"} == 1 or inxt_problem{kind=~"stale"} == 1
+        # All kinds without a rule of their own, including those of later releases.
+        expr: inxt_warning{kind!~"probes|damage|edge|certificate|signature|credential|delegation|errors|origin|record|service"} == 1 or inxt_problem{kind="stale"} == 1
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -46,7 +47,7 @@ groups:
           summary: "The network has a problem: {{ $labels.kind }}"
           description: "`inxt status` names the edges, sites or domains, and what to do."
       - alert: TargetFailing
-        expr: max by (kind, subject) (inxt_problem_subject{kind=~"origin|record|service"}) == 1
+        expr: max by (kind, subject) (inxt_problem_subject{kind=~"origin|record|service"}) == 1 or on (kind) max by (kind) (inxt_warning{kind=~"origin|record|service"}) == 1
         labels: { severity: critical }
         annotations:
           summary: "A health check of {{ $labels.subject }} fails: {{ $labels.kind }}"

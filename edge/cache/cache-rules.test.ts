@@ -130,14 +130,20 @@ describe('storing responses (RFC 9111 §3)', () => {
     })
   const rows: [what: string, wanted: boolean, is: boolean][] = [
     ['what is fresh', true, may(cc('max-age=60'))],
-    ['what can be revalidated', true, may([etag])],
+    ['a validator without a lifetime', false, may([etag])],
     ['neither', false, may([])],
     ['stale and without validator', false, may(cc('max-age=0'))],
     ['stale, but allowed to be served so', true, may(cc('max-age=0, stale-while-revalidate=60'))],
     ['no-store', false, may(cc('no-store, max-age=60'))],
     ['private', false, may(cc('private, max-age=60'))],
     ['private for some fields', false, may(cc('private="set-cookie", max-age=60'))],
-    ['no-cache with a validator', true, may([etag, ...cc('no-cache')])],
+    ['no-cache with a validator', false, may([etag, ...cc('no-cache')])],
+    ['a heuristic lifetime', true, may([['Last-Modified', httpDate(-1000)]])],
+    [
+      'the same for a request with a key',
+      false,
+      may([['Last-Modified', httpDate(-1000)]], 200, [['X-API-Key', 'a']]),
+    ],
     ['no-cache without', false, may(cc('no-cache, max-age=60'))],
     ['no-store in the request', false, may(cc('max-age=60'), 200, cc('no-store'))],
     ['POST', false, may(cc('max-age=60'), 200, [], 'POST')],
@@ -362,7 +368,7 @@ describe('validation (RFC 9111 §4.3, RFC 9110 §13)', () => {
 describe('invalidation (RFC 9111 §4.4)', () => {
   const origins = ['http://a.example:81', 'https://origin.example']
   const places = (status: number, ...fields: Field[]): string[] =>
-    invalidated(origins, '/x/y?q', { status, fields })
+    invalidated(origins, '/x/y?q', { method: 'POST', fields: [['Destination', '/d']] }, { status, fields })
   test('the URL itself, and URLs of the same origin that the response names', () => {
     assert.deepEqual(places(201, ['Location', '../z?r#f'], ['Content-Location', 'http://a.example:81/w']), [
       '/x/y?q',
@@ -371,6 +377,14 @@ describe('invalidation (RFC 9111 §4.4)', () => {
     ])
     assert.deepEqual(places(201, ['Location', 'https://origin.example/v']), ['/x/y?q', '/v'])
     assert.deepEqual(places(303, ['Location', 'http://b.example/'], ['Location', 'http://[']), ['/x/y?q'])
+  })
+  test('the destination of COPY and MOVE, as a path or as a URL', () => {
+    const after = (method: string, destination: string, status = 204) =>
+      invalidated(origins, '/x', { method, fields: [['Destination', destination]] }, { status, fields: [] })
+    assert.deepEqual(after('COPY', '/a%20b'), ['/x', '/a%20b'])
+    assert.deepEqual(after('MOVE', 'http://a.example:81/b'), ['/x', '/b'])
+    assert.deepEqual(after('MOVE', 'http://b.example/b'), ['/x'])
+    assert.deepEqual(after('MOVE', '/b', 412), [])
   })
   test('nothing after a failed request', () => {
     for (const status of [400, 404, 500]) assert.deepEqual(places(status, ['Location', '/z']), [])

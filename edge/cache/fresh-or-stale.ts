@@ -20,8 +20,9 @@ export function useOf(freshness: Freshness, request: readonly Field[], now: numb
   if (left > (deltaSeconds(requested.get('min-fresh')) ?? 0) * 1000) return 'fresh'
   if (requested.has('min-fresh') || forbidsStale(freshness)) return 'validate'
   if (-left < staleMs(freshness, 'stale-while-revalidate', 0)) return 'stale'
+  // A visitor cannot unlock a copy that is kept only for outages.
+  if (!requested.has('max-stale') || freshness.lifetimeMs === 0) return 'validate'
   // §5.2.1.2: without argument any staleness is accepted.
-  if (!requested.has('max-stale')) return 'validate'
   const staleMaxS = deltaSeconds(requested.get('max-stale')) ?? Number.POSITIVE_INFINITY
   return -left <= staleMaxS * 1000 ? 'fresh' : 'validate'
 }

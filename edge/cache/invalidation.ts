@@ -1,6 +1,7 @@
 // Stored responses that an unsafe request invalidates (RFC 9111 §4.4).
 
-import { fieldLines, type IngressResponse } from '../semantics/message.ts'
+import { isCopyOrMove } from '../proxy/webdav-destination.ts'
+import { fieldLines, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
 
 /** RFC 9110 §9.2.1; unknown methods count as unsafe. */
 export function isSafe(method: string): boolean {
@@ -8,16 +9,18 @@ export function isSafe(method: string): boolean {
 }
 
 /**
- * Returns the requested path and the paths of the same origin in Location and Content-Location; nothing if the
- * request failed (4xx, 5xx). `origins` are the names of the origin for clients and for the edge.
+ * Returns the requested path and the paths of the same origin in Location, Content-Location and WebDAV's Destination;
+ * nothing if the request failed (4xx, 5xx). `origins` are the names of the origin for clients and for the edge.
  */
 export function invalidated(
   origins: readonly string[],
   path: string,
+  request: Pick<IngressRequest, 'method' | 'fields'>,
   { status, fields }: Pick<IngressResponse, 'status' | 'fields'>,
 ): string[] {
   if (status < 200 || status >= 400) return []
   const named = ['location', 'content-location'].flatMap(name => fieldLines(fields, name))
+  if (isCopyOrMove(request.method)) named.push(...fieldLines(request.fields, 'destination'))
   const same = named
     .map(text => URL.parse(text, `${origins[0]}${path}`))
     .filter(url => url !== null && origins.includes(url.origin))

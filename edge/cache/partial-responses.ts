@@ -5,7 +5,7 @@
 
 import { type Field, fieldValue } from '../semantics/message.ts'
 import type { ByteRange } from '../semantics/parse-range.ts'
-import { freshnessOf, type Heuristic } from './response-age.ts'
+import { freshnessOf, noHeuristic } from './response-age.ts'
 import { withDate } from './revalidation.ts'
 import { hasStatedLifetime, storable } from './storable.ts'
 
@@ -20,17 +20,19 @@ interface PartialExchange {
   readonly times: { readonly requestedAt: number; readonly receivedAt: number }
 }
 
-/** Describes the complete resource. Returns undefined if its size is unknown, or if it would not be cacheable. */
-export function wholeOf(
+/**
+ * Returns the size of the complete resource, if it is known and the resource is cacheable. A file without a stated
+ * lifetime may be a one-time download, which the edge must not fetch by itself.
+ */
+export function cacheableBytesOf(
   { request, response, times }: PartialExchange,
-  { heuristic, sharesCookies }: { readonly heuristic: Heuristic; readonly sharesCookies: boolean },
-): { readonly bytes: number; readonly hasLifetime: boolean } | undefined {
-  const total = totalBytesOf(response)
-  if (total === undefined) return undefined
+  { sharesCookies }: { readonly sharesCookies: boolean },
+): number | undefined {
   const whole = { status: 200, fields: withDate(response.fields, times.receivedAt) }
-  const freshness = freshnessOf(whole, times, heuristic)
-  if (!storable({ request, response: whole, freshness, sharesCookies })) return undefined
-  return { bytes: total, hasLifetime: hasStatedLifetime(freshness) }
+  const freshness = freshnessOf(whole, times, noHeuristic)
+  const isCacheable =
+    hasStatedLifetime(freshness) && storable({ request, response: whole, freshness, sharesCookies })
+  return isCacheable ? totalBytesOf(response) : undefined
 }
 
 function totalBytesOf({ status, fields, sizeBytes }: PartialExchange['response']): number | undefined {

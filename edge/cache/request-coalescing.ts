@@ -24,7 +24,14 @@ import { freshnessOf, type Heuristic } from './response-age.ts'
 import { conditionsFor, updatedFields, withDate, withoutConditions } from './revalidation.ts'
 import { type Sharing, SharingHints } from './sharing-hints.ts'
 import { type FallbackOptions, StaleFallback } from './stale-fallback.ts'
-import { forbidsStoring, hasCredentials, hasStatedLifetime, isCookie, storable } from './storable.ts'
+import {
+  forbidsStoring,
+  hasCredentials,
+  hasStatedLifetime,
+  isCookie,
+  isOffered,
+  storable,
+} from './storable.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { JoinedFlight, type OwnFlight } from './store/flights.ts'
 import { storeArriving } from './store-arriving.ts'
@@ -271,9 +278,7 @@ export class RequestCoalescer {
 
   /** A page that takes longer than its lifetime is stale on arrival, but no newer one can be had. */
   #suitsWaiter(head: Head, request: IngressRequest): boolean {
-    const { freshness } = head
-    const isPublic = hasStatedLifetime(freshness) && !freshness.directives.has('no-cache')
-    return isPublic ? matches(head, request.fields) : this.#isShared(head, request)
+    return hasStatedLifetime(head.freshness) ? matches(head, request.fields) : this.#isShared(head, request)
   }
 
   #learn(key: string, request: IngressRequest, outcome: Outcome, requestedAt: number): void {
@@ -376,7 +381,7 @@ export class RequestCoalescer {
   ): Promise<Outcome> {
     const { store, now } = this.#options
     const old = store.find(flight.key, request.fields)
-    const conditions = old && conditionsFor(old.fields)
+    const conditions = old && isOffered(old, request) ? conditionsFor(old.fields) : undefined
     const requestedAt = now()
     const kept = withoutConditions(request.fields).filter(field => !isNamed(field[0], 'range'))
     // The body of a GET is not part of the key, so it is not forwarded.

@@ -12,18 +12,19 @@ export interface Freshness extends Control {
   readonly lifetimeMs: number
   /** Whether the origin stated the lifetime; otherwise it is heuristic. */
   readonly explicit: boolean
-  /** Whether the status allows caching without explicit freshness (§3, RFC 9110 §15.1). */
-  readonly allowsHeuristic: boolean
   /** `corrected_initial_age` (§4.2.3) at `receivedAt`. */
   readonly initialAgeMs: number
   readonly receivedAt: number
 }
 
+/** Applies only if the operator sets `cache.heuristicPercent`. */
 export interface Heuristic {
   /** Share of the time since Last-Modified for which a response counts as fresh; 0 disables heuristics. */
   readonly share: number
   readonly lifetimeMaxMs: number
 }
+
+export const noHeuristic: Heuristic = { share: 0, lifetimeMaxMs: 0 }
 
 /** Statuses that are cacheable by default (RFC 9110 §15.1), except 206. */
 const heuristicStatuses = new Set([200, 203, 204, 300, 301, 308, 404, 405, 410, 414, 451, 501])
@@ -41,7 +42,6 @@ export function freshnessOf(
     ...control,
     lifetimeMs: stated ?? (mayGuess ? heuristicLifetimeMs(fields, date, receivedAt, heuristic) : 0),
     explicit: stated !== undefined,
-    allowsHeuristic: mayGuess,
     initialAgeMs: Math.max(0, receivedAt - date, ageOf(fields) + Math.max(0, receivedAt - requestedAt)),
     receivedAt,
   }

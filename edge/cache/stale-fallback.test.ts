@@ -5,7 +5,7 @@ import { eventually } from '../../base/io/eventually.ts'
 import { cancellationOf } from '../semantics/cancellation.ts'
 import type { Field, IngressResponse } from '../semantics/message.ts'
 import { fileBytesMin } from './store/body-files.ts'
-import { createTestCache, readResponse, respond } from './testing-cache.ts'
+import { cacheable, createTestCache, readResponse, respond } from './testing-cache.ts'
 
 /** Creates a cache with expired copies of `/a` and `/b`, whose origin then answers only on request. */
 async function hangingOrigin(
@@ -131,4 +131,37 @@ test('HEAD and ranges get the copy too', async () => {
     const { send, textAfter } = await hangingOrigin()
     assert.equal(await textAfter(1500, send('/a', more).then(readResponse)), text)
   }
+})
+
+test('a response without a lifetime replaces an error only if a cache rule allows that', async () => {
+  let status = 200
+  const { send } = createTestCache(() => ({
+    ...respond('page', ['ETag', '"1"'], ['Cache-Control', 'max-age=0']),
+    status,
+  }))
+  const statusWith = async (staleOnErrorMs: number | undefined, ...fields: Field[]) =>
+    (
+      await readResponse(
+        await send('/', { fields, proxied: { publicTarget: '/', alias: '', staleOnErrorMs } }),
+      )
+    ).status
+  await statusWith(60_000)
+  await new Promise(setImmediate)
+  status = 503
+  assert.equal(await statusWith(60_000), 200)
+  assert.equal(await statusWith(60_000, ['X-API-Key', 'a']), 503)
+  assert.equal(await statusWith(undefined), 503)
+  assert.equal(await statusWith(undefined, ['Cache-Control', 'max-stale']), 503)
+})
+
+test('a 304 that ends the lifetime of a copy also ends its use in outages', async () => {
+  let response = cacheable('page', ['ETag', '"1"'])
+  const { get, pass } = createTestCache(() => response)
+  await get('/')
+  await new Promise(setImmediate)
+  pass(61_000)
+  response = { ...respond('', ['Cache-Control', 'no-cache']), status: 304 }
+  assert.equal((await get('/')).text, 'page')
+  response = { ...respond('down'), status: 503 }
+  assert.equal((await get('/')).status, 503)
 })

@@ -19,7 +19,7 @@ export interface FallbackOptions {
   /** What all threads have learned about the origin's responses. */
   readonly hints: Notes
   readonly meter: Meter
-  /** Maximum staleness of a response that replaces an error, if the origin does not state it. */
+  /** Maximum staleness of a response that replaces an error, if it has a lifetime and nobody states another. */
   readonly staleOnErrorMs: number
   /** Whether every server of the origin fails its health check. */
   readonly isUnhealthy?: () => boolean
@@ -39,7 +39,8 @@ export class StaleFallback {
 
   replacesError({ freshness }: Head, { proxied }: IngressRequest): boolean {
     const { staleOnErrorMs, now } = this.#options
-    return mayReplaceError(freshness, proxied?.staleOnErrorMs ?? staleOnErrorMs, now())
+    const defaultMs = freshness.lifetimeMs > 0 ? staleOnErrorMs : 0
+    return mayReplaceError(freshness, proxied?.staleOnErrorMs ?? defaultMs, now())
   }
 
   replacesDelay(head: Head, request: IngressRequest): boolean {

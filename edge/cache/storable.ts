@@ -1,16 +1,14 @@
 // Decides whether a shared cache may store a response (RFC 9111 §3).
 //
-// Personal responses are not stored: those that set a cookie, unless the operator allows it, and those to a request
-// with a cookie unless the origin states a lifetime. The RFC allows more (§7.3), but origins that send no Cache-Control
-// rarely mean everybody.
-//
-// Only useful responses are stored: those that are fresh for some time, have a validator, or may be served stale. A
-// response without any caching information is not stored.
+// The edge cannot know how an origin recognises its users. So it stores only what the origin or the owner has offered
+// for use without asking. The RFC allows more (§4.2.2, §7.3). Even a revalidated copy may be another user's: an origin
+// answers 304 if this user's file is older than that copy, or has the same version number.
 
-import { type Field, fieldLines, hasField } from '../semantics/message.ts'
+import { memoized } from '../semantics/memoized.ts'
+import { type Field, fieldLines, hasField, type IngressRequest } from '../semantics/message.ts'
 import type { Control } from './cdn-cache-control.ts'
 import { varyNames } from './match-vary.ts'
-import { parseDirectives } from './parse-cache-control.ts'
+import { parseDirectives, secondsOf } from './parse-cache-control.ts'
 import type { Freshness } from './response-age.ts'
 
 /** Statuses whose caching rules are implemented (§3, `must-understand`). */
@@ -20,7 +18,7 @@ const understood = new Set([
 ])
 
 interface Exchange {
-  readonly request: { readonly method: string; readonly fields: readonly Field[] }
+  readonly request: Pick<IngressRequest, 'method' | 'fields' | 'proxied'>
   readonly response: { readonly status: number; readonly fields: readonly Field[] }
   readonly freshness: Freshness
   /** Whether responses that set a cookie may be stored if the origin states their lifetime. */
@@ -42,11 +40,28 @@ export function storable({ request, response, freshness, sharesCookies }: Exchan
   if (directives.has('must-understand') && !understood.has(status)) return false
   if (forbidsStoring(freshness) || varyNames(fields) === '*') return false
   if (fieldLines(request.fields, 'authorization').length > 0 && !allowsAuthorized(freshness)) return false
-  const mayBePersonal = !hasStatedLifetime(freshness)
-  if (fields.some(isCookie) && (mayBePersonal || !sharesCookies)) return false
-  if (hasCredentials(request.fields) && mayBePersonal) return false
-  return isUseful(new Set(fields.map(([name]) => name.toLowerCase())), freshness)
+  if (hasStatedLifetime(freshness)) return sharesCookies || !fields.some(isCookie)
+  return (
+    isOffered({ status, fields, freshness }, request) &&
+    !fields.some(isCookie) &&
+    !hasCredentials(request.fields)
+  )
 }
+
+/** Whether the response has a lifetime, or the origin or a cache rule lets the edge serve it stale. */
+export function isOffered(
+  { status, fields, freshness }: Exchange['response'] & Pick<Exchange, 'freshness'>,
+  { proxied }: Pick<IngressRequest, 'proxied'>,
+): boolean {
+  const { directives, lifetimeMs } = freshness
+  if (directives.has('no-cache')) return false
+  if (lifetimeMs > 0 || staleDirectives.some(name => secondsOf(directives, name))) return true
+  // Without a validator, the response probably belongs to a long poll or an action.
+  const isPage = status === 200 && (hasField(fields, 'etag') || hasField(fields, 'last-modified'))
+  return isPage && Boolean(proxied?.staleOnErrorMs)
+}
+
+const staleDirectives = ['stale-while-revalidate', 'stale-if-error']
 
 /** §3.5: responses to requests with credentials are private unless the origin says otherwise. */
 function allowsAuthorized({ directives }: Freshness): boolean {
@@ -57,19 +72,17 @@ export function isCookie([name]: Field): boolean {
   return /^set-cookie2?$/i.test(name)
 }
 
-/** Whether the request identifies its user, so that the response may be personal. */
+/** Many APIs take credentials in a field of their own, such as X-API-Key or Private-Token, and send no Vary. */
+export const isCredential = memoized(name =>
+  /auth(?!ority)|token|key|session|secret|password|jwt/i.test(name),
+)
+
+/** Whether the request visibly identifies its user. Any other request may do so too. */
 export function hasCredentials(fields: readonly Field[]): boolean {
-  return hasField(fields, 'cookie') || hasField(fields, 'authorization')
+  return hasField(fields, 'cookie') || fields.some(([name]) => isCredential(name))
 }
 
-/** Whether the origin states that shared caches may use the response for some time. */
-export function hasStatedLifetime({ explicit, lifetimeMs }: Freshness): boolean {
-  return explicit && lifetimeMs > 0
-}
-
-function isUseful(present: ReadonlySet<string>, freshness: Freshness): boolean {
-  const { directives, lifetimeMs, explicit, allowsHeuristic } = freshness
-  if ((present.has('etag') || present.has('last-modified')) && (explicit || allowsHeuristic)) return true
-  if (directives.has('no-cache')) return false
-  return lifetimeMs > 0 || directives.has('stale-while-revalidate') || directives.has('stale-if-error')
+/** Whether the origin or a cache rule states that shared caches may use the response for some time without asking. */
+export function hasStatedLifetime({ explicit, lifetimeMs, directives }: Freshness): boolean {
+  return explicit && lifetimeMs > 0 && !directives.has('no-cache')
 }

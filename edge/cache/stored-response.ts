@@ -36,7 +36,7 @@ export interface Stored extends Readable {
 
 /** A request with credentials gets no response that is stored without a stated lifetime: its own may be personal. */
 export function matches(stored: Head, request: readonly Field[]): boolean {
-  if (hasCredentials(request) && !hasStatedLifetime(stored.freshness)) return false
+  if (!hasStatedLifetime(stored.freshness) && hasCredentials(request)) return false
   return matchesVariant(stored.fields, stored.variant, stored.names, request)
 }
 

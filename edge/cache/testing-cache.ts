@@ -5,6 +5,7 @@ import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
 import { allocateOriginMemory, OriginState } from '../proxy/origin-state.ts'
 import { collect } from '../semantics/body.ts'
 import { type Field, fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
+import { noHeuristic } from './response-age.ts'
 import type { BodyFiles } from './store/body-files.ts'
 
 export type Answer = (request: IngressRequest) => Promise<IngressResponse> | IngressResponse
@@ -27,7 +28,7 @@ export const cacheable = (text: string, ...fields: Field[]) =>
 export const testOptions = {
   name: 'inxt',
   origin: { name: 'http://origin.example' },
-  heuristic: { share: 0.1, lifetimeMaxMs: 86_400_000 },
+  heuristic: noHeuristic,
   sharesCookies: false,
   bodyBytesMax: 64 * 1024,
   sliceBytes: 16 * 1024,

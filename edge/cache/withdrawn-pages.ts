@@ -6,12 +6,11 @@
 
 import { within } from '../../base/concurrency/within.ts'
 import { fieldValue, type IngressRequest, type IngressResponse } from '../semantics/message.ts'
-import { controlOf } from './cdn-cache-control.ts'
 import { variantOf } from './match-vary.ts'
 import { freshForMs, freshnessOf, type Heuristic } from './response-age.ts'
 import { withDate } from './revalidation.ts'
 import type { FallbackOptions } from './stale-fallback.ts'
-import { forbidsStoring, hasCredentials, storable } from './storable.ts'
+import { forbidsStoring, hasCredentials, isOffered, storable } from './storable.ts'
 import { type Head, matches, variantNames } from './stored-response.ts'
 
 interface Options extends Pick<FallbackOptions, 'store' | 'hints' | 'now' | 'after'> {
@@ -99,13 +98,19 @@ export class WithdrawnPages {
   }
 
   /** Only a complete response to GET has all fields. What the request forbids says nothing about the page. */
-  #isUnstorable({ method }: IngressRequest, { status, fields }: IngressResponse): boolean {
+  #isUnstorable({ method, proxied }: IngressRequest, { status, fields }: IngressResponse): boolean {
     const { now, heuristic, sharesCookies } = this.#options
-    if (method !== 'GET' || status === 206 || status === 304) return forbidsStoring(controlOf(fields))
     const receivedAt = now()
     const response = { status, fields: withDate(fields, receivedAt) }
     const freshness = freshnessOf(response, { requestedAt: receivedAt, receivedAt }, heuristic)
-    return !storable({ request: { method, fields: [] }, response, freshness, sharesCookies })
+    const request = { method, fields: [], ...(proxied && { proxied }) }
+    if (method === 'GET' && status !== 206 && status !== 304)
+      return !storable({ request, response, freshness, sharesCookies })
+    const statesLifetime = freshness.explicit || freshness.directives.has('no-cache')
+    return (
+      forbidsStoring(freshness) ||
+      (statesLifetime && !isOffered({ ...response, status: 200, freshness }, request))
+    )
   }
 
   #noteName(key: string, kind: 'time' | 'count'): string {

@@ -72,9 +72,11 @@ export class FrameParser {
     this.#piecesMax = this.#blockBytesMax / pieceBytesMin
   }
 
-  /** Whether the client has sent only part of the preface, a frame or a header block. */
+  /** Whether the client has sent only part of the preface, a header block or a frame other than DATA. */
   get isIncomplete(): boolean {
-    return !this.#hasSettings || this.#block !== undefined || this.#rest.length > 0
+    // A steady upload is nearly always in the middle of a frame.
+    const isInFrame = this.#rest.length > 0 && this.#rest[3] !== frameTypes.data
+    return !this.#hasSettings || this.#block !== undefined || isInFrame
   }
 
   /** Size of the header block that is incomplete. */

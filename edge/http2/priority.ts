@@ -9,6 +9,8 @@ export interface Priority {
   readonly isIncremental: boolean
 }
 
+/** The meaning of a missing Priority field (§4). */
+export const defaultPriority: Priority = { urgency: 3, isIncremental: false }
 export const neutralPriority: Priority = { urgency: 3, isIncremental: true }
 /** Overrides the client: Firefox ranks server-sent events like `fetch`, so they would wait behind its data. */
 export const eventPriority: Priority = { urgency: 0, isIncremental: true }

@@ -38,6 +38,10 @@ export class Scheduler {
   #turns = 0
   #sentBytes = 0
 
+  get sentBytes(): number {
+    return this.#sentBytes
+  }
+
   createSender(stream: number, priority: Priority | undefined): Sender {
     return { stream, priority, sizeBytes: 0, sentBytes: 0, order: this.#order++, waitsSince: this.#sentBytes }
   }

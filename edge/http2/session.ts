@@ -77,7 +77,7 @@ export class Session {
     return this.#streams.size
   }
 
-  /** Whether the client has sent only part of the preface, a frame or a header block. */
+  /** Whether the client has sent only part of the preface, a header block or a frame other than DATA. */
   get isIncomplete(): boolean {
     return this.#parser.isIncomplete
   }
@@ -131,6 +131,11 @@ export class Session {
     return this.#streams.has(id)
   }
 
+  /** Whether the flow control window of a stream allows no data. */
+  isPaused(id: number): boolean {
+    return (this.#streams.get(id)?.sendWindow ?? 0) <= 0
+  }
+
   /** Bytes that can be sent on a stream now. Negative after the client reduced its window, or if the stream ended. */
   room(id: number): number {
     return Math.min(this.#sendWindow, this.#streams.get(id)?.sendWindow ?? -1)
@@ -171,9 +176,8 @@ export class Session {
     this.#requestsInProgress--
   }
 
-  /** The handler has read `bytes` of a body, so the client may send as many more. */
+  /** The handler has read `bytes` of a body, so the client may send as many more on that stream. */
   consumed(id: number, bytes: number): void {
-    this.#returnWindow(bytes)
     const stream = this.#streams.get(id)
     if (stream === undefined || stream.remoteEnded) return
     this.#openWindow(id, stream.receiveWindow.consume(bytes))
@@ -256,17 +260,13 @@ export class Session {
 
   #data({ stream: id, bytes, flowBytes, ends }: Frame & { type: 'data' }): void {
     this.#requireOpened(id)
-    if (!this.#receiveWindow.take(flowBytes))
-      throw new ConnectionError(
-        codes.flowControlError,
-        'flow control window of the connection exceeded (§6.9)',
-      )
+    // The connection's window reopens on arrival, so that streams which nobody reads yet cannot use it up.
+    this.#openWindow(0, this.#receiveWindow.consume(flowBytes))
     if (bytes.length === 0 && !ends) this.#spend(1)
     const stream = this.#streams.get(id)
     const error =
       stream === undefined || stream.remoteEnded ? 'late' : takeData(stream, bytes, flowBytes, ends)
     if (stream === undefined || error !== undefined) {
-      this.#returnWindow(flowBytes)
       if (stream === undefined || error === 'late') this.#afterEnd(id)
       else this.#reset(id, error!)
       return
@@ -419,10 +419,6 @@ export class Session {
   #forget(id: number, how: StreamEnd): void {
     if (this.#streams.delete(id) && how !== 'ended') this.#events.push({ kind: 'reset', stream: id })
     this.#endedStreams.add(id, how)
-  }
-
-  #returnWindow(bytes: number): void {
-    this.#openWindow(0, this.#receiveWindow.consume(bytes))
   }
 
   #openWindow(id: number, more: number): void {

@@ -16,6 +16,8 @@ import { address } from './testing-server.ts'
 interface Visit {
   readonly type: string
   readonly sizeBytes?: number
+  /** The request's Sec-Fetch-Dest. */
+  readonly destination?: string
   /** What follows the first part of the body. */
   readonly next: 'cut' | 'end' | 'silence'
   /** How long the visitor waits for the second part. */
@@ -26,7 +28,7 @@ interface Visit {
 
 /** Returns the line of the request log. */
 async function visit(t: TestContext, version: '1.1' | '2', given: Visit): Promise<EndedRequest> {
-  const { type, sizeBytes, next, waitedMs = 0, readMs = 0 } = given
+  const { type, sizeBytes, destination = 'empty', next, waitedMs = 0, readMs = 0 } = given
   const logged = Promise.withResolvers<EndedRequest>()
   const asked = Promise.withResolvers<void>()
   let skippedMs = 0
@@ -51,7 +53,10 @@ async function visit(t: TestContext, version: '1.1' | '2', given: Visit): Promis
   const url = `http://${address}:${server.port}`
   const session = version === '2' ? connect(url).on('error', () => {}) : undefined
   t.after(() => session?.destroy())
-  const request = session?.request({ ':path': '/page' }) ?? requestHttp1(`${url}/page`, { agent: false })
+  const headers = { 'sec-fetch-dest': destination }
+  const request =
+    session?.request({ ':path': '/page', ...headers }) ??
+    requestHttp1(`${url}/page`, { agent: false, headers })
   request.on('error', () => {}).end()
   if (next === 'silence' || readMs > 0) {
     const [response] = await once(request, 'response')
@@ -70,11 +75,12 @@ const visits: [name: string, status: number, visit: Visit][] = [
   ['a cut page', 502, { type: html, next: 'cut' }],
   ['cut JSON', 502, { type: json, next: 'cut' }],
   ['a body below its length', 502, { type: html, sizeBytes: 100, next: 'end' }],
-  ['a page that hangs', 504, { type: html, next: 'silence', waitedMs: 5000 }],
+  ['a page that hangs', 504, { type: html, destination: 'document', next: 'silence', waitedMs: 5000 }],
+  ['a long poll with the default type of PHP', 200, { type: html, next: 'silence', waitedMs: 5000 }],
   ['a film that hangs', 504, { type: 'video/mp4', sizeBytes: 100, next: 'silence', waitedMs: 5000 }],
-  ['a visitor who leaves', 200, { type: html, next: 'silence' }],
+  ['a visitor who leaves', 200, { type: html, destination: 'document', next: 'silence' }],
   ['a slow visitor whom the origin drops', 200, { type: html, next: 'cut', readMs: 5000 }],
-  ['a slow visitor who leaves', 200, { type: html, next: 'silence', readMs: 5000 }],
+  ['a slow visitor who leaves', 200, { type: html, destination: 'document', next: 'silence', readMs: 5000 }],
   ['an idle event stream', 200, { type: events, next: 'silence', waitedMs: 5000 }],
   ['an event stream that times out', 200, { type: events, next: 'cut' }],
   ['an idle stream of JSON', 200, { type: json, next: 'silence', waitedMs: 5000 }],

@@ -11,7 +11,7 @@ import type { BodyPart, FileRun } from '../../base/file-part.ts'
 import { failedStatuses, isEndlessType, pageFailures } from '../../base/pages/page-failure.ts'
 import { errorPage, requestIdLength, withRequestId } from '../error-page.ts'
 import { isProbeResponse } from '../pipeline/page-probes.ts'
-import { leftStatus } from '../request-log.ts'
+import { hungStatus, leftStatus } from '../request-log.ts'
 import { noBody } from '../semantics/body.ts'
 import { CancellableRequest, type Cancellation, Canceller } from '../semantics/cancellation.ts'
 import { areValid } from '../semantics/header-validation.ts'
@@ -80,15 +80,19 @@ export class Exchange {
     this.#abort(new Fault('net/unreachable', `There was no response within ${answerTimeoutMs} ms.`))
   }
 
-  /** Handles the client's disconnection. */
-  abandon(): void {
-    if (this.#final === undefined) {
-      const hasHung = this.#context.clock.now() - this.begunAt >= hangingMs && !this.#trace.wasQueued
-      this.#trace.departure ??= hasHung ? 'failed' : 'early'
-      this.#otherStatus = leftStatus
-      this.#trace.failure = 'The client closed the connection before the response.'
+  /** Handles the client's disconnection, or the reset of its stream for `reason`. */
+  abandon(reason?: Fault): void {
+    const trace = this.#trace
+    if (this.#final === undefined && trace.departure === undefined) {
+      const waitedMs = this.#context.clock.now() - this.begunAt
+      const hasHung = waitedMs >= hangingMs && !trace.wasQueued && isForPage(this.#request)
+      trace.departure = hasHung ? 'failed' : 'early'
+      this.#otherStatus = hasHung ? hungStatus : leftStatus
+      trace.failure = hasHung
+        ? `The visitor left after waiting ${Math.floor(waitedMs / 1000)} s for the page.`
+        : (reason?.message ?? 'The client closed the connection before the response.')
     }
-    this.#abort(clientLeft())
+    this.#abort(reason ?? clientLeft())
   }
 
   /** Returns the error page to send in place of the handler's response. */
@@ -152,10 +156,9 @@ export class Exchange {
     if (isEndlessType(type)) return undefined
     // An origin may give up on a client that holds it up.
     if (chunks.isCut) return chunks.heldUpMs < hangingMs ? 'cut-body' : undefined
-    // APIs stream JSON, text and gRPC with long pauses, and the response to an upload may wait for the client.
-    const { method, target } = this.#request
-    const mayPause = method !== 'GET' || (target !== '/' && !/^text\/html/i.test(type ?? 'text/html'))
-    return mayPause ? undefined : 'hanging-body'
+    // The response to an upload may wait for the client.
+    const isDue = this.#request.method === 'GET' && (sizeBytes !== undefined || isForPage(this.#request))
+    return isDue ? 'hanging-body' : undefined
   }
 
   #reportFailure(): void {
@@ -308,6 +311,12 @@ class ClientRequest extends CancellableRequest implements IngressRequest {
     this.receivedAt = receivedAt
     this.trace = trace
   }
+}
+
+/** Whether a person waits for the response. Any other request may be a long poll or a stream with long pauses. */
+function isForPage({ method, target, fields, body }: ReceivedRequest): boolean {
+  if (method !== 'GET' || body !== noBody) return false
+  return target === '/' || fieldValue(fields, 'sec-fetch-dest') === 'document'
 }
 
 function hostOf(fields: readonly Field[]): string {

@@ -112,7 +112,7 @@ describe('HTTP/2 connections', () => {
 
   test('a client that never opens its window costs little, and is disconnected', async () => {
     const { content, state } = bigContent(big)
-    const { port, counts } = await start(ingressOf({ content }), { idleTimeoutMs: 100 })
+    const { port, counts } = await start(ingressOf({ content }), { idleTimeoutMs: 100, keepAliveMs: 100 })
     const socket = await greet(port, 0)
     for (let id = 1; id < 60; id += 2) socket.write(frame(frameTypes.headers, 5, id, fields))
     socket.resume()

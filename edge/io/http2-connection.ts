@@ -4,10 +4,12 @@
 // last one has left the send queue, so a slow client costs one chunk per response.
 
 import type { Socket } from 'node:net'
+import { Fault } from '../../base/fault.ts'
 import type { FileRun } from '../../base/file-part.ts'
 import { ordinaryHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { codes } from '../http2/frames.ts'
 import {
+  defaultPriority,
   eventPriority,
   neutralPriority,
   type Priority,
@@ -29,11 +31,13 @@ import { ConnectionTimeouts } from './connections/connection-timeouts.ts'
 import { HeldBytes, noRoomForHead } from './connections/held-bytes.ts'
 import { lingerBytesMax } from './connections/lingering-close.ts'
 import { SendQueue } from './connections/send-queue.ts'
+import { StreamTimeouts } from './connections/stream-timeouts.ts'
+import { UnreadUploads } from './connections/unread-uploads.ts'
 import { partBytes } from './connections/write-buffer.ts'
 import { readFiles } from './file-reader.ts'
 import { clientLeft, Exchange, rejection } from './http-exchange.ts'
 
-/** What a client may upload before a handler reads it: at 100 ms of latency 20 Mbit/s per stream, 80 in total. */
+/** The windows for uploads: at 100 ms of latency 20 Mbit/s per stream, 80 in total. */
 const streamWindowBytes = 256 * 1024
 const windowBytes = 1024 * 1024
 /** A browser that leaves a page resets up to a hundred streams at once. */
@@ -52,8 +56,11 @@ interface Request {
   /** The client of a gRPC stream may be silent for as long as the origin allows. */
   readonly mayPause: boolean
   isHeadSent: boolean
+  receivedBytes: number
   readonly sender: Sender
 }
+
+const awaitsBody = ({ body, mayPause }: Request): boolean => body?.isAwaited === true && !mayPause
 
 export class Http2Connection implements HttpConnection {
   readonly #context: ServerContext
@@ -64,13 +71,17 @@ export class Http2Connection implements HttpConnection {
   readonly #requests = new StreamTable<Request>()
   readonly #scheduler = new Scheduler()
   readonly #queue: SendQueue
+  #streamTimeouts: StreamTimeouts | undefined
   #held: HeldBytes | undefined
+  #unread: UnreadUploads | undefined
   #requestCount = 0
   #bodyBytes = 0
   #unansweredBytes = 0
   readonly #endsAt: number
   #isFlushing = false
   #isDraining = false
+  #wasSlow = false
+  #hasPriorities = false
 
   constructor(context: ServerContext, socket: Socket, client: Client) {
     const { limits, clock } = context
@@ -114,16 +125,59 @@ export class Http2Connection implements HttpConnection {
     const hasUpload = requests.some(({ body }) => body?.hasEnded === false)
     this.#timeouts.enter(isIncomplete ? 'head' : hasUpload ? 'body' : open > 0 ? 'response' : 'idle', now)
     const exceeded = this.#timeouts.exceeded(now, {
-      awaitsBody: requests.some(({ body, mayPause }) => body?.isAwaited && !mayPause),
+      awaitsBody: requests.some(awaitsBody),
       receivedBytes: this.#bodyBytes,
-      awaitsReader: this.#socket.writableNeedDrain || !this.#queue.isEmpty,
+      awaitsReader: this.#socket.writableLength > 0,
       sentBytes: this.#socket.bytesWritten - this.#socket.writableLength,
     })
-    if (exceeded === undefined) return
-    this.#context.meter.count(exceeded === 'idle' ? 'http.idle' : 'http.slow')
-    // After GOAWAY, the client has the same time again to acknowledge it.
-    if (exceeded !== 'idle' || this.#isDraining) this.#socket.destroy()
-    else this.drain()
+    if (exceeded === 'head' || exceeded === 'rate') {
+      this.#countSlow()
+      this.#socket.destroy()
+    } else if (exceeded === 'idle') {
+      if (!this.#wasSlow) this.#context.meter.count('http.idle')
+      // After GOAWAY, the client has the same time again to acknowledge it.
+      if (this.#isDraining) this.#socket.destroy()
+      else this.drain()
+    } else if (open > 0) this.#resetSlowStreams(now, requests)
+  }
+
+  #resetSlowStreams(now: number, requests: readonly Request[]): void {
+    const { limits } = this.#context
+    const timeouts = (this.#streamTimeouts ??= new StreamTimeouts(limits))
+    const uploads = requests
+      .filter(awaitsBody)
+      .map(({ sender, receivedBytes }) => ({ stream: sender.stream, bytes: receivedBytes }))
+    const responses = this.#queue.waiting.map(({ stream, sentBytes }) => ({
+      stream,
+      bytes: sentBytes,
+      isPaused: this.#session.isPaused(stream),
+    }))
+    const overdue = requests.filter(
+      ({ body, exchange }) => body?.hasEnded === false && now - exchange.begunAt > limits.bodyTimeoutMs,
+    )
+    for (const { stream } of [
+      ...overdue.map(({ sender }) => sender),
+      ...timeouts.stalledUploads(now, uploads, this.#bodyBytes),
+      ...timeouts.slowResponses(now, responses, this.#scheduler.sentBytes),
+    ]) {
+      this.#countSlow()
+      // Some clients take a body that ends with CANCEL for complete.
+      this.#session.reset(stream, codes.internalError)
+      this.#abandon(stream, new Fault('net/unreachable', 'The client paused for too long.'))
+    }
+  }
+
+  /** Counts connections, as HTTP/1 does. */
+  #countSlow(): void {
+    if (!this.#wasSlow) this.#context.meter.count('http.slow')
+    this.#wasSlow = true
+  }
+
+  #abandon(stream: number, reason?: Fault): void {
+    const request = this.#requests.get(stream)
+    request?.exchange.abandon(reason)
+    request?.body?.fail(reason ?? clientLeft())
+    this.#queue.cancel(stream)
   }
 
   #receive(bytes: Buffer): void {
@@ -143,17 +197,33 @@ export class Http2Connection implements HttpConnection {
     if (event.kind === 'data') {
       this.#bodyBytes += event.bytes.length
       if (request === undefined) this.#session.consumed(event.stream, event.bytes.length)
-      // A copy, because a slice would keep the whole received buffer in memory.
-      else request.body!.push(Uint8Array.from(event.bytes))
+      else if (!request.body!.hasEnded) this.#addToBody(request, event.bytes)
     } else if (event.kind === 'ended') {
       request?.body?.end(event.trailers)
     } else if (event.kind === 'reset') {
-      request?.exchange.abandon()
-      request?.body?.fail(clientLeft())
-      this.#queue.cancel(event.stream)
+      this.#abandon(event.stream)
     } else if (request !== undefined && !this.#client.isForwarder) {
+      this.#trustPriorities()
       this.#scheduler.reprioritize(request.sender, event.priority)
     }
+  }
+
+  /** If memory is scarce and the client has more than its share, the upload that holds the most is reset. */
+  #addToBody(request: Request, bytes: Buffer): void {
+    const unread = (this.#unread ??= new UnreadUploads(
+      new HeldBytes(this.#context, this.#client, this.#socket),
+    ))
+    request.receivedBytes += bytes.length
+    const hasRoom = unread.addChunk(request.sender.stream, bytes.length)
+    // A copy, because a slice would keep the whole received buffer in memory.
+    request.body!.push(Uint8Array.from(bytes))
+    if (hasRoom) return
+    const uploads = this.#requests.values().filter(({ body }) => body?.hasEnded === false)
+    const sizeOf = ({ sender }: Request): number => unread.bytesOf(sender.stream)
+    const { sender, body } = uploads.reduce((a, b) => (sizeOf(b) > sizeOf(a) ? b : a))
+    this.#session.reset(sender.stream, codes.enhanceYourCalm)
+    this.#abandon(sender.stream, new Fault('net/unreachable', 'This edge has no memory left for the upload.'))
+    body!.discard()
   }
 
   #begin({ stream, head, headBytes, ends, priority }: SessionEvent & { kind: 'request' }): void {
@@ -184,6 +254,7 @@ export class Http2Connection implements HttpConnection {
       interim: (status, more) => this.#interim(stream, status, more),
     })
     this.#timeouts.restartIdleTime(exchange.begunAt)
+    const requested = this.#requestedPriority(priority, fields)
     const { response } = exchange
     if (!(response instanceof Promise) && this.#sendNow(stream, method, response)) {
       exchange.end()
@@ -191,8 +262,16 @@ export class Http2Connection implements HttpConnection {
       return
     }
     const mayPause = body !== undefined && isGrpc(fields)
-    const sender = this.#scheduler.createSender(stream, this.#requestedPriority(priority, fields))
-    const request: Request = { exchange, body, heldBytes, mayPause, isHeadSent: false, sender }
+    const sender = this.#scheduler.createSender(stream, requested)
+    const request: Request = {
+      exchange,
+      body,
+      heldBytes,
+      mayPause,
+      isHeadSent: false,
+      receivedBytes: 0,
+      sender,
+    }
     this.#requests.add(stream, request)
     void this.#answer(stream, method, request)
   }
@@ -201,7 +280,16 @@ export class Http2Connection implements HttpConnection {
     // RFC 9218 §13.1: visitors who share the connection of a load balancer must not delay each other.
     if (this.#client.isForwarder) return neutralPriority
     const field = fieldValue(fields, 'priority')
-    return ofFrames ?? (field === undefined ? undefined : parsePriority(field))
+    const stated = ofFrames ?? (field === undefined ? undefined : parsePriority(field))
+    if (stated !== undefined) this.#trustPriorities()
+    return stated ?? (this.#hasPriorities ? defaultPriority : undefined)
+  }
+
+  /** RFC 9218 §4: a client that states priorities omits only the default, also in its earlier requests. */
+  #trustPriorities(): void {
+    if (this.#hasPriorities) return
+    this.#hasPriorities = true
+    for (const { sender } of this.#requests.values()) this.#scheduler.reprioritize(sender, defaultPriority)
   }
 
   #done(heldBytes: number): void {
@@ -213,6 +301,7 @@ export class Http2Connection implements HttpConnection {
     return new BodyQueue({
       requested: () => this.#continue(stream, fields),
       consumed: bytes => {
+        this.#unread!.removeChunk(stream, bytes)
         this.#session.consumed(stream, bytes)
         this.#flush()
       },
@@ -383,10 +472,7 @@ export class Http2Connection implements HttpConnection {
   }
 
   #onClose(): void {
-    for (const { exchange, body } of this.#requests.values()) {
-      exchange.abandon()
-      body?.fail(clientLeft())
-    }
+    for (const { sender } of this.#requests.values()) this.#abandon(sender.stream)
     this.#queue.cancelAll()
   }
 }

@@ -155,6 +155,16 @@ describe('the order of HTTP/2 responses', () => {
       /^b a$/,
     ],
     [
+      'takes a missing field for the default if the client states priorities, as Firefox does',
+      {
+        a: { type: 'text/javascript' },
+        b: { type: 'text/css', priority: 'u=2' },
+        c: { type: 'text/css' },
+        d: { priority: 'u=4' },
+      },
+      /^b a c d$/,
+    ],
+    [
       'holds between the chunks of a stream',
       { a: { priority: 'u=4' }, b: { priority: 'u=1', body: chunks(300, 1000) } },
       /^b a$/,
@@ -173,6 +183,15 @@ describe('the order of HTTP/2 responses', () => {
     await read(1)
     request('b', { priority: 'u=1' })
     assert.equal((await read()).order, 'b a')
+  })
+
+  test('remembers the Priority field of a page that was sent at once', async () => {
+    const { request, read } = visit()
+    request('page', { priority: 'u=0, i', sizeBytes: 100 })
+    await read()
+    request('a', { type: 'text/javascript' })
+    request('b', { type: 'text/css' })
+    assert.equal((await read()).order, 'a b')
   })
 
   test('changes with PRIORITY, and with PRIORITY_UPDATE before or after the request', async () => {

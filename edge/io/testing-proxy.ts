@@ -13,6 +13,7 @@ import { relayedHeadBytesMax } from '../../base/limits/head-sizes.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { Purge } from '../../services/proxy/api.ts'
 import type { SiteRule } from '../../services/rules/api.ts'
+import { noHeuristic } from '../cache/response-age.ts'
 import type { Content, SiteFunctions } from '../dependencies.ts'
 import { createIngress, type IngressOptions } from '../ingress.ts'
 import { createOriginPull, type OriginPullOptions } from '../proxy/origin-pull.ts'
@@ -124,7 +125,7 @@ export async function startEdge(t: TestContext, site: TestSite) {
     backoffMaxMs: 0,
     staleOnErrorMs: 0,
     sharesCookies: false,
-    heuristic: { share: 0.1, lifetimeMaxMs: 60_000 },
+    heuristic: noHeuristic,
     state: new OriginState(allocateOriginMemory(20 << 20), realClock),
     bodyBytesMax: 1 << 20,
     sliceBytes,

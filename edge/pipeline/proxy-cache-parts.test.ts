@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { FairShare } from '../../base/limits/fair-share.ts'
-import { standInAddress } from '../../base/pages/own-requests.ts'
 import { type Answer, bytes, createTestCache, respond } from '../cache/testing-cache.ts'
 import { type Field, fieldValue } from '../semantics/message.ts'
 
@@ -41,7 +40,7 @@ describe('range requests without a stored response', () => {
     assert.equal(fieldValue(whole[0]!.fields, 'if-range'), undefined)
   })
 
-  test('do not fetch a file without a lifetime before a second visitor has got it', async () => {
+  test('do not fetch a file without a lifetime, however many visitors get a part', async () => {
     const { send, forwarded } = createTestCache(digits(['ETag', '"1"']))
     for (const client of ['192.0.2.1', '192.0.2.1', '192.0.2.2']) {
       await send('/', { client, fields: [['Range', 'bytes=2-3']] })
@@ -49,7 +48,7 @@ describe('range requests without a stored response', () => {
     }
     assert.deepEqual(
       forwarded.map(({ client }) => client),
-      ['192.0.2.1', '192.0.2.1', '192.0.2.2', standInAddress],
+      ['192.0.2.1', '192.0.2.1', '192.0.2.2'],
     )
   })
 

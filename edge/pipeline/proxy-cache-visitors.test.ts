@@ -54,7 +54,8 @@ describe('what belongs to one visitor', () => {
   })
 
   test('a page for a cookie is shared only if the origin states a lifetime', async () => {
-    const guessed = createTestCache(request => respond(cookieOf(request), lastModified))
+    const heuristic = { share: 0.1, lifetimeMaxMs: 60_000 }
+    const guessed = createTestCache(request => respond(cookieOf(request), lastModified), { heuristic })
     assert.equal((await guessed.get('/', cookie('alice'))).text, 'alice')
     assert.equal((await guessed.get('/', cookie('bob'))).text, 'bob')
     assert.equal((await guessed.get('/')).text, 'nobody')

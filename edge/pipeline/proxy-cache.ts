@@ -8,7 +8,7 @@ import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { controlOf } from '../cache/cdn-cache-control.ts'
 import { useOf, wantsOnlyCached } from '../cache/fresh-or-stale.ts'
 import { invalidated, isSafe } from '../cache/invalidation.ts'
-import { wholeOf } from '../cache/partial-responses.ts'
+import { cacheableBytesOf } from '../cache/partial-responses.ts'
 import {
   type CoalescerOptions,
   type FetchFromOrigin,
@@ -32,7 +32,6 @@ import type { Readable, Stored } from '../cache/stored-response.ts'
 import { type PageKeys, WithdrawnPages } from '../cache/withdrawn-pages.ts'
 import { errorPage } from '../error-page.ts'
 import { announcesContent, loops, type Origin, pathOf } from '../proxy/origin-messages.ts'
-import { clientOf } from '../proxy/site-slots.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard, noBody } from '../semantics/body.ts'
 import { Canceller, cancellationOf } from '../semantics/cancellation.ts'
@@ -214,23 +213,13 @@ class CacheRequest {
       discard(response.body)
       return this.#fromStored(standIn, { fwd: 'stale', fwdStatus: response.status, stored: true })
     }
-    const whole = wholeOf({ request, response, times: { requestedAt, receivedAt: now() } }, this.#cache)
-    if (whole === undefined || !(whole.hasLifetime || this.#isReusable())) return response
+    const times = { requestedAt, receivedAt: now() }
+    const bytes = cacheableBytesOf({ request, response, times }, this.#cache)
+    if (bytes === undefined) return response
     const continued = this.#slices().continue(response)
     if (continued === undefined)
-      void coalescer.complete(this.#key, request, whole.bytes, this.#fetchOrigin).catch(onBug)
+      void coalescer.complete(this.#key, request, bytes, this.#fetchOrigin).catch(onBug)
     return continued ?? response
-  }
-
-  /** A file without a stated lifetime may be a one-time download, until it is stored or a second visitor gets it. */
-  #isReusable(): boolean {
-    const { store, hints } = this.#cache
-    if (store.copiesOf(this.#key).length > 0) return true
-    const name = `ranges ${store.hashOf(this.#key)}`
-    const visitor = store.hashOf(clientOf(this.#request.client))
-    const first = hints.get(name)
-    if (first === 0) hints.set(name, visitor)
-    return first !== 0 && first !== visitor
   }
 
   #slices(): SlicedFile {
@@ -304,7 +293,7 @@ class CacheRequest {
     const { origins, path } = this.#address
     const response = await this.#bypass('method', this.#nextStep)
     if (isSafe(this.#request.method)) return response
-    for (const gone of invalidated(origins.split(' '), path, response))
+    for (const gone of invalidated(origins.split(' '), path, this.#request, response))
       for (const one of [origins, this.#otherOrigins()]) this.#cache.store.invalidate(`${one} ${gone}`)
     return response
   }

@@ -8,11 +8,13 @@ import { errorPage } from '../error-page.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import type { Answer, Handler, IngressResponse } from '../semantics/message.ts'
 import { edgeRoutes } from './edge-routes.ts'
+import { type Welcome, welcomePage } from './welcome-page.ts'
 
 export function startPage(
   suffixes: readonly string[],
   routes: Routes,
   findDashboard?: () => Handler | undefined,
+  readWelcome?: () => Promise<Welcome>,
 ): IngressStep {
   const own = Object.entries(routes).filter(
     ([, { definition: row }]) =>
@@ -24,24 +26,34 @@ export function startPage(
       const dashboard = findDashboard?.()
       const isForDashboard =
         context.request.secure && required(context, 'target').segments[0] !== '.well-known'
-      return dashboard && isForDashboard ? dashboard(context.request) : page(context, dashboard !== undefined)
+      if (dashboard && isForDashboard) return dashboard(context.request)
+      if (readWelcome === undefined) return page(context, dashboard ? signInHint(context) : invitationHint)
+      if (!isStart(context)) return page(context, 'The start page says how to publish a site or run an edge.')
+      return readWelcome().then(welcome => welcomePage(required(context, 'authority').host, welcome))
     },
   )
   return (context, next) =>
     suffixes.includes(required(context, 'authority').host) ? answer(context) : next(context)
 }
 
-function page(context: RequestContext, hasDashboard: boolean): IngressResponse {
-  const { host } = required(context, 'authority')
+const invitationHint =
+  'To publish a site, ask the operator how to join the network. Then run: inxt publish <folder> <name>'
+
+const signInHint = (context: RequestContext): string =>
+  `Members sign in at https://${required(context, 'authority').host}/.`
+
+function isStart(context: RequestContext): boolean {
   const { method } = context.request
-  const isStart = required(context, 'target').segments.length === 0 && (method === 'GET' || method === 'HEAD')
+  return required(context, 'target').segments.length === 0 && (method === 'GET' || method === 'HEAD')
+}
+
+function page(context: RequestContext, hint: string): IngressResponse {
+  const { host } = required(context, 'authority')
   return errorPage({
-    status: isStart ? 200 : 404,
-    title: isStart ? `${host} is an INXT network` : 'There is no page here',
+    status: isStart(context) ? 200 : 404,
+    title: isStart(context) ? `${host} is an INXT network` : 'There is no page here',
     what: 'You opened the address of the network itself.',
     meaning: `Each site has an address of its own, such as mysite.${host}.`,
-    hint: hasDashboard
-      ? `Members sign in at https://${host}/.`
-      : 'To publish a site, ask the operator how to join the network. Then run: inxt publish <folder> <name>',
+    hint,
   })
 }

@@ -5,19 +5,15 @@
 // personal.
 
 import { controlOf } from '../cache/cdn-cache-control.ts'
-import { forbidsStoring, isCookie } from '../cache/storable.ts'
+import { forbidsStoring, isCookie, isCredential } from '../cache/storable.ts'
 import { variantField } from '../cache/stored-response.ts'
 import type { IngressStep } from '../request-context.ts'
-import { memoized } from '../semantics/memoized.ts'
 import { type Field, fieldLines, type IngressRequest, isNamed } from '../semantics/message.ts'
 import { decodeOctets } from '../semantics/request-target.ts'
 import type { CacheRule } from '../sites/proxy-file.ts'
 
 /** A request goes to an origin with these changes. */
 export type OriginChanges = Required<Pick<IngressRequest, 'target' | 'fields' | 'proxied'>>
-
-/** Many APIs take credentials in a field of their own, such as X-API-Key or Private-Token, and send no Vary. */
-const isCredential = memoized(name => /auth(?!ority)|token|key|session|secret|password|jwt/i.test(name))
 
 export function applyCacheRule(rule: CacheRule, { target, fields, proxied }: OriginChanges): OriginChanges {
   const cookies = fieldLines(fields, 'cookie')

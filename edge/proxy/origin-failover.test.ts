@@ -8,11 +8,10 @@ import type { Origin } from './origin-messages.ts'
 import { allocateOriginMemory, OriginState } from './origin-state.ts'
 
 /** Simulates servers that are down, or answer pages and health checks with a given status. */
-function bench(settings: { healthPath?: string; balance?: boolean } = {}) {
-  const states: Record<string, 'down' | { page: number; check?: number }> = {
-    a: { page: 200 },
-    b: { page: 200 },
-  }
+function bench(settings: { healthPath?: string; balance?: boolean | 'address' } = {}, names = ['a', 'b']) {
+  const states: Record<string, 'down' | { page: number; check?: number }> = Object.fromEntries(
+    names.map(name => [name, { page: 200 }]),
+  )
   const checks: string[] = []
   const visited: string[] = []
   const origins = Object.keys(states).map(
@@ -50,7 +49,7 @@ function bench(settings: { healthPath?: string; balance?: boolean } = {}) {
     }
   }
   /** Returns the servers that the request tried. */
-  const send = async (method = 'GET', thread = 0): Promise<string> => {
+  const send = async (method = 'GET', thread = 0, client = 'x'): Promise<string> => {
     const { signal } = new AbortController()
     const fields = [['Host', 'shop']] as const
     await threads[thread]!.request({
@@ -59,7 +58,7 @@ function bench(settings: { healthPath?: string; balance?: boolean } = {}) {
       fields,
       body: undefined,
       upgrade: undefined,
-      client: 'x',
+      client,
       signal,
     })
     return visited.splice(0).join(' ')
@@ -108,4 +107,27 @@ test('threads share the health of servers, and do not multiply the checks', asyn
   states.a = { page: 200 }
   await pass(1)
   assert.deepEqual([await send('GET', 0), await send('GET', 1)], ['a', 'a'])
+})
+
+test('by address, edges and threads agree, and only the clients of a failed server move', async () => {
+  const clients = Array.from({ length: 300 }, (_, i) => `198.51.${i >> 8}.${i & 255}`)
+  const serversAt = async ({ send }: ReturnType<typeof bench>, thread: number): Promise<string[]> => {
+    const servers = []
+    for (const client of clients) servers.push((await send('POST', thread, client)).at(-1)!)
+    return servers
+  }
+  const edge = bench({ balance: 'address' }, ['a', 'b', 'c'])
+  const usual = await serversAt(edge, 0)
+  for (const name of 'abc') assert.ok(usual.filter(one => one === name).length > 70, name)
+  assert.deepEqual(await serversAt(bench({ balance: 'address' }, ['c', 'a', 'b']), 1), usual)
+  edge.states['b'] = 'down'
+  const during = await serversAt(edge, 1)
+  const moves = new Set(usual.map((server, i) => server + during[i]))
+  assert.deepEqual(moves, new Set(['aa', 'ba', 'bc', 'cc']))
+  edge.states['b'] = { page: 200 }
+  await edge.pass(1)
+  assert.deepEqual(await serversAt(edge, 0), usual)
+  const ofNetwork = new Set<string>()
+  for (let i = 1; i < 20; i++) ofNetwork.add(await edge.send('GET', 0, `2001:db8:0:${i}::${i}`))
+  assert.equal(ofNetwork.size, 1)
 })

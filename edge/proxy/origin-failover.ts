@@ -1,4 +1,4 @@
-// Several servers as one origin: requests go to the first healthy one, or to each healthy one in turn.
+// Several servers as one origin: requests go to the first healthy one, to each in turn, or to one for each client.
 //
 // A server is unhealthy after a request or a check has failed, until a check succeeds. Checks run in the background, so
 // no visitor waits for a dead server twice. While a site has visitors, a thread asks for those checks that the edge's
@@ -7,6 +7,7 @@
 import type { Clock } from '../../base/io/clock.ts'
 import type { Notes } from '../../base/io/threads/notes.ts'
 import type { Meter } from '../../base/meter.ts'
+import { seededHash } from '../../base/seeded-hash.ts'
 import { discard } from '../semantics/body.ts'
 import type { Field } from '../semantics/message.ts'
 import type { OriginSettings } from '../sites/proxy-settings.ts'
@@ -19,6 +20,7 @@ import {
   type OriginRequest,
 } from './origin-messages.ts'
 import { ServerState } from './server-states.ts'
+import { clientOf } from './site-slots.ts'
 
 export interface FailoverOptions extends Clock {
   readonly meter: Meter
@@ -61,7 +63,7 @@ export class OriginFailover implements Origin {
     this.#visitorFields = request.fields
     this.#usedAt = this.#options.now()
     if (!this.#isChecking) this.#checkDue()
-    const servers = this.#order()
+    const servers = this.#order(request.client)
     for (let i = 0; ; i++) {
       const server = servers[i]!
       if (request.trace) request.trace.origin = server.origin.name
@@ -79,13 +81,15 @@ export class OriginFailover implements Origin {
   }
 
   /** Unhealthy servers are the last resort. */
-  #order(): Server[] {
-    const healthy = this.#servers.filter(server => server.state.isHealthy)
-    const first = this.#settings.balance ? this.#turn++ % (healthy.length || 1) : 0
+  #order(client: string): Server[] {
+    const { balance } = this.#settings
+    const servers = balance === 'address' ? rankedFor(client, this.#servers) : this.#servers
+    const healthy = servers.filter(server => server.state.isHealthy)
+    const first = balance === true ? this.#turn++ % (healthy.length || 1) : 0
     return [
       ...healthy.slice(first),
       ...healthy.slice(0, first),
-      ...this.#servers.filter(one => !healthy.includes(one)),
+      ...servers.filter(one => !healthy.includes(one)),
     ]
   }
 
@@ -114,4 +118,13 @@ export class OriginFailover implements Origin {
     const result = await checkOrigin(origin, check, { fields }, after)
     if (!result.isOfHost) state.addResult(result.state === 'healthy', beganAt, check)
   }
+}
+
+/**
+ * Rendezvous hashing (Thaler and Ravishankar, 1998): the order depends only on the client and the URLs. All edges and
+ * threads therefore agree, and a server that fails or is added moves no client between the others.
+ */
+function rankedFor(client: string, servers: readonly Server[]): Server[] {
+  const seed = seededHash(clientOf(client), 0)
+  return servers.toSorted((a, b) => seededHash(a.origin.name, seed) - seededHash(b.origin.name, seed))
 }

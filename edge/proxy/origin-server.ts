@@ -50,8 +50,13 @@ export function openServer(
     ...secretHeaders.map(([, secret]) => secret),
     ...(clientCertificate ? [clientCertificate] : []),
   ]
-  const ownNames = new Set([addressHeader, ...secretHeaders.map(([name]) => name)].map(spelling))
+  const headers = Object.entries(settings.headers ?? {})
+  const ownNames = new Set(
+    [addressHeader, ...[...headers, ...secretHeaders].map(([name]) => name)].map(spelling),
+  )
   const ownHost: Field[] = host === 'visitor' || host === 'origin' ? [] : [['Host', host]]
+  // An empty value only removes the visitor's field.
+  const ownFields = [...ownHost, ...headers.filter(([, value]) => value !== '')]
   let certificate: string | undefined
   const named = settings.tlsName ?? originParts(url).hostname.replace(/^\[|\]$/g, '')
   const tlsName = settings.tlsName === 'visitor' ? undefined : named
@@ -65,7 +70,7 @@ export function openServer(
   const send = (request: OriginRequest, secrets: Values) => {
     const missing = needed.find(name => !Object.hasOwn(secrets, name))
     if (missing !== undefined) return secretRefusal(`the secret ${missing} is not set`)
-    const fields = [...request.fields.filter(([name]) => !ownNames.has(spelling(name))), ...ownHost]
+    const fields = [...request.fields.filter(([name]) => !ownNames.has(spelling(name))), ...ownFields]
     if (request.client !== '') fields.push([addressHeader, request.client])
     for (const [name, secret] of secretHeaders) {
       const value = secrets[secret]!.trim()

@@ -15,6 +15,7 @@ test('a preview sends secrets only where the live version sends them, and an iso
     plain: [foreign.url, {}],
     moved: [foreign.url, { secretHeaders }],
     spare: [own.url, { secretHeaders, fallbacks: [foreign.url], balance: true }],
+    rerouted: [own.url, { secretHeaders, headers: { 'X-Forwarded-Host': 'other.example' } }],
     other: [own.url, { secretHeaders: { 'X-Key': 'DATABASE' } }],
   }
   const fileOf = (root: string, path: string): string | undefined => {
@@ -42,9 +43,9 @@ test('a preview sends secrets only where the live version sends them, and an iso
   const secrets = { KEY: 'right', DATABASE: 'hidden' }
   const { send } = await startEdge(t, { secrets, ingress: { content, sites } })
   const statuses = []
-  for (const preview of ['same', 'plain', 'moved', 'spare', 'other', 'isolated'])
+  for (const preview of ['same', 'plain', 'moved', 'spare', 'other', 'rerouted', 'isolated'])
     statuses.push((await send('/', { headers: { host: `${preview}--shop.ipfs.cdn.example.org` } })).status)
-  assert.deepEqual(statuses, [200, 200, 502, 502, 502, 502])
+  assert.deepEqual(statuses, [200, 200, 502, 502, 502, 502, 502])
   assert.deepEqual(
     [own, foreign].map(({ seen }) => seen.map(({ headers }) => headers['x-key'])),
     [['right'], [undefined]],

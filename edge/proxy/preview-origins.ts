@@ -31,11 +31,14 @@ export function limitPreviews(pull: OriginPull, sites: Sites, ruleCache: RuleCac
 const hasSecrets = ({ secretHeaders, clientCertificate }: OriginSettings): boolean =>
   clientCertificate !== undefined || Object.keys(secretHeaders).length > 0
 
+/** A field such as X-Forwarded-Host can lead to another server behind the origin. */
 const useOfSecrets = ({
+  headers,
   secretHeaders,
   clientCertificate,
   fallbacks,
   host,
   tlsName,
   ca,
-}: OriginSettings): string => JSON.stringify([secretHeaders, clientCertificate, fallbacks, host, tlsName, ca])
+}: OriginSettings): string =>
+  JSON.stringify([headers, secretHeaders, clientCertificate, fallbacks, host, tlsName, ca])

@@ -9,11 +9,11 @@ import { startEdge, startOrigin } from '../io/testing-proxy.ts'
 import { type Handler, withChanges } from '../semantics/message.ts'
 
 /** Starts an origin, a shield that serves the version `root`, and an edge that uses it. */
-async function shielded(t: TestContext, answer: RequestListener, root = 'root') {
+async function shielded(t: TestContext, answer: RequestListener, root = 'root', pull = {}) {
   const { url, seen } = await startOrigin(t, answer)
   const site = { origin: url, settings: { shield: true } }
   const sites = { find: () => ({ root, sequence: 1 }), labelOfDomain: () => 'shop' }
-  const shield = await startEdge(t, { ...site, ingress: { sites } })
+  const shield = await startEdge(t, { ...site, pull, ingress: { sites } })
   const ingress: Handler = request => shield.ingress(withChanges(request, { isFromEdge: true }))
   const server = await serveHttp({
     address: '127.0.0.1',
@@ -31,7 +31,7 @@ async function shielded(t: TestContext, answer: RequestListener, root = 'root') 
   t.after(() => Promise.all([way.close(), server.close(0)]))
   const { send } = await startEdge(t, { ...site, otherEdges: { shieldOf: async () => way } })
   const proxiesPassed = () => seen.map(({ headersDistinct }) => headersDistinct['cdn-loop']!.length)
-  return { send, seen, proxiesPassed }
+  return { send, shield, seen, proxiesPassed }
 }
 
 test('a request that the origin drops behind the shield is not sent again', async t => {
@@ -57,4 +57,28 @@ test('an edge that has seen a 404 does not take the copy of the shield', async t
   await send('/file', { method: 'HEAD', headers: { 'cache-control': 'no-cache' } })
   status = 503
   assert.equal((await send('/file')).status, 503)
+})
+
+test('an edge does not take a copy whose lifetime the shield has guessed', async t => {
+  const fields = { 'last-modified': new Date(0).toUTCString() }
+  const answer: RequestListener = ({ headers }, to) => to.writeHead(200, fields).end(headers['x-customer'])
+  const { send, shield } = await shielded(t, answer, 'root', {
+    heuristic: { share: 0.1, lifetimeMaxMs: 60_000 },
+  })
+  await shield.send('/file', { headers: { 'x-customer': 'a' } })
+  assert.equal((await shield.send('/file', { headers: { 'x-customer': 'b' } })).text, 'a')
+  assert.equal((await send('/file', { headers: { 'x-customer': 'b' } })).text, 'b')
+})
+
+test('an edge does not take a slice without a lifetime with which a shield of 0.7.0 hides an outage', async t => {
+  const range = { etag: '"1"', 'content-range': 'bytes 0-0/9000000' }
+  const { url: origin } = await startOrigin(t, (_, to) => to.writeHead(503).end())
+  const how = { 'x-inxt-shield': 'root', 'cache-status': 'inxt; fwd=partial; fwd-status=503; stored; ttl=-5' }
+  const { url, seen } = await startOrigin(t, (_, to) => to.writeHead(206, { ...range, ...how }).end('a'))
+  const way = createOrigin({ url, connectMs: 20_000, headMs: 60_000, idleMs: 60_000 })
+  t.after(() => way.close())
+  const otherEdges = { shieldOf: async () => way }
+  const { send } = await startEdge(t, { origin, settings: { shield: true }, otherEdges })
+  assert.equal((await send('/file', { headers: { range: 'bytes=0-0' } })).status, 503)
+  assert.equal(seen.length, 1)
 })

@@ -4,12 +4,15 @@
 // the site. If the shield declines, dies or cannot connect, this edge contacts the origin directly. A request that the
 // origin has failed to answer is not sent again.
 
+import { freshnessOf, noHeuristic } from '../cache/response-age.ts'
+import { isOffered } from '../cache/storable.ts'
 import { failed, originRequest, responseFrom } from '../pipeline/forward-to-origin.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import { discard } from '../semantics/body.ts'
 import {
   emptyResponse,
   fieldValue,
+  type IngressRequest,
   type IngressResponse,
   isNamed,
   withChanges,
@@ -36,11 +39,29 @@ export function throughShield(find: FindShield, name: string): IngressStep {
         ? failed(request, { failure: mark, what: 'it did not answer the shield' })
         : next(context)
     }
+    if (isGuessed(outcome, request)) {
+      discard(outcome.body)
+      return next(context)
+    }
     if (request.trace) request.trace.origin = shield.name
     const response = responseFrom(request, outcome, shield.name)
     // It would describe the first request in every later hit.
     return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }
   }
+}
+
+/** Whether the shield took the response from its cache without a stated lifetime, as release 0.7.0 does. */
+function isGuessed(
+  { status, fields }: Pick<IngressResponse, 'status' | 'fields'>,
+  request: IngressRequest,
+): boolean {
+  const how = fieldValue(fields, 'cache-status')?.split(',').at(-1) ?? ''
+  if (status >= 500 || !/; (hit|collapsed|fwd-status=(304|5\d\d); stored)/.test(how)) return false
+  const times = { requestedAt: request.receivedAt, receivedAt: request.receivedAt }
+  return !isOffered(
+    { status, fields, freshness: freshnessOf({ status, fields }, times, noHeuristic) },
+    request,
+  )
 }
 
 /** Declines before the origin is contacted, because the other edge could not use the response. */

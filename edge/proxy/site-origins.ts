@@ -1,6 +1,7 @@
 // The origins of one site, each with the steps that a request takes to it:
 //
-//   proxyCache ─ throughShield ─ overrideLifetime ─ forwardToOrigin ─ buffering ─ slots ─ failover ─ one server
+//   proxyCache ─ throughShield ─ overrideLifetime ─ forwardToOrigin ─ buffering ─ restart wait ─ slots ─ failover
+//   ─ one server
 //
 // They are put together once for each origin and its settings, and last over the versions of the site.
 
@@ -21,6 +22,7 @@ import { openServer, type ServerSources } from './origin-server.ts'
 import type { OriginState } from './origin-state.ts'
 import type { OtherEdges } from './other-edges.ts'
 import { type SlotOptions, withSlots } from './request-slots.ts'
+import { withRestartWait } from './restart-wait.ts'
 import { ServerState } from './server-states.ts'
 import { throughShield } from './shield.ts'
 import {
@@ -99,18 +101,22 @@ export class SiteOrigins {
       onFull: () => this.#options.onFull(this.#label),
       crowdedAt: Math.ceil(requestsPerSiteMax / 2),
     })
+    const waitMs = 1000 * (settings?.restartWait ?? 0)
+    const patient = withRestartWait(limited, { waitMs, waiting: this.#waiting, now, after })
     // A server with HTTP/2 has no worker for each request, and may expect streams in both directions.
     const isBuffered = settings?.buffer ?? !settings?.http2
     const origin = isBuffered
-      ? withBuffering(limited, this.#tenure, { ...this.#options, ...shared })
-      : limited
+      ? withBuffering(patient, this.#tenure, { ...this.#options, ...shared })
+      : patient
     // Applications and tunnels have no host names of their own.
     const passesHost = settings
       ? settings.host === 'visitor'
       : (applicationIn(url) ?? tunnelIn(url)) !== undefined
     const servers = [url, ...(settings?.fallbacks ?? [])].map((_, i) => new ServerState(shared.health, i))
     const isUnhealthy = (): boolean => servers.every(server => server.isFailingAt(now()))
-    const options = { ...this.#options, ...shared, origin, passesHost, isUnhealthy }
+    // A back-off would fail the requests that should wait.
+    const backoffMs = waitMs > 0 ? 0 : this.#options.backoffMs
+    const options = { ...this.#options, ...shared, origin, passesHost, isUnhealthy, backoffMs }
     const steps = [proxyCache(options)]
     const shield = settings?.shield
     if (shield && otherEdges)

@@ -135,11 +135,11 @@ export function guardAmong(matching: readonly RuleMatcher[]): RuleMatcher | unde
   return matching.find(rule => rule.keepsOut && !matching.some(one => one.isForEverybody && skips(one, rule)))
 }
 
-const hasHost = (hosts: readonly string[], host: string): boolean =>
+export const hasHost = (hosts: readonly string[], host: string): boolean =>
   hosts.some(one => (one[0] === '*' ? host.endsWith(one.slice(1)) : host === one))
 
 /** Some frameworks take "post" for POST. */
-const hasMethod = (methods: readonly string[], method: string): boolean =>
+export const hasMethod = (methods: readonly string[], method: string): boolean =>
   methods.includes(method.toUpperCase()) || (method.toUpperCase() === 'HEAD' && methods.includes('GET'))
 
 /** `admits` says whether a match lets a request pass. */

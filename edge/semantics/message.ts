@@ -83,7 +83,7 @@ export interface RequestTrace {
   failure: string | undefined
   /** Whether the request had to wait for its turn at the origin. */
   wasQueued: boolean
-  /** Set if the client left before the response: 'failed' if it had waited long for no fault of its own. */
+  /** Set if the client left before the response: 'failed' if it had waited long for a page. */
   departure: 'early' | 'failed' | undefined
   /** Status for statistics and the log if a page has failed in spite of the status that was sent. */
   failedStatus: number | undefined

@@ -4,6 +4,7 @@ import { smokeTestFile } from '../../services/publish/api/smoke-test-paths.ts'
 import { samplePath } from './path-pattern.ts'
 import type { ProxySettings } from './proxy-settings.ts'
 import { patternOf } from './proxy-settings.ts'
+import { tunnelIn } from './redirects.ts'
 import { failurePageName, ruleFiles, type SiteRules } from './rule-files.ts'
 import { restricts, unguardedRewrites } from './unguarded-rewrites.ts'
 
@@ -16,7 +17,10 @@ export function checkProxySettings(
   const errors: string[] = []
   const notes: string[] = []
   if (proxy === undefined) return { errors, notes }
-  for (const [url, { fallbacks, secretHeaders, clientCertificate, tlsName, ca }] of proxy.origins) {
+  for (const [
+    url,
+    { fallbacks, secretHeaders, clientCertificate, tlsName, ca, restartWait },
+  ] of proxy.origins) {
     if (!redirects.origins.includes(url))
       errors.push(`no rule of _redirects points to ${url}: add one such as "/* ${url}/:splat 200"`)
     const plain = [url, ...fallbacks].find(name => name.startsWith('http:'))
@@ -24,6 +28,8 @@ export function checkProxySettings(
       errors.push(`${plain} has no TLS, so clientCertificate, tlsName and ca cannot apply`)
     if (plain !== undefined && Object.keys(secretHeaders).length > 0)
       notes.push(`${plain} has no TLS, so others can read its secretHeaders in transit`)
+    if (restartWait && [url, ...fallbacks].some(tunnelIn))
+      notes.push('restartWait does not cover the server behind a tunnel: give the tunnel --restart-wait')
   }
   if (proxy.file.cache.length > 0 && redirects.origins.length === 0)
     notes.push('cache rules apply to origins, and the site has none: use _headers for files')

@@ -118,7 +118,7 @@ export function parseHeaders(text: string): {
 }
 
 /** Indentation is usual but does not matter, as with Netlify and Cloudflare Pages. */
-function isField(line: string, isIndented: boolean): boolean {
+export function isField(line: string, isIndented: boolean): boolean {
   return !/^(\/|https?:\/\/)/i.test(line) && (isIndented || /^(! ?)?[\w-]+\s*(:|$)/.test(line))
 }
 

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { fromUtf8 } from '../../base/bytes.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { parseTarget } from '../semantics/request-target.ts'
 import { locate, type SiteVersion } from './find-file.ts'
 import { FunctionRoutes, optionsFile } from './function-routes.ts'
@@ -48,7 +48,7 @@ async function functionPathsOf(files: VersionFiles): Promise<(segments: readonly
   if (bytes === undefined) return () => false
   const invoked = await files.read(routesFile)
   try {
-    const options = v.parse(sealedOptions, parseJsonText(fromUtf8(bytes) ?? ''))
+    const options = v.parse(sealedOptions, parseJsonText(fromUtf8(bytes) ?? '', keepLastKey))
     const invokes = invoked && parseRoutes(fromUtf8(invoked) ?? '')
     const routes = new FunctionRoutes(options.private.entries, { ...options, invokes })
     return segments => routes.answersRest || typeof routes.match(segments) === 'object'

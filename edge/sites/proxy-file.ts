@@ -8,8 +8,9 @@ import * as v from 'valibot'
 import { isFault, unlessFault } from '../../base/fault.ts'
 import { parseIpNetwork, parseIpv4 } from '../../base/ip-address.ts'
 import { explain } from '../../base/schema.ts'
-import { parseJsonText, repeatedKeyIn } from '../../base/text/json-with-comments.ts'
+import { parseJsonText } from '../../base/text/json-with-comments.ts'
 import { checkText, invalidCheck, isHttp, parseCheck } from '../../services/health/api/check-definition.ts'
+import { spelling } from '../proxy/origin-messages.ts'
 import { parseAuthority } from '../semantics/host-and-port.ts'
 import { parsePattern } from './path-pattern.ts'
 import { internalOrigin, type LineError } from './redirects.ts'
@@ -22,6 +23,7 @@ const rulesMax = 100
 const pathsMax = 20
 const fallbacksMax = 7
 const concurrencyMax = 100_000
+const restartWaitSMax = 60
 
 /** Reads a text with `read`, which returns undefined for an invalid one. */
 function parsed<Value>(read: (text: string) => Value | undefined, expected: string) {
@@ -92,16 +94,40 @@ function certificatesOf(text: string): string | undefined {
 
 const originName = parsed(originNameOf, 'a URL without a path, such as "https://origin.example.com"')
 /** The wrong value is not quoted, because it may be the secret itself. */
-const secretName = v.pipe(
-  v.string(),
-  v.regex(
-    /^[A-Z_][A-Z0-9_]{0,99}$/,
-    'must be the name of a secret in capitals, not its value: the file is public',
-  ),
-)
+const secretNameWith = (hint: string) =>
+  v.pipe(
+    v.string(),
+    v.regex(
+      /^[A-Z_][A-Z0-9_]{0,99}$/,
+      `must be the name of a secret in capitals, not its value: the file is public${hint}`,
+    ),
+  )
+const secretName = secretNameWith('')
 const fieldName = matching(
   /^(?!(host|connection|content-length|transfer-encoding|upgrade|te|expect|keep-alive|cdn-loop)$)[a-z][\w-]{0,63}$/i,
   'the name of a header field that does not describe the connection',
+)
+const edgeFields =
+  /^(forwarded|x-forwarded-for|via|x-inxt-.*|inxt-variant|proxy-connection|trailer|http2-settings|range|if-.*)$/
+const credentialFields = /(^|-)(authorization|cookie|(api)?key|token|secret|password)(-|$)/
+const plainHeaders = v.pipe(
+  v.unknown(),
+  v.check(value => !Array.isArray(value), 'must be an object such as {"X-Script-Name": "/shop"}'),
+  v.record(
+    v.pipe(
+      fieldName,
+      v.check(name => !edgeFields.test(spelling(name)), 'cannot be changed: the edge manages this field'),
+      v.check(
+        name => !credentialFields.test(spelling(name)),
+        'is named like a credential, and the file is public: use secretHeaders',
+      ),
+    ),
+    v.pipe(
+      v.string(),
+      v.trim(),
+      v.regex(/^[ -~]{0,1000}$/, 'must be one line of up to 1000 ASCII characters'),
+    ),
+  ),
 )
 const paths = v.pipe(
   listOf(
@@ -149,7 +175,13 @@ const originFields = fields({
   buffer: v.optional(v.boolean()),
   concurrency: v.optional(v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(concurrencyMax))),
   fallbacks: v.optional(v.pipe(listOf(originName), v.maxLength(fallbacksMax)), []),
-  balance: v.optional(v.boolean(), false),
+  balance: v.optional(
+    v.union([v.boolean(), v.literal('address')], 'must be true, false or "address"'),
+    false,
+  ),
+  restartWait: v.optional(
+    v.pipe(seconds, v.maxValue(restartWaitSMax, `must be ${restartWaitSMax}s or less`)),
+  ),
   check: v.optional(originCheck),
   healthPath: v.optional(matching(/^\/[!"$-~]{0,500}$/, 'a path such as "/health"')),
   healthInterval: v.optional(v.pipe(seconds, v.minValue(1)), 5),
@@ -160,7 +192,8 @@ const originFields = fields({
     ),
     false,
   ),
-  secretHeaders: v.optional(v.record(fieldName, secretName), {}),
+  headers: v.optional(plainHeaders),
+  secretHeaders: v.optional(v.record(fieldName, secretNameWith('. A public value belongs in "headers"')), {}),
   clientCertificate: v.optional(secretName),
   addressHeader: v.optional(fieldName, 'X-Real-IP'),
   /** Without it, only what no client relies on is compressed. */
@@ -174,7 +207,17 @@ const origin = v.pipe(
     ({ check, healthPath }) => check === undefined || healthPath === undefined,
     'has both check and healthPath: keep one of them',
   ),
+  v.check(
+    entry => repeatedHeader(entry) === undefined,
+    ({ input }) => `sets ${repeatedHeader(input)} twice: see its headers, secretHeaders and addressHeader`,
+  ),
 )
+
+function repeatedHeader(entry: v.InferOutput<typeof originFields>): string | undefined {
+  const plain = Object.keys(entry.headers ?? {})
+  const all = [...plain, ...Object.keys(entry.secretHeaders), entry.addressHeader].map(spelling)
+  return plain.find((name, i) => all.includes(spelling(name), i + 1))
+}
 
 const cacheRule = fields({
   path: paths,
@@ -257,14 +300,13 @@ export function parseProxyFile(text: string): {
     notes: [],
   })
   let json: unknown
+  const repeated: LineError[] = []
   try {
-    json = parseJsonText(text.replace(/^\ufeff/, ''))
+    json = parseJsonText(text, key => repeated.push(key))
   } catch (error) {
     return fail([`it is not JSON: ${(error as Error).message}`])
   }
-  const repeated = repeatedKeyIn(text)
-  if (repeated !== undefined)
-    return fail([`${quoted(repeated)} appears twice in one object, so the first would be lost`])
+  if (repeated.length > 0) return { settings: undefined, errors: repeated, notes: [] }
   const result = v.safeParse(file, json, { message: explain })
   if (result.success) return { settings: result.output, errors: [], notes: [] }
   return fail(result.issues.map(issue => `${placeOf(issue)} ${issue.message}`))

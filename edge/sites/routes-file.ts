@@ -1,7 +1,7 @@
 // `_routes.json`, which frameworks write for Cloudflare Pages: the paths for which functions run. All others are files.
 
 import { Fault } from '../../base/fault.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { matchesParts } from '../../base/text/wildcard.ts'
 
 export const routesFile = '_routes.json'
@@ -32,7 +32,7 @@ export function parseRoutes(text: string): Invokes {
 
 function readJson(text: string): Record<string, unknown> {
   try {
-    const json = parseJsonText(text)
+    const json = parseJsonText(text, keepLastKey)
     if (typeof json === 'object' && json !== null && !Array.isArray(json))
       return json as Record<string, unknown>
   } catch (error) {

@@ -9,6 +9,8 @@ export interface Row {
   readonly link: AccessLink
   /** An edge in this state is compared with a warm one, and not with the peers. */
   readonly state?: 'cold' | 'restarted'
+  /** Default: Chromium. */
+  readonly browser?: 'firefox'
 }
 
 const mobile: AccessLink = { rttMs: 100, downMbps: 8, upMbps: 2, queueMs: 100, lossShare: 0 }
@@ -25,6 +27,7 @@ export const rows: readonly Row[] = [
   ...pageRows('fast', { link: fast }),
   ...pageRows('mobile-loss', { link: { ...mobile, lossShare: 0.01 } }),
   ...pageRows('fast-loss', { link: { ...fast, lossShare: 0.01 } }),
+  { name: 'docs-firefox', site: 'docs', link: mobile, browser: 'firefox' },
   { name: 'download', site: 'download', link: distant },
   ...pageRows('cold', { link: mobile, state: 'cold' }),
   ...pageRows('restarted', { link: mobile, state: 'restarted' }),

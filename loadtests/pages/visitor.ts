@@ -1,4 +1,4 @@
-// First visits with Chromium at the size of a phone, and downloads with curl. An incomplete one throws.
+// First visits with a browser at the size of a phone, and downloads with curl. An incomplete one throws.
 
 import assert from 'node:assert/strict'
 import { writeFileSync } from 'node:fs'
@@ -38,7 +38,7 @@ interface ResponseTiming {
 }
 
 const timeoutMs = 60_000
-const phone = { viewport: { width: 412, height: 823 }, isMobile: true }
+export const viewport = { width: 412, height: 823 }
 
 export async function startBrowser(
   { bed, folder, stack }: Setup,
@@ -60,8 +60,8 @@ export async function startBrowser(
   return stack.adopt(browser, () => browser.close())
 }
 
-/** Runs in the page, and waits for both paints and all files. */
-const timingScript = (fileCount: number): string => `(async () => {
+/** Runs in the page, and waits for its paints and all files. */
+export const timingScript = (files: Files, hasLargestPaint = true): string => `(async () => {
   const observe = (type, isWanted) => new Promise((resolve, reject) => {
     setTimeout(() => reject(new Error(location.host + ' lacks an entry of the type ' + type)), ${timeoutMs})
     const observer = new PerformanceObserver(list => list.getEntries().filter(isWanted).forEach(resolve))
@@ -69,11 +69,11 @@ const timingScript = (fileCount: number): string => `(async () => {
   })
   const responses = () => ['navigation', 'resource'].flatMap(type => performance.getEntriesByType(type))
   const first = await observe('paint', entry => entry.name === 'first-contentful-paint')
-  const largest = await observe('largest-contentful-paint', entry => entry.id === 'largest')
-  await observe('resource', () => responses().length >= ${fileCount})
+  const largest = ${hasLargestPaint} && await observe('largest-contentful-paint', entry => entry.id === 'largest')
+  await observe('resource', () => responses().length >= ${Object.keys(files).length})
   return {
     firstPaint: first.startTime,
-    largestPaint: largest.startTime,
+    ...(largest && { largestPaint: largest.startTime }),
     responses: responses().map(entry => entry.toJSON()),
   }
 })()`
@@ -81,17 +81,22 @@ const timingScript = (fileCount: number): string => `(async () => {
 /** A new context has no cache, connection or TLS session. `prepare` runs just before the navigation. */
 export async function visitPage(
   browser: Browser,
-  { server, site, files }: Target,
+  target: Target,
   prepare: () => Promise<void>,
 ): Promise<Visit> {
-  await using context = await browser.newContext(phone)
+  await using context = await browser.newContext({ viewport, isMobile: true })
   const page = await context.newPage()
-  const origin = `https://${hostOf(site, server)}`
   await prepare()
-  await page.goto(origin, { timeout: timeoutMs })
-  const timing = await page.evaluate<Omit<Visit, 'loaded' | 'kB'>>(timingScript(Object.keys(files).length))
+  await page.goto(originOf(target), { timeout: timeoutMs })
+  return completeVisit(target, await page.evaluate(timingScript(target.files)))
+}
+
+export const originOf = ({ site, server }: Target): string => `https://${hostOf(site, server)}`
+
+export function completeVisit(target: Target, timing: Omit<Visit, 'loaded' | 'kB'>): Visit {
+  const { server, files } = target
   for (const [file, content] of Object.entries(files)) {
-    const url = origin + pathOf(file)
+    const url = originOf(target) + pathOf(file)
     const response = timing.responses.find(({ name }) => name === url)
     assert.deepEqual(
       { url, bytes: response?.decodedBodySize, protocol: response?.nextHopProtocol },

@@ -58,6 +58,10 @@ const explanation = v.object({
   ),
   pauses: about(v.optional(v.array(pause)), 'The pauses that apply to the client.'),
   client: about(v.optional(v.string()), 'The entry of `clients` whose rules were applied.'),
+  configurationProblem: about(
+    v.optional(v.string()),
+    'Why the answer follows earlier settings than those of the file.',
+  ),
 })
 
 export const ruleRoutes = defineRoutes({

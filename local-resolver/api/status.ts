@@ -65,6 +65,10 @@ const resolverStatus = v.object({
     v.object({
       file: v.string(),
       problem: about(v.nullable(v.string()), 'The reason why the file is not in effect.'),
+      addressProblems: about(
+        v.optional(texts),
+        'Why addresses of the settings are left out until they work.',
+      ),
       isPending: about(v.optional(v.boolean()), 'The file has changed, and is read when it is complete.'),
       digest: about(v.optional(v.string()), 'A hash of the settings of the file that are in effect.'),
       queryLog: v.string(),

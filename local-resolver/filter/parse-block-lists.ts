@@ -49,15 +49,22 @@ export const listLimits = {
 
 export interface ListCounts {
   readonly names: number
-  /** Number of lines with unsupported rules, such as those for page elements. */
+  /** Number of lines that are ignored in whole or in part, such as rules for page elements. */
   readonly ignored: number
   readonly firstIgnored: { readonly line: number; readonly text: string } | undefined
+  /** The first ignored line that is not even the beginning of a rule, or exceeds a limit. */
+  readonly firstInvalid?: ListCounts['firstIgnored']
   /** The first ignored line that exceeds one of `listLimits`. */
   readonly firstOverLimit?: { readonly line: number; readonly what: string }
 }
 
 /** A line results in its number of names, in undefined if it is not understood, or in the limit that it exceeds. */
-type LineResult = number | undefined | { readonly overLimit: string }
+type LineResult = number | undefined | { readonly overLimit: string } | PartlyRead
+
+/** A rule that has no name, or a word that is none. */
+interface PartlyRead {
+  readonly names: number
+}
 
 /** The names that one line blocks or allows. */
 interface Rule {
@@ -75,7 +82,8 @@ interface Rule {
 /** Reads a hosts file: its addresses are answered, and 0.0.0.0 blocks a name. */
 export function readHosts(text: ListText, rules: BlockedNames): Work<ListCounts> {
   return readLines(text, (line, number) => {
-    const [address = '', ...names] = line.split(/\s+/)
+    const [address = '', ...names] = line.replace(/#.*/, '').split(/\s+/)
+    if (names.length === 0) return (parseIpv4(address) ?? parseIpv6(address)) && { names: 0 }
     if (unspecified.test(address)) return applyRule({ names: names.filter(isNoHostName) }, number, rules)
     return addHost(address, names, rules)
   })
@@ -152,22 +160,36 @@ function* readLines(text: ListText, read: (line: string, number: number) => Line
   let ignored = 0
   let number = 0
   let firstIgnored: ListCounts['firstIgnored']
+  let firstInvalid: ListCounts['firstIgnored']
   let firstOverLimit: ListCounts['firstOverLimit']
   for (const whole of linesOf(text)) {
     if (++number % linesPerStep === 0) yield
-    const commentAt = whole.search(/(?:^|\s)[#;]/)
+    const commentAt = whole.search(/(?:^|\s)[#;]|\s\/\/\s/)
     const line = (commentAt < 0 ? whole : whole.slice(0, commentAt)).trim()
     if (line === '' || line.startsWith('!')) continue
-    const result = limitOf(line, names) ?? (isNoRule.test(line) ? 0 : read(line, number))
+    const result =
+      limitOf(line, names) ?? (isNoRule.test(line) && !hostLine.test(line) ? 0 : read(line, number))
     if (typeof result === 'number') {
       names += result
       continue
     }
     ignored++
-    firstIgnored ??= { line: number, text: line.slice(0, 100) }
+    const place = { line: number, text: line.slice(0, 100) }
+    firstIgnored ??= place
+    if (result !== undefined && 'names' in result) {
+      names += result.names
+      continue
+    }
+    firstInvalid ??= place
     if (result !== undefined) firstOverLimit ??= { line: number, what: result.overLimit }
   }
-  return { names, ignored, firstIgnored, ...(firstOverLimit && { firstOverLimit }) }
+  return {
+    names,
+    ignored,
+    firstIgnored,
+    ...(firstInvalid && { firstInvalid }),
+    ...(firstOverLimit && { firstOverLimit }),
+  }
 }
 
 function limitOf(line: string, names: number): LineResult {
@@ -179,6 +201,8 @@ function limitOf(line: string, names: number): LineResult {
 
 /** Titles of ad blockers, and what else a policy zone or a configuration of unbound contains. */
 const isNoRule = /^(\[[\w .]*\]$|\$(TTL|ORIGIN)\b|server:$|(\S+\s+)?(\d+\s+)?(IN\s+)?(SOA|NS)\s)/i
+/** A host may be called "ns". */
+const hostLine = /^(\d+(\.\d+){3}|[\da-f]*:[\da-f:.]+)\s/i
 const unspecified = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0)$/
 /** Lists for blocking may name 127.0.0.1 in place of 0.0.0.0. */
 const blockingAddress = /^(0\.0\.0\.0|::0?|0:0:0:0:0:0:0:0|127\.0\.0\.1|::1)$/
@@ -201,7 +225,8 @@ function applyRule({ names, ...rule }: Rule, line: number, rules: BlockedNames):
     return { overLimit: `the list has more than ${listLimits.patternsMax} rules with an asterisk` }
   let count = 0
   for (const text of names) if (applyTo(text, rule, line, rules)) count++
-  return count === 0 && names.length > 0 ? undefined : count
+  if (count === 0 && names.length > 0) return undefined
+  return count < names.length || names.some(name => typographicQuote.test(name)) ? { names: count } : count
 }
 
 /** Rules with a rare option have no table of their own, and count as patterns. */
@@ -248,14 +273,16 @@ function applyTo(text: string, rule: Omit<Rule, 'names'>, line: number, rules: B
 /** Letters of all scripts are allowed, as in `asciiName`. */
 const namePattern = /^[\w*.\-\u0080-\uffff]+$/
 
+const typographicQuote = /[«»\u2018-\u201f]/
+
 function addHost(address: string, names: readonly string[], rules: BlockedNames): LineResult {
   // An address of one interface, such as fe80::1%lo0 on macOS, cannot be answered.
-  if (/^[\da-f:]+%\w+$/i.test(address)) return 0
+  if (/^[\da-f:]+%\w+$/i.test(address)) return names.some(isNoHostName) ? { names: 0 } : 0
   const octets = parseIpv4(address) ?? parseIpv6(address)
   if (octets === undefined) return undefined
   let count = 0
   for (const text of names) {
-    const name = nameIn(text)
+    const name = namePattern.test(text) && parseIpv4(text) === undefined ? nameIn(text) : undefined
     if (name === undefined || name === '') continue
     const known = rules.hosts.get(name)
     if (known === undefined) rules.hosts.set(name, [octets])
@@ -263,7 +290,7 @@ function addHost(address: string, names: readonly string[], rules: BlockedNames)
     else return { overLimit: `a name has more than ${listLimits.addressesPerNameMax} addresses` }
     count++
   }
-  return count
+  return count < names.length ? { names: count } : count
 }
 
 /** Returns undefined for a line in none of the formats. */

@@ -13,7 +13,7 @@ import { createMatcher } from '../filter/regular-expressions.ts'
 /** Returns a test that adds each rule to one list, so that the limits of a list count too. */
 export function createRuleTest(): (rule: string) => boolean {
   const rules = createBlockedNames('', createMatcher())
-  return rule => v.is(line, rule) && runToEnd(readBlockList(rule, rules)).ignored === 0
+  return rule => v.is(line, rule) && runToEnd(readBlockList(rule, rules)).firstInvalid === undefined
 }
 
 /** A rule has no room for slashes and spaces, so they are written by their codes. */

@@ -1,5 +1,15 @@
-// What `inxt doctor --resolver` shows: whether names resolve, and the services of others that this resolver uses.
+// What `inxt doctor --resolver` shows: whether the settings apply, whether names resolve, and the services of others
+// that this resolver uses.
 
+import { isUrl } from '../../base/io/download-lists.ts'
+import {
+  type Checks,
+  failed,
+  notApplicable,
+  nothingFound,
+  orElse,
+  warning,
+} from '../../client/checks/check-result.ts'
 import {
   beaconList,
   checkServices,
@@ -10,6 +20,7 @@ import {
 import type { Settings } from '../../config/all-settings.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { type Name, parseName, rootName } from '../../resolver/wire/name.ts'
+import type { ResolverStatus } from '../api/status.ts'
 import type { NetworkRecursor } from '../recursive/io/network-recursor.ts'
 import { parseForwarder } from '../recursive/parse-forwarders.ts'
 import type { ResolverNetwork } from './network-names.ts'
@@ -17,6 +28,7 @@ import type { ResolverNetwork } from './network-names.ts'
 /** Only a resolver with a gateway has `settings`, and uses ENS and IPFS. */
 export async function checkResolver(
   recursor: NetworkRecursor,
+  status: Pick<ResolverStatus, 'configuration' | 'lists'>,
   network: ResolverNetwork | undefined,
   settings: Settings | undefined,
 ) {
@@ -34,13 +46,29 @@ export async function checkResolver(
     checkForwarders(recursor),
     checkServices(lists),
   ])
-  return [names, ...forwarders, ...services]
+  return [...checkSettings(status), names, ...forwarders, ...services]
 }
 
-async function checkForwarders(recursor: NetworkRecursor) {
-  if (recursor.status().forwarders.length === 0) return []
+function checkSettings({ configuration, lists }: Pick<ResolverStatus, 'configuration' | 'lists'>): Checks {
+  const { problem, addressProblems = [] } = configuration ?? {}
+  const stays = 'The last working settings stay in force until you correct this.'
+  const retried = 'The resolver works without it, and uses it as soon as it can.'
+  const results = [
+    ...(problem ? [failed('settings', `the configuration file is not applied: ${problem}`, stays)] : []),
+    ...addressProblems.map(what => warning('address', what, retried)),
+    ...lists.flatMap(({ file, problem }) =>
+      problem && !isUrl(file)
+        ? warning('list', problem, 'Restore or correct the file, or remove its entry.')
+        : [],
+    ),
+  ]
+  return orElse(results, nothingFound)
+}
+
+async function checkForwarders(recursor: NetworkRecursor): Promise<Checks> {
+  if (recursor.status().forwarders.length === 0) return notApplicable
   const reports = (await recursor.testForwarders()).filter(({ forwarder }) => forwarder !== '')
-  return reports.map(({ forwarder, domain, isFallback, problem }) => {
+  const results = reports.map(({ forwarder, domain, isFallback, problem }) => {
     const name = isFallback ? 'fallback' : 'forwarder'
     // People paste the result into reports.
     const subject = `${parseForwarder(forwarder).label}${domain && ` for ${domain}`}`
@@ -54,6 +82,7 @@ async function checkForwarders(recursor: NetworkRecursor) {
       hint,
     } as const
   })
+  return orElse(results, notApplicable)
 }
 
 async function checkNames(recursor: NetworkRecursor) {

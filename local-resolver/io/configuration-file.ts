@@ -9,19 +9,24 @@ import { Fault } from '../../base/fault.ts'
 import { isUrl } from '../../base/io/download-lists.ts'
 import { type Modes, readOptionalText, writeWhole } from '../../base/io/file.ts'
 import { checkSettings, type GivenSettings } from '../resolver-settings.ts'
+import type { OnDoubt } from '../yaml-settings.ts'
 
 /** Returns undefined if there is no file. Faults: config/unreadable, config/invalid. */
-export async function readConfiguration(file: string): Promise<GivenSettings | undefined> {
+export async function readConfiguration(file: string, onDoubt?: OnDoubt): Promise<GivenSettings | undefined> {
   // A service may not even enter the home folder in which the file would be.
   const text = existsSync(file) ? await readOptionalText(file) : undefined
-  return text === undefined ? undefined : parseConfiguration(text, file)
+  return text === undefined ? undefined : parseConfiguration(text, file, onDoubt)
 }
 
 /** Fault config/invalid. */
-export async function parseConfiguration(text: string, file: string): Promise<GivenSettings> {
+export async function parseConfiguration(
+  text: string,
+  file: string,
+  onDoubt?: OnDoubt,
+): Promise<GivenSettings> {
   // A resolver without a file need not load the parser.
   const { parseYaml } = await import('../yaml-settings.ts')
-  return checkSettings(parseYaml(text, file), file)
+  return checkSettings(parseYaml(text, file, onDoubt), file)
 }
 
 /** The usual hint for a denied file advises sudo, which does not help a resolver that runs as another user. */

@@ -21,11 +21,13 @@ import { silentLog } from '../../base/io/log.ts'
 import { addressText } from '../../base/ip-address.ts'
 import type { Field, IngressRequest } from '../../edge/semantics/message.ts'
 import { queryDns, queryFor } from '../../resolver/io/dns-client.ts'
-import { types } from '../../resolver/wire/codes.ts'
+import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { decodeMessage, encodeMessage } from '../../resolver/wire/message.ts'
+import { parseName } from '../../resolver/wire/name.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import { resolverApi } from '../api/routes.ts'
 import { createPageHandler } from '../page/handler.ts'
+import { lookUpsMax } from '../recursive/lookup-shares.ts'
 import { mergeSettings } from '../resolver-settings.ts'
 import { LocalResolver } from './local-resolver.ts'
 import { pageSecretFile } from './page-secret.ts'
@@ -76,6 +78,8 @@ async function open(t: TestContext, text: string, pageAddress = 'off') {
     folder,
     file,
     status: () => resolver.status(),
+    resolve: (name: string, client: string, type: number = types.A) =>
+      resolver.resolve(parseName(name), type, client),
     pagePort: () => Number(new URL(resolver.listeners.page!).port),
     async restart() {
       await resolver[Symbol.asyncDispose]()
@@ -140,9 +144,11 @@ describe('the local resolver', { concurrency: 6 }, () => {
   test('applies a changed file, and keeps its settings if the file is invalid', async t => {
     const { file, lookUp, status } = await open(t, 'localRecords:\n  - 192.168.1.9 nas.lan\n')
     for (let i = 0; i < 4; i++) assert.equal(await lookUp('nas.lan'), '192.168.1.9')
+    // A missing address is an error only in place of another, and the wildcard may stand for 127.0.0.1 alone.
+    const listen = 'listen: [0.0.0.0:0, 127.0.0.2:0]'
     await replaceFile(
       file,
-      'block: list.txt\nforward: udp://127.0.0.1:9\nlisten: 0.0.0.0:0\nlocalRecords: [nas.lan A 10.0.0.9]\n',
+      `block: list.txt\nforward: udp://127.0.0.1:9\n${listen}\nlocalRecords: [nas.lan A 10.0.0.9]\n`,
     )
     await eventually('the record has changed', async () => (await lookUp('nas.lan')) === '10.0.0.9')
     assert.equal(await lookUp('www.ads.example'), '0.0.0.0')
@@ -175,7 +181,6 @@ describe('the local resolver', { concurrency: 6 }, () => {
     const rows: [text: string | undefined, problem: RegExp][] = [
       ['safesearch: true\n', /no setting "safesearch"/],
       ['block: missing.txt\n', /no such file/],
-      ['listen: 192.0.2.77:5353\n', /does not have this address/],
       ['', /is empty.*last-settings\.yaml/],
       [undefined, /is gone/],
     ]
@@ -188,6 +193,49 @@ describe('the local resolver', { concurrency: 6 }, () => {
     await replaceFile(file, '{}\n')
     await eventually('the defaults apply', () => status().configuration!.problem === null)
     assert.deepEqual(status().lists, [])
+  })
+
+  test('works without a missing address, unless it may be a typo for one that works', async t => {
+    const { file, call, lookUp, status, restart } = await open(t, 'listen: [127.0.0.2:0, 192.0.2.77:5353]\n')
+    const isLeftOut = () => /192.0.2.77.*does not have/.test(status().configuration!.addressProblems!.join())
+    assert.ok(isLeftOut())
+    await restart()
+    assert.deepEqual([isLeftOut(), status().configuration!.problem], [true, null])
+    assert.partialDeepStrictEqual((await call('/check', {})).checks[0], { name: 'address', state: 'warning' })
+    await call('/rule', { name: 'ads.example', isBlocked: true })
+    assert.equal(await lookUp('ads.example'), '0.0.0.0')
+    await replaceFile(file, 'listen: [192.0.2.78:5353, 192.0.2.77:5353]\n')
+    await restart()
+    assert.match(status().configuration!.problem!, /192.0.2.78:5353: this machine does not have/)
+    await assert.doesNotReject(lookUp('localhost'))
+    assert.match((await call('/rule', { name: 'a.example', isBlocked: true })).what, /does not have/)
+    assert.match(status().addresses.join(), /127.0.0.2/)
+  })
+
+  test('says that its file is not applied, and applies it when the cause is gone', async t => {
+    const { file, folder, call, lookUp, status, pagePort } = await open(t, `allow: ${other}\n`, '127.0.0.1:0')
+    const inxt = (...words: string[]) =>
+      promisify(execFile)(
+        process.execPath,
+        [
+          join(import.meta.dirname, '../../cli/inxt.mjs'),
+          'resolver',
+          ...words,
+          '--page',
+          `127.0.0.1:${pagePort()}`,
+        ],
+        { env: { ...process.env, XDG_CACHE_HOME: folder } },
+      )
+    await replaceFile(file, `allow: ${other}\nblock: late.txt\n`)
+    await eventually('the file has failed', () => status().configuration!.problem !== null)
+    assert.partialDeepStrictEqual((await call('/check', {})).checks[0], { name: 'settings', state: 'failed' })
+    await assert.rejects(inxt('status', '--json'), { code: 1, stdout: /late.txt/ })
+    assert.match((await inxt('why', 'localhost')).stdout, /not applied: .*late.txt/)
+    assert.match((await call('/status', undefined, other)).configuration.problem, /^sign in/)
+    assert.match((await call('/why?name=localhost', undefined, other)).configurationProblem, /^sign in/)
+    await replaceFile(join(folder, 'late.txt'), 'ads.example\n')
+    await eventually('the file applies', () => status().configuration!.problem === null)
+    assert.equal(await lookUp('ads.example'), '0.0.0.0')
   })
 
   test('starts without a list that was deleted, and uses it when it returns', async t => {
@@ -245,6 +293,44 @@ describe('the local resolver', { concurrency: 6 }, () => {
       JSON.stringify([await why('ads.example'), await why('www.example')]),
       /k3y|inxt-resolver-/,
     )
+  })
+
+  test('gives its own negative answers an SOA record, and keeps special names at home', async t => {
+    const rules = ['ads.example', '||gone.example^$dnsrewrite=NXDOMAIN', '||no.example^$dnsrewrite=REFUSED']
+    const { resolve } = await open(t, JSON.stringify({ rules }))
+    for (const [name, type, expected] of [
+      ['ads.example', types.A, [rcodes.NOERROR, 1, []]],
+      ['ads.example', types.HTTPS, [rcodes.NOERROR, 0, [types.SOA]]],
+      ['gone.example', types.A, [rcodes.NXDOMAIN, 0, [types.SOA]]],
+      ['no.example', types.A, [rcodes.REFUSED, 0, []]],
+      ['use-application-dns.net', types.A, [rcodes.NXDOMAIN, 0, [types.SOA]]],
+      ['_dns.resolver.arpa', types.SVCB, [rcodes.NOERROR, 0, [types.SOA]]],
+    ] as const) {
+      const { rcode, answers, authorities } = await resolve(name, other, type)
+      assert.deepEqual([rcode, answers.length, authorities.map(set => set.type)], expected, name)
+    }
+  })
+
+  test('sends a name without a dot only to a forwarder at home', async t => {
+    // The host of this forwarder has no address, so nothing leaves this machine.
+    const forward = ['tls://dns.invalid', 'nas=127.0.0.1:9']
+    const { call } = await open(t, JSON.stringify({ forward, localRecords: ['10.0.0.9 printer'] }))
+    const rcodesOf = (...names: string[]) =>
+      Promise.all(names.map(async name => (await call(`/why?name=${name}`)).rcode))
+    assert.deepEqual(await rcodesOf('wpad', 'printer', 'nas', 'com&type=DS'), [
+      'NXDOMAIN',
+      'NOERROR',
+      'SERVFAIL',
+      'SERVFAIL',
+    ])
+    await call('/settings', { forward: ['127.0.0.1:9'] })
+    assert.deepEqual(await rcodesOf('wpad'), ['SERVFAIL'])
+  })
+
+  test('names a client in full, also with a slash', async t => {
+    const clients = [{ name: 'TV 1/2?', addresses: [other], rules: ['ads.example'] }]
+    const { call } = await open(t, JSON.stringify({ clients }))
+    assert.equal((await call(`/why?name=ads.example&client=${other}`)).reason, 'blocked by rules of TV 1/2?')
   })
 
   test('blocks a name whose rule was switched off', async t => {
@@ -344,10 +430,10 @@ describe('the local resolver', { concurrency: 6 }, () => {
     await assert.rejects(command, { code: 1, stderr: /^error: Nothing is saved.*\nThe resolver refused/m })
     assert.deepEqual((await call('/rule', { name: 'a.example', isBlocked: false })).exceptFor, ['Mia'])
 
-    const unusable = JSON.stringify({ ...settings, listen: '192.0.2.77:5353' })
+    const unusable = JSON.stringify({ ...settings, listen: `127.0.0.1:${pagePort()}` })
     await replaceFile(file, unusable)
     const { what } = await call('/rule', { name: 'chat.example', isBlocked: false })
-    assert.match(what, /does not have this address/)
+    assert.match(what, /port is in use/)
     assert.deepEqual([await readFile(file, 'utf8'), await lookUp('chat.example')], [unusable, '0.0.0.0'])
   })
 
@@ -650,20 +736,17 @@ describe('the local resolver', { concurrency: 6 }, () => {
   })
 
   test('names a flooding device, but not to others, and counts its queries as failed', async t => {
-    await using silent = createSocket('udp4').bind(0, '127.0.0.1')
-    await once(silent, 'listening')
-    const forward = `down.example=127.0.0.1:${silent.address().port}`
+    const forward = 'down.example=tcp://127.0.0.1:9'
     const clients = [{ name: 'Gadget', addresses: ['127.0.0.1'] }]
-    const { call, lookUp, status } = await open(t, JSON.stringify({ forward, clients, allow: other }))
-    const port = Number(status().addresses[0]!.split(':')[1])
-    await using gadget = createSocket('udp4')
-    for (let i = 0; i < 5000 && status().clientProblems!.length === 0; i++) {
-      gadget.send(encodeMessage(queryFor({ name: `x${i}.down.example`, type: types.A })), port, '127.0.0.1')
-      if (i % 100 === 0) await lookUp('localhost')
-    }
+    const { call, lookUp, resolve } = await open(t, JSON.stringify({ forward, clients, allow: other }))
+    const flood = Array.from({ length: lookUpsMax }, (_, i) => resolve(`x${i}.down.example`, '127.0.0.1'))
+    await Promise.all([...flood, resolve('www.down.example', other)])
+    await lookUp('x0.down.example')
     assert.match((await call('/status')).clientProblems.join(), /^Gadget \(127.0.0.1\) sent too many/)
     assert.deepEqual((await call('/status', undefined, other)).clientProblems, [])
-    assert.ok((await call('/history')).steps.some(({ failed = 0 }) => failed > 0))
+    await eventually('it is counted', async () =>
+      (await call('/history')).steps.some(({ failed = 0 }) => failed > 0),
+    )
   })
 
   test('gives Prometheus its metrics, without names, clients or keys', async t => {

@@ -4,7 +4,7 @@
 
 import { join } from 'node:path'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { Fault, faultCodes, isFault } from '../../base/fault.ts'
+import { Fault, faultCodes, isFault, withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { type FileWatch, watchFiles } from '../../base/io/file-watcher.ts'
 import { startInterval } from '../../base/io/interval.ts'
@@ -46,7 +46,7 @@ import { openResponder } from './open-responder.ts'
 import { answerFor } from './other-devices.ts'
 import { PageSecret } from './page-secret.ts'
 import { QueryHistory } from './query-history.ts'
-import { ResolverListeners } from './resolver-listeners.ts'
+import { ResolverListeners, type Trust } from './resolver-listeners.ts'
 import { systemNetwork } from './system-network.ts'
 
 /** `folder` also keeps the zones of owners, lists from the web, and the log. */
@@ -69,8 +69,17 @@ export interface LocalResolverOptions extends RecursionBase {
   readonly log: Log
 }
 
+interface Unapplied {
+  readonly text: string | undefined
+  readonly problem: string
+  readonly since: number
+  readonly retryAt: number
+}
+
 const upstreamsShown = 12
 const checkedEveryMs = 5000
+/** An attempt may read lists, so the pauses grow with the age of the problem. */
+const retryPause = { shareOfAge: 0.25, maxMs: 60_000 }
 
 export class LocalResolver implements AsyncDisposable {
   /** Effective settings. */
@@ -100,7 +109,8 @@ export class LocalResolver implements AsyncDisposable {
   #ens: EnsNames | undefined
   #kept!: KeptRecursor
   #watch: FileWatch | undefined
-  #fileProblem: string | null = null
+  /** Set while the file is not in effect. `text` is undefined if it cannot be read. */
+  #unapplied: Unapplied | undefined
   #digest = ''
 
   /** Faults: input/invalid, net/port-taken, config/*. */
@@ -133,6 +143,11 @@ export class LocalResolver implements AsyncDisposable {
     return this.#kept.recursor
   }
 
+  /** Why the configuration file is not in effect. */
+  get fileProblem(): string | undefined {
+    return this.#unapplied?.problem
+  }
+
   status(): Omit<ResolverStatus, 'access'> {
     const { configurationFile: file, given } = this.#options
     return {
@@ -150,7 +165,8 @@ export class LocalResolver implements AsyncDisposable {
       ...this.filters.status(),
       configuration: {
         file,
-        problem: this.#fileProblem,
+        problem: this.fileProblem ?? null,
+        addressProblems: [...this.listeners.problems],
         isPending: this.#watch?.isPending(file),
         digest: this.#digest,
         queryLog: this.settings.queryLog,
@@ -162,7 +178,7 @@ export class LocalResolver implements AsyncDisposable {
   /** Returns the checks of `inxt doctor`. */
   async check() {
     const { checkResolver } = await import('./check-resolver.ts')
-    return checkResolver(this.recursor, this.#options.network, this.#options.gateway?.settings)
+    return checkResolver(this.recursor, this.status(), this.#options.network, this.#options.gateway?.settings)
   }
 
   /** Returns what the client would get now. */
@@ -225,7 +241,7 @@ export class LocalResolver implements AsyncDisposable {
     return this.#inTurn('', () => this.#stack.disposeAsync())
   }
 
-  async #start({ source, isProven, fault }: StartAttempt): Promise<void> {
+  async #start({ source, isProven, hasFallback, fault }: StartAttempt): Promise<void> {
     const { network, gateway, folder, configurationFile: file, log } = this.#options
     const stack = this.#stack
     this.history = await QueryHistory.open({ folder, collect: () => this.#repeated?.reportSent(), log })
@@ -260,56 +276,69 @@ export class LocalResolver implements AsyncDisposable {
     const reload = (): void => void this.#reload().catch(logBug)
     this.#watch = stack.use(await watchFiles([file], reload, log))
     await this.#inTurn('', async () => {
-      const read = await readConfiguration(source)
+      const read = await readConfiguration(source, what => this.#warnOfLine(what))
       this.hasFile = read !== undefined
-      await this.#apply(read ?? {}, undefined, isProven)
-      if (fault !== undefined) this.#report(fault)
+      await this.#apply(read ?? {}, undefined, isProven ? 'proven' : hasFallback ? 'doubtful' : 'new')
+      if (fault !== undefined) this.#report(fault, await this.#last.read().catch(withoutFault))
     })
     const check = async (): Promise<void> => {
-      await this.#inTurn('', async () => stack.disposed || this.listeners.update(this.settings, true))
+      const { text, retryAt = 0 } = this.#unapplied ?? {}
+      if (text !== undefined && realClock.now() >= retryAt) await this.#reload(text)
+      await this.#inTurn('', async () => stack.disposed || this.listeners.update(this.settings, 'proven'))
       await this.policy.neighbours?.refresh()
     }
     stack.defer(startInterval(checkedEveryMs, check, error => isFault(error) || logBug(error)))
   }
 
-  #reload(): Promise<void> {
+  /** A retry applies only the text that has failed, because only the watcher knows when another one is complete. */
+  #reload(retried?: string): Promise<void> {
     const { configurationFile: file, log } = this.#options
     return this.#inTurn('', async () => {
       if (this.#stack.disposed) return
+      let text: string | undefined
       try {
-        const text = await this.#last.read()
+        text = await this.#last.read()
+        if (retried !== undefined && text !== retried) return
         if (text === undefined && this.hasFile)
           throw new Fault('config/unreadable', `${file}: the file is gone`)
         this.hasFile = text !== undefined
-        const read = await parseConfiguration(text ?? '', file)
+        const onDoubt = retried === undefined ? (what: string) => this.#warnOfLine(what) : undefined
+        const read = await parseConfiguration(text ?? '', file, onDoubt)
         if (digestOf(read) !== this.#digest) await this.#apply(read)
         await this.#last.keep(text, log)
-        this.#fileProblem = null
+        this.#unapplied = undefined
       } catch (error) {
         if (!isFault(error)) throw error
-        this.#report(error)
+        if (retried === undefined || text === retried) this.#report(error, text)
       }
     })
   }
 
-  #report(fault: Fault): void {
+  #warnOfLine(what: string): void {
+    this.#options.log.warn({ what }, 'a line of the settings seems to be mistyped')
+  }
+
+  #report(fault: Fault, text: string | undefined): void {
     const { message: what, hint, code } = withAccessHint(fault, this.#options.configurationFile)
     // The general hint of a code speaks of commands, and adds nothing here.
-    this.#fileProblem = hint === faultCodes[code][1] ? what : `${what} (${hint})`
-    this.log.warn(
-      { what: this.#fileProblem },
-      'the configuration file is not applied, and the last settings stay',
-    )
+    const problem = hint === faultCodes[code][1] ? what : `${what} (${hint})`
+    const now = realClock.now()
+    const before = this.#unapplied?.text === text ? this.#unapplied : undefined
+    const since = before?.since ?? now
+    const retryAt = now + Math.min(retryPause.maxMs, retryPause.shareOfAge * (now - since))
+    this.#unapplied = { text, problem, since, retryAt }
+    if (problem !== before?.problem)
+      this.log.warn({ what: problem }, 'the configuration file is not applied, and the last settings stay')
   }
 
   /**
    * `save` is called when all parts are open, so that no failure follows it. Settings that have worked before
-   * (`isProven`) apply without the lists and certificates that have become unusable since.
+   * (`proven`) apply without the lists and certificates that have become unusable since.
    */
   async #apply(
     fileSettings: GivenSettings,
     save?: (policy: NamePolicy) => Promise<void>,
-    isProven = false,
+    trust: Trust = 'new',
   ): Promise<void> {
     const { given, configurationFile, folder, log, system = systemNetwork() } = this.#options
     const settings = mergeSettings(given, withFullPaths(fileSettings, configurationFile))
@@ -319,29 +348,30 @@ export class LocalResolver implements AsyncDisposable {
       kept: this.#kept,
     }
     const onChange = this.#responder.clear
+    const onLimited = (client: string): void => this.rejected.add(client, 'limited', realClock.now())
     const isAllowed = clientFilter(settings.allow)
     await using opened = new AsyncDisposableStack()
     let { kept } = before
     if (before.settings === undefined || recursionKey(settings) !== recursionKey(before.settings))
-      kept = opened.use(new KeptRecursor(settings, this.#options, { system, log, onChange }))
+      kept = opened.use(new KeptRecursor(settings, this.#options, { system, log, onChange, onLimited }))
     const lists = {
       folder: join(folder, 'lists'),
       log,
       resolveHost: (host: string) => resolveListHost(host, kept.recursor),
       onChange: () => this.filters.update(),
-      isProven,
+      isProven: trust === 'proven',
     }
     const policy = opened.use(
       await NamePolicy.open(settings, lists, before.policy).catch(error => {
         throw isFault(error) ? withAccessHint(error, configurationFile) : error
       }),
     )
+    // If `save` fails, the periodic check returns the listeners to the settings in effect.
+    if (before.settings !== undefined) await this.listeners.update(settings, trust)
     if (kept !== before.kept) {
       await before.kept?.save()
       await kept.start()
     }
-    // If `save` fails, the periodic check returns the listeners to the settings in effect.
-    if (before.settings !== undefined) await this.listeners.update(settings)
     await save?.(policy)
     opened.move()
     this.settings = settings
@@ -355,7 +385,7 @@ export class LocalResolver implements AsyncDisposable {
     if (kept !== before.kept) await before.kept?.[Symbol.asyncDispose]()
     // At the start, all parts must be there before the first query. The log waits for the ports, which show that no
     // other resolver uses this folder.
-    if (before.settings === undefined) await this.listeners.update(settings, isProven)
+    if (before.settings === undefined) await this.listeners.update(settings, trust)
     await this.history.apply(settings)
   }
 }

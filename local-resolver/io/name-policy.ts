@@ -12,7 +12,7 @@ import type { RuleSet } from '../filter/compose-filter.ts'
 import { type BlockListOptions, BlockLists, type ListSource } from '../filter/io/block-list-files.ts'
 import { type LocalTime, scheduleState, TimeZone } from '../filter/schedules.ts'
 import { hardwareAddressIn } from '../hardware-address.ts'
-import { forwardRules, isLocalAddress, parseForwarder } from '../recursive/parse-forwarders.ts'
+import { forwardRules, isPublicForwarder } from '../recursive/parse-forwarders.ts'
 import { namesWithPublicRecords } from '../recursive/public-records.ts'
 import { domainOf, forwardedDomains, type ResolverSettings } from '../resolver-settings.ts'
 import { BlockedServices } from './blocked-services.ts'
@@ -90,7 +90,7 @@ export class NamePolicy implements Disposable {
     this.publicHosts = namesWithPublicRecords(settings.localRecords)
     this.#privateDomains = [...settings.privateDomain.map(domainOf), ...forwardedDomains(settings)]
     this.#homeDomains = forwardRules(settings.forward)
-      .filter(({ domain, forwarders }) => domain !== '' && forwarders.some(isHomeServer))
+      .filter(({ domain, forwarders }) => domain !== '' && !forwarders.every(isPublicForwarder))
       .map(({ domain }) => domain)
     this.#clients = settings.clients.map(client => ({
       client,
@@ -186,9 +186,4 @@ export class NamePolicy implements Disposable {
     for (const [name, addresses] of read.flatMap(({ rules }) => [...rules.hosts]))
       this.hosts.set(name, [...(this.hosts.get(name) ?? []), ...addresses])
   }
-}
-
-function isHomeServer(forwarder: string): boolean {
-  const target = parseForwarder(forwarder)
-  return target.kind === 'file' || isLocalAddress(target.address)
 }

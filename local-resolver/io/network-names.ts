@@ -114,10 +114,11 @@ export async function openNetworkNames(
   const { suffix, suffixNode } = addresses
   const registry = addresses.contracts.NameRegistry
   const place = `${addresses.chainId} ${registry.address} ${suffixNode}`
+  const ask = createAttesterClient(networkIdOf(addresses))
   const attesters =
     network.attesters &&
-    (await openAttesters(join(folder, 'witnesses.json'), place, network.attesters, { log, stack }))
-  const ask = createAttesterClient(networkIdOf(addresses))
+    (await openAttesters(join(folder, 'witnesses.json'), place, network.attesters, ask, { log, stack }))
+  let unattested: string | undefined
   const edges = () => (network.edges().length > 0 ? network.edges() : (attesters?.edges() ?? []))
   const times = createEdgeTimes(edges, realRandom)
   void times.refresh()
@@ -153,7 +154,11 @@ export async function openNetworkNames(
           return attester && (await ask(attester, { key }))?.sequence
         },
       })),
-    attest: attesters && network.acceptsAttested ? createAttestation(attesters.drawn, ask) : undefined,
+    attest:
+      attesters && network.acceptsAttested
+        ? createAttestation(attesters.drawn, ask, tooFew => (unattested = tooFew))
+        : undefined,
+    unattested: () => unattested,
     async awaitEdges() {
       if (attesters === undefined) return
       await within(realClock, recordsMs, attesters.listed)
@@ -220,7 +225,9 @@ export async function openNetworkNames(
       })),
     ),
     near: site =>
-      siteEdges.of(site ?? startPage).map(({ address, httpsPort }) => addressed(address, httpsPort)),
+      siteEdges
+        .of(site ?? startPage)
+        .map(({ address, httpsPort, peerKey }) => ({ ...addressed(address, httpsPort), peerKey })),
   })
   return {
     answer,

@@ -8,7 +8,7 @@ import type { ClientFilter } from '../filter/client-filter.ts'
 import type { NetworkRecursor } from '../recursive/io/network-recursor.ts'
 import { createRepeatedTable, type RepeatedTable } from '../recursive/io/repeated-answers.ts'
 import { followAliases } from '../recursive/local-aliases.ts'
-import { createLocalAnswers } from '../recursive/local-answers.ts'
+import { bareName, createLocalAnswers } from '../recursive/local-answers.ts'
 import type { Recursor, Resolution } from '../recursive/recursor.ts'
 import { createLocalResponder, type LocalResponder } from '../recursive/responder.ts'
 import type { RejectedClients } from '../rejected-clients.ts'
@@ -57,9 +57,14 @@ export function openResponder(
   })
   const inspect: typeof local.inspect = (name, resolution, client) =>
     local.inspect(name, parts.recursor.explain(name, resolution), client)
+  const withheld = (name: Name, type: number, client: string): Resolution | undefined => {
+    const denial = bareName(name, type)
+    return denial && parts.recursor.asksPublicForwarder(name, client) ? denial : undefined
+  }
   const answer = (name: Name, type: number, client: string) =>
     local.answer(name, type, client) ??
-    parts.provedAnswer(name, type, client)?.then(proved => local.inspectProved(name, type, proved, client))
+    parts.provedAnswer(name, type, client)?.then(proved => local.inspectProved(name, type, proved, client)) ??
+    withheld(name, type, client)
   const responder = createLocalResponder({
     repeated,
     recursor,

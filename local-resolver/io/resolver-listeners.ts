@@ -23,6 +23,8 @@ import type { PageSecret } from './page-secret.ts'
 
 export const defaultListen = '127.0.0.1:5300'
 const standardPorts = { listen: 53, dot: 853, doh: 443, page: 5380 } as const
+/** The usual hint speaks of edges. */
+const missingHint = 'Use an address that `ip address` shows, or start the network that has this one.'
 type Kind = keyof typeof standardPorts
 
 interface Wanted extends ListenAddress {
@@ -39,7 +41,17 @@ interface Opened extends ListenAddress {
 
 type Serving = Pick<ServeOptions, 'respond' | 'repeated' | 'meter' | 'log'>
 
+/**
+ * What becomes of an address of the settings that cannot be opened:
+ * - `proven`: the settings have worked before, so a missing address or a lost certificate is left out.
+ * - `new`: a missing address is left out, unless it may be a typo for one that works.
+ * - `doubtful`: it is an error, because there are other settings to start with.
+ */
+export type Trust = 'proven' | 'new' | 'doubtful'
+
 export class ResolverListeners implements AsyncDisposable {
+  /** Why addresses of the settings are left out. */
+  problems: readonly string[] = []
   readonly #serving: Serving
   readonly #page: Handler
   readonly #secret: PageSecret
@@ -62,12 +74,16 @@ export class ResolverListeners implements AsyncDisposable {
   }
 
   /** After a Fault (input/invalid, net/port-taken, config/*), the listeners are as before. */
-  async update(settings: ResolverSettings, isProven = false): Promise<void> {
+  async update(settings: ResolverSettings, trust: Trust): Promise<void> {
     const { tlsCert, tlsKey } = settings
     const keyOf = (one: Wanted): string =>
       `${one.kind} ${listenAddressText(one)}${one.kind.startsWith('do') ? ` ${tlsCert} ${tlsKey}` : ''}`
     const wanted = new Map(wantedBy(settings).map(one => [keyOf(one), one]))
     const added = new Map<string, Opened>()
+    const problems: string[] = []
+    const isReplacing = [...this.#opened, ...this.#failed].some(
+      ([key]) => key.startsWith('listen ') && !wanted.has(key),
+    )
     let failure: Fault | undefined
     try {
       for (const [key, one] of wanted) {
@@ -80,11 +96,16 @@ export class ResolverListeners implements AsyncDisposable {
           added.set(key, await this.#open(one, settings))
           this.#failed.delete(key)
         } catch (error) {
-          // Plain DNS must not depend on a certificate that has been lost since these settings worked.
+          if (!isFault(error)) throw error
+          const isMissing = (error.cause as NodeJS.ErrnoException | undefined)?.code === 'EADDRNOTAVAIL'
+          const isLost = error.code.startsWith('config/') && one.kind !== 'listen'
           const isLeftOut =
-            isProven && isFault(error) && error.code.startsWith('config/') && one.kind !== 'listen'
-          if (!isFault(error) || (one.ifFailed === 'throw' && !isLeftOut)) throw error
-          if (one.kind === 'listen') failure ??= error
+            this.#failed.has(key) ||
+            (trust === 'proven' ? isMissing || isLost : trust === 'new' && isMissing && !isReplacing)
+          const fault = isMissing ? new Fault(error.code, error.message, { hint: missingHint }) : error
+          if (one.ifFailed === 'throw' && !isLeftOut) throw fault
+          if (one.ifFailed === 'throw') problems.push(error.message)
+          if (one.kind === 'listen' && !(isMissing && trust === 'proven')) failure ??= fault
           const what =
             one.kind === 'page'
               ? 'there is no page: choose another address with --page'
@@ -102,6 +123,7 @@ export class ResolverListeners implements AsyncDisposable {
       for (const { stack } of added.values()) await stack.disposeAsync()
       throw error
     }
+    this.problems = problems
     for (const key of this.#opened.keys()) if (!wanted.has(key)) await this.#close(key)
     for (const key of this.#failed.keys()) if (!wanted.has(key)) this.#failed.delete(key)
     for (const [key, opened] of added) this.#opened.set(key, opened)

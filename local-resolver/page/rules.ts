@@ -14,6 +14,7 @@ import { isClientAddress } from '../io/name-policy.ts'
 import { verdictOf } from '../recursive/query-outcome.ts'
 import { hostIn } from '../resolver-settings.ts'
 import type { Handlers } from './call.ts'
+import { withheldProblem } from './status.ts'
 
 export function ruleHandlers(resolver: LocalResolver): Handlers<typeof ruleRoutes> {
   return {
@@ -59,7 +60,7 @@ async function explain(
 ): Promise<Explanation> {
   const resolution = await resolver.resolve(name, type, client)
   const { rcode, answers, source, isCached, isStale, ttlS, reason } = resolution
-  const { filters, policy } = resolver
+  const { filters, policy, fileProblem } = resolver
   const filter = filters.filterOf(client)
   const applied = resolution.rule ?? ruleFor(filter, name)
   const schedule = applied && scheduleOf(filter, applied)
@@ -91,5 +92,6 @@ async function explain(
     },
     pauses: filter.pauses,
     client: showsRule ? policy.clientAt(client)?.name : undefined,
+    configurationProblem: fileProblem && (showsRule ? fileProblem : withheldProblem),
   }
 }

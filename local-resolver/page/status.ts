@@ -8,6 +8,8 @@ import { hostIn } from '../resolver-settings.ts'
 import type { Handlers } from './call.ts'
 
 const testedMax = 100
+/** The error may quote the file, so others learn only that there is one. */
+export const withheldProblem = 'sign in on the page, or use sudo, to see why'
 
 export function statusHandlers(resolver: LocalResolver): Handlers<typeof statusRoutes> {
   return {
@@ -41,7 +43,13 @@ function withoutNames<Status extends Omit<ResolverStatus, 'access'>>(status: Sta
     pauses: status.pauses?.filter(({ client }) => client === undefined),
     runningSchedules: [],
     serviceProblem: null,
-    configuration: configuration && { ...configuration, file: '', problem: null, digest: '' },
+    configuration: configuration && {
+      ...configuration,
+      file: '',
+      problem: configuration.problem && withheldProblem,
+      addressProblems: [],
+      digest: '',
+    },
     network: network && { ...network, names: [] },
   }
 }

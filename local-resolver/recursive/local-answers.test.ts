@@ -154,7 +154,7 @@ describe('block lists', () => {
     }
   })
   test('names are counted, and rules for parts of pages ignored', () => {
-    assert.deepEqual([names, ignored, firstIgnored], [33, 8, { line: 12, text: '||part.example/path' }])
+    assert.deepEqual([names, ignored, firstIgnored], [33, 9, { line: 12, text: '||part.example/path' }])
   })
 })
 
@@ -294,7 +294,11 @@ describe('local answers', () => {
     ['a private address does not', 'www.example', answered([192, 168, 1, 1]), '0'],
     ['nor does loopback', 'www.example', answered([127, 0, 0, 1]), '0'],
     ['Plex may have one', '10-0-0-1.a.plex.direct', answered([10, 0, 0, 1]), '0 10.0.0.1'],
-    ['so may a DNSBL', '2.0.0.127.zen.spamhaus.org', answered([127, 0, 0, 2]), '0 127.0.0.2'],
+    ['so may any DNSBL', '9.2.0.192.list.example', answered([127, 0, 0, 2]), '0 127.0.0.2'],
+    ['also one of domains', 'spam.example.list.example', answered([127, 0, 1, 2]), '0 127.0.1.2'],
+    ['but not that of local programs', '9.2.0.192.list.example', answered([127, 0, 0, 1]), '0'],
+    ['nor one of the home', '9.2.0.192.list.example', answered([192, 168, 1, 1]), '0'],
+    ['a shorter name is no DNSBL', 'www.list.example', answered([127, 0, 0, 2]), '0'],
     ['except in a private domain', 'a.corp.example', answered([10, 0, 0, 1]), '0 10.0.0.1'],
     [
       'an alias to a blocked name is blocked',
@@ -307,6 +311,17 @@ describe('local answers', () => {
     test(`${what}: ${nameText(parseName(name))}`, () =>
       assert.equal(shown(local.inspect(parseName(name), resolution, '')), expected))
   }
+
+  test('a DNSBL may give several verdicts, but no public address beside one', () => {
+    const name = parseName('9.2.0.192.list.example')
+    const beside = (other: readonly number[]): string => {
+      const sets = [[127, 0, 0, 2], other].map(address => answered(address).answers[0]!)
+      const both = { ...sets[0]!, data: sets.flatMap(({ data }) => data) }
+      return shown(local.inspect(name, localResolution(0, [both], { ttlS: 60, source: 'a server' }), ''))
+    }
+    assert.match(beside([127, 0, 0, 4]), /127\.0\.0\.2.*127\.0\.0\.4/)
+    assert.equal(beside([192, 0, 2, 1]), '0')
+  })
 })
 
 describe('options of AdGuard rules', () => {

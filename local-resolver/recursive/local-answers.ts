@@ -14,6 +14,7 @@ import {
   childOf,
   foldCase,
   isWithin,
+  labelCount,
   type Name,
   nameText,
   parentOf,
@@ -27,7 +28,7 @@ import { blockAllRule, type ClientFilter, isUnblocked, ruleFor } from '../filter
 import type { Rewrite } from '../filter/rewrite-rules.ts'
 import { safeSearchHost, safeSearchSource } from '../filter/safe-search.ts'
 import { privateReverseZones } from './local-domains.ts'
-import { mayBePrivate } from './private-address-users.ts'
+import { isDnsblAnswer, mayBePrivate } from './private-address-users.ts'
 import { targetOf } from './read-zone-answer.ts'
 import type { Resolution } from './recursor.ts'
 import { localResolution } from './responder.ts'
@@ -59,6 +60,8 @@ const localTtlS = 60
 const blockedTtlS = 10
 const wildcardLabel = '\x01*'
 const localhost = parseName('localhost')
+/** A forwarder would name its own encrypted server there, and devices would change to that (RFC 9462 §6.4). */
+const resolverArpa = parseName('resolver.arpa')
 const reverseZones = { 4: parseName('in-addr.arpa'), 16: parseName('ip6.arpa') }
 const missingNames = [
   ...['local', 'onion', 'invalid'].map(parseName),
@@ -79,6 +82,7 @@ const blockedAnswers = {
   refused: { rcode: rcodes.REFUSED, addresses: [] },
 } satisfies Record<string, Rewrite>
 const serviceTypes: readonly number[] = [types.HTTPS, types.SVCB]
+const hostTypes: readonly number[] = [types.A, types.AAAA, ...serviceTypes]
 /** Types that could lead a client to the public server of a name with a local address. */
 const replacedTypes: readonly number[] = [types.A, types.AAAA, types.CNAME, types.ANY, ...serviceTypes]
 /** Types that an alias does not take over from its target. */
@@ -95,6 +99,22 @@ function addressSets(name: Name, type: number, addresses: readonly Uint8Array[],
   return data.length === 0 ? [] : [{ name, type, ttlS, data, signatures: [] }]
 }
 
+/** Clients keep a negative answer only if it has an SOA record (RFC 2308 §5). */
+function ownAnswer(
+  name: Name,
+  rcode: number,
+  answers: readonly Rrset[],
+  facts: Parameters<typeof localResolution>[2],
+): Resolution {
+  const isNegative = answers.length === 0 && (rcode === rcodes.NOERROR || rcode === rcodes.NXDOMAIN)
+  if (!isNegative) return localResolution(rcode, answers, facts)
+  const { ttlS } = facts
+  const times = { refreshS: ttlS, retryS: ttlS, expireS: ttlS, negativeS: ttlS }
+  const data = { kind: 'authority', primary: localhost, mailbox: localhost, serial: 1, ...times } as const
+  const soa = { name: parentOf(name), type: types.SOA, ttlS, data: [data], signatures: [] }
+  return localResolution(rcode, [], { ...facts, authorities: [soa] })
+}
+
 export function createLocalAnswers(options: LocalAnswersOptions) {
   const { filterOf, hosts, records, isPrivate, isAtHome = isPrivate, blockedAnswer, now } = options
 
@@ -102,7 +122,7 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
     const { rcode, addresses } = rule.rewrite ?? blockedAnswers[blockedAnswer?.() ?? 'zero']
     const source = `blocked by ${listOf(rule)}${detail}`
     const facts = { ttlS: blockedTtlS, source, reason: { code: reasons.blocked, text: source }, rule }
-    return localResolution(rcode, addressSets(name, type, addresses, blockedTtlS), facts)
+    return ownAnswer(name, rcode, addressSets(name, type, addresses, blockedTtlS), facts)
   }
 
   /** Exempts time servers, because a machine with a wrong clock needs one to leave the time of the schedule. */
@@ -120,7 +140,8 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
     let inner: Uint8Array | undefined
     for (const set of answers) {
       for (const data of set.data) {
-        if (data.kind === 'address' && isPrivateAddress(data.bytes)) inner = data.bytes
+        if (data.kind === 'address' && isPrivateAddress(data.bytes) && !isDnsblAnswer(name, set.data))
+          inner = data.bytes
         else if (data.kind === 'raw' && serviceTypes.includes(set.type))
           inner ??= hintedAddresses(data.bytes).find(isPrivateAddress)
       }
@@ -139,7 +160,7 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
       text: `${nameText(name)} has the private address ${addressText(inner)}`,
     }
     const source = 'protection of private addresses'
-    return localResolution(rcodes.NOERROR, [], { ttlS: blockedTtlS, source, reason })
+    return ownAnswer(name, rcodes.NOERROR, [], { ttlS: blockedTtlS, source, reason })
   }
 
   /** Devices must not keep an address when a schedule begins, or a pause ends. */
@@ -151,7 +172,8 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
   const answerByRules = (name: Name, type: number, client: string): Resolution | undefined => {
     const filter = filterOf(client)
     const decision = ruleFor(filter, name)
-    if (canaries.has(name) && (decision?.isBlocked ?? restrictsAnything(filter))) return canary(decision)
+    if (canaries.has(name) && (decision?.isBlocked ?? restrictsAnything(filter)))
+      return canary(name, decision)
     if (decision?.rewrite && !decision.isBlocked)
       return rewritten(name, type, decision.rewrite, `rewritten by ${listOf(decision)}`)
     if (decision?.isBlocked) return blocked(name, type, decision)
@@ -232,12 +254,14 @@ function withTtlMax(resolution: Resolution, ttlMaxS: number): Resolution {
 
 /** Names the list for clients, without disclosing the rest of its path or URL. */
 export const shortListName = (file: string): string => file.replace(/\?.*/, '').replace(/^.*[/\\](?=.)/, '')
-const listOf = ({ source }: Decision): string => shortListName(source)
+/** The rules of a client are named after it, and its name may look like a path. */
+const listOf = ({ source }: Decision): string =>
+  /^(rules|schedule \d+) of /.test(source) ? source : shortListName(source)
 
-function canary(rule: Decision | undefined): Resolution {
+function canary(name: Name, rule: Decision | undefined): Resolution {
   const source = 'blocked, so that devices do not bypass this resolver'
   const reason = { code: reasons.blocked, text: source }
-  return localResolution(rcodes.NXDOMAIN, [], { ttlS: blockedTtlS, source, reason, ...(rule && { rule }) })
+  return ownAnswer(name, rcodes.NXDOMAIN, [], { ttlS: blockedTtlS, source, reason, ...(rule && { rule }) })
 }
 
 function rewritten(
@@ -315,8 +339,16 @@ export function specialName(name: Name, type: number): Resolution | undefined {
     return localResolution(rcodes.NOERROR, addressSets(name, type, loopback, localTtlS), facts)
   if (loopbackNames.has(name))
     return localResolution(rcodes.NOERROR, type === types.PTR ? [hostSet(name, localhost)] : [], facts)
+  if (isWithin(name, resolverArpa)) return ownAnswer(name, rcodes.NOERROR, [], facts)
   const isMissing = missingNames.some(missing => isWithin(name, missing))
   return isMissing ? localResolution(rcodes.NXDOMAIN, [], facts) : undefined
+}
+
+/** Denies the address of a name such as `wpad`. Other types pass, because validators ask them of top-level domains. */
+export function bareName(name: Name, type: number): Resolution | undefined {
+  if (labelCount(name) !== 1 || !hostTypes.includes(type)) return undefined
+  const source = 'special names: no public forwarder gets a name without a dot'
+  return ownAnswer(name, rcodes.NXDOMAIN, [], { ttlS: localTtlS, source })
 }
 
 /** Private, link-local and loopback addresses count (RFC 1918, 3927, 4193 and 4291). */

@@ -1,68 +1,73 @@
-// Shares the concurrent look-ups between clients, and those of one client between domains: a router is one client for
-// all its devices.
+// Shares the places for concurrent look-ups between clients, and those of one client between domains: a router is one
+// client for all its devices.
 //
-// A client never holds more look-ups than it leaves free. Its share also shrinks while they fail, because look-ups of
-// dead domains would fill the queue of a forwarder, which is much shorter than ours.
+// Anybody may take a free place. When none is left, the largest holder gives one up.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
 import { ancestorOf, type Name } from '../../resolver/wire/name.ts'
 
 /** Each look-up takes about 20 kB with its sockets. */
-const lookUpsMax = 2000
-/** The minimum is below the 100 streams that RFC 9113 §6.5.2 recommends for a server of HTTP/2. */
-const perClient = { min: 60, max: 1000 }
-const perDomain = { min: 10, max: 400 }
-/** Longer than a look-up can take. */
-const failuresKeptMs = 10_000
+export const lookUpsMax = 2000
+/** The usual time within which an answer arrives (RFC 8767 §5). It also bounds the look-ups that a flood can begin. */
+const overdueMs = 1800
 
-const domainKey = (client: string, name: Name): string => `${client} ${ancestorOf(name, 2)}`
+interface Place {
+  readonly takenAt: number
+  readonly giveUp: () => void
+}
+
+/** The sets are in the order of age. */
+interface Share {
+  readonly places: Set<Place>
+  readonly byDomain: Map<Name, Set<Place>>
+}
+
+const domainOf = (name: Name): Name => ancestorOf(name, 2)
+const oldestOf = (places: ReadonlySet<Place>): Place => places.values().next().value!
 
 export class LookUpShares {
   readonly #now: () => number
-  readonly #open = new Map<string, number>()
-  /** Failures minus successes, and the time of the last failure. */
-  readonly #failures = new LRUCache<string, { count: number; at: number }>(entriesUpTo(lookUpsMax))
-  #total = 0
+  readonly #byClient = new Map<string, Share>()
+  #taken = 0
 
   constructor(now: () => number) {
     this.#now = now
   }
 
   isUsedUp(client: string, name: Name): boolean {
-    if (this.#total < perDomain.min) return false
-    const own = this.#open.get(client) ?? 0
-    if (own >= lookUpsMax - this.#total) return true
-    if (own < perDomain.min) return false
-    return this.#isFull(client, perClient) || this.#isFull(domainKey(client, name), perDomain)
+    return this.#taken >= lookUpsMax && this.#placeFor(client, name) === undefined
   }
 
-  /** Counts a look-up, and returns the function that ends it. */
-  begin(client: string, name: Name): (hasFailed: boolean) => void {
-    const keys = [client, domainKey(client, name)]
-    this.#total++
-    for (const key of keys) this.#open.set(key, (this.#open.get(key) ?? 0) + 1)
-    return hasFailed => {
-      this.#total--
-      for (const key of keys) this.#end(key, hasFailed)
+  /** Requires that the share is not used up. Returns the function that frees the place, which `giveUp` must call. */
+  take(client: string, name: Name, giveUp: () => void): () => void {
+    if (this.#taken >= lookUpsMax) this.#placeFor(client, name)!.giveUp()
+    const place = { takenAt: this.#now(), giveUp }
+    const domain = domainOf(name)
+    const share: Share = this.#byClient.get(client) ?? { places: new Set(), byDomain: new Map() }
+    const inDomain = share.byDomain.get(domain) ?? new Set()
+    this.#byClient.set(client, share)
+    share.places.add(place)
+    share.byDomain.set(domain, inDomain.add(place))
+    this.#taken++
+    return () => {
+      this.#taken--
+      share.places.delete(place)
+      inDomain.delete(place)
+      if (inDomain.size === 0) share.byDomain.delete(domain)
+      if (share.places.size === 0) this.#byClient.delete(client)
     }
   }
 
-  #end(key: string, hasFailed: boolean): void {
-    const left = this.#open.get(key)! - 1
-    if (left > 0) this.#open.set(key, left)
-    else this.#open.delete(key)
-    const count = this.#failureCount(key)
-    if (hasFailed) this.#failures.set(key, { count: Math.min(count + 1, perClient.max), at: this.#now() })
-    else if (count > 0) this.#failures.get(key)!.count--
+  /** Returns the place that a new look-up may take over. A lead of one does not count: it would only change sides. */
+  #placeFor(client: string, name: Name): Place | undefined {
+    const own = this.#byClient.get(client)
+    const { places } = largest(this.#byClient.values(), share => share.places.size)
+    if (own === undefined || places.size > own.places.size + 1) return oldestOf(places)
+    if (this.#now() - oldestOf(own.places).takenAt >= overdueMs) return oldestOf(own.places)
+    const crowded = largest(own.byDomain.values(), ({ size }) => size)
+    return crowded.size > (own.byDomain.get(domainOf(name))?.size ?? 0) + 1 ? oldestOf(crowded) : undefined
   }
+}
 
-  #isFull(key: string, { min, max }: typeof perClient): boolean {
-    return (this.#open.get(key) ?? 0) >= Math.max(min, max - this.#failureCount(key))
-  }
-
-  #failureCount(key: string): number {
-    const failures = this.#failures.get(key)
-    return failures !== undefined && this.#now() - failures.at < failuresKeptMs ? failures.count : 0
-  }
+function largest<T>(holders: Iterable<T>, sizeOf: (holder: T) => number): T {
+  return [...holders].reduce((one, other) => (sizeOf(other) > sizeOf(one) ? other : one))
 }

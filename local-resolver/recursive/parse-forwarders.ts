@@ -158,6 +158,11 @@ export function isLocalAddress(address: string): boolean {
   return isAddress(address) && (isPrivateAddress(address) || /^fe80:/i.test(address) || isLoopback(address))
 }
 
+export function isPublicForwarder(text: string): boolean {
+  const target = parseForwarder(text)
+  return target.kind !== 'file' && !isLocalAddress(target.address) && !isOnThisMachine(target)
+}
+
 /** Returns whether an answer surely comes from the forwarder, and not from somebody on the way to it. */
 export function isAuthentic(target: ForwarderTarget): boolean {
   return target.kind === 'tls' || target.kind === 'https' || isOnThisMachine(target)

@@ -21,7 +21,7 @@ export interface Forwarder {
   readonly text: string
   /** The same without a key, for messages. */
   readonly label: string
-  ask(name: Name, type: number, limitMs: number): Promise<Reply>
+  ask(name: Name, type: number, limitMs: number, signal?: AbortSignal): Promise<Reply>
 }
 
 const triesMax = 3
@@ -57,11 +57,13 @@ export function createForwarderQueries(
     name: Name,
     type: number,
     endsAt: number,
+    signal: AbortSignal | undefined,
     isAnsweredElsewhere?: () => boolean,
   ): Promise<Found | string> => {
     const { text, label } = forwarder
     const startedAt = clock.now()
-    return forwarder.ask(name, type, endsAt - startedAt).then(reply => {
+    return forwarder.ask(name, type, endsAt - startedAt, signal).then(reply => {
+      if (signal?.aborted) return `${label} ${silence}`
       if (reply !== nameSilence || isAnsweredElsewhere?.())
         times.report(text, typeof reply === 'string' ? undefined : clock.now() - startedAt)
       if (typeof reply === 'string') return `${label} ${reply}`
@@ -70,8 +72,9 @@ export function createForwarderQueries(
     })
   }
   if (forwarders.length === 0) return async () => 'there is no forwarder'
-  if (forwarders.length === 1) return (name, type, endsAt) => askOne(forwarders[0]!, name, type, endsAt)
-  return (name, type, endsAt, avoided) => {
+  if (forwarders.length === 1)
+    return (name, type, endsAt, _, signal) => askOne(forwarders[0]!, name, type, endsAt, signal)
+  return (name, type, endsAt, avoided, signal) => {
     const rank = ({ text, label }: Forwarder): number =>
       avoided?.includes(label) ? Number.MAX_VALUE : times.rank(text)
     const left = isOrdered
@@ -86,7 +89,7 @@ export function createForwarderQueries(
         if (forwarder === undefined) return
         open++
         const cancel = whenOverdue(askNext)
-        askOne(forwarder, name, type, endsAt, () => isAnswered).then(found => {
+        askOne(forwarder, name, type, endsAt, signal, () => isAnswered).then(found => {
           cancel()
           open--
           const isAnswer = typeof found !== 'string'

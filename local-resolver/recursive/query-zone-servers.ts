@@ -23,14 +23,15 @@ export interface Found {
 }
 
 /**
- * Never rejects. The text says why there is no answer. It gives up at `endsAt`, a time of its clock. `avoided` are
- * servers that gave an invalid answer before: they are only queried if there is no other.
+ * Never rejects. The text says why there is no answer. It gives up at `endsAt`, a time of its clock, or when `signal`
+ * aborts. `avoided` are servers that gave an invalid answer before: they are only queried if there is no other.
  */
 export type Upstream = (
   name: Name,
   type: number,
   endsAt: number,
   avoided?: readonly string[],
+  signal?: AbortSignal,
 ) => Promise<Found | string>
 
 export interface RecursionOptions {
@@ -50,9 +51,9 @@ export function createZoneServerQueries(options: RecursionOptions): Upstream {
     const answer = dsIn(message, cut.name, parent)
     if (answer !== undefined) onDs(cut.name, { answer, source: 'a referral' })
   }
-  return async (name, type, endsAt, avoided) => {
+  return async (name, type, endsAt, avoided, signal) => {
     const steps = lookUpRecords(name, type, { cache, random, times, avoided, onReferral })
-    const found = await runLookup(steps, exchange, () => endsAt - now())
+    const found = await runLookup(steps, exchange, () => endsAt - now(), signal)
     if ('kind' in found) return found.why
     return {
       answers: readAnswers(found.message, found.zone, foldCase(name), type, false),

@@ -343,7 +343,9 @@ describe('servers that fail or lie', () => {
     const honest = world.answer
     world.answer = question => (/flood/.test(question.name) ? (silent.promise as never) : honest(question))
     const flood = Array.from({ length: 3000 }, (_, i) => ask(`flood${i}.plain.test A`))
+    assert.equal(refusal('another.plain.test'), 2)
     assert.equal(shown(await ask('www.signed.test A')), 'secure NOERROR 192.0.2.80')
+    flood.push(ask('flood.plain.test A'))
     const names = ['another.plain.test', 'flood1.plain.test', 'www.plain.test', 'www.signed.test']
     assert.deepEqual(names.map(refusal), [2, undefined, undefined, undefined])
     assert.match(shown(await ask('another.plain.test A', { client: '10.0.0.2' })), /NXDOMAIN/)

@@ -67,6 +67,8 @@ export interface RecursorOptions extends Omit<TrustOptions, 'lookUp' | 'now'> {
   readonly ttlMaxS?: number
   /** Defers work that clients need not wait for. */
   readonly later: (work: () => void) => void
+  /** Called when a look-up of this client has had to give up its place. */
+  readonly onLimited?: ((client: string) => void) | undefined
 }
 
 /** Same limit as in unbound. */
@@ -228,14 +230,22 @@ export class Recursor {
     const shared = this.#flights.get(key)
     if (shared !== undefined) return shared
     if (this.#shares.isUsedUp(client, name)) return Promise.resolve(tooMany)
-    const release = this.#shares.begin(client, name)
-    const flight = this.#lookUp(name, type)
-    const end = (hasFailed: boolean): void => {
+    const { promise: flight, resolve, reject } = Promise.withResolvers<StoredAnswer | Reason>()
+    const givenUp = new AbortController()
+    const release = this.#shares.take(client, name, () => {
+      end()
+      givenUp.abort(tooMany)
+      resolve(tooMany)
+      if (client !== '') this.#options.onLimited?.(client)
+    })
+    const end = (): void => {
+      if (givenUp.signal.aborted) return
       this.#flights.delete(key)
-      release(hasFailed)
+      release()
     }
     const finish = (result: StoredAnswer | Reason): void => {
-      end('code' in result)
+      if (givenUp.signal.aborted) return
+      end()
       this.#failures.delete(key)
       const reason = 'code' in result ? result : this.#keep(name, type, result)
       if (reason === undefined) return
@@ -244,10 +254,8 @@ export class Recursor {
     }
     // Until it is stored, the answer is found here.
     this.#flights.set(key, flight)
-    flight.then(
-      result => this.#options.later(() => finish(result)),
-      () => end(true),
-    )
+    this.#lookUp(name, type, givenUp.signal).then(resolve, reject)
+    flight.then(result => this.#options.later(() => finish(result)), end)
     return flight
   }
 
@@ -262,9 +270,9 @@ export class Recursor {
   }
 
   /** Queries the upstream, and validates its answer. */
-  async #lookUp(name: Name, type: number): Promise<StoredAnswer | Reason> {
+  async #lookUp(name: Name, type: number, signal: AbortSignal): Promise<StoredAnswer | Reason> {
     const { wallNow, ttlMaxS = positiveMaxS } = this.#options
-    let found = await this.#ask(name, type)
+    let found = await this.#ask(name, type, undefined, signal)
     if (typeof found === 'string') return { code: reasons.noReachableAuthority, text: found }
     const checked = validate(found.answer, name, type, this.#trust, wallNow)
     let verdict = checked instanceof Promise ? await checked : checked
@@ -272,7 +280,7 @@ export class Recursor {
       verdict = filteredVerdict(found, type, verdict) ?? verdict
     // One server of a zone may be out of date, or its answer may be forged.
     for (const avoided = [found.source]; verdict.security === 'bogus' && avoided.length < sourcesMax; ) {
-      const other = await this.#ask(name, type, avoided)
+      const other = await this.#ask(name, type, avoided, signal)
       if (typeof other === 'string') break
       found = other
       verdict = await validate(other.answer, name, type, this.#trust, wallNow)
@@ -293,11 +301,12 @@ export class Recursor {
     name: Name,
     type: number,
     avoided?: readonly string[],
+    signal?: AbortSignal,
   ): UnvalidatedAnswer | Promise<UnvalidatedAnswer | string> {
     return (
       this.#hints.take(name, type) ??
       this.#options
-        .upstream(name, type, this.#clock.now() + lookUpMs, avoided)
+        .upstream(name, type, this.#clock.now() + lookUpMs, avoided, signal)
         .then(found => (typeof found === 'string' ? found : this.#read(found, name, type)))
     )
   }

@@ -38,6 +38,31 @@ test('a client that disables checks does not take the addresses of DNS64 from th
   assert.deepEqual(counts, [0, 0, 1])
 })
 
+test('a client without a place gets SERVFAIL at once, and is reported', () => {
+  const reports: string[] = []
+  const { respond } = createLocalResponder({
+    recursor: {
+      refusal: () => localResolution(rcodes.SERVFAIL, [], { ttlS: 0, source: '' }),
+      resolve: () => assert.fail('a look-up has begun'),
+    },
+    isAllowed: () => true,
+    groupOf: () => 0,
+    local: () => undefined,
+    inspect: (_, resolution) => resolution,
+    now: () => 0,
+    encodedMax: 100,
+    onAnswer: ({ result }) => reports.push(result),
+    onRejected: (client, why) => reports.push(client, why),
+    onBug: error => assert.fail(error as Error),
+    later: work => work(),
+  })
+  const questions = [{ name: parseName('x.down.example'), type: types.A, class: classes.IN }]
+  const packet = encodeMessage({ id: 1, flags: 0, questions, answers: [], authorities: [], additionals: [] })
+  const answer = respond(packet, { address: '127.0.0.1', port: 1 }, 'udp') as Uint8Array
+  assert.equal(decodeMessage(answer).flags & 0xf, rcodes.SERVFAIL)
+  assert.deepEqual(reports, ['127.0.0.1', 'limited', 'failed'])
+})
+
 test('encoded answers are shared within a group only, and each query is reported with its own client', async () => {
   const name = parseName('games.example')
   const address = (first: number, ttlS: number) => {

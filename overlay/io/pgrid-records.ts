@@ -6,6 +6,7 @@
 
 import { assert } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
+import { alignedMs } from '../../base/io/interval.ts'
 import type { PeerId } from '../peer-id.ts'
 import type { GridKey } from '../pgrid/path.ts'
 import type { Queries } from '../pgrid/queries/queries.ts'
@@ -76,7 +77,7 @@ export function createPgridRecords(
     cancelRepair = clock.after(delayMs, () => {
       isSettling = false
       publications.repair()
-      repairAfter(repairMs)
+      repairAfter(alignedMs(repairMs))
     })
   }
 

@@ -45,6 +45,8 @@ export const registrarCalls = [
   ...purchases,
   'function renew(string label, uint256 terms, address owner)',
   'function storeLabel(string label)',
+  'function token() view returns (address)',
+  'function treasury() view returns (address)',
 ] as const
 
 export const firstRegistrarCalls = [
@@ -178,6 +180,13 @@ export const saleCalls = [
     `uint64 companyPermille, uint128 bounty, ${saleTier} first, ${saleTier} second))`,
 ] as const
 
+export const shopCalls = [
+  'function buy(uint256 amount) payable',
+  'function setPrice(uint128 price_)',
+  'function withdraw(bool withStock)',
+  'function price() view returns (uint128)',
+] as const
+
 export const errorTexts = [
   'error AddressEmptyCode(address target)',
   'error AddressZero()',
@@ -260,6 +269,8 @@ export const errorTexts = [
   'error SaleNotSuccessful(uint256 raisedWei, uint256 minimumWei, uint64 closesAt)',
   'error SaleSoldOut(uint256 sold)',
   'error SaleTermsInvalid(bool ordered, bool bounded, uint256 rate)',
+  'error ShopPaymentMismatch(uint256 paid, uint256 cost)',
+  'error ShopSoldOut(uint256 available)',
   'error SignerMismatch(bytes32 peerKey, address signer)',
   'error SiteUnowned(bytes32 site)',
   'error SlashInvalid(bytes32 peerKey, uint96 amount, uint96 reward, uint96 stake)',

@@ -133,6 +133,7 @@ describe('following', () => {
     await eventually('the chain is followed', () => holds(follower, 'instead', third))
     await chain.rpc.call('anvil_reorg', [2, []])
     await eventually('the blocks are undone', () => !holds(follower, 'instead'))
+    await eventually('no fault is left for `inxt doctor` to name', () => follower.status().healthy)
     await follower.stop()
   })
 

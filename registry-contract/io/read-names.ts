@@ -9,7 +9,6 @@ import { changeOf } from '../names/apply-event.ts'
 import { decodeEvent } from '../names/decode-events.ts'
 import { childNode, requireLabel } from '../names/label.ts'
 import type { NameRecord } from '../proofs/storage-layout.ts'
-import { readName } from './read-name.ts'
 import type { Rpc } from './rpc-endpoint.ts'
 import { type Reader, zeroAddress } from './wallet/contract-reader.ts'
 
@@ -59,6 +58,8 @@ const unregistered = {
 export async function readNames(source: Source, labels: readonly string[]): Promise<LabelledName[]> {
   const listed = await namesFromEvents(source, labels)
   if (listed !== undefined) return listed
+  // Edges import this file too, and need not load ethers.
+  const { readName } = await import('./read-name.ts')
   const read = async (label: string) => ({
     label,
     ...(await readName(source.reader, source.addresses, label)),

@@ -147,7 +147,7 @@ export class EdgeSnapshots implements Snapshots {
     })
     if (status !== 200 || body === undefined)
       throw new Fault('state/broken', `It answered with status ${status}.`)
-    draft.restore(new Uint8Array(body.buffer, body.byteOffset, body.length))
+    draft.restore(new Uint8Array(body.buffer, body.byteOffset, body.length), { isForeign: true })
   }
 }
 

@@ -131,17 +131,24 @@ export interface EdgeContract {
   readonly registry: string
 }
 
-export function applyEdgeEvent(table: RegistryState, contract: EdgeContract, event: EdgeEvent): Outcome {
+export function applyEdgeEvent(
+  table: RegistryState,
+  contract: EdgeContract,
+  event: EdgeEvent,
+  block: number,
+): Outcome {
   const order = table.edgeEvents.next('sequence' in event ? event.sequence : undefined)
   if (order.refused) return order
-  const outcome = changeEdge(table, contract, event)
+  const outcome = changeEdge(table, contract, event, block)
   return order.gap ? { ...outcome, gap: true } : outcome
 }
 
-function changeEdge(table: RegistryState, contract: EdgeContract, event: EdgeEvent): Outcome {
+function changeEdge(table: RegistryState, contract: EdgeContract, event: EdgeEvent, block: number): Outcome {
   switch (event.event) {
     case 'RewardCollected':
+      return applied
     case 'StakeSlashed':
+      table.slashSequence = event.sequence
       return applied
     case 'EdgeOwnerSigned': {
       const { peerKey, owner, signedAt, signature } = event
@@ -153,11 +160,15 @@ function changeEdge(table: RegistryState, contract: EdgeContract, event: EdgeEve
     }
     case 'EdgeChanged': {
       const known = table.edges.get(edgeKey(event.peerKey, event.owner))
-      return changeEndpoint(table, event, event.withdrawableAt, known?.ownerSignedAt ?? 0)
+      const renewedBlock = table.slashSequence === event.sequence - 1 ? known?.renewedBlock : block
+      return changeEndpoint(table, event, event.withdrawableAt, {
+        ownerSignedAt: known?.ownerSignedAt ?? 0,
+        renewedBlock,
+      })
     }
     // The first deployment has one entry for a key and no signature: the address in the edge's gossip is what counts.
     case 'EdgeRegistered':
-      return changeEndpoint(table, event, 0, 1)
+      return changeEndpoint(table, event, 0, { ownerSignedAt: 1, renewedBlock: block })
     default:
       return changeKnownEdge(table, event)
   }
@@ -206,7 +217,7 @@ function changeEndpoint(
   table: RegistryState,
   event: EdgeEvent & { event: 'EdgeRegistered' | 'EdgeChanged' },
   withdrawableAtS: number,
-  ownerSignedAt: number,
+  history: Pick<EdgeRow, 'ownerSignedAt' | 'renewedBlock'>,
 ): Outcome {
   const { peerKey, owner, operatorKey, dnsPort, httpPort, httpsPort, overlayPort } = event
   const address = ipText(event.ipv4)
@@ -216,7 +227,7 @@ function changeEndpoint(
     return { refused: 'endpoint', why: 'a port of the edge is 0' }
   }
   const ports = { dnsPort, httpPort, httpsPort, overlayPort }
-  const rest = { stakeWei: event.stake, withdrawableAt: withdrawableAtS * 1000, ownerSignedAt }
+  const rest = { stakeWei: event.stake, withdrawableAt: withdrawableAtS * 1000, ...history }
   const entry = { peerKey, owner, operatorKey, address, ipv6, ...ports, ...rest }
   return table.edges.set(edgeKey(peerKey, owner), entry) ? applied : edgesFull
 }

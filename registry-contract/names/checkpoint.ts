@@ -25,6 +25,8 @@ interface Expected extends Bounds {
   readonly contracts: Readonly<Record<string, string>>
   readonly seed: number
   readonly depthMax: number
+  /** Whether the checkpoint comes from another edge. */
+  readonly isForeign?: boolean
 }
 
 /** Rows are written in the byte order of the machine, and so is this number: it differs for another byte order. */
@@ -113,7 +115,8 @@ const hash = v.pipe(
   v.check(value => hashFlaw(value) === undefined),
 )
 
-const edge = v.object({
+/** The contract does not store renewals, so those in the checkpoint of another edge could not be checked. */
+const foreignEdge = v.object({
   peerKey: hex(32),
   owner: address,
   operatorKey: address,
@@ -128,6 +131,7 @@ const edge = v.object({
   // The first deployment has no signatures.
   ownerSignedAt: v.nullish(wholeNumber, 1),
 })
+const ownEdge = v.object({ ...foreignEdge.entries, renewedBlock: v.optional(wholeNumber) })
 
 const claim = v.pipe(
   v.object({ name: text(/^[a-z0-9.-]{1,253}$/), owner: address, site: hex(32) }),
@@ -151,7 +155,8 @@ const image = v.pipe(
 )
 
 /** Returns the schema of the JSON part in the form of the present version. */
-function partsSchema({ depthMax, namesMax, edgesMax, claimsMax }: Expected, isFirst: boolean) {
+function partsSchema({ depthMax, namesMax, edgesMax, claimsMax, isForeign }: Expected, isFirst: boolean) {
+  const edge = isForeign ? foreignEdge : ownEdge
   const common = {
     suffixNode: v.unknown(),
     contracts: v.unknown(),

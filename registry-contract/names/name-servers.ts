@@ -1,5 +1,6 @@
 // The name servers that the owner of a domain enters at its registrar. Commands and edges compute the same ones.
 
+import { isListed } from '../../base/edge-list.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import { isPublicName, pairHosts, ServerRing } from '../../services/domains/api/name-server-pair.ts'
 import type { ClaimEntry } from './domain-claims.ts'
@@ -29,7 +30,7 @@ export interface Naming {
   readonly suffix: string
   /** Whether the claim is confirmed without its token (`needsNoToken`). */
   readonly isTrusted: boolean
-  /** IPv4 addresses of the only edges that may answer, if the owner has listed them. */
+  /** The only edges that may answer, if the owner has listed them (base/edge-list.ts). */
   readonly admitted?: readonly string[] | undefined
 }
 
@@ -55,7 +56,9 @@ export function nameServersOf(
   edges: readonly NameServerEdge[],
   { suffix, isTrusted, admitted }: Naming,
 ): NameServer[] {
-  const able = edges.filter(({ addresses }) => admitted?.includes(addresses[0]!) ?? true)
+  const able = edges.filter(
+    ({ addresses: [address = ''], peerKey }) => !admitted || isListed(admitted, { address, peerKey }),
+  )
   const fitsHosts = claim.name.length <= domainCharsMax && claim.name.split('.').every(isLabel)
   const isPairResolvable = isPublicName(suffix) || (isTrusted && !(fitsHosts && isPublicName(claim.name)))
   if (!isPairResolvable) return serversBelowDomain(claim, able)

@@ -26,6 +26,8 @@ export interface EdgeEntry {
   readonly stakeWei: bigint
   /** When the stake may be withdrawn; 0 if the edge has not left. */
   readonly withdrawableAt: number
+  /** Block of the last renewal (lapse.ts); absent until sync/find-renewals.ts has found it. */
+  readonly renewedBlock?: number | undefined
 }
 
 /** An entry of one key and one owner. */
@@ -139,6 +141,8 @@ export class RegistryState {
   readonly claimEvents = new EventOrder()
   /** First block that showed that an event of an edge or a claim is missing. */
   gapBlock: number | undefined
+  /** Sequence number of the last slash in this block. The change that follows a slash is no renewal. */
+  slashSequence: number | undefined
   readonly #namesMax: number
   readonly #images = new Map<number, RowImage>()
   /** Sites that have ever had a claim. Most never do, so most transfers have no claim to cancel. */
@@ -213,6 +217,7 @@ export class RegistryState {
 
   #settle(): void {
     this.#images.clear()
+    this.slashSequence = undefined
     this.#rows = this.rows.count
     this.#labelEnd = this.rows.labelEnd
     this.#sequences = [this.edgeEvents.last, this.claimEvents.last]

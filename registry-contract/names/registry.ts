@@ -61,7 +61,8 @@ export interface RegistryOptions {
 
 export interface Block extends BlockRef {
   readonly parentHash: string
-  readonly logs: readonly Log[]
+  /** A log with `blockNumber` may be of an earlier block. */
+  readonly logs: readonly (Log & { readonly blockNumber?: number })[]
 }
 
 /** Tells readers that derive data from the registry what a call changed. */
@@ -102,7 +103,7 @@ const refusedMax = 32
 /** Anybody can set any bytes as the content of their name. */
 const printable = (text: string): string => text.slice(0, 120).replace(/[^\x20-\x7e]/g, '?')
 
-function applyEvent(table: RegistryState, edges: EdgeContract, event: RegistryEvent): Outcome {
+function applyEvent(table: RegistryState, edges: EdgeContract, event: RegistryEvent, block: number): Outcome {
   switch (event.event) {
     case 'NameRegistered':
       return applyRegistration(table, event)
@@ -114,7 +115,7 @@ function applyEvent(table: RegistryState, edges: EdgeContract, event: RegistryEv
     case 'EdgeRegistered':
     case 'EdgeUnbonding':
     case 'EdgeSlashed':
-      return applyEdgeEvent(table, edges, event)
+      return applyEdgeEvent(table, edges, event, block)
     case 'DomainClaimed':
     case 'DomainReleased':
       return applyClaimEvent(table, event)
@@ -240,7 +241,7 @@ export class Registry {
     return (last?.block ?? floor)?.number ?? 0
   }
 
-  /** Returns a number that changes when blocks are undone or the table is replaced, although the head may not. */
+  /** Returns a number that changes when the state changes otherwise than by a new block. */
   readonly revision = (): number => this.#revision
 
   /** Returns undefined for a node that was never registered. */
@@ -294,6 +295,14 @@ export class Registry {
     this.#proved = names.length > 0 ? rows : undefined
   }
 
+  /** Fills in the renewal of the entry with this `edgeKey`, unless an event has told it meanwhile. */
+  setRenewed(key: string, renewedBlock: number): void {
+    const entry = this.#table.edges.get(key)
+    if (entry === undefined || entry.renewedBlock !== undefined) return
+    this.#table.edges.putBack([[key, { ...entry, renewedBlock }]])
+    this.#revision++
+  }
+
   /** Returns the blocks to which a rewind can return, newest first. */
   known(): readonly BlockRef[] {
     return this.#journal.known()
@@ -314,7 +323,7 @@ export class Registry {
     for (const log of block.logs) {
       const isOfTeam = log.address === this.#options.teamRegistry
       teams ||= isOfTeam
-      const outcome = isOfTeam ? undefined : this.#applyLog(log)
+      const outcome = isOfTeam ? undefined : this.#applyLog(log, log.blockNumber ?? block.number)
       if (outcome?.gap) gaps++
       if (outcome?.gap && this.#sources.get(log.address) !== 'NameRegistry')
         this.#table.gapBlock ??= block.number
@@ -353,8 +362,8 @@ export class Registry {
   }
 
   /** Replaces everything by a checkpoint. If that is invalid, it throws `state/broken` and changes nothing. */
-  restore(bytes: Uint8Array): void {
-    const { table, journal } = parseCheckpoint(bytes, this.#options)
+  restore(bytes: Uint8Array, { isForeign = false } = {}): void {
+    const { table, journal } = parseCheckpoint(bytes, { ...this.#options, isForeign })
     this.#table = table
     this.#journal = createUndoLog(this.#options.depthMax, journal)
   }
@@ -379,12 +388,12 @@ export class Registry {
   }
 
   /** Returns undefined for an event that the registry does not use. */
-  #applyLog(log: Log): Outcome | undefined {
+  #applyLog(log: Log, block: number): Outcome | undefined {
     const source = this.#sources.get(log.address)
     if (!source) return { refused: 'foreign', why: `a log of ${log.address}` }
     try {
       const event = decodeEvent(source, log)
-      return event && applyEvent(this.#table, this.#edgeContract, event)
+      return event && applyEvent(this.#table, this.#edgeContract, event, block)
     } catch (error) {
       if (!isFault(error)) throw error
       const rest = source === 'NameRegistry' ? decodePartial(log) : undefined

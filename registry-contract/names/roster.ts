@@ -79,6 +79,7 @@ export class Roster {
   /** Accounts that have ever had a name, by its folded form. */
   readonly #namesakes = new Map<string, Set<string>>()
   readonly #history: RosterEvent[] = []
+  readonly #everAdministrators = new Set<string>()
   #creation: Extract<TeamChange, { kind: 'founded' }> | undefined
   #requiresKeys = false
 
@@ -111,6 +112,10 @@ export class Roster {
   /** Returns the account of the member if this is a device, and else the same account. */
   memberOf(account: string): string {
     return this.devices.get(account)?.member ?? account
+  }
+
+  hasBeenAdministrator(member: string): boolean {
+    return this.#everAdministrators.has(member)
   }
 
   /** Returns the account of a member, and those of all devices that it has ever had. */
@@ -282,6 +287,7 @@ export class Roster {
 
   #setRole(account: string, role: TeamRole, sites: Sites): void {
     const member = this.#members.get(account)
+    if (role === 'administrator') this.#everAdministrators.add(account)
     if (member !== undefined)
       this.#members.set(account, {
         ...member,

@@ -30,26 +30,36 @@ export const prefixOf = (address: string): string =>
   address.startsWith('127.') ? address : networkOf(address, 24)
 
 /**
- * Returns the oldest edges with prices that meet the policy, one for each owner and IP prefix. Age is the one property
- * that an attacker cannot buy at the last moment. The `kept` edges have their places already, and are not returned.
+ * Returns the oldest edges, one for each owner and IP prefix. Age is the one property that an attacker cannot buy at
+ * the last moment. The `kept` edges count towards `count`, and are not returned.
  */
+export function oldestDistinct<Edge extends Pick<Candidate, 'entry' | 'owner' | 'address'>>(
+  edges: readonly Edge[],
+  count: number,
+  kept: readonly Pick<Candidate, 'owner' | 'address'>[] = [],
+): Edge[] {
+  const taken = new Set(kept.flatMap(({ owner, address }) => [owner, prefixOf(address)]))
+  const chosen: Edge[] = []
+  for (const edge of edges.toSorted((a, b) => a.entry - b.entry)) {
+    const prefix = prefixOf(edge.address)
+    if (taken.has(edge.owner) || taken.has(prefix) || kept.length + chosen.length >= count) continue
+    taken.add(edge.owner).add(prefix)
+    chosen.push(edge)
+  }
+  return chosen
+}
+
+/** Applies `oldestDistinct` to the edges with prices that meet the policy. */
 export function chooseEdges<Edge extends Candidate>(
   candidates: readonly Edge[],
   { count, scoreMin, pricesMax }: EdgePolicy,
   kept: readonly Pick<Candidate, 'owner' | 'address'>[] = [],
 ): Edge[] {
-  const taken = new Set(kept.flatMap(({ owner, address }) => [owner, prefixOf(address)]))
-  const chosen: Edge[] = []
-  for (const edge of candidates.toSorted((a, b) => a.entry - b.entry)) {
-    const { owner, address, prices, score } = edge
-    const prefix = prefixOf(address)
+  const isFit = ({ prices, score }: Edge): boolean => {
     const isCheap = priceNames.every(name => (prices[name] ?? 0n) <= (pricesMax[name] ?? prices[name] ?? 0n))
-    const isFit = Object.keys(prices).length > 0 && isCheap && score >= scoreMin
-    if (!isFit || taken.has(owner) || taken.has(prefix) || kept.length + chosen.length >= count) continue
-    taken.add(owner).add(prefix)
-    chosen.push(edge)
+    return Object.keys(prices).length > 0 && isCheap && score >= scoreMin
   }
-  return chosen
+  return oldestDistinct(candidates.filter(isFit), count, kept)
 }
 
 /** As in production. A devnet has more periods, but the same caps. */

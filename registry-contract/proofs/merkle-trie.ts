@@ -80,8 +80,8 @@ export function walkTrie(what: string, root: string): TrieWalk {
     async get(key) {
       if (root === emptyRoot) return undefined
       // The library takes 4 MB of memory, which programs without proofs need not load.
-      const { createMPT } = await import('@ethereumjs/mpt')
-      trie ??= await createMPT({ db: database, root: fromHex(root)! })
+      const { createTrie } = await import('./trie-library.ts')
+      trie ??= await createTrie({ db: database, root: fromHex(root)! })
       const found = await trie.findPath(keccak_256(key), true).catch(cause => {
         throw invalid('the nodes do not lead from the root to the value.', cause)
       })

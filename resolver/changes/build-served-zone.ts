@@ -9,6 +9,7 @@ import { withChallenges } from '../zone/acme-challenges.ts'
 import { withServices } from '../zone/dns-sd-zones.ts'
 import type { Names } from '../zone/registered-names.ts'
 import { createUnavailableZone, type Zone, type ZoneNode } from '../zone/zone.ts'
+import { admittedList } from './change.ts'
 import type { ChangeLog } from './change-log.ts'
 import { type ServerKnowledge, withChosenAddresses } from './choose-servers.ts'
 import { keyRecords } from './key-records.ts'
@@ -83,7 +84,8 @@ export function zoneOfRecords(
   const { log, around } = content
   const { settings } = log
   const { names, knowledge, signerFor, nowS } = options
-  const admitted = Array.isArray(settings.edges) ? new Set<string>(settings.edges) : undefined
+  const listed = admittedList(settings)
+  const admitted = listed && new Set(listed)
   const sourceWith = (keys: readonly ResourceRecord[]): ViewSource => ({
     generated: audience === 'answers' ? content.generated : content.transferredNames(),
     at(name) {

@@ -4,11 +4,13 @@
 // their changes agree, also after a partition, and an old change that is sent again has no effect.
 
 import { createHash } from 'node:crypto'
+import { isListed, type ListableEdge } from '../../base/edge-list.ts'
 import { Fault } from '../../base/fault.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 import type { SignedChange } from '../../services/domains/api/domains.ts'
 import { type Name, parseName } from '../wire/name.ts'
 import {
+  admittedList,
   type Change,
   certificateText,
   changeText,
@@ -41,6 +43,9 @@ export type IsOwner = (account: string) => boolean
 
 /** Two valid changes of one name can make an invalid zone if one has such a type. */
 const exclusiveTypes = ['CNAME', 'SITE']
+
+/** Records that replace others may be this much longer. */
+const replacementBytes = 1024
 
 /** Finding a signer takes a millisecond, and the makers of keys are needed for each TSIG. */
 const accounts = new WeakMap<Change, string | undefined>()
@@ -215,10 +220,14 @@ export class ChangeLog {
     return { added, forgotten: forgotten.concat(old.slice(at)) }
   }
 
-  /** Whether the owner trusts the edge at this IPv4 address with the secrets of the zone. */
-  admits(address: string): boolean {
-    const { edges = [] } = this.settings
-    return edges === 'all' || edges.includes(address)
+  /** Whether the zone has grown. The log also grows by a change that only removes or replaces records. */
+  hasMoreRecordsThan({ names, zoneBytes }: ChangeLog): boolean {
+    return this.names.recordCount > names.recordCount || this.zoneBytes > zoneBytes + replacementBytes
+  }
+
+  /** Whether the owner trusts an edge with the secrets of the zone. */
+  admits(edge: ListableEdge): boolean {
+    return this.settings.edges === 'all' || isListed(admittedList(this.settings) ?? [], edge)
   }
 
   /** Says why the author of a change may not make it, or returns undefined. */

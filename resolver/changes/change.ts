@@ -158,6 +158,11 @@ const body = v.object({
   compaction: v.optional(v.object({ restated: wholeNumber, ended: wholeNumber })),
   writes: v.array(write),
   ...settings,
+  /**
+   * Replaces the list `edges` of the same change, mostly by keys (base/edge-list.ts). Release 0.7.0 ignores it, so
+   * `edges` has the addresses that these edges had then.
+   */
+  admitted: v.optional(list(text(66), 256)),
   /** With `signing: null`, the keys of the team. A forgotten DS record may still need them. */
   unusedKeys: v.optional(keptKeys),
   grant: v.optional(grant),
@@ -176,7 +181,12 @@ export type Secret = Signing['secrets'][number]
 export type ChangeBody = Infer<typeof body>
 
 export const settingNames = Object.keys(settings) as (keyof typeof settings)[]
-export type ZoneSettings = Pick<ChangeBody, (typeof settingNames)[number]>
+export type ZoneSettings = Pick<ChangeBody, (typeof settingNames)[number] | 'admitted'>
+
+/** Returns the list of the admitted edges (base/edge-list.ts); undefined unless the owner has named some. */
+export function admittedList({ edges, admitted }: ZoneSettings): readonly string[] | undefined {
+  return typeof edges === 'object' ? (admitted ?? edges) : undefined
+}
 
 export interface Change extends ChangeBody {
   /** SHA-256 of the signed JSON text. */
@@ -237,14 +247,18 @@ export function signedWrite(write: Write): object {
 const none: readonly never[] = []
 const fitted = <T>(items: readonly T[]): readonly T[] => (items.length === 0 ? none : items.slice())
 
-/** Trims the parser's arrays, which have capacity for 17 items. A zone retains them, and every GC scans them. */
+const packedEntry = (entry: Entry): Entry =>
+  Object.keys(entry).length === 2 ? { ttlS: entry.ttlS, data: entry.data } : entry
+const packedEntries = (entries: readonly Entry[]) => (entries.length === 0 ? none : entries.map(packedEntry))
+
+/** The parser's arrays and objects have spare capacity. A zone retains them, and every GC scans them. */
 function packed(parsed: Write): Write {
-  const { before, after, seen } = parsed
-  return Object.assign(
-    parsed,
-    { after: fitted(after), seen: fitted(seen) },
-    before && { before: fitted(before) },
-  )
+  const { name, type, isWhole, over } = parsed
+  const before = parsed.before && packedEntries(parsed.before)
+  const after = packedEntries(parsed.after)
+  const seen = fitted(parsed.seen)
+  if (before === undefined || over !== undefined) return { ...parsed, ...(before && { before }), after, seen }
+  return isWhole ? { name, type, before, after, isWhole, seen } : { name, type, before, after, seen }
 }
 
 export function inOrder(a: Change, b: Change): number {

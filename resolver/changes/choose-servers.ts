@@ -15,7 +15,7 @@ export interface ServerKnowledge {
   rttMs(edge: string, client: ClientPrefix): number | undefined
 }
 
-/** `admitted` limits the edges of sites to these IPv4 addresses. */
+/** `admitted` limits the edges of sites to a list (base/edge-list.ts). */
 export function withChosenAddresses(
   node: ZoneNode,
   host: HostAddresses,

@@ -156,6 +156,8 @@ function* extended(state: LogState, offered: readonly Change[]): Work<LogState> 
     if (last === setters[name]) continue
     setters = { ...setters, [name]: last }
     settings = { ...settings, [name]: last![name] }
+    if (name === 'edges' && (last!.admitted ?? settings.admitted))
+      settings = { ...settings, admitted: last!.admitted }
   }
   const all = merged(ended.size === 0 ? state.changes : state.changes.filter(one => !ended.has(one)), fresh)
   const recent = recentOf(all)

@@ -9,7 +9,7 @@ import { typedData } from './record-sets.ts'
 
 export const date = 1_800_000_000_000
 const id = { network: 'test', domain: 'example.com', owner: '0xowner' }
-const owner: Author = { by: 'owner', sign: async text => idOf(text) }
+export const owner: Author = { by: 'owner', sign: async text => idOf(text) }
 
 export function withChanges(log: ChangeLog, ...changes: readonly Pick<Change, 'signed'>[]): ChangeLog {
   const signerOf = (text: string, signature: string) => (idOf(text) === signature ? id.owner : undefined)

@@ -5,13 +5,14 @@ import type { Message } from '../wire/message.ts'
 import type { QuerySteps, Question, Received } from './iterative-lookup.ts'
 
 /**
- * Resolves with the answer, or with undefined if there is none within `limitMs`. It calls `onOverdue` when others
- * should be asked too.
+ * Resolves with the answer, or with undefined if there is none within `limitMs`, or before `signal` aborts. It calls
+ * `onOverdue` when others should be asked too.
  */
 export type Exchange = (
   question: Question,
   limitMs: number,
   onOverdue: () => void,
+  signal?: AbortSignal,
 ) => Promise<Message | undefined>
 
 /** One question put to the servers of a zone. */
@@ -21,7 +22,12 @@ interface Poll {
 }
 
 /** `leftMs` returns the time that the look-up still has. */
-export function runLookup<T>(steps: QuerySteps<T>, exchange: Exchange, leftMs: () => number): Promise<T> {
+export function runLookup<T>(
+  steps: QuerySteps<T>,
+  exchange: Exchange,
+  leftMs: () => number,
+  signal?: AbortSignal,
+): Promise<T> {
   const polls: Poll[] = []
   let awaited: { readonly poll: Poll; readonly question: Question | undefined } | undefined
   return new Promise((resolve, reject) => {
@@ -56,7 +62,7 @@ export function runLookup<T>(steps: QuerySteps<T>, exchange: Exchange, leftMs: (
           resume(received)
       }
       poll.open++
-      exchange(question, leftMs(), onOverdue).then(onEnd, reject)
+      exchange(question, leftMs(), onOverdue, signal).then(onEnd, reject)
     }
     resume(undefined)
   })

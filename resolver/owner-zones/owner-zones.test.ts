@@ -285,7 +285,17 @@ describe('zones of owners on an edge', () => {
         world.zones.zones().map(({ apex }) => nameText(apex)),
         ['a.inxt.', 'b.inxt.', 'c.inxt.'],
       )
+      assert.equal(world.zones.hasLeftOut, zonesMax === 3)
     }
+  })
+  test('a lowered limit refuses a new zone, and keeps those that were served', async () => {
+    const publish = (label: string) => world.name(label, version(1, { zone: `${label}.inxt` }), { label })
+    for (const label of ['a', 'b']) await publish(label)
+    Object.assign(world, { isOneTeam: true, keptBytesMax: world.bytesMax, bytesMax: 1 })
+    await world.restart()
+    await publish('c')
+    const served = world.zones.zones().map(({ apex }) => nameText(apex))
+    assert.deepEqual(served.sort(), ['a.inxt.', 'b.inxt.'])
   })
   test('a change of one zone does not check all others', async () => {
     const count = 50

@@ -58,6 +58,8 @@ export interface OwnerZonesOptions {
   readonly zonesMax: number
   /** Limit for the total published size of all zones. */
   readonly bytesMax: number
+  /** Up to this total, a zone that was served before `bytesMax` fell stays, and can be replaced by one no larger. */
+  readonly keptBytesMax?: number
   readonly log: Log
   readonly meter: Meter
 }
@@ -105,6 +107,11 @@ export class OwnerZones {
       for (const root of [claim.root, saved?.root, served?.root]) if (root !== undefined) roots.add(root)
     }
     return roots
+  }
+
+  /** Whether `zonesMax` keeps zones out, whose content `roots` then lacks. */
+  get hasLeftOut(): boolean {
+    return this.#hasLeftOut
   }
 
   /** Returns the sites whose zone is, or was until recently, the content with this root. */
@@ -317,7 +324,7 @@ export class OwnerZones {
     let bytes = files.zone.length + (files.addresses?.length ?? 0)
     const noRoom = (): string =>
       `${bytes} octets, and no other owner uses more of the ${bytesMax} of zones.totalBytesMax`
-    if (this.#evictions(entry, claim.owner, bytes) === undefined) return refuse('too large', noRoom())
+    if (this.#evictions(entry, claim, bytes) === undefined) return refuse('too large', noRoom())
     const choice = { isSlow: entry.isSlow, onSlow: () => this.#useSlowQueue(entry) }
     let result = await validate(files, this.#nowS(), choice)
     // Without a DS record at the parent, expired signatures do no harm, and the records are better than none.
@@ -338,7 +345,7 @@ export class OwnerZones {
     const zone = withSource(isSigned ? bare : withSite(bare, site), source)
     // The name may have lost its zone in the meantime, and other zones may have taken the room.
     if (this.#entries.get(label) !== entry) return
-    const evicted = this.#evictions(entry, claim.owner, bytes)
+    const evicted = this.#evictions(entry, claim, bytes)
     if (evicted === undefined) return refuse('too large', noRoom())
     for (const other of evicted) this.#evict(other)
     this.#install(entry, { ...entry.claim, ...claim, validated, bytes, zone })
@@ -352,13 +359,15 @@ export class OwnerZones {
   }
 
   /** Returns the zones that make room for a version of `entry`; undefined if it must not displace any. */
-  #evictions(entry: ZoneEntry, owner: string, bytes: number): readonly ZoneEntry[] | undefined {
+  #evictions(entry: ZoneEntry, { owner, root }: ZoneClaim, bytes: number): readonly ZoneEntry[] | undefined {
     const held = [...this.#entries.values()].flatMap(other =>
       other === entry || other.served === undefined
         ? []
         : [{ entry: other, owner: other.served.owner, size: other.served.bytes }],
     )
-    const evicted = evictionsFor(held, { owner, size: bytes }, this.#options.bytesMax)
+    const { bytesMax, keptBytesMax = 0 } = this.#options
+    const isKept = root === this.#saved.get(entry.label)?.root || bytes <= (entry.served?.bytes ?? 0)
+    const evicted = evictionsFor(held, { owner, size: bytes }, Math.max(bytesMax, isKept ? keptBytesMax : 0))
     if (evicted?.length === 0) return []
     this.#options.meter.count('zones.full')
     return this.#options.isOneTeam ? undefined : evicted?.map(({ entry }) => entry)

@@ -53,6 +53,7 @@ function serialOf(zone: Zone): number {
 
 export class World {
   isOneTeam = false
+  keptBytesMax = 0
   readonly zonesMax: number
   readonly claims = new Map<string, ZoneClaim>()
   readonly content = new Map<string, PublishedFiles>()
@@ -115,6 +116,7 @@ export class World {
       zonesMax: this.zonesMax,
       isOneTeam: this.isOneTeam,
       bytesMax: this.bytesMax,
+      keptBytesMax: this.keptBytesMax,
       log: silentLog,
       meter: this.meter,
     }

@@ -1,21 +1,20 @@
 // Decides which edges the owner of a site admits. Only they get its TLS keys, values and secrets.
 //
 // The check uses the zones that answer queries: addresses that the owner presigned or listed, or every edge if the
-// owner left the choice open. Only the IPv4 address counts, because the channel between edges proves that the key
-// of the edge answers there (overlay/io/peer-channel.ts). The IPv6 address of an edge is only its own claim.
+// owner left the choice open. Where the owner has named keys, an address admits only the edge with its key. The channel
+// between edges proves the key and the IPv4 address (overlay/io/peer-channel.ts). An IPv6 address is only a claim.
 
+import { isListed, type ListableEdge } from '../../base/edge-list.ts'
 import { unlessFault } from '../../base/fault.ts'
 import { parseIpv4 } from '../../base/ip-address.ts'
 import { types } from '../wire/codes.ts'
 import { foldCase, type Name, nameText, parentOf, parseName, rootName } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
 import { wildcardOf } from './denial-proofs.ts'
+import { edgeRecordsOf } from './edge-records.ts'
 import type { Zone, ZoneNode } from './zone.ts'
 
-export interface EdgeAddress {
-  /** IPv4 address; empty if the edge has none. */
-  readonly address: string
-}
+export type EdgeAddress = ListableEdge
 
 /** Aliases followed within the served zones, for example from `www` to the apex. */
 const aliasesMax = 4
@@ -44,7 +43,7 @@ export function createEdgeAuthorization(
       if (apex === rootName) return undefined
     }
   }
-  return (host, { address }) => {
+  return (host, edge) => {
     const name = nameOf(host)
     let node = nodeOf(name)
     if (isOpen(host) && !byApex.has(name)) return true
@@ -54,7 +53,7 @@ export function createEdgeAuthorization(
       if (target?.kind !== 'host') break
       node = nodeOf(foldCase(target.host))
     }
-    return node !== undefined && hasAddress(node, address)
+    return node !== undefined && hasAddress(node, edge)
   }
 }
 
@@ -63,25 +62,29 @@ export function createEdgeAuthorization(
  * custom domain limits them only by presigned addresses, because its own A records may name any other server.
  */
 export function admittedByZone(zone: Zone, siteHost: string): ((edge: EdgeAddress) => boolean) | undefined {
-  const isNamed = createEdgeAuthorization(() => [zone])
-  if (zone.apex === nameOf(siteHost)) return edge => isNamed(siteHost, edge)
+  const isOfSite = zone.apex === nameOf(siteHost)
   const apex = nameText(zone.apex)
-  const hosts = [apex, `www.${apex}`].filter(host => {
+  const presigned = (isOfSite ? [apex] : [apex, `www.${apex}`]).filter(host => {
     const set = zone.node(nameOf(host), zone.apex)?.rrset(types.A)
     return set !== undefined && 'signed' in set && set.signed !== undefined
   })
+  const listed = new Set(edgeRecordsOf(zone).map(({ key, address = '' }) => key ?? address))
+  // An edge that has moved keeps the values, although DNS names it only after the owner has signed again.
+  if (presigned.length > 0 && listed.size > 0) return edge => isListed(listed, edge)
+  const isNamed = createEdgeAuthorization(() => [zone])
+  const hosts = isOfSite ? [siteHost] : presigned
   return hosts.length === 0 ? undefined : edge => hosts.some(host => isNamed(host, edge))
 }
 
-function hasAddress(node: ZoneNode, address: string): boolean {
-  const bytes = parseIpv4(address)
+function hasAddress(node: ZoneNode, edge: EdgeAddress): boolean {
+  const bytes = parseIpv4(edge.address)
   const set = bytes === undefined ? undefined : node.rrset(types.A)
   if (set === undefined || ('kind' in set && set.kind === 'unavailable')) return false
   const wanted: RecordData = { kind: 'address', bytes: bytes! }
   const has = (data: readonly RecordData[] = []): boolean =>
     data.some(one => Buffer.compare(dataOctets(one), bytes!) === 0)
   if ('data' in set) return has(set.data)
-  if (set.hosts !== undefined || set.admitted?.has(address) === false) return false
+  if (set.hosts !== undefined || (set.admitted && !isListed(set.admitted, edge))) return false
   return set.signed === undefined || has(set.signed([wanted])?.data)
 }
 

@@ -51,6 +51,10 @@ export function* checkHosts(
       const problem =
         target === undefined ? undefined : targetProblem(target, record.type, typesAt, apex, cuts)
       if (problem !== undefined) yield diagnostic(position, problem)
+      const alias =
+        record.type === types.CNAME && record.data.kind === 'host' ? nameText(record.data.host) : ''
+      if (/[,:]/.test(alias))
+        yield diagnostic(position, `the target ${alias} has a comma or a colon: a CNAME needs one host name`)
       const ownerProblem = record.type === types.SOA ? mailboxProblem(record) : undefined
       if (ownerProblem !== undefined) yield diagnostic(position, ownerProblem)
     }

@@ -14,6 +14,8 @@ export interface Server {
   /** The edge's permanent label, such as `e-1f2e3d4c`. */
   readonly name: string
   readonly address: EdgeAddress
+  /** Registered key, by which owners admit the edge. */
+  readonly peerKey?: string
   /** The default is 53. */
   readonly dnsPort?: number
 }

@@ -7,6 +7,7 @@
 import { types } from '../wire/codes.ts'
 import type { Name } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
+import { edgesAtSignedAddresses } from './edge-records.ts'
 import type { Rrset } from './rrset.ts'
 import type { NodeSet, Zone, ZoneNode } from './zone.ts'
 
@@ -30,6 +31,7 @@ export function withPresignedAddresses(
   zone: Zone,
   { site, owners, sets }: { site: string; owners: readonly Name[]; sets: SignedSets },
 ): Zone {
+  const admitted = edgesAtSignedAddresses(zone, sets.admitted)
   // The zone is immutable, so a node of the site is made once, when it is first asked for.
   const nodes = new Map<Name, ZoneNode | undefined>()
   for (const owner of owners) if (!owner.startsWith('\x01*')) nodes.set(owner, undefined)
@@ -39,13 +41,20 @@ export function withPresignedAddresses(
       let node = nodes.get(name)
       if (node !== undefined) return node
       node = zone.node(name, apex)
-      if (node !== undefined && nodes.has(name)) nodes.set(name, (node = siteNode(node, site, name, sets)))
+      if (node !== undefined && nodes.has(name))
+        nodes.set(name, (node = siteNode(node, site, name, sets, admitted)))
       return node
     },
   }
 }
 
-function siteNode(node: ZoneNode, site: string, owner: Name, sets: SignedSets): ZoneNode {
+function siteNode(
+  node: ZoneNode,
+  site: string,
+  owner: Name,
+  sets: SignedSets,
+  admitted: ReadonlySet<string> | undefined,
+): ZoneNode {
   const addresses = (type: typeof types.A | typeof types.AAAA): NodeSet | undefined => {
     const set = node.rrset(type)
     if (set === undefined || !('data' in set)) return set
@@ -58,7 +67,7 @@ function siteNode(node: ZoneNode, site: string, owner: Name, sets: SignedSets): 
       chosen.set(wanted, (found = sets.choose(owner, type, wanted.map(dataOctets)) ?? set))
       return found
     }
-    return { kind: 'site', site, signed, admitted: sets.admitted }
+    return { kind: 'site', site, signed, admitted }
   }
   const [ipv4, ipv6] = [addresses(types.A), addresses(types.AAAA)]
   return {

@@ -27,7 +27,7 @@ export interface Names {
   service?(label: string, site: Name, name: Name): ZoneNode | undefined
   /** Returns the TXT values of pending DNS-01 challenges for `parent`, which is in lower case. */
   readonly challenges?: (parent: Name) => readonly string[]
-  /** Returns the IPv4 addresses of the admitted edges by the token of a claim, for the domains that list them. */
+  /** Returns the lists of the admitted edges by the token of a claim, for the domains that list them. */
   readonly admittedByToken?: () => ReadonlyMap<string, readonly string[]> | undefined
   /** Whether the suffix itself has the addresses of edges. */
   readonly hasStartPage?: boolean

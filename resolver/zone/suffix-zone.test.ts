@@ -163,3 +163,16 @@ test('the pair leads to the live edges, and below a token to those that its doma
   assert.deepEqual(pair(types.A), ['192.0.2.1', '192.0.2.1'])
   assert.deepEqual(pair(types.A, token), ['unavailable', 'unavailable'])
 })
+
+test('the NS set leaves out edges at other ports than 53, unless there are no others', () => {
+  const hostsOf = (...ports: number[]) => {
+    const servers = ports.map((dnsPort, i) => ({
+      name: `e-${i}`,
+      address: { ipv4: `192.0.2.${i}` },
+      dnsPort,
+    }))
+    return texts(zoneOf({ servers }).node(apex, apex)?.rrset(types.NS))
+  }
+  assert.deepEqual(hostsOf(5300, 53), ['e-1.ns.inxt.'])
+  assert.deepEqual(hostsOf(5300, 5301), ['e-0.ns.inxt.', 'e-1.ns.inxt.'])
+})

@@ -72,6 +72,7 @@ export function createSuffixZone(options: {
     all => all.filter(({ name }) => isLdh(name)),
   )
   const ring = memoize(servers, ringOf)
+  const apexServers = memoize(servers, atUsualPort)
   const pairNode = (side: number, token?: string): ZoneNode => {
     const admitted = token === undefined ? undefined : names.admittedByToken?.()?.get(token)
     const addresses = ring()
@@ -104,7 +105,7 @@ export function createSuffixZone(options: {
     apex,
     soa,
     node(name, queried) {
-      if (name.length === apex.length) return apexNode(queried, soa, servers, ttls.serversS, startPage)
+      if (name.length === apex.length) return apexNode(queried, soa, apexServers, ttls.serversS, startPage)
       const firstEnd = 1 + name.charCodeAt(0)
       const first = name.slice(1, firstEnd)
       if (firstEnd + apex.length === name.length) {
@@ -134,10 +135,17 @@ export function createSuffixZone(options: {
   return withChallenges(zone, names)
 }
 
+/** Resolvers ask only port 53, and prefer this NS set to the parent's. A devnet has no edge at that port. */
+function atUsualPort(servers: readonly Server[]): readonly Server[] {
+  const usual = servers.filter(({ dnsPort = 53 }) => dnsPort === 53)
+  return usual.length > 0 ? usual : servers
+}
+
 function ringOf(servers: readonly Server[]) {
   return new ServerRing(
-    servers.map(({ address: edge, dnsPort = 53 }) => ({
+    servers.map(({ address: edge, dnsPort = 53, peerKey }) => ({
       edge,
+      peerKey,
       address: edge.ipv4 ?? '',
       hasIpv6: edge.ipv6 !== undefined,
       dnsPort,

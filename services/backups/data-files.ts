@@ -59,6 +59,7 @@ const mirrored = [
 /** Rebuildable files that a backup contains, so that a restored edge serves at once. */
 const rebuildable = [
   'chosen-addresses.json',
+  'epoch.json',
   'format.json',
   'peer-features.json',
   // Release 0.6.0 wrote these, and the edge migrates them
@@ -70,6 +71,7 @@ const rebuildable = [
   'registry.bin',
   'changes.bin',
   'proved-names.json',
+  'renewals.json',
   'missed-events.json',
   'teams.json',
   'access-rules.json',
@@ -134,11 +136,32 @@ const inventoried = [
 
 const backedUp = [...irreplaceable, ...mirrored, ...rebuildable]
 
+/** Files that only the daily backup brings to a partner. All others in a backup are the state (decision 0129). */
+const daily = [
+  // Files of sites, databases, and the lists that belong to them
+  'blocks',
+  '*.sqlite',
+  'values',
+  'objects',
+  'former-values.json',
+  'former-objects.json',
+  'hosting/volumes',
+  // Large copies of what others have
+  'deny-lists',
+  'partner-zones.json',
+  'partner-sites.json',
+  // These change while nobody changes anything
+  'clock.json',
+  'health.json',
+]
+
+/** Files of the state that note answers from DNS. They are sent with the next change, so an idle edge sends nothing. */
+export const incidentalFiles = ['domains.json', 'aliases.json', 'edge-addresses.json']
+
 /** Rebuildable files that a backup leaves out. */
 const leftOut = [
   'lock',
   'local-secret',
-  // The dry run of an upgrade must fail if the new release rejects the settings
   'last-settings.json',
   'admin-address',
   'edge.log',
@@ -162,6 +185,7 @@ const leftOut = [
   'blocks/half',
   'blocks/verified',
   'blocks/flushed',
+  'blocks/keep-all',
   'gateway/ipfs',
   'values.imported',
   // Includes the data from before an upgrade (cli/commands/upgrade/upgrade-note.ts)
@@ -203,6 +227,13 @@ const rules = [backedUp, leftOut]
 export function isBackedUp(path: string): boolean | undefined {
   return temporary.test(path) ? false : rules.find(({ pattern }) => pattern.test(path))?.isBackedUp
 }
+
+const dailyPattern = new RegExp(`^(damage/inventory/)?(${daily.map(sourceOf).join('|')})(/|(\\.seen)?$)`)
+const leftOutPattern = new RegExp(`^(${leftOut.map(sourceOf).join('|')})(/|(\\.mirror)?$)`)
+
+/** Whether a file, or some of a folder, belongs to the state. The entry of a file in the inventory goes with it. */
+export const isState = (path: string): boolean =>
+  !dailyPattern.test(path) && !leftOutPattern.test(path) && !temporary.test(path)
 
 export const inventoriedFolders = [...new Set(inventoried.map(path => posix.dirname(path)))]
 const inventoriedPattern = new RegExp(`^(${inventoried.map(sourceOf).join('|')})$`)

@@ -5,6 +5,7 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { createEdgeAuthorization } from '../../resolver/zone/admitted-edges.ts'
 import { createZone } from '../../resolver/zone/build-zone.ts'
 import { createDomainZone, withSite } from '../../resolver/zone/domain-zone.ts'
+import { edgeRecordsOf } from '../../resolver/zone/edge-records.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
 import { withPresignedAddresses } from '../../resolver/zone/presigned-zone.ts'
 import { defaultTtls } from '../../resolver/zone/suffix-zone.ts'
@@ -27,12 +28,13 @@ function siteZone(domain: string): Zone {
 }
 
 /** Admits only 192.0.2.1, and always returns it. */
-function presignedZone(domain: string): Zone {
+function presignedZone(domain: string, more = ''): Zone {
   const data = [{ kind: 'address', bytes: Uint8Array.of(192, 0, 2, 1) } as const]
-  return withPresignedAddresses(zoneOf(domain, '@ 60 A 192.0.2.1\n@ 60 AAAA 2001:db8::2'), {
+  return withPresignedAddresses(zoneOf(domain, `@ 60 A 192.0.2.1\n@ 60 AAAA 2001:db8::2\n${more}`), {
     site: 'shop',
     owners: [parseName(domain)],
     sets: {
+      admitted: new Set(['192.0.2.1']),
       choose: (name, type) => (type === types.A ? { name, type, ttlS: 60, data, signatures: [] } : undefined),
     },
   })
@@ -55,6 +57,34 @@ test('values and secrets stay with the edges that the zone admits, and with none
     const admit = createSiteAdmission({ suffix: 'inxt', isRegistered: () => !isExpired, zones })
     assert.deepEqual(admit('shop', [one, two]), admitted, what)
   }
+})
+
+test('a zone with keys admits a moved edge to the values, and the next tenant of its address to nothing', () => {
+  const [key, otherKey] = [`0x${'a'.repeat(64)}`, `0x${'b'.repeat(64)}`]
+  const edges = [
+    { address: '192.0.2.1', peerKey: key },
+    { address: '192.0.2.3', peerKey: key },
+    { address: '192.0.2.1', peerKey: otherKey },
+  ]
+  const [chosen, moved, tenant] = edges
+  const record = `_inxt-edges 60 TXT "${key} 192.0.2.1"`
+  const admittedBy = (zone: Zone) => {
+    const zones = { zoneOf: () => zone, isPending: () => false }
+    return createSiteAdmission({ suffix: 'inxt', isRegistered: () => true, zones })('shop', edges)
+  }
+  for (const domain of ['shop.inxt', 'shop.example']) {
+    const zone = presignedZone(domain, record)
+    assert.deepEqual(admittedBy(zone), [chosen, moved])
+    const isNamed = createEdgeAuthorization(() => [zone])
+    assert.deepEqual(
+      edges.filter(edge => isNamed(domain, edge)),
+      [chosen],
+    )
+  }
+  assert.deepEqual(admittedBy(presignedZone('shop.inxt')), [chosen, tenant], 'a zone of release 0.7.0')
+  const own = zoneOf('shop.inxt', `@ 60 A 192.0.2.2\n${record}`)
+  assert.deepEqual(admittedBy(own), [], "keys for other hosts do not widen the owner's own addresses")
+  assert.doesNotThrow(() => edgeRecordsOf(zoneOf(`${`${'a'.repeat(59)}.`.repeat(4)}ab`, '')))
 })
 
 test('allows every edge if the owner left it open, otherwise listed and presigned addresses', () => {

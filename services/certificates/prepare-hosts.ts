@@ -4,6 +4,7 @@
 // interrupted leaves the zone as it was.
 
 import * as v from 'valibot'
+import type { ListableEdge } from '../../base/edge-list.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { wildcardFor } from '../../base/text/wildcard-names.ts'
@@ -19,6 +20,7 @@ import type { LiveEdge } from '../live-edges.ts'
 import type { Network } from '../live-network.ts'
 import type { HostRules } from './host-rules.ts'
 import { refusalByCaa } from './io/public-dns.ts'
+import { requireWeeklyLimit } from './weekly-limit.ts'
 
 interface PreparationOptions {
   readonly network: Network
@@ -27,7 +29,9 @@ interface PreparationOptions {
   readonly domains: Pick<Domains, 'logs' | 'serverAddressesOf'>
   readonly switchedHosts: (proposal: Proposal) => Promise<readonly SwitchedHost[]>
   readonly rules: HostRules
-  readonly manager: Pick<CertificateManager, 'findExact' | 'failureOf' | 'isOrdering'>
+  readonly manager: Pick<CertificateManager, 'all' | 'findExact' | 'failureOf' | 'isOrdering'>
+  /** The setting `certificates.authority`. */
+  readonly authority: string
   /** Returns the names by which CAA records refer to each authority. */
   readonly caaNames: () => Promise<(readonly string[])[]>
 }
@@ -67,13 +71,15 @@ export class HostPreparation {
     })
   }
 
-  /** Starts or continues the orders, and waits briefly for them. Faults: access/denied, bytes/*. */
+  /** Starts or continues the orders, and waits briefly. Faults: access/denied, certificate/refused, bytes/*. */
   async prepare(proposal: Proposal): Promise<PreparedHost[]> {
-    const { network, rules, switchedHosts } = this.#options
+    const { network, rules, switchedHosts, manager, authority } = this.#options
     const switched = (await switchedHosts(proposal)).filter(({ host }) => rules.isOrderable(host))
     const judged = await this.#judge(switched)
     const toOrder = judged.flatMap(({ host, state }) => (state === 'ordering' ? host : []))
     if (toOrder.length === 0 || judged.some(({ state }) => state === 'forbidden')) return judged
+    const held = manager.all().map(({ host }) => host)
+    requireWeeklyLimit({ authority, hosts: toOrder, held, isServed: name => rules.hasCertificate(name) })
     const withStates = (stateOf: (host: string) => Omit<PreparedHost, 'host'>): PreparedHost[] =>
       judged.map(one => (one.state === 'ordering' ? { ...one, ...stateOf(one.host) } : one))
     const ask = async ({ peer }: LiveEdge, hosts: string[]): Promise<readonly PreparedHost[]> =>
@@ -83,7 +89,7 @@ export class HostPreparation {
 
     // Edges accept only challenges for hosts that they expect, so all are told before the first one orders.
     const edges = network.liveEdges().filter(({ address }) => this.#takesPart(proposal, address))
-    const orderers = edges.filter(({ address }) => this.#admits(proposal, address))
+    const orderers = edges.filter(edge => this.#admits(proposal, edge))
     let obstacle = orderers.length === 0 ? 'none of its name servers is an admitted edge' : undefined
     await Promise.all(
       edges.map(edge =>
@@ -123,16 +129,15 @@ export class HostPreparation {
     return isPrivate || domains.serverAddressesOf(domain)?.includes(address) === true
   }
 
-  #admits(claimant: Omit<Proposal, 'proposed'>, address: string): boolean {
-    const { edges } = this.#options.domains.logs.get(claimant).settings
-    return this.#takesPart(claimant, address) && (!Array.isArray(edges) || edges.includes(address))
+  #admits(claimant: Omit<Proposal, 'proposed'>, edge: ListableEdge): boolean {
+    const log = this.#options.domains.logs.get(claimant)
+    return this.#takesPart(claimant, edge.address) && (log.settings.edges === undefined || log.admits(edge))
   }
 
   /** Makes this edge expect the hosts, and returns the states of those in `toOrder`. */
   #expect({ domain, owner }: Proposal, switched: readonly SwitchedHost[], toOrder: readonly string[]) {
     const hosts = new Set(switched.map(({ host }) => host))
-    for (const host of hosts)
-      this.#options.rules.expect(host, ({ address }) => this.#admits({ domain, owner }, address))
+    for (const host of hosts) this.#options.rules.expect(host, edge => this.#admits({ domain, owner }, edge))
     return Promise.all([...hosts.intersection(new Set(toOrder))].map(host => this.#order(host)))
   }
 

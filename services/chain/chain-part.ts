@@ -7,6 +7,7 @@ import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import type { TextRecords } from '../../registry-contract/io/text-records.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import type { Standing } from '../names/lag-watch.ts'
+import type { Renewals } from './follow-renewals.ts'
 import type { BuiltIn } from './io/built-in-chain.ts'
 import type { ChainTurns } from './take-turns.ts'
 
@@ -19,6 +20,8 @@ export interface ChainPart {
   readonly changeBlocks: ChangeBlocks
   /** Only a private network has it. It is the one endpoint there. */
   readonly builtIn?: BuiltIn | undefined
+  /** Only an open network has it. */
+  readonly renewals?: Renewals | undefined
   /** Returns the team at the block of the registry. That of an open network has a roster for each team. */
   readonly team: () => Team
   /** Every change of a team up to this block is in force. */

@@ -1,18 +1,21 @@
-// Keeps the entry of the edge in the EdgeRegistry: creates it at the first start, updates it when the edge has moved,
-// and restores it after a server with a duplicate identity has replaced it and stopped.
+// Keeps the entry of the edge in the EdgeRegistry: creates it at the first start, renews it, updates it when the edge
+// has moved, and restores it after a server with a duplicate identity has replaced it and stopped.
 //
 // An edge without funds or without an endpoint still serves, and retries until it is registered.
 
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
 import { within } from '../../base/concurrency/within.ts'
-import { type Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { delay, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { removedHint } from '../../registry-contract/built-in/removed-hint.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import type { EdgeAddress, SignByEdge } from '../../registry-contract/io/wallet/edge-transactions.ts'
-import { registerInProcess } from '../../registry-contract/io/wallet/spawn-registration.ts'
+import {
+  type EdgeRegistration,
+  registerInProcess,
+} from '../../registry-contract/io/wallet/spawn-registration.ts'
 import type { WalletKey } from '../../registry-contract/io/wallet/wallet.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
@@ -21,8 +24,10 @@ import { entryElsewhere, findRunning } from '../health/duplicate-identity.ts'
 import type { Problems } from '../health/problems.ts'
 import type { ChainPart } from './chain-part.ts'
 import { edgeAddressOf } from './edge-endpoint.ts'
+import type { Renewals } from './follow-renewals.ts'
 import { isWithdrawn, returnHint } from './io/withdrawal-mark.ts'
 import { operatorKey } from './operator-key.ts'
+import { EntryRenewal } from './renew-entry.ts'
 
 export interface EdgeIdentity {
   readonly publicKey: Uint8Array
@@ -67,6 +72,39 @@ export async function registerEdge(
     foreignEntry,
     wasHere: hasDuplicate || entry === undefined,
   })
+  if (chain.renewals) startRenewing(context, chain, chain.renewals, identity, problems)
+}
+
+function startRenewing(
+  context: EdgeContext,
+  chain: ChainPart,
+  renewals: Renewals,
+  identity: EdgeIdentity,
+  problems: Problems,
+): void {
+  const { settings, log, stack } = context
+  const endpoint = edgeAddressOf(settings, `0x${toHex(identity.publicKey)}`)
+  const renewal = new EntryRenewal({
+    entry: () => currentEntry(chain, endpoint),
+    chainTime() {
+      const { fault, minedAt } = chain.follower.status()
+      return fault === undefined ? minedAt : undefined
+    },
+    renewedAt: entry => renewals.renewedAt(entry),
+    async renew({ owner }) {
+      const key = await operatorKey({ ...context, log: { warn() {} } }, chain.addresses)
+      if (key === undefined) throw new Fault('config/unreadable', 'the edge has no wallet')
+      const registration = registrationOf(context, chain, endpoint, key)
+      await registerInProcess({ ...registration, owner, isRenewal: true }, identity.sign)
+      log.info('the entry of this edge is renewed')
+      chain.follower.wake()
+    },
+    endpoint: () => healthyEndpoint(chain),
+    problems,
+    now: realClock.now,
+  })
+  const onBug = (err: unknown): void => log.error({ err }, 'renewing the entry failed because of a bug')
+  stack.defer(startInterval(watchMs, () => renewal.check(), onBug))
 }
 
 const watchMs = 2000
@@ -121,14 +159,15 @@ async function updateEntry(
 ): Promise<void> {
   const { log } = context
   const endpoint = edgeAddressOf(context.settings, `0x${toHex(identity.publicKey)}`)
-  if (isCurrent(chain, endpoint)) return
+  if (currentEntry(chain, endpoint)) return
   const key = await operatorKey(context, chain.addresses)
   if (key === undefined) return
   const registered = (async () => {
     for (let retryMs = retryMsMin; !stopped.signal.aborted; retryMs = Math.min(2 * retryMs, retryMsMax)) {
       try {
-        if (!isCurrent(chain, endpoint)) await register(context, chain, identity, endpoint, key)
-        return
+        if (currentEntry(chain, endpoint)) return
+        const owner = await registerInProcess(registrationOf(context, chain, endpoint, key), identity.sign)
+        return log.info({ owner }, 'this edge is registered')
       } catch (error) {
         // A later attempt would stake the withdrawn funds again, for another unbonding period.
         if (isFault(error, 'chain/edge-left')) return log.warn({ hint: error.hint }, error.message)
@@ -160,25 +199,27 @@ async function updateEntry(
   registered.catch(error => log.error({ what: String(error) }, 'registering this edge failed'))
 }
 
-function isCurrent({ follower }: ChainPart, endpoint: Required<EdgeAddress>): boolean {
+/** Returns the entry of this edge if it has this endpoint. */
+function currentEntry({ follower }: ChainPart, endpoint: Required<EdgeAddress>): EdgeEntry | undefined {
   const entry = follower.registry.edges().find(edge => edge.peerKey === endpoint.peerKey)
   return Object.entries(endpoint).every(([key, value]) => entry?.[key as keyof EdgeAddress] === value)
+    ? entry
+    : undefined
 }
 
-async function register(
-  { settings, folder, log }: EdgeContext,
+function registrationOf(
+  { settings, folder }: EdgeContext,
   chain: ChainPart,
-  { sign }: EdgeIdentity,
   endpoint: EdgeAddress,
   key: WalletKey,
-): Promise<void> {
+): EdgeRegistration {
   const { addresses } = chain
   const { url } = healthyEndpoint(chain)
   const stake = BigInt(settings['chain.stakeInxt']) * 10n ** 18n
   const owner = settings['chain.owner'] === '' ? undefined : settings['chain.owner'].toLowerCase()
   // The built-in chain refuses a transaction or confirms it, and keeps none waiting.
   const sentFolder = chain.builtIn ? undefined : join(folder, 'transactions')
-  const registration = {
+  return {
     url,
     chainId: addresses.chainId,
     key,
@@ -189,8 +230,6 @@ async function register(
     sentFolder,
     withdrawnHint: isWithdrawn(folder) ? returnHint(folder) : undefined,
   }
-  const registered = await registerInProcess(registration, sign)
-  log.info({ owner: registered }, 'this edge is registered')
 }
 
 /** Returns the first endpoint that agrees with the others. */

@@ -11,7 +11,11 @@ import type { EdgeContext } from '../edge-context.ts'
 
 /** Returns the key of the wallet, if there is one. An edge never prompts for a passphrase. */
 export async function operatorKey(
-  { settings, folder, log }: Pick<EdgeContext, 'settings' | 'folder' | 'log'>,
+  {
+    settings,
+    folder,
+    log,
+  }: Pick<EdgeContext, 'settings' | 'folder'> & { readonly log: Pick<EdgeContext['log'], 'warn'> },
   { chainId }: Addresses,
 ): Promise<WalletKey | undefined> {
   const file = settings['chain.wallet'] || join(folder, 'operator.json')

@@ -2,11 +2,11 @@
 
 import type { CID } from 'multiformats/cid'
 import type { DeniedContent } from '../../content/deny/denied-content.ts'
-import type { DenySources } from '../../content/deny/deny-list.ts'
 import type { Gateway } from '../../content/fetch/gateway-interface.ts'
 import type { ReverseConnections } from '../../content/fetch/reverse-connections.ts'
 import type { DiskStore } from '../../content/io/disk-store.ts'
 import type { ObjectLists } from '../../content/io/object-lists.ts'
+import type { ReferenceHolders } from '../../content/io/reference-holders.ts'
 import type { PinnedSites } from '../../content/replication/pinned-sites.ts'
 import type { ReplicationController } from '../../content/replication/replication-controller.ts'
 import type { ServedVersions } from '../../content/replication/served-versions.ts'
@@ -25,12 +25,14 @@ export interface ContentPart {
   readonly rootsWith: (cid: CID) => readonly CID[]
   readonly gateway: Gateway
   readonly suppliers: ReverseConnections
+  /** Protects roots that are not pinned from being deleted as unreferenced. They can still be evicted. */
+  readonly spareWhileThereIsRoom: (roots: () => readonly string[]) => void
+  readonly referenceHolders: ReferenceHolders
   readonly pinnedSites: PinnedSites
   readonly objects: ObjectLists
   readonly replication: ReplicationController
   readonly versions: ServedVersions
   readonly denied: DeniedContent
-  readonly denySources: () => DenySources
   /** Calls `action` when another deny list is in force, and awaits it. */
   readonly onDenyListChange: (action: () => unknown) => void
   /** Makes the deny list apply to the hosts of zones. */

@@ -284,7 +284,7 @@ export class BuiltZones {
       children: children.map(child => this.#childOf(log, child)),
       edges: Array.isArray(edges)
         ? fixedEdges(
-            live.filter(({ address }) => log.admits(address)),
+            live.filter(edge => log.admits(edge)),
             tlsPortOf(live),
           )
         : this.#allEdges(),

@@ -17,21 +17,26 @@ import { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keyShares } from '../../resolver/changes/compaction.ts'
 import { keyRefused } from '../../resolver/changes/draft.ts'
 import { accountOfKeyLog } from '../../resolver/changes/key-log.ts'
+import { memoryOfChanges } from '../../resolver/changes/memory-of-change.ts'
 import type { Access, BaseHost } from '../host.ts'
 import type { SignedChange } from './api/domains.ts'
 import { ChangeRights, type Claimant } from './change-rights.ts'
 import { domainOfLogFile, LogFile, logFilesIn } from './io/log-file.ts'
+import { growthShare, memoryHint, memoryOfLog, noMemoryFor, zoneMemoryMax } from './zone-memory.ts'
 
 export type { Claimant }
 
 export interface ChangeLogsOptions
   extends Pick<BaseHost, 'settings' | 'folder' | 'log' | 'meter' | 'date' | 'clockHistory'> {
   readonly network: string
+  readonly isPrivateNetwork?: boolean
   readonly damage: DamagedFiles
   /** Returns how far the claim has come, or undefined if there is none. */
   readonly standingOf: (claimant: Claimant) => 'claimed' | 'served' | undefined
   readonly rights?: ChangeRights
   readonly access?: Pick<Access, 'confirmRights' | 'noteUse'> | undefined
+  /** Memory for all logs. Default: what this machine has. */
+  readonly memoryMax?: number
 }
 
 const noTeam = new Team()
@@ -39,10 +44,13 @@ const noTeam = new Team()
 /** Quota guaranteed to each served domain, whatever others store. Also the limit of a key's log. */
 const assuredBytes = 64 * 1024
 
+const bytesOf = (logs: readonly ChangeLog[]): number => logs.reduce((sum, { bytes }) => sum + bytes, 0)
+
 export const logKey = ({ domain, owner }: Claimant): string => `${domain} ${owner}`
 
 export class ChangeLogs {
   readonly rights: ChangeRights
+  readonly memoryMax: number
   readonly #options: ChangeLogsOptions
   readonly #logs = new Map<string, ChangeLog>()
   /** Files by path. */
@@ -51,11 +59,17 @@ export class ChangeLogs {
   readonly #ofKeys = new Set<string>()
   /** Files for which other edges have changes that this edge has no room for. */
   readonly #unstored = new Set<string>()
+  /** Files whose logs did not fit into the memory at the start. They stay as they are. */
+  readonly #unloaded = new Set<string>()
   readonly #subscribers: ((claimant: Claimant) => void)[] = []
   readonly #mutex = createKeyedMutex()
+  #memoryBytes = 0
+  /** Memory of the changes that are being added. */
+  #reservedBytes = 0
 
   private constructor(options: ChangeLogsOptions) {
     this.#options = options
+    this.memoryMax = options.memoryMax ?? zoneMemoryMax()
     this.rights =
       options.rights ??
       new ChangeRights(
@@ -75,6 +89,16 @@ export class ChangeLogs {
   /** Size limit of a log for the owner's changes. */
   get bytesMax(): number {
     return this.#options.settings['zones.bytesMax']
+  }
+
+  get memoryBytes(): number {
+    return this.#memoryBytes
+  }
+
+  /** Returns the size up to which `zones.totalBytesMax` lets the log of a served domain grow. */
+  roomFor(log: ChangeLog): number {
+    const others = this.all().filter(one => one !== log && this.isKept(one.id))
+    return Math.max(assuredBytes, this.#options.settings['zones.totalBytesMax'] - bytesOf(others))
   }
 
   date(): number {
@@ -117,8 +141,23 @@ export class ChangeLogs {
   }
 
   isUnstored(claimant: Claimant): boolean {
-    if (this.isDamaged(claimant)) return true
+    if (this.isDamaged(claimant) || this.isUnloaded(claimant)) return true
     return this.#unstored.size > 0 && this.#unstored.has(this.#fileOf(logKey(claimant)))
+  }
+
+  isUnloaded(claimant: Claimant): boolean {
+    return this.#unloaded.size > 0 && this.#unloaded.has(this.#fileOf(logKey(claimant)))
+  }
+
+  get areAllLoaded(): boolean {
+    return this.#unloaded.size === 0 && !this.hasDamage
+  }
+
+  /** Returns the zone files that kept logs name, also those of released domains. */
+  publishedRoots(): string[] {
+    return this.all().flatMap(({ id, settings: { published } }) =>
+      published && this.isKept(id) ? published : [],
+    )
   }
 
   get hasDamage(): boolean {
@@ -133,11 +172,17 @@ export class ChangeLogs {
   /** Fault net/unreachable. */
   requireIntact(claimant: Claimant): void {
     this.#options.damage.requireIntact(this.#fileOf(logKey(claimant)), `the records of ${claimant.domain}`)
+    if (!this.isUnloaded(claimant)) return
+    // With this code, clients try another edge.
+    throw new Fault('net/unreachable', `this edge has too little memory to load ${claimant.domain}`, {
+      meaning: 'The records are on its disk. Nothing was deleted.',
+      hint: memoryHint,
+    })
   }
 
   /** Replaces a damaged log by all changes that another edge has. Faults as `add`. */
   async repair(claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
-    const log = await this.#add(claimant, before => this.#with(before, changes))
+    const log = await this.#add(claimant, changes, before => this.#with(before, changes))
     if (log.changes.length > 0) this.#options.damage.resolve(this.#fileOf(logKey(claimant)))
     for (const subscriber of this.#subscribers) subscriber(claimant)
     return log
@@ -191,7 +236,7 @@ export class ChangeLogs {
     if (proposed !== undefined || changes.some(one => !own?.has(idOfSigned(one))))
       await access?.confirmRights()
     this.requireClaim(claimant)
-    const log = await this.#add(claimant, before => this.#withPermitted(before, changes), proposed)
+    const log = await this.#add(claimant, changes, before => this.#withPermitted(before, changes), proposed)
     const id = proposed && !accountOfKeyLog(claimant) && idOfSigned(proposed)
     const change = id ? log.changes.findLast(one => one.id === id) : undefined
     const account = change && log.accountOf(change, signerOfText)
@@ -205,7 +250,7 @@ export class ChangeLogs {
    */
   async addFromEdge(claimant: Claimant, changes: readonly SignedChange[]): Promise<ChangeLog> {
     this.requireIntact(claimant)
-    return this.#add(claimant, before => this.#with(before, changes))
+    return this.#add(claimant, changes, before => this.#with(before, changes))
   }
 
   #standingOf(claimant: Claimant): ReturnType<ChangeLogsOptions['standingOf']> | 'released' {
@@ -229,7 +274,8 @@ export class ChangeLogs {
   #keep(log: ChangeLog): void {
     const key = logKey(log.id)
     if (!this.#logs.has(key)) this.#options.damage.watch(this.#fileOf(key), () => this.#verify(key))
-    this.#logs.set(logKey(log.id), log)
+    this.#memoryBytes += memoryOfLog(log) - memoryOfLog(this.get(log.id))
+    this.#logs.set(key, log)
     if (accountOfKeyLog(log.id) !== undefined) this.#ofKeys.add(logKey(log.id))
   }
 
@@ -253,12 +299,14 @@ export class ChangeLogs {
 
   #add(
     claimant: Claimant,
+    changes: readonly SignedChange[],
     extend: (log: ChangeLog) => Promise<ChangeLog>,
     proposed?: SignedChange,
   ): Promise<ChangeLog> {
     return this.#mutex(logKey(claimant), async () => {
       this.requireKept(claimant)
       const before = this.get(claimant)
+      using _ = await this.#reserveMemory(before, changes)
       let after = await extend(before)
       const isHeldElsewhere = after !== before
       const change = proposed && (await runInSlices(readChangeInSteps(proposed)))
@@ -275,11 +323,29 @@ export class ChangeLogs {
     })
   }
 
+  /** Another edge may send a log that is too large even to be parsed. Faults: store/full, and those of `add`. */
+  async #reserveMemory(log: ChangeLog, changes: readonly SignedChange[]): Promise<Disposable> {
+    const fresh = changes.filter(one => !log.has(idOfSigned(one)))
+    const bytes = memoryOfChanges(fresh)
+    // The changes may supersede all that the log has.
+    const used = (): number => this.#memoryBytes + this.#reservedBytes - memoryOfLog(log)
+    if (bytes > 0 && !this.#fitsAfterEviction(() => used() + bytes <= this.memoryMax)) {
+      // Only a valid change shows that the domain has records which this edge lacks.
+      if ((await this.#with(log, fresh.slice(0, 1))) !== log) {
+        this.#unstored.add(this.#fileOf(logKey(log.id)))
+        for (const subscriber of this.#subscribers) subscriber(log.id)
+      }
+      throw noMemoryFor(log.id.domain)
+    }
+    this.#reservedBytes += bytes
+    return { [Symbol.dispose]: () => void (this.#reservedBytes -= bytes) }
+  }
+
   /** A refused proposal is held nowhere, so the domain keeps the zone that it has. */
   async #store(before: ChangeLog, after: ChangeLog, isHeldElsewhere: boolean): Promise<void> {
     const file = this.#fileOf(logKey(after.id))
     try {
-      await this.#makeRoom(before, after)
+      this.#makeRoom(before, after)
       await this.#open(file).write(before, after)
       this.#keep(after)
       this.#unstored.delete(file)
@@ -292,10 +358,11 @@ export class ChangeLogs {
     }
   }
 
-  async #makeRoom(before: ChangeLog, after: ChangeLog): Promise<void> {
+  #makeRoom(before: ChangeLog, after: ChangeLog): void {
     const { settings } = this.#options
     const standingOf = (id: Claimant) => this.#standingOf(id)
     const { domain } = after.id
+    this.#requireMemory(before, after)
     if (after.bytes <= before.bytes) return
     const { added } = after.since(before)
     const isByOwner = added.some(({ by }) => by === 'owner')
@@ -309,9 +376,10 @@ export class ChangeLogs {
       })
     }
     const isServed = standingOf(after.id) !== 'claimed'
-    if (isServed && after.bytes <= assuredBytes) return
+    // In an open network, one owner could fill the memory of all others by replacing records.
+    const isExempt = this.#options.isPrivateNetwork && !after.hasMoreRecordsThan(before)
+    if (isServed && (after.bytes <= assuredBytes || isExempt)) return
     const totalMax = settings['zones.totalBytesMax']
-    const bytesOf = (logs: ChangeLog[]): number => logs.reduce((sum, { bytes }) => sum + bytes, 0)
     const fits = (): boolean => {
       const others = this.all().filter(log => log !== before)
       const unserved = isServed
@@ -319,19 +387,34 @@ export class ChangeLogs {
         : [after, ...others.filter(({ id }) => (standingOf(id) ?? 'claimed') === 'claimed')]
       return bytesOf(others) + after.bytes <= totalMax && bytesOf(unserved) <= totalMax / 2
     }
-    if (fits()) return
-    for (const { id } of this.all().filter(({ id }) => standingOf(id) === undefined)) {
-      this.#logs.delete(logKey(id))
-      this.#ofKeys.delete(logKey(id))
-      this.#files.delete(this.#fileOf(logKey(id)))
-      // A file that stays is read at the next start, and removed again when its room is needed.
-      unlessFault(() => this.#options.damage.remove(this.#fileOf(logKey(id))))
-    }
-    if (fits()) return
+    if (this.#fitsAfterEviction(fits)) return
     this.#options.meter.count('zones.full')
     throw new Fault('store/full', `this edge has no room for the records of ${domain}`, {
       hint: 'Its operator can raise zones.totalBytesMax. A confirmed domain gets room first.',
     })
+  }
+
+  #requireMemory(before: ChangeLog, after: ChangeLog): void {
+    const growth = memoryOfLog(after) - memoryOfLog(before)
+    const ofServed = after.hasMoreRecordsThan(before) ? growthShare : 1
+    const share = this.#standingOf(after.id) === 'claimed' ? 1 / 2 : ofServed
+    const fits = (): boolean => this.#memoryBytes + growth <= share * this.memoryMax
+    if (growth > 0 && !this.#fitsAfterEviction(fits)) throw noMemoryFor(after.id.domain)
+  }
+
+  /** Removes the logs of ended claims if their room is needed. */
+  #fitsAfterEviction(fits: () => boolean): boolean {
+    if (fits()) return true
+    for (const log of this.all().filter(({ id }) => !this.isKept(id))) {
+      const key = logKey(log.id)
+      this.#memoryBytes -= memoryOfLog(log)
+      this.#logs.delete(key)
+      this.#ofKeys.delete(key)
+      this.#files.delete(this.#fileOf(key))
+      // A file that stays is read at the next start, and removed again when its room is needed.
+      unlessFault(() => this.#options.damage.remove(this.#fileOf(key)))
+    }
+    return fits()
   }
 
   /** A domain may be too long for the name of a file. */
@@ -347,7 +430,12 @@ export class ChangeLogs {
   async #restore(file: string): Promise<void> {
     const { damage, network } = this.#options
     try {
-      const log = await this.#open(file).read(network)
+      const log = await this.#open(file).readWithin(network, this.memoryMax - this.#memoryBytes)
+      if (log === undefined) {
+        this.#unloaded.add(file)
+        const domain = await domainOfLogFile(file)
+        return this.#options.log.error({ domain }, 'the records of a domain do not fit into the memory')
+      }
       this.#keep(log)
       if (log.changes.length > 0) damage.resolve(file)
     } catch (error) {

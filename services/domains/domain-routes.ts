@@ -37,6 +37,7 @@ export interface PartnerServers {
   includes(domain: string, server: string): boolean
   /** Returns what to change at the registrar, given the name servers there. */
   adviceFor(domain: string, servers: readonly string[]): string[]
+  hasOutdated(): boolean
 }
 
 interface RouteParts {
@@ -44,6 +45,7 @@ interface RouteParts {
   readonly exchange: LogExchange
   readonly suffix: string
   readonly network: string
+  readonly isPrivateNetwork?: boolean
   readonly now: () => number
   /** Absent on an open network, where all content is public. */
   readonly checkZoneFile: CheckZoneFile | undefined
@@ -108,8 +110,16 @@ export function domainRoutes(parts: RouteParts): Routes {
           hint: 'Upgrade inxt. Later versions read them in pages.',
         })
       }
+      // In an open network, one full edge must not stop an import.
+      const room = parts.isPrivateNetwork ? logs.roomFor(log) : undefined
       const ids = 'next' in page ? [] : log.ids()
-      const response = { ...page, ids, unheard: exchange.unheard(), bytesMax: logs.bytesMax }
+      const response = {
+        ...page,
+        ids,
+        unheard: exchange.unheard(),
+        bytesMax: logs.bytesMax,
+        room,
+      }
       return runInSlices(writeJsonInSteps(response satisfies ResponseOf<typeof domainApi.read>))
     }),
     ...serve(domainApi.excerpt, async ({ params: { domain }, body: { owner, names, by } }) => {
@@ -142,7 +152,10 @@ export function domainRoutes(parts: RouteParts): Routes {
         const log = await (proposed
           ? exchange.propose(claimant, changes, proposed)
           : logs.add(claimant, changes))
-        return { ids: isBrief ? sent.map(idOfSigned).filter(id => log.has(id)) : log.ids() }
+        return {
+          ids: isBrief ? sent.map(idOfSigned).filter(id => log.has(id)) : log.ids(),
+          ...(parts.partnerServers?.hasOutdated() && { hasOutdatedPartner: true }),
+        }
       },
     ),
     ...serve(domainApi.delegation, async request => {

@@ -4,6 +4,7 @@ import { LRUCache } from 'lru-cache'
 import { memoize } from '../../base/memoize.ts'
 import { type ClaimEntry, domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
 import { type NameServer, nameServersOf, needsNoToken } from '../../registry-contract/names/name-servers.ts'
+import { admittedList } from '../../resolver/changes/change.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import type { BaseHost } from '../host.ts'
 import { isServerOfSuffix, pairHosts, ServerRing, tokenPattern } from './api/name-server-pair.ts'
@@ -34,7 +35,7 @@ export class DomainServers {
       live => new ServerRing(live.map(edge => ({ ...withAddresses(edge), hasIpv6: edge.ipv6 !== '' }))),
     )
     this.#chosen = memoize(
-      () => host.registry.edges(),
+      () => host.peers.registered(),
       edges => ({
         edges: edges.map(withAddresses),
         byNaming: new LRUCache<string, readonly NameServer[]>({ max: keptClaimsMax }),
@@ -92,8 +93,10 @@ export class DomainServers {
   admittedByToken(): ReadonlyMap<string, readonly string[]> {
     if (this.#admitted !== undefined) return this.#admitted
     const admitted = new Map<string, readonly string[]>()
-    for (const { id, settings } of this.#logs.all())
-      if (Array.isArray(settings.edges)) admitted.set(tokenOfLog(id), settings.edges)
+    for (const { id, settings } of this.#logs.all()) {
+      const listed = admittedList(settings)
+      if (listed !== undefined) admitted.set(tokenOfLog(id), listed)
+    }
     return (this.#admitted = admitted)
   }
 
@@ -108,7 +111,7 @@ export class DomainServers {
     const log = this.#logs.find({ domain: claim.name, owner: claim.owner })
     if (!log?.settings.signing) return undefined
     const behindPair = this.#ring().pair().flat()
-    if (behindPair.every(({ address }) => log.admits(address))) return undefined
+    if (behindPair.every(edge => log.admits(edge))) return undefined
     return `is delegated to edges that it does not admit: ${advice}`
   }
 
@@ -117,8 +120,7 @@ export class DomainServers {
   }
 
   #admittedOf(claimant: Claimant): readonly string[] | undefined {
-    const edges = this.#logs.find(claimant)?.settings.edges
-    return edges === 'all' ? undefined : edges
+    return admittedList(this.#logs.find(claimant)?.settings ?? {})
   }
 }
 

@@ -22,7 +22,9 @@ import { createUnavailableZone, withoutDenials, type Zone } from '../../resolver
 import type { HealthChecks } from '../health/health-checks.ts'
 import { permittedAddresses } from '../health/server-target.ts'
 import type { BaseHost, Service } from '../host.ts'
+import { admittedListsRoute } from './admitted-lists.ts'
 import { AliasTargets } from './alias-targets.ts'
+import { unloadedDomain } from './api/domain-states.ts'
 import { BuiltZones, type SignatureEnd } from './built-zones.ts'
 import type { CallerKeys } from './caller-keys.ts'
 import { type Claimant, logKey } from './change-logs.ts'
@@ -38,7 +40,7 @@ import { RecordHealth } from './record-health.ts'
 import { findSwitchedHosts, type Proposal, type SwitchedHost } from './switched-hosts.ts'
 import { unsharedZonesRoute } from './unshared-zones.ts'
 import { ZoneProtocols } from './zone-protocols.ts'
-import { ZoneSecrets } from './zone-secrets.ts'
+import { ownEdge, ZoneSecrets } from './zone-secrets.ts'
 
 export interface DomainZonesOptions {
   readonly host: BaseHost
@@ -132,12 +134,14 @@ export class DomainZones implements Service {
         exchange,
         suffix: host.settings['edge.suffix'],
         network: host.networkId,
+        isPrivateNetwork: host.isPrivateNetwork,
         now: () => host.clock.now(),
         checkZoneFile: options.checkZoneFile,
         keys: options.keys,
         partnerServers: options.partnerServers,
       }),
       ...domainStateRoutes(domains.stateOf, options.keys),
+      ...admittedListsRoute(host, domains, options.published),
       ...unsharedZonesRoute(host, exchange),
       ...this.protocols.routes(),
     }
@@ -193,8 +197,11 @@ export class DomainZones implements Service {
         problems.push('has a zone file, which needs a site: see `inxt domain claim` or `inxt domain import`')
       if (domains.logs.isDamaged({ domain, owner }))
         problems.push('has damaged records: see `inxt edge repair`')
+      else if (domains.logs.isUnloaded({ domain, owner })) problems.push(unloadedDomain)
       else if (domains.logs.isUnstored({ domain, owner }))
-        problems.push('has changes that this edge cannot store or read: see its disk and zones.totalBytesMax')
+        problems.push(
+          'has changes that this edge cannot store or read: see its disk, memory and zones.totalBytesMax',
+        )
       return problems.map(what => ({ domain, site: domains.labelOf(domain) ?? '', what }))
     })
   }
@@ -239,7 +246,7 @@ export class DomainZones implements Service {
     const isIncomplete = (domain: string): boolean => {
       const built = this.#built.get(domain)
       // An edge that the owner has not admitted never gets the keys.
-      if (built?.lacksKey) return built.log.admits(host.settings['edge.address'])
+      if (built?.lacksKey) return built.log.admits(ownEdge(host))
       return built?.isLookingUp || zones.get(parseName(domain))?.isUnavailable === true
     }
     return domains

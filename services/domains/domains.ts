@@ -200,7 +200,7 @@ export async function openDomains(
       state.touch()
     },
   })
-  host.limits.watch(() => domainLimits(settings, served.count(), logs.all()))
+  host.limits.watch(() => domainLimits(settings, served.count(), logs))
   const readClaims = (remembered: readonly SavedDelegation[] = []): void => {
     if (settings['domains.countMax'] > 0) running.claims(registry.claims(), remembered)
     for (const domain of atEdges) if (monitor.status(domain) === undefined) atEdges.delete(domain)

@@ -19,7 +19,7 @@ import type { BuiltZones } from './built-zones.ts'
 import type { ChangeLogs } from './change-logs.ts'
 import type { ChangeWithKey } from './change-with-key.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
-import type { ZoneSecrets } from './zone-secrets.ts'
+import { ownEdge, type ZoneSecrets } from './zone-secrets.ts'
 
 export interface FollowerOptions {
   readonly host: BaseHost
@@ -61,7 +61,7 @@ export class PrimaryFollower {
       timeoutMs: 30_000,
       answer: async ({ domain }, from) => {
         const caller = options.host.peers.members().find(({ peer }) => peer === from)
-        if (caller === undefined || !options.built.get(domain)?.log.admits(caller.address))
+        if (caller === undefined || !options.built.get(domain)?.log.admits(caller))
           throw new Fault('access/denied', `${domain} does not admit this edge`)
         await this.#pull(domain)
         return {}
@@ -79,10 +79,10 @@ export class PrimaryFollower {
     for (const domain of this.#states.keys())
       if (!built.get(domain)?.log.settings.primary) this.#states.delete(domain)
     for (const { log } of built.all()) {
-      if (!log.settings.primary || !log.admits(host.settings['edge.address'])) continue
+      if (!log.settings.primary || !log.admits(ownEdge(host))) continue
       const state = this.#stateOf(log.id.domain)
       if (state.isRunning || state.dueAt > host.clock.now()) continue
-      const admitted = host.peers.members().flatMap(({ peer, address }) => (log.admits(address) ? peer : []))
+      const admitted = host.peers.members().flatMap(edge => (log.admits(edge) ? edge.peer : []))
       const candidates = rendezvous(log.id.domain, admitted, candidatesMax)
       const isDuty = state.dueAt === 0 || candidates.includes(host.peers.self)
       state.dueAt = host.clock.now() + refreshMsOf(log)

@@ -34,7 +34,8 @@ export class InitialSync {
     this.#sources = sources
     this.#isNew = !registered().some(({ peer }) => peer === self)
     this.begin()
-    if (host.isPrivateNetwork) host.every(checkMs, 'waiting for the zones', async () => this.#check())
+    const pauseMs = (): number => (registered().length === 1 ? 2 * checkMs : checkMs)
+    if (host.isPrivateNetwork) host.every(pauseMs, 'waiting for the zones', async () => this.#check())
   }
 
   /** Judges anew by the present claims. Those on the disk of a restarted or restored edge may have been fewer. */

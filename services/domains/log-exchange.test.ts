@@ -133,6 +133,20 @@ test('an edge fetches a large log in pages, and applies it at once', async t => 
   assert.deepEqual(digests, [log.digest])
 })
 
+test('an edge stops downloading a log that exceeds its memory, and stores no part of it', async t => {
+  const { one, two, members } = await start(t)
+  const cut = members.splice(0)
+  for (let i = 0; i < 12; i++) await one.add(`h${i} TXT ${'x'.repeat(50_000)}`)
+  const { digest } = two.logs.get(claimant)
+  const { mock } = t.mock.method(one.logs.get(claimant), 'page')
+  Object.assign(two.logs, { memoryMax: 300_000 })
+  members.push(...cut)
+  await two.exchange.round()
+  // The edge's own timer may start a round too, and each round begins with the first page.
+  assert.deepEqual(new Set(mock.calls.map(({ arguments: [, from] }) => from)), new Set([0]))
+  assert.deepEqual([two.logs.get(claimant).digest, two.logs.isUnstored(claimant)], [digest, true])
+})
+
 test('updates never fill a log, and an edge that was down gets a compaction with all before it', async t => {
   const { one, two, members } = await start(t, { bytesMax: 128 * 1024 })
   await one.exchange.round()

@@ -20,6 +20,7 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import { idOfSigned } from '../../resolver/changes/change.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
+import { memoryOfChanges } from '../../resolver/changes/memory-of-change.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
 import type { BaseHost } from '../host.ts'
 import { type SignedChange, signedChange } from './api/domains.ts'
@@ -250,6 +251,7 @@ export class LogExchange {
       logs.dismissDamage(claimant)
       return true
     }
+    if (logs.isUnloaded(claimant)) return true
     const own = logs.isDamaged(claimant) ? undefined : logs.find(claimant)
     if (own !== undefined && (await runInSlices(own.digestInSteps())) === digest) return true
     const changes = await this.#fetch(peer, claimant)
@@ -264,11 +266,16 @@ export class LogExchange {
     return true
   }
 
-  /** Returns the changes that this edge lacks. */
+  /** Returns the changes that this edge lacks, or a part that alone exceeds its memory, and which it will refuse. */
   async #fetch(peer: PeerId, { domain, owner }: Claimant): Promise<SignedChange[]> {
     this.#logs.requireKept({ domain, owner })
     const known = this.#logs.find({ domain, owner })?.ids() ?? []
-    const ask = (from: number) => this.#ask(peer, { kind: 'give', domain, owner, known, from })
+    let memoryBytes = 0
+    const ask = async (from: number) => {
+      const page = await this.#ask(peer, { kind: 'give', domain, owner, known, from })
+      memoryBytes += memoryOfChanges(page.changes ?? [])
+      return memoryBytes > this.#logs.memoryMax ? { ...page, next: undefined } : page
+    }
     return (await readPages(logBytesMax, ask)).changes
   }
 
@@ -280,7 +287,7 @@ export class LogExchange {
     const logs = this.#logs
     const sender = this.#host.peers.members().find(({ peer }) => peer === from)
     const own = logs.find(claimant)
-    const isListed = Array.isArray(own?.settings.edges) && own.admits(sender?.address ?? '')
+    const isListed = Array.isArray(own?.settings.edges) && own.admits(sender ?? { address: '' })
     const isTrusted =
       isListed || own === undefined || !this.#hasCaughtUp || !logs.rights.isOfOpenTeam(claimant)
     return sender !== undefined && isTrusted

@@ -22,6 +22,7 @@ import { createZoneLookup } from '../../resolver/zone/look-up-name.ts'
 import { HealthChecks } from '../health/health-checks.ts'
 import type { Peers } from '../host.ts'
 import { TestNetwork } from '../testing-host.ts'
+import { admittedEdgeApi } from './api/admitted-edges.ts'
 import { domainStateApi } from './api/domain-states.ts'
 import { domainApi } from './api/domains.ts'
 import { DomainZones, type DomainZonesOptions } from './domain-zones.ts'
@@ -293,7 +294,11 @@ test('only a reader of the zone learns of a partner that the parent does not nam
       return () => client === member
     },
   }
-  const partnerServers = { includes: () => false, adviceFor: () => ['Add a.ns.cdn.example.net.'] }
+  const partnerServers = {
+    includes: () => false,
+    adviceFor: () => ['Add a.ns.cdn.example.net.'],
+    hasOutdated: () => false,
+  }
   const edge = await start(1, {}, { keys, partnerServers })
   await edge.add('old A 192.0.2.10')
   await passUntil('the domain is served', () => edge.answer('old') === 'answer')
@@ -399,6 +404,37 @@ test('a zone is shared only when another edge has stored its secrets too', async
   await rm(obstacle)
   await passUntil('the secret is written', () => two.zones.secrets.storedIds(two.log()).includes(id))
   assert.deepEqual(await one.zones.exchange.unshared(), [])
+})
+
+test('a secret goes to the edges with the admitted keys, whoever has their former addresses', async t => {
+  const { network, start, passUntil } = await createNetwork(t)
+  const [one, moved, tenant] = [await start(1), await start(2), await start(3)]
+  await passUntil('all have compared their logs', () => [one, moved, tenant].every(e => e.hasCaughtUp()))
+  const keys = one.host.peers.members().map(({ peerKey }) => peerKey)
+  const secret = Buffer.alloc(32, 7)
+  const { by: id } = keyAuthor(secret)
+  const hasSecret = (edge: typeof one): boolean => edge.zones.secrets.tsigKeys(edge.log()).has(id)
+  const lists = () => callRoute(one.routes, admittedEdgeApi.lists, { query: 'name=example.com' })
+  await one.add('mail A 192.0.2.25', draft => {
+    const { self: peer, seal } = one.host.peers
+    const box = Buffer.from(seal(peer, secret, secretPurpose(draft.log.id, id))).toString('base64')
+    Object.assign(draft.extras, { edges: ['192.0.2.1', '192.0.2.3'], admitted: keys.slice(0, 2) })
+    draft.extras.grant = { id, name: 'router', names: ['home'], types: ['A'], boxes: [{ peer, box }] }
+  })
+  await passUntil('the moved edge has the secret', () => hasSecret(moved))
+  await network.pass(120_000)
+  assert.equal(hasSecret(tenant), false)
+
+  await network.stop(2)
+  const list = { zone: 'example.com', isFile: false, count: 2, hasAddresses: false, isOutdated: true }
+  assert.deepEqual(await lists(), { lists: [{ ...list, gone: [{ edge: '192.0.2.2', why: 'down' }] }] })
+
+  // A command of release 0.7.0 replaces the whole list.
+  await one.add('new A 192.0.2.11', draft => {
+    draft.extras.edges = ['192.0.2.1', '192.0.2.3']
+  })
+  await passUntil('the edge at the listed address has the secret', () => hasSecret(tenant))
+  assert.deepEqual(await lists(), { lists: [{ ...list, gone: [], hasAddresses: true, isOutdated: false }] })
 })
 
 test('a change switches only the hosts that lead to another server now', async t => {

@@ -1,14 +1,17 @@
 // The secrets that owners gave to this edge: DNSSEC keys and TSIG secrets.
 //
 // A change contains a box for each edge that was admitted then. An edge that joins or is admitted later asks the
-// others, which answer only if the log admits its address. The channel has proved that address.
+// others, which answer only if the log admits it. The channel has proved its key and its address.
 
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
 import * as v from 'valibot'
+import { toHex } from '../../base/bytes.ts'
+import type { ListableEdge } from '../../base/edge-list.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { shuffle } from '../../base/random.ts'
 import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
+import { publicKeyOf } from '../../overlay/peer-id.ts'
 import { type Secret, secretPurpose } from '../../resolver/changes/change.ts'
 import { keyAuthor, keyOfSecret, tsigIdentityOf, tsigKeyOf } from '../../resolver/changes/change-key.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
@@ -58,7 +61,7 @@ export class ZoneSecrets {
         const log = logs.find(asked)
         const caller = host.peers.members().find(({ peer }) => peer === from)
         const wanted = log && secretsOf(log).find(({ id }) => id === asked.id)
-        const secret = wanted && caller && log.admits(caller.address) ? this.#get(log, wanted) : undefined
+        const secret = wanted && caller && log.admits(caller) ? this.#get(log, wanted) : undefined
         if (secret === undefined)
           throw new Fault('access/denied', `no secret of ${asked.domain} is for this edge`)
         return { secret: Buffer.from(secret).toString('base64') }
@@ -147,9 +150,7 @@ export class ZoneSecrets {
   async #fetch(log: ChangeLog, id: string): Promise<boolean> {
     const { domain, owner } = log.id
     const self = this.#host.peers.self
-    const admitted = this.#host.peers
-      .members()
-      .filter(({ peer, address }) => peer !== self && log.admits(address))
+    const admitted = this.#host.peers.members().filter(edge => edge.peer !== self && log.admits(edge))
     for (const { peer } of shuffle(this.#host.random, admitted).slice(0, askedMax)) {
       const answer = await this.#ask(peer, { domain, owner, id }).catch(withoutFault)
       const secret = answer && Buffer.from(answer.secret, 'base64')
@@ -161,7 +162,7 @@ export class ZoneSecrets {
   }
 
   #isAdmitted(log: ChangeLog): boolean {
-    return log.admits(this.#host.settings['edge.address'])
+    return log.admits(ownEdge(this.#host))
   }
 
   #get(log: ChangeLog, { id, boxes }: Secret): Uint8Array | undefined {
@@ -180,6 +181,10 @@ export class ZoneSecrets {
       throw error
     }
   }
+}
+
+export function ownEdge({ settings, peers }: BaseHost): ListableEdge {
+  return { address: settings['edge.address'], peerKey: `0x${toHex(publicKeyOf(peers.self))}` }
 }
 
 const nameOf = (log: ChangeLog, id: string): string => hash('sha256', secretPurpose(log.id, id))

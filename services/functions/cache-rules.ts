@@ -2,7 +2,7 @@
 // (developers.cloudflare.com/workers/runtime-apis/cache).
 
 import { deltaSeconds } from '../../edge/cache/parse-cache-control.ts'
-import { dateOf, freshnessOf } from '../../edge/cache/response-age.ts'
+import { dateOf, freshnessOf, noHeuristic } from '../../edge/cache/response-age.ts'
 import { matchesWeakly } from '../../edge/semantics/entity-tag.ts'
 import { type Field, fieldValue, hasField } from '../../edge/semantics/message.ts'
 import { byteranges } from '../../edge/semantics/multipart-ranges.ts'
@@ -35,7 +35,6 @@ const unstoredFields = [
   'keep-alive',
   'transfer-encoding',
 ]
-const noHeuristic = { share: 0, lifetimeMaxMs: 0 }
 const hit: Field = ['CF-Cache-Status', 'HIT']
 
 const without = (fields: readonly Field[], names: readonly string[]): Field[] =>

@@ -7,6 +7,7 @@ import { messageBytesMax } from '../key-value/api/database-limits.ts'
 import type { DatabaseBindings, DatabaseOptions } from '../key-value/api/database-options.ts'
 import type { SqlRequest, SqlResult } from '../key-value/api/database-requests.ts'
 import { type DatabaseAccess, sqlRequest } from '../key-value/api/database-requests.ts'
+import { exceptionText } from '../key-value/api/storage-failure.ts'
 import type { Binding, BindingResponse } from './binding-messages.ts'
 import { databaseBinding } from './runtime-config.ts'
 
@@ -70,7 +71,7 @@ function d1Binding(database: DatabaseOptions, options: BindingOptions): Binding 
       }
     } catch (error) {
       if (!isFault(error)) throw error
-      return failure(error.message)
+      return failure(exceptionText(error))
     }
   }
 }

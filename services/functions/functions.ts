@@ -7,6 +7,7 @@ import type { KeyValueService } from '../key-value/key-value.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
 import { databaseRoutes } from '../key-value/sql/database-routes.ts'
 import { createSiteDatabases } from '../key-value/sql/site-databases.ts'
+import { storeCheckRoute } from '../key-value/store-check.ts'
 import { tenureOfSpace } from '../key-value/value-spaces.ts'
 import { siteFiles } from '../site-files.ts'
 import type { MigrationTarget } from './apply-migrations.ts'
@@ -20,10 +21,11 @@ import { openResultCheck } from './io/repeat-at-other-edge.ts'
 import { FunctionRunner } from './io/run-functions.ts'
 import { functionService } from './io/share-functions.ts'
 import { LiveMigrations } from './live-migrations.ts'
+import { envOf } from './load-program.ts'
 import { objectRoutes } from './objects/object-routes.ts'
 import { readOptions } from './read-options.ts'
 import { scheduleStore } from './schedule-store.ts'
-import { secretRoutes } from './secret-routes.ts'
+import { requireAdmitted, secretRoutes } from './secret-routes.ts'
 import { sentBy } from './sent-requests.ts'
 import { openShutdownLog } from './shutdown-log.ts'
 import { keysOf } from './site-key-values.ts'
@@ -35,7 +37,7 @@ const edgesMax = 8
 
 export async function openFunctions(
   host: Host,
-  { store, values, keysOf: ownKeysOf, internalKeysOf }: KeyValueService,
+  { store, values, keysOf: ownKeysOf, internalKeysOf, checkedStores }: KeyValueService,
 ): Promise<Service> {
   const objectsOf = await openObjects(host, internalKeysOf)
   const { settings, stack, sites, peers, clock, date, log } = host
@@ -121,10 +123,19 @@ export async function openFunctions(
     pipeline,
     requestAt: (edge, request) => others.requestAt(wayTo(peers.channel, edge, answerMs), request),
   })
+  const lacksSecret = async (label: string): Promise<boolean> => {
+    const root = sites.rootOf(label)
+    if (root === undefined) return false
+    requireAdmitted(host, label)
+    const options = await functions.declaredBy({ label, root })
+    if (options === undefined || options.secrets.length === 0) return false
+    return envOf(options, await secrets.reread(label)).missing.length > 0
+  }
   return {
     functions: functionService(functions, { nearest, connect, compare }),
     routes: {
       ...secretRoutes(host, secrets),
+      ...storeCheckRoute(host, checkedStores, lacksSecret),
       ...codeKeyRoutes(host, values),
       ...objectRoutes(host, objectsOf),
       ...databaseRoutes(host, databasesOf),

@@ -5,6 +5,7 @@ import { createKeyedSemaphore, type KeyedSemaphore } from '../../base/concurrenc
 import { Fault, isFault } from '../../base/fault.ts'
 import { collect } from '../../edge/semantics/body.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
+import { exceptionText } from '../key-value/api/storage-failure.ts'
 import { keyBytesMax, valueBytesMax } from '../key-value/api/values.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
@@ -40,7 +41,7 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
       if (error instanceof SyntaxError) return refusal(400, 'a value is not valid JSON')
       if (!isFault(error)) throw error
       const status = error.code === 'bytes/too-large' ? 413 : error.code === 'store/full' ? 507 : 503
-      return refusal(status, error.message)
+      return refusal(status, exceptionText(error))
     }
   }
 }

@@ -75,15 +75,20 @@ async function withoutTypes(
   return new Map([...others, ...[...stripped].map(([path, code]) => [path, utf8(code)] as const)])
 }
 
+/** Returns the values that functions read, and the declared secrets that are not among them. */
+export function envOf(options: FunctionOptions, secrets: SecretValues, isPreview = false) {
+  const used = Object.entries(secrets.values).filter(([name]) => isEnvName(name))
+  const env = { ...((isPreview && options.previewEnv) || options.env), ...Object.fromEntries(used) }
+  return { env, missing: options.secrets.filter(name => !Object.hasOwn(env, name)) }
+}
+
 /** Returns the program with all values of `env`. Fault function/failed if a secret is missing that the site needs. */
 export function withValues(
   program: Program,
   { label, isPreview, secrets }: { label: string; isPreview?: boolean | undefined; secrets: SecretValues },
 ): Program {
   const { options } = program
-  const used = Object.entries(secrets.values).filter(([name]) => isEnvName(name))
-  const env = { ...((isPreview && options.previewEnv) || options.env), ...Object.fromEntries(used) }
-  const missing = options.secrets.filter(name => !Object.hasOwn(env, name))
+  const { env, missing } = envOf(options, secrets, isPreview)
   if (missing.length > 0) {
     const command = `inxt secret set ${isPreview ? '--preview ' : ''}${missing[0]} ${label}`
     throw new Fault(

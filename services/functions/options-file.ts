@@ -4,7 +4,7 @@
 
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { type LinkOptions, linkErrors, linkKeys } from '../../edge/sites/link-options.ts'
 import { isEnvName, reservedEnvNames } from '../../registry-contract/signed/site-secret.ts'
@@ -68,7 +68,7 @@ const privateCode = v.object({
 export function parseOptions(text: string): FunctionOptions {
   let json: unknown
   try {
-    json = parseJsonText(text.trim() === '' ? '{}' : text)
+    json = parseJsonText(text.trim() === '' ? '{}' : text, keepLastKey)
   } catch (error) {
     throw invalid([(error as Error).message])
   }

@@ -135,7 +135,7 @@ export class ProcessPool<Process extends PooledProcess> {
         throw fault
       }
       if (shortage === 'memory')
-        memory.endIdle(one => one instanceof ProcessSupervisor || clock.now() - one.usedAt > storeIdleMs)
+        memory.makeRoom(one => one instanceof ProcessSupervisor || clock.now() - one.usedAt > storeIdleMs)
       await new Promise<void>(resolve => clock.after(roomCheckMs, resolve))
     }
     if (this.#isClosed) throw new Fault('function/unavailable', 'this edge is shutting down')

@@ -87,8 +87,17 @@ function targetOf(origin: string, server: CheckedServer, site: CheckedSite, stat
   const { url, settings, check } = server
   const { intervalS = defaultIntervalS, failures, successes } = check
   const text = check.isDefault ? `default (HEAD ${check.path})` : (settings?.check ?? pathText(check))
-  const { host, tlsName, ca, http2, secretHeaders, clientCertificate } = settings ?? {}
-  const way = JSON.stringify([host, tlsName, ca, http2, secretHeaders, clientCertificate])
+  const { host, tlsName, ca, http2, secretHeaders, clientCertificate, headers } = settings ?? {}
+  // Without `headers`, the key is the same as in release 0.7.0.
+  const way = JSON.stringify([
+    host,
+    tlsName,
+    ca,
+    http2,
+    secretHeaders,
+    clientCertificate,
+    ...(headers ? [headers] : []),
+  ])
   const hasSpares = Boolean(settings?.fallbacks.length)
   const group = `origin ${site.tenure} ${origin}`
   return {

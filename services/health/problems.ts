@@ -29,7 +29,7 @@ const texts: Record<ProblemKind, Kind> = {
     isWarning: true,
   },
   disk: {
-    effect: 'this edge serves visitors, but only other edges can store new sites and values',
+    effect: 'this edge serves visitors, but cannot store new sites and values',
     hint: 'Free some space. The edge recovers automatically.',
     end: 'the disk accepts writes again',
   },
@@ -50,7 +50,7 @@ const texts: Record<ProblemKind, Kind> = {
   },
   stale: {
     effect: 'this edge serves an earlier version, or DNS does not list it for the site',
-    hint: 'Check that this machine can open connections to other edges.',
+    hint: 'Check that this machine can open connections to other edges. If none has the files, publish them again.',
     end: 'the current versions of all sites can be fetched again',
     isWarning: true,
   },
@@ -183,7 +183,7 @@ const texts: Record<ProblemKind, Kind> = {
   },
   ipv6: {
     effect: 'DNS avoids this address, and IPv4 is not affected',
-    hint: 'Check the route, the firewall and any proxy for IPv6, or turn it off: inxt edge init --ipv6 none',
+    hint: 'Check the route, the firewall and any proxy for IPv6, or turn it off: sudo inxt edge join --ipv6 none',
     end: 'IPv6 works again',
     isWarning: true,
   },
@@ -210,10 +210,17 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'all partnerships work again',
     isWarning: true,
   },
+  // Only edges of release 0.7.0 report this.
   restore: {
     effect: 'visitors get status 403',
     hint: '`inxt rule list SITE` shows why. Repeat the lost change, and then run `inxt rule remove SITE ID`.',
     end: 'all blocks of the restore are removed',
+  },
+  renewal: {
+    effect: 'the entry lapses 28 days after its last renewal',
+    hint: 'Check chain.wallet and the endpoints in chain.rpc. The edge tries again automatically.',
+    end: 'the entry of this edge can be renewed again',
+    isWarning: true,
   },
   webhook: {
     effect: 'notifications wait',
@@ -278,8 +285,7 @@ export class Problems {
     const causes = described.slice(0, causesMax).map(({ cause }) => cause)
     const rest = described.slice(causesMax).map(({ subject }) => subject)
     // Each further site causes a message, which must name it.
-    const names =
-      ['errors', 'restore'].includes(kind) && rest.length <= namesMax ? ` (${rest.join(' ')})` : ''
+    const names = kind === 'errors' && rest.length <= namesMax ? ` (${rest.join(' ')})` : ''
     if (rest.length > 0) causes.push(`and ${rest.length} more${names}`)
     const separator = causes.some(cause => cause.includes(', ')) ? '; ' : ', '
     this.set(kind, causes.join(separator), first.hint, first.isFailing)

@@ -32,6 +32,12 @@ export async function earlierFormatOf(folder: string): Promise<number> {
   return (await formatOfFolder(folder).catch(withoutFault)) ?? folderFormat
 }
 
+/** Whether a release after 0.7.0 has created the folder, or will create it. */
+export function isNewFolder(folder: string): boolean {
+  const noted = readEarlierRelease(folder)
+  return noted === undefined ? !existsSync(join(folder, 'format.json')) : noted.isNew === true
+}
+
 /**
  * Writes the mark if it is missing or older. `inxt edge` has saved older data by then, and has refused newer data.
  */

@@ -13,9 +13,7 @@ import type { Network } from '../live-network.ts'
 import { StatementExchange, statementMessages, tickMs } from '../statement-exchange.ts'
 import { StatementTable, type TableFiles } from '../statement-table.ts'
 
-export interface StatementPart
-  extends Pick<StatementExchange, 'open' | 'compareSoon'>,
-    Pick<StatementTable, 'rowsOf'> {
+export interface StatementPart extends Pick<StatementExchange, 'open' | 'compareSoon'> {
   /** Call it when all kinds are open. Statements also end by dates, so none is deleted while the clock is wrong. */
   start(isClockRight: () => boolean): void
 }
@@ -66,13 +64,13 @@ export function openStatements(context: StorageContext, network: Network, isPriv
   })
   return {
     open: kind => exchange.open(kind),
-    rowsOf: (kind, label) => table.rowsOf(kind, label),
     compareSoon: () => exchange.compareSoon(),
     start(isClockRight) {
       const prune = async (): Promise<void> => {
         if (isClockRight()) await runInSlices(table.prune())
       }
-      stack.defer(startInterval(tickMs, () => exchange.tick(), onBug))
+      const pauseMs = (): number => (network.registered().length === 1 ? 2 * tickMs : tickMs)
+      stack.defer(startInterval(pauseMs, () => exchange.tick(), onBug))
       stack.defer(startInterval(pruneMs, prune, onBug))
     },
   }

@@ -8,6 +8,7 @@ import type { Host } from '../host.ts'
 import { FollowedSite, type Sources } from './followed-site.ts'
 
 const tickMs = 500
+const idleTickMs = 1000
 const checksMax = 16
 const preparedMax = 1000
 
@@ -27,7 +28,8 @@ export class Following {
     host.sites.onChange(labels => {
       for (const label of labels) this.#readName(label)
     })
-    host.every(tickMs, 'following sources', async () => this.#startChecks())
+    const pauseMs = (): number => (this.#onChain.size + this.#prepared.size > 0 ? tickMs : idleTickMs)
+    host.every(pauseMs, 'following sources', async () => this.#startChecks())
     host.stack.defer(() => {
       this.#due = []
       for (const site of this.all()) site.close()

@@ -16,12 +16,14 @@ import { createValueExchange } from './io/value-exchange.ts'
 import { regainValues, requireIntactValues } from './lost-values.ts'
 import { ReplicatedValues } from './replicated-values.ts'
 import type { KeyValues } from './site-keys.ts'
+import type { CheckedStores } from './store-check.ts'
 import { unsharedRoute } from './unshared-values.ts'
 import { createValueRoutes } from './value-routes.ts'
 import {
   inTenure,
   isFormerSpace,
   isSecretSpace,
+  isSpaceOf,
   labelOfSpace,
   sharedNameOf,
   spaceOf,
@@ -47,6 +49,7 @@ export interface KeyValueService extends SharedValues {
   /** Takes a space of one of the `internalKinds`. */
   readonly internalKeysOf: (space: string) => InternalKeys
   readonly acceptClient: AcceptClient
+  readonly checkedStores: CheckedStores
 }
 
 /** `protect` wraps the store of this edge, to encrypt and verify secrets. Faults: config/unreadable, state/locked. */
@@ -55,6 +58,9 @@ export async function openKeyValueService(
   protect: (store: ValueStore) => ValueStore,
 ): Promise<KeyValueService> {
   const { store, logs } = await openValueFiles(host)
+  // A lost list of objects is rebuilt from their index, before their blocks pass for unreferenced.
+  for (const space of logs.spaces())
+    if (isSpaceOf('objects', space) || isSpaceOf('preview-objects', space)) host.content.objects.of(space)
   const moved = (): string[] => logs.spaces().filter(space => hasMoved(space))
   const hasMoved = (space: string): boolean =>
     space === tenureOfSpace(space) && Boolean(logs.of(space).pointer?.index)
@@ -65,6 +71,7 @@ export async function openKeyValueService(
   return {
     ...shared,
     acceptClient,
+    checkedStores: stores.checked,
     keysOf: stores.keysOf,
     internalKeysOf: stores.internalKeysOf,
     routes: {

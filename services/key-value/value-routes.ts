@@ -5,7 +5,11 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host } from '../host.ts'
 import { namesKey, reservedNamespace, valuesApi } from './api/values.ts'
+import { smallValueBytesMax } from './large-values.ts'
 import type { KeyValues } from './site-keys.ts'
+
+/** Base64, JSON and the bytes of the response are each a third larger than the value. */
+const answerCopies = 4
 
 export function createValueRoutes(
   { publishers, tenures }: Pick<Host, 'publishers' | 'tenures'>,
@@ -24,7 +28,9 @@ export function createValueRoutes(
           meaning: 'It was never stored, or it has expired or been deleted.',
           hint: 'List the keys to check its spelling.',
         })
-      return { value: Buffer.from(found.value).toString('base64') }
+      const { buffer, byteOffset, length } = found.value
+      if (length > smallValueBytesMax) await publishers.untilMemory?.(answerCopies * length)
+      return { value: Buffer.from(buffer, byteOffset, length).toString('base64') }
     }),
     ...serve(valuesApi.put, publishers, async ({ params, caller, body: { key, value } }) => {
       const keys = keysFor(params.name)

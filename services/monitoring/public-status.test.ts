@@ -33,6 +33,7 @@ test('other machines learn the kind and the weight of each problem, but no name 
   } as unknown as EdgeStatus
   const shown = publicStatus(status)
   assert.doesNotMatch(JSON.stringify(shown), /secret/)
+  assert.match(shown.problems!.find(({ kind }) => kind === 'disk')!.what, /^the data disk is full/)
   const weights = (one: EdgeStatus) => one.problems!.map(({ kind, isFailing }) => [kind, isFailing])
   assert.deepEqual(weights(shown), weights(status))
   assert.deepEqual(shown.chain.obstacle, { what: 'cannot store changes ([path]: EIO)', hint: 'Open 53/udp.' })

@@ -3,6 +3,7 @@
 
 import type { EdgeProblem, EdgeStatus, ProblemKind, SelfTestResult } from '../../base/api/edge.ts'
 import { limitOfSubject } from '../../base/limits/limit-monitor.ts'
+import { withoutPaths } from '../../base/text/without-paths.ts'
 import type { View } from '../access/caller-view.ts'
 import { effectOf } from '../health/problems.ts'
 
@@ -30,10 +31,9 @@ const causes: Partial<Record<ProblemKind, string>> = {
 
 const detailsHint = '`sudo inxt doctor` on this server shows the details.'
 
-const withoutPaths = (text: string): string => text.replace(/(?<![\w:/.-])\/[\w.][^\s,:;)`'"]*/g, '[path]')
-
 function cleaned<T extends Pick<SelfTestResult, 'what' | 'hint'>>(one: T): T {
-  return { ...one, what: withoutPaths(one.what), ...(one.hint && { hint: withoutPaths(one.hint) }) }
+  const what = withoutPaths(one.what).replace('the disk of [path]', 'the data disk')
+  return { ...one, what, ...(one.hint && { hint: withoutPaths(one.hint) }) }
 }
 
 function limitCause({ subjects = [] }: EdgeProblem): string {

@@ -21,6 +21,8 @@ export interface Standing {
   readonly missesEvents?: boolean
   /** Sites that it leaves because peers without a quorum say that they have changed. */
   readonly disputedSites?: readonly string[] | undefined
+  /** Set while it is behind, and dead attesters prevent a quorum. Names them. */
+  readonly unattested?: string | undefined
 }
 
 export interface LagWatchOptions {

@@ -6,7 +6,10 @@ import type { Standing } from './lag-watch.ts'
 
 export function namesFrom(settings: Settings, standing: Standing): 'records' | 'disk' | undefined {
   if (!standing.isBehind) return undefined
-  return settings['chain.attestedHeaders'] === 'on' && !standing.isIncomplete && !standing.missesEvents
+  return settings['chain.attestedHeaders'] === 'on' &&
+    !standing.isIncomplete &&
+    !standing.missesEvents &&
+    !standing.unattested
     ? 'records'
     : 'disk'
 }
@@ -21,6 +24,10 @@ export function endpointProblem(settings: Settings, standing: Standing): string 
   if (standing.missesEvents)
     return 'the Ethereum endpoints have omitted events, so DNS does not list this edge until they deliver them'
   const cause = 'the Ethereum endpoints fail or lag behind other edges'
+  if (standing.unattested !== undefined) {
+    const effect = leavesDns(settings, standing) ? ', so DNS does not list this edge' : ''
+    return `${cause}, and ${standing.unattested}${effect}`
+  }
   if (standing.isIncomplete)
     return `${cause}, and the P-Grid cannot supply all changes, so DNS does not list this edge`
   if (leavesDns(settings, standing))

@@ -1,6 +1,7 @@
 // The routes of partners: teams whose edges keep copies of each other's zones and static sites.
 
 import * as v from 'valibot'
+import { hasOutdatedPartner } from '../../base/api/edge.ts'
 import { defineRoutes } from '../../base/api/route.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { about, hex, type Infer, knownWord, wholeNumber } from '../../base/schema.ts'
@@ -41,7 +42,11 @@ const date = v.pipe(wholeNumber, v.maxValue(8.64e15))
 const note = about(text(1024), 'Identifies the copy. Only its owner can read or write it.')
 const accessList = about(
   v.optional(text(partnerLimits.accessListBytesMax)),
-  'The sites, rights and deny rules, encrypted for the owner. An empty text keeps the last list.',
+  'What an owner of release 0.7.0 has encrypted for its restore. An empty text keeps the last one.',
+)
+const sendsState = about(
+  v.optional(v.boolean()),
+  'Whether the owner keeps its state at the host current. If not, a restore asks for confirmation.',
 )
 const reason = v.optional(text(500))
 
@@ -58,6 +63,13 @@ export const partnerEdges = upTo(
   }),
   partnerLimits.edgesMax,
 )
+
+export const epoch = v.object({
+  peerKey: about(hex(32), 'The identity of the restored edge, which signs the number and the address.'),
+  address: v.pipe(v.string(), v.check(isIpAddress)),
+  number: about(wholeNumber, 'Rises with each confirmed restore.'),
+  signature: hex(64),
+})
 
 export const amounts = v.object({
   diskBytes: wholeNumber,
@@ -84,8 +96,10 @@ const rules = v.pipe(
 
 export const offer = v.object({
   edges: about(partnerEdges, 'The edges of the owner.'),
+  epochs: about(v.optional(upTo(epoch, partnerLimits.edgesMax)), 'Those of its restored edges.'),
   webhook: about(v.optional(partnerWebhook), 'Gets a message when all of them are down.'),
   accessList,
+  sendsState,
   zones: upTo(
     v.object({
       name: domainName,
@@ -168,6 +182,7 @@ const partner = v.object({
         count: v.number(),
         bytes: v.number(),
         createdAt: about(v.optional(v.number()), 'The date of the newest.'),
+        stateAt: about(v.optional(v.number()), 'The date of the last change that the host has.'),
         problem: v.optional(v.string()),
       }),
     ),
@@ -189,6 +204,7 @@ const partner = v.object({
   registrar: about(v.array(v.string()), 'What the owner has to change at the registrar.'),
   problems: v.array(v.string()),
   warnings: about(v.optional(v.array(v.string())), 'What an outage does to mail and other services.'),
+  keyHolders: about(v.optional(v.array(v.string())), 'The accounts that have got the present recovery key.'),
   hasAllDomains: about(v.optional(v.boolean()), 'Whether the partner gets later domains too.'),
 })
 
@@ -301,6 +317,7 @@ export const partnerApi = defineRoutes({
         v.optional(v.array(v.string())),
         'Partners that may still serve the site. Absent if another edge talks to the partners.',
       ),
+      hasOutdatedPartner,
     }),
   },
   accept: {
@@ -378,7 +395,37 @@ export const partnerApi = defineRoutes({
     path: '/inxt/partner/backups',
     summary: 'Lists the backups of the owner at this edge.',
     responseBytesMax: 2 * partnerLimits.accessListBytesMax,
-    response: v.object({ backups: upTo(backupLabel, partnerLimits.backupsMax), accessList }),
+    response: v.object({
+      backups: upTo(backupLabel, partnerLimits.backupsMax),
+      state: about(v.optional(backupLabel), 'Its number is that of the newest backup before it.'),
+      keepsState: about(v.optional(v.boolean()), 'Absent in release 0.7.0.'),
+      accessList,
+      sendsState,
+    }),
+  },
+  writeState: {
+    method: 'POST',
+    path: '/inxt/partner/state/write',
+    summary: 'Adds a part to the encrypted state, which replaces the last one once it matches its hash.',
+    caller: 'partner',
+    bytesMax: 2 * partnerLimits.partBytes,
+    body: v.object({
+      label: backupLabel,
+      offset: wholeNumber,
+      part: backupPart,
+      appends: about(v.boolean(), 'The new state is the last one, followed by this part.'),
+    }),
+    response: v.object({}),
+  },
+  readState: {
+    method: 'POST',
+    path: '/inxt/partner/state/read',
+    summary: 'Returns a part of the encrypted state to its owner.',
+    caller: 'partner',
+    bytesMax: 1024,
+    responseBytesMax: 2 * partnerLimits.partBytes,
+    body: v.object({ offset: wholeNumber }),
+    response: v.object({ part: backupPart }),
   },
   writeBackup: {
     method: 'POST',
@@ -398,6 +445,17 @@ export const partnerApi = defineRoutes({
     responseBytesMax: 2 * partnerLimits.partBytes,
     body: v.object({ label: backupLabel, offset: wholeNumber }),
     response: v.object({ part: backupPart }),
+  },
+  epochs: {
+    method: 'POST',
+    path: '/inxt/partner/epochs',
+    summary: 'Returns the newest epochs of edges that belong to this network or to its partners.',
+    caller: 'anybody',
+    rate: { perS: 20, burst: 200 },
+    bytesMax: 1024,
+    responseBytesMax: 4096,
+    body: v.object({ peerKeys: upTo(hex(32), partnerLimits.edgesMax) }),
+    response: v.object({ epochs: upTo(epoch, partnerLimits.edgesMax) }),
   },
   ready: {
     method: 'GET',
@@ -420,6 +478,7 @@ export const partnerApi = defineRoutes({
 })
 
 export type PartnerEdge = Infer<typeof partnerEdges>[number]
+export type Epoch = Infer<typeof epoch>
 export type PartnerWebhook = Infer<typeof partnerWebhook>
 export type BackupLabel = Infer<typeof backupLabel>
 export type Offer = Infer<typeof offer>

@@ -115,9 +115,12 @@ function zoneCopy(feed: Feed, zone: PlannedZone, links: readonly Link[]): Partne
   }
   const all = links.map(link => ({ link, ...link.holdings?.zones.find(there => there.name === name) }))
   const lagging = all.filter(({ link, held }) => held?.digest !== feed.zones.digestOf(zone, link))
-  const [refusal] = lagging.flatMap(
-    ({ link, refusal }) => refusal ?? link.deliveries.get(name)?.failure ?? [],
-  )
+  const failures = lagging.flatMap(({ link, refusal }) => {
+    const { failure, isUnanswered } = link.deliveries.get(name) ?? {}
+    const text = refusal ?? failure
+    return text === undefined ? [] : { text, isRefusal: refusal !== undefined || !isUnanswered }
+  })
+  const failure = failures.find(({ isRefusal }) => isRefusal) ?? failures[0]
   const obstacles = {
     waiting: 'the edge that talks to the partners does not serve this zone',
     generated: `the edges keep no records of it yet: run \`inxt partner add ${id}\``,
@@ -126,10 +129,10 @@ function zoneCopy(feed: Feed, zone: PlannedZone, links: readonly Link[]): Partne
   return {
     kind: 'zone',
     name,
-    state: refusal !== undefined ? 'refused' : lagging.length === 0 ? 'current' : 'behind',
+    state: failure?.isRefusal ? 'refused' : lagging.length === 0 ? 'current' : 'behind',
     copiedAt: earliest(all.map(({ held }) => held?.at)),
     validUntilAt: earliest(all.map(({ held }) => held?.validUntilAt)),
-    reason: refusal === undefined ? obstacle : printableText(refusal),
+    reason: failure === undefined ? obstacle : printableText(failure.text),
   }
 }
 

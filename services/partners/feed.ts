@@ -5,13 +5,13 @@ import { isFault, withoutFault } from '../../base/fault.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import type { BaseHost } from '../host.ts'
 import { type Holdings, type Offer, partnerApi } from './api.ts'
-import { sealAccessList } from './backups/access-list.ts'
 import type { CopyStore } from './copy-store.ts'
+import { ownTeam, storedEpochs } from './epochs/epochs.ts'
 import { isAnswering, type Link, newLink } from './link.ts'
 import type { OwnContent, Plan, PlannedSite, PlannedZone, Planner } from './mirror-plan.ts'
 import { offeredCopies } from './offered-copies.ts'
 import { PageChecks } from './page-checks.ts'
-import { PartnerKey } from './partner-key.ts'
+import type { PartnerKey } from './partner-key.ts'
 import { callPartner, type PartnerWire, partnerEdgesOf } from './partner-wire.ts'
 import type { Owned, Partnerships } from './partnerships.ts'
 import { SentCopies } from './sent-copies.ts'
@@ -24,6 +24,7 @@ export interface FeedOptions {
   readonly planner: Planner
   readonly store: CopyStore
   readonly wire: PartnerWire
+  readonly sendsState: (owned: Owned) => boolean
 }
 
 const syncMs = 5000
@@ -39,8 +40,6 @@ export class Feed {
   owned: Owned
   links: readonly Link[] = []
   readonly #options: FeedOptions
-  /** Seals what a restore must read before it has a backup. */
-  readonly #recoveryKey: PartnerKey
   readonly #mutex = createKeyedMutex()
   #newEdgesAt = Number.NEGATIVE_INFINITY
 
@@ -48,7 +47,6 @@ export class Feed {
     this.#options = options
     this.owned = owned
     this.key = options.partnerships.keyOf(owned)
-    this.#recoveryKey = new PartnerKey(owned.seed)
     this.sent = new SentCopies({ ...options, id: owned.id, key: this.key, links: () => this.links })
     this.zones = new ZoneSender({
       ...options,
@@ -146,11 +144,11 @@ export class Feed {
   #offerFor(link: Link, plan: Plan): Offer {
     const { host, own, planner } = this.#options
     const digestOf = (zone: PlannedZone): string => this.zones.digestOf(zone, link)
-    const edges = partnerEdgesOf(host.peers.registered())
     return {
-      edges,
+      epochs: storedEpochs(this.#options.partnerships, ownTeam),
+      edges: partnerEdgesOf(host.peers.registered()),
       webhook: this.owned.webhook,
-      accessList: sealAccessList(this.#recoveryKey, own, edges),
+      sendsState: this.#options.sendsState(this.owned),
       ...offeredCopies({ id: this.owned.id, link, plan, own, planner, sent: this.sent, digestOf }),
     }
   }

@@ -1,5 +1,6 @@
 // What one edge of a host holds for one owner: it follows the owner's offers, within the quota and the deny list.
 
+import type { CID } from 'multiformats/cid'
 import * as v from 'valibot'
 import { targetOf } from '../../base/api/route.ts'
 import { sizeText } from '../../base/bytes.ts'
@@ -7,6 +8,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { Infer } from '../../base/schema.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
+import type { Block } from '../../content/dag/block.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { lifetimeOf } from '../../resolver/dnssec/validate-zone.ts'
 import { type PackedCopy, packCopy, withAddresses } from '../../resolver/transfer/copied-zone.ts'
@@ -287,7 +289,7 @@ export class HeldCopies {
 
   #download(name: string, attempt: Attempt): Promise<number> {
     const { root, received } = attempt
-    const { host, store, wire, diskBytes, onChange } = this.#options
+    const { host, store, diskBytes, onChange } = this.#options
     // Unfinished downloads count too, or an owner could fill the disk with versions that never arrive whole.
     const unfinished = [...this.#attempts].flatMap(([other, one]) =>
       other === name ? [] : [...one.received.values()],
@@ -318,8 +320,7 @@ export class HeldCopies {
     if (attempt.reached !== undefined) requireRoom(attempt.reached)
     return copyVersion(store, {
       root: parseCid(root),
-      download: cid =>
-        downloadBlock(wire, this.offer?.edges ?? [], cid, { target: this.#targetOf(name, `${cid}`) }),
+      download: cid => this.#downloadBlock(name, cid),
       known: [...this.sites.values()].map(site => site.root),
       received,
       bytesMax: host.settings['content.siteBytesMax'],
@@ -327,11 +328,15 @@ export class HeldCopies {
     })
   }
 
-  /** The public gateway withholds a site that has a block. */
-  #targetOf(name: string, cid: string): string {
-    const { rules, current } = this.offer?.sites.find(site => site.name === name) ?? {}
-    if (rules === undefined) return `/ipfs/${cid}?format=raw`
-    return targetOf(partnerApi.offeredBlock, { params: { site: name, cid }, query: { note: current?.note } })
+  /** The public gateway withholds what a site with rules has too, but release 0.6.0 has no other route. */
+  #downloadBlock(site: string, cid: CID): Promise<Block> {
+    const from = (target: string) =>
+      downloadBlock(this.#options.wire, this.offer?.edges ?? [], cid, { target })
+    const call = { params: { site, cid: `${cid}` }, query: { note: this.wantedOf(site)?.note } }
+    return from(targetOf(partnerApi.offeredBlock, call)).catch(error => {
+      if (!isFault(error, 'content/missing')) throw error
+      return from(`/ipfs/${cid}?format=raw`).catch(() => Promise.reject(error))
+    })
   }
 
   /** A rule for a domain refuses the sites in its zone. The zone still answers, because mail depends on it. */

@@ -2,7 +2,7 @@
 
 import { Fault, withoutFault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
-import type { Partner, PartnerEdge } from './api.ts'
+import type { Offer, Partner, PartnerEdge } from './api.ts'
 import { describeHosted } from './describe-hosted.ts'
 import { HostedTraffic } from './hosted-traffic.ts'
 import { MirrorTable } from './mirror-table.ts'
@@ -85,8 +85,8 @@ export class HostSide {
     this.#parts.traffic.add(MirrorTable.partnershipOf(label), bytes)
   }
 
-  accessListOf(id: string): string | undefined {
-    return this.#parts.mirrors.get(id)?.copies.offer?.accessList
+  offerOf(id: string): Offer | undefined {
+    return this.#parts.mirrors.get(id)?.copies.offer
   }
 
   ownerEdges(): PartnerEdge[] {

@@ -8,6 +8,7 @@ export interface ZoneDelivery {
   readonly retryAt: number
   /** Why the edge has not stored the copy. */
   readonly failure?: string
+  readonly isUnanswered?: boolean
 }
 
 export interface Link {

@@ -6,16 +6,13 @@ import * as v from 'valibot'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
-import type { DenySources } from '../../content/deny/deny-list.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { addressesInUse, checkedHosts, type Healthy } from '../../resolver/changes/copy-zone.ts'
 import type { LogSource } from '../../resolver/replica/zone-sources.ts'
 import { nameText } from '../../resolver/wire/name.ts'
-import type { SignedChange } from '../domains/api/domains.ts'
 import type { BaseHost } from '../host.ts'
 import type { SiteRule } from '../rules/api.ts'
 import { domainName, isMirrorable, partnerLimits } from './api.ts'
-import type { ChainRights } from './backups/chain-rights.ts'
 import { type CopyStore, type DeniedPaths, deniedPathIn, obstacleIn } from './copy-store.ts'
 import { type OtherUse, otherUsesIn, outageWarning } from './other-uses.ts'
 import type { Owned, Partnerships } from './partnerships.ts'
@@ -40,20 +37,6 @@ export interface OwnContent {
   domains(): string[]
   /** A zone is `waiting` while this edge cannot build it, and `generated` until a command starts its record log. */
   zoneOf(domain: string): OwnZone | 'waiting' | 'generated' | 'file' | 'released'
-  /** Whether this edge has closed a site, because it lacks one of its rules or cannot apply it. */
-  hasUnknownRules(label: string): boolean
-  /** Includes those without a live version, which may have previews. */
-  sites(): { readonly label: string; readonly state: 'live' | 'unpublished' | 'denied' }[]
-  /** Returns the `versionTag` of each preview and kept version. */
-  versionsOf(label: string): string[]
-  secretsOf(label: string): string | undefined
-  /** Returns undefined until the chain and the digests of secrets have been read. */
-  rights(): ChainRights | undefined
-  /** By `logKey`, the changes that have revoked DNS keys. */
-  dnsRevocations(): Readonly<Record<string, readonly SignedChange[]>>
-  /** The stops and starts of applications, and the receivers of notifications. */
-  statements(): readonly { kind: string; label: string; statement: unknown }[]
-  denySources(): DenySources
   rootOf(label: string): string | undefined
   /** Returns what keeps any version of a site from partners, such as the deny list. */
   obstacleOf(label: string): string | undefined

@@ -17,6 +17,7 @@ import {
   partnerLimits,
   type Withdrawal,
 } from './api.ts'
+import { holdersItem } from './backups/recovery-key.ts'
 import { describeFeed } from './describe-feed.ts'
 import { Feed, type FeedOptions } from './feed.ts'
 import { NewerFetcher } from './fetch-newer.ts'
@@ -83,6 +84,12 @@ export class OwnerSide {
     return this.#active().length > 0
   }
 
+  /** Whether the last call to an edge of a partner failed. Only the edge in charge makes such calls. */
+  get hasUnreachedPartner(): boolean {
+    const links = this.#active().flatMap(({ id }) => this.#feeds.get(id)?.links ?? [])
+    return links.some(({ failure }) => failure !== undefined)
+  }
+
   /** Faults: input/invalid, access/denied, net/unreachable. */
   async add({ partner, domains, allDomains, sharesRules, webhook }: NewPartner): Promise<Partner> {
     const { own, partnerships, planner } = this.#options
@@ -144,7 +151,8 @@ export class OwnerSide {
     if (feed !== undefined) {
       const state = describeFeed(feed, this.#options.host.date(), this.#options.own.isReady())
       const registrar = this.#advice.additions(owned, this.#heldZones(owned))
-      return { ...common, ...state, registrar, hasAllDomains: this.#hasAllDomains(owned) }
+      const keyHolders = this.#options.partnerships.list(id, holdersItem(owned.seed))
+      return { ...common, ...state, registrar, keyHolders, hasAllDomains: this.#hasAllDomains(owned) }
     }
     const problems: string[] = []
     if (owned.endedBy === 'host' && !owned.isRemoved)

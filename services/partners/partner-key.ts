@@ -51,10 +51,10 @@ export class PartnerKey {
   }
 
   /** The nonce follows from the text, so the same text always gives the same result. */
-  seal(subject: string, text: string, encoding: 'utf8' | 'base64' = 'utf8'): string {
+  seal(subject: string, text: string): string {
     const nonce = this.#derive(`nonce\n${subject}\n${text}`).subarray(0, nonceBytes)
     const cipher = createCipheriv('aes-256-gcm', this.#derive(`key\n${subject}`), nonce)
-    const body = Buffer.concat([cipher.update(text, encoding), cipher.final()])
+    const body = Buffer.concat([cipher.update(text, 'utf8'), cipher.final()])
     return Buffer.concat([nonce, cipher.getAuthTag(), body]).toString('base64')
   }
 

@@ -43,6 +43,26 @@ async function partnered({ quota = roomy, records = [] as string[] } = {}) {
   return { world, owner, host, invitation }
 }
 
+test('an owner knows that its partner is cut off, for just as long as it is', async () => {
+  const { world, owner, host } = await partnered()
+  const seenDuring = async (seconds: number): Promise<boolean[]> => {
+    const seen = new Set<boolean>()
+    for (let i = 0; i < seconds; i++) {
+      await owner.publish('shop', page(`at ${world.date()}`))
+      await world.pass(1)
+      seen.add(owner.partners.hasOutdatedPartner)
+    }
+    return [...seen]
+  }
+  assert.deepEqual(await seenDuring(20), [false])
+  host.isReachable = false
+  await world.pass(6)
+  assert.deepEqual(await seenDuring(10), [true])
+  host.isReachable = true
+  await world.pass(6)
+  assert.deepEqual(await seenDuring(10), [false])
+})
+
 async function textAt(team: Team, host = domain): Promise<string> {
   const { status, body } = await team.page({ host, path: '/', range: undefined })
   return status === 200 ? `${Buffer.from(body)}` : `status ${status}`
@@ -394,6 +414,23 @@ describe('a site with a rule', () => {
     assert.deepEqual([await textAt(host), actionsAt(host)], ['second', ['block', 'redirect']])
     await world.pass(50)
     assert.deepEqual([host.addressesOf(domain), actionsAt(host)], [host.address, ['redirect']])
+  })
+
+  test('does not stop the mirror of a public site with the same files, and stays private', async () => {
+    const { world, owner, host } = await partnered()
+    owner.withRules.add('staging')
+    await owner.publish('staging', page('second'))
+    await owner.publish('shop', page('second'))
+    const draft = await owner.publish('staging', page('draft'))
+    await world.pass(15)
+    assert.equal(await textAt(host), 'second')
+    assert.ok(!host.store.blocks.has(draft) && !host.received.join().includes('staging'))
+    const { note } = JSON.parse(host.received.findLast(json => json.includes('"offer"'))!).offer.sites[0]
+      .current
+    for (const site of ['shop', 'staging'])
+      await assert.rejects(owner.partners.owning.offeredBlock(site, parseCid(draft), note), {
+        code: 'content/missing',
+      })
   })
 
   test('leaves if the rule hides pages, or is too large', async () => {

@@ -9,8 +9,10 @@ import type { Routes } from '../../edge/dependencies.ts'
 import { chunksOf } from '../../edge/semantics/body.ts'
 import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import type { BaseHost, Host } from '../host.ts'
-import { outagePrefix, type Partner, type PartnerEdge, partnerApi } from './api.ts'
+import { type Epoch, outagePrefix, type Partner, type PartnerEdge, partnerApi, partnerLimits } from './api.ts'
 import { type BackupParts, Backups } from './backups/backups.ts'
+import { newestEpochs, ownTeam, storedEpochs } from './epochs/epochs.ts'
+import { reviewEpoch, type Server } from './epochs/own-epoch.ts'
 import { HostSide, type HostSideOptions } from './host-side.ts'
 import { OwnerSide, type OwnerSideOptions } from './owner-side.ts'
 import { askAny, callPartner, type PartnerWire } from './partner-wire.ts'
@@ -55,6 +57,7 @@ export class Partners {
       partnerships,
       ownerEdges: () => hosting.ownerEdges(),
       isInCharge: () => isInCharge(host),
+      sendsState: owned => this.#backups?.isStalled(owned) === false,
     })
     this.#backups =
       options.backups &&
@@ -64,7 +67,7 @@ export class Partners {
         partnerships,
         isInCharge: () => isInCharge(host),
         isReady: options.own.isReady,
-        accessListOf: id => hosting.accessListOf(id),
+        offerOf: id => hosting.offerOf(id),
         bytesOfCopies: hosted => hosting.describe(hosted).used?.diskBytes ?? 0,
       })
     partnerships.every(2000, 'reporting the problems of partners', async () => this.#report())
@@ -75,6 +78,10 @@ export class Partners {
     const partnerships = await Partnerships.open(host)
     const hosting = await HostSide.open({ ...options, partnerships, isInCharge: () => isInCharge(host) })
     return new Partners(options, partnerships, hosting)
+  }
+
+  get hasOutdatedPartner(): boolean {
+    return this.owning.hasUnreachedPartner || (isInCharge(this.#host) && this.#backups?.isAnyStalled === true)
   }
 
   isMirrored(host: string): boolean {
@@ -97,6 +104,20 @@ export class Partners {
     return this.#asking.join(host, async () =>
       (await Promise.all(this.owning.edgesFor(host).map(askOne))).flat(),
     )
+  }
+
+  /** Returns what the hosts of this team say of its edges, unverified. `own` is the key of this edge. */
+  async askForEpochs(own: string, timeoutMs: number): Promise<Epoch[]> {
+    const keys = new Set([own, ...this.#host.peers.registered().map(({ peerKey }) => peerKey)])
+    const call = { body: { peerKeys: [...keys].slice(0, partnerLimits.edgesMax) }, timeoutMs }
+    const answers = this.owning
+      .hostEdges()
+      .map(edge => callPartner(this.#wire, edge, partnerApi.epochs, call).catch(withoutFault))
+    return (await Promise.all(answers)).flatMap(answer => answer?.epochs ?? [])
+  }
+
+  reviewEpoch(server: Server, heard: readonly Epoch[]): Promise<void> {
+    return reviewEpoch(server, this.#host, this.#partnerships, heard)
   }
 
   routes({ administrators, publishers, challengesOf }: PartnerCallers): Routes {
@@ -138,10 +159,16 @@ export class Partners {
       }),
       ...serve(partnerApi.prepare, publishers, async ({ params, caller }) => ({
         ...(await owning.withdraw(params.name, caller.grant.root)),
+        ...(this.hasOutdatedPartner && { hasOutdatedPartner: true }),
       })),
       ...serve(partnerApi.offeredBlock, async ({ params, query }) =>
         chunksOf(await owning.offeredBlock(params.site, parseCid(params.cid), query.note)),
       ),
+      ...serve(partnerApi.epochs, ({ body: { peerKeys } }) => {
+        const teams = [ownTeam, ...partnerships.hosted().map(({ id }) => id)]
+        const stored = teams.flatMap(id => storedEpochs(partnerships, id))
+        return { epochs: newestEpochs(stored.filter(({ peerKey }) => peerKeys.includes(peerKey))) }
+      }),
       ...serve(partnerApi.ready, () => ({ isReady: this.#own.isReady() })),
       ...serve(partnerApi.challenges, async ({ params: { host } }) => {
         // A host of release 0.6.0 asks for the orders of the owner too.

@@ -73,6 +73,7 @@ type ListName =
   | 'former holders'
   | 'first seed'
   | 'new key'
+  | 'offers without epoch'
   | 'last backup'
   | `rules ${string}`
 

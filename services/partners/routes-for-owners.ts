@@ -1,7 +1,7 @@
 // The routes at which the edges of an owner reach an edge of its host.
 
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { Route, Routes } from '../../edge/dependencies.ts'
 import { chunksOf } from '../../edge/semantics/body.ts'
@@ -9,6 +9,7 @@ import { type CallerCheck, serve } from '../../edge/serve-route.ts'
 import { type PartnerEdge, partnerApi, partnerLimits } from './api.ts'
 import type { CopyStore } from './copy-store.ts'
 import { type HostedSources, holdingsOf } from './describe-hosted.ts'
+import { noteEpochs, requireEpoch } from './epochs/require-epoch.ts'
 import type { PartnerWire } from './partner-wire.ts'
 import type { Hosted, Partnerships } from './partnerships.ts'
 
@@ -38,32 +39,39 @@ export function routesForOwners(sources: Sources): Routes {
       if (hosted.ownerKey === undefined) await partnerships.put({ ...hosted, name, ownerKey: key })
       return {}
     }),
-    ...serve(partnerApi.setKey, owners, async ({ caller, peer, body: { key, revokesOthers } }) => {
+    ...serve(
+      partnerApi.setKey,
+      writers(partnerships),
+      async ({ caller, peer, body: { key, revokesOthers } }) => {
+        const hosted = present(caller)
+        if (hosted.endedBy !== undefined || !isOwner(hosted, peer))
+          throw new Fault('access/denied', 'the partnership or its key has ended')
+        if (partnerships.hosted().some(other => other.id !== hosted.id && isOwner(other, key)))
+          throw new Fault('input/invalid', 'another partnership has this key')
+        const replacedKeys = [...(hosted.replacedKeys ?? []), { key: hosted.ownerKey!, isRevoked: false }]
+          .filter(one => one.key !== key)
+          .map(one => ({ ...one, isRevoked: one.isRevoked || revokesOthers }))
+        if (replacedKeys.length > partnerLimits.replacedKeysMax)
+          throw new Fault('input/invalid', 'the key was replaced too often, so a new partnership is needed')
+        await partnerships.setKeys(hosted, { replacedKeys, ownerKey: key })
+        return {}
+      },
+    ),
+    ...serve(partnerApi.sync, owners, async ({ caller, fields, body: { offer, ends } }) => {
       const hosted = present(caller)
-      if (hosted.endedBy !== undefined || !isOwner(hosted, peer))
-        throw new Fault('access/denied', 'the partnership or its key has ended')
-      if (partnerships.hosted().some(other => other.id !== hosted.id && isOwner(other, key)))
-        throw new Fault('input/invalid', 'another partnership has this key')
-      const replacedKeys = [...(hosted.replacedKeys ?? []), { key: hosted.ownerKey!, isRevoked: false }]
-        .filter(one => one.key !== key)
-        .map(one => ({ ...one, isRevoked: one.isRevoked || revokesOthers }))
-      if (replacedKeys.length > partnerLimits.replacedKeysMax)
-        throw new Fault('input/invalid', 'the key was replaced too often, so a new partnership is needed')
-      await partnerships.setKeys(hosted, { replacedKeys, ownerKey: key })
-      return {}
-    }),
-    ...serve(partnerApi.sync, owners, async ({ caller, body: { offer, ends } }) => {
-      const hosted = present(caller)
+      if (hosted.endedBy === undefined && (offer || ends))
+        requireEpoch(partnerships, hosted.id, fields, offer)
       if (hosted.endedBy === undefined && ends) await partnerships.put({ ...hosted, endedBy: 'owner' })
       else if (hosted.endedBy === undefined && offer !== undefined) {
         requirePermitted(wire, offer.edges)
         mirrors.require(hosted.id).take(offer)
+        await noteEpochs(partnerships, hosted.id, offer).catch(withoutFault)
       }
       await mirrors.settle()
       return holdingsOf(sources, present(caller))
     }),
     ...paced(sources, {
-      ...serve(partnerApi.putZone, owners, async ({ caller, body }) => {
+      ...serve(partnerApi.putZone, writers(partnerships), async ({ caller, body }) => {
         await mirrors.require(caller.id).putZone(body)
         await mirrors.settle()
         return holdingsOf(sources, present(caller))
@@ -118,6 +126,19 @@ export function callersBy(
       throw new Fault('access/denied', 'this network knows no such partner or invitation', {
         hint: 'An invitation is valid for seven days. Ask for a new one.',
       })
+    },
+  }
+}
+
+/** Admits the edges of an owner that may change what the host keeps. */
+export function writers(partnerships: Partnerships): CallerCheck<'partner', Hosted> {
+  const owners = callersBy(partnerships, 'ownerKey')
+  return {
+    caller: 'partner',
+    async check(request) {
+      const hosted = await owners.check(request)
+      requireEpoch(partnerships, hosted.id, request.fields)
+      return hosted
     },
   }
 }

@@ -32,6 +32,20 @@ export const itemKey = ({ kind, name }: PartnerItem): string => `${kind} ${name}
 /** A zone that follows a primary server catches up there after a restore, so all its versions count as one. */
 export const contentOfZone = ({ log }: OwnZone): string => (log.settings.primary ? 'secondary' : log.digest)
 
+export function itemsIn(holdings: Link['holdings']) {
+  const { zones = [], sites = [] } = holdings ?? {}
+  return [
+    ...zones.map(({ name, held }) => ({ kind: 'zone' as const, name, held })),
+    ...sites.map(({ name, held }) => ({ kind: 'site' as const, name, held })),
+  ]
+}
+
+/** Returns undefined unless this team has written the note. */
+export function openNote(key: PartnerKey, item: PartnerItem, { note }: Noted): Sent | undefined {
+  const text = key.open(`note ${itemKey(item)}`, note)
+  return text === undefined ? undefined : JSON.parse(text)
+}
+
 export class SentCopies {
   readonly #options: SentCopiesOptions
   readonly #opened = new WeakMap<Noted, Sent | undefined>()
@@ -47,12 +61,7 @@ export class SentCopies {
 
   /** Returns the copies at an edge, without those whose notes this team has not written. */
   heldAt(link: Link): HeldCopy[] {
-    const { zones = [], sites = [] } = link.holdings ?? {}
-    const listed = [
-      ...zones.map(({ name, held }) => ({ kind: 'zone' as const, name, held })),
-      ...sites.map(({ name, held }) => ({ kind: 'site' as const, name, held })),
-    ]
-    return listed.flatMap(({ held, ...item }) => {
+    return itemsIn(link.holdings).flatMap(({ held, ...item }) => {
       const sent = held && this.#open(item, held)
       return sent === undefined ? [] : { ...item, ...sent, link }
     })
@@ -111,10 +120,7 @@ export class SentCopies {
   }
 
   #open(item: PartnerItem, held: Noted): Sent | undefined {
-    if (!this.#opened.has(held)) {
-      const text = this.#options.key.open(`note ${itemKey(item)}`, held.note)
-      this.#opened.set(held, text === undefined ? undefined : JSON.parse(text))
-    }
+    if (!this.#opened.has(held)) this.#opened.set(held, openNote(this.#options.key, item, held))
     return this.#opened.get(held)
   }
 

@@ -131,14 +131,6 @@ export class Team {
   backups: BackupParts | undefined
   clockErrorMs = 0
   isReady = true
-  rights: ReturnType<OwnContent['rights']> = {
-    height: 0,
-    grants: [],
-    members: [],
-    requiresKeys: false,
-    generations: [],
-    recordsVersion: '',
-  }
   /** Whether its edge can build the zone. */
   hasZone = true
   /** Whether other teams reach its edge. */
@@ -294,7 +286,7 @@ export class Team {
   }: WireRequest): Promise<{ status: number; body: Uint8Array }> {
     const cid = /^\/ipfs\/(\w+)/.exec(target)?.[1]
     if (cid !== undefined) {
-      const block = this.rules.length > 0 ? undefined : this.store.blocks.get(cid)
+      const block = this.rules.length + this.withRules.size > 0 ? undefined : this.store.blocks.get(cid)
       return block ? { status: 200, body: block.bytes } : { status: 404, body: utf8('') }
     }
     const [path = '', query] = target.split('?')
@@ -351,24 +343,12 @@ export class Team {
       zoneOf: name =>
         this.otherZones.get(name) ??
         (this.hasZone ? (name === domain && this.#zoneOf()) || 'released' : 'waiting'),
-      sites: () =>
-        [...this.roots.keys()].map(label => ({
-          label,
-          state: this.store.denied.has(label) ? 'denied' : 'live',
-        })),
-      rights: () => this.rights,
-      secretsOf: () => undefined,
-      dnsRevocations: () => ({}),
-      statements: () => [],
-      versionsOf: () => [],
-      denySources: () => ({ own: [...this.store.denied].join('\n'), others: [] }),
       rootOf: label => this.roots.get(label),
       obstacleOf: label => (this.withRules.has(label) ? 'it has rules' : undefined),
       deniedPathsOf: () =>
         this.deniedPath === undefined
           ? undefined
           : { revision: this.deniedPath, areHashed: true, has: async path => path === this.deniedPath },
-      hasUnknownRules: label => this.withRules.has(label),
       rulesOf: label => (label === 'shop' ? this.rules : []),
       listServers: servers => {
         this.listedServers = servers

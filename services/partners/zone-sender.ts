@@ -84,9 +84,10 @@ export class ZoneSender {
       await onAnswer(link, holdings)
     } catch (error) {
       if (!isFault(error)) throw error
-      const pauseMs = error.code === 'net/unreachable' ? retryMs.unreachable : retryMs.other
+      const isUnanswered = error.code === 'net/unreachable'
+      const pauseMs = isUnanswered ? retryMs.unreachable : retryMs.other
       const failure = printableText(error.message)
-      link.deliveries.set(name, { digest, retryAt: host.clock.now() + pauseMs, failure })
+      link.deliveries.set(name, { digest, retryAt: host.clock.now() + pauseMs, failure, isUnanswered })
     }
   }
 

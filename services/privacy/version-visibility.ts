@@ -9,7 +9,7 @@ import * as v from 'valibot'
 import { fromUtf8 } from '../../base/bytes.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
-import { parseJsonText } from '../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
@@ -132,7 +132,7 @@ export class VersionVisibility {
       const rules = await read(proxyFileName, proxyFileBytesMax)
       if (rules && parseProxyFile(rules).settings?.access.some(restricts) !== false) return true
       const options = await read(optionsFile, optionsBytesMax)
-      return options !== undefined && !v.is(withPrivateCode, parseJsonText(options))
+      return options !== undefined && !v.is(withPrivateCode, parseJsonText(options, keepLastKey))
     } catch (error) {
       if (isFault(error, 'bytes/too-large') || error instanceof SyntaxError) return true
       throw error

@@ -77,6 +77,7 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   const missing = serve(publisherApi.missing, granted, async ({ caller: { grant, account }, body }) => {
     const root = parseCid(grant.root)
     const upload = rights.openUpload(account, grant.root)
+    replication.uploadBegun(root, steadyNow())
     // Whoever may read a root may read the blocks pinned for it, and a key for previews could name a public root here.
     const mayPin = await options.access.require(account, 'publish', grant.name).catch(withoutFault)
     const absent: string[] = []

@@ -321,9 +321,6 @@ export const isInForce = (
 export const hasQueries = ({ when, unless }: SiteRule): boolean =>
   (when?.queries ?? unless?.queries) !== undefined
 
-/** Begins the note of a `block` rule that a restore from a partner has added. */
-export const restoreNote = 'added by a restore: '
-
 export const keepsOut = ({ action }: Pick<SiteRule, 'action'>): boolean => ruleTraits[action].keepsOut
 
 export const isProtective = ({ action }: SiteRule): boolean => ruleTraits[action].isProtective

@@ -8,7 +8,7 @@ import { type PackedRule, type PackedRules, packRules, packSiteRule } from '../.
 import type { BaseHost } from '../host.ts'
 import type { ValueStore } from '../key-value/value-store.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
-import { isInForce, keepsOut, type RuleChange, restoreNote, type SiteRule } from './api.ts'
+import { isInForce, keepsOut, type RuleChange, type SiteRule } from './api.ts'
 import { FirstComparison } from './first-comparison.ts'
 import { type AnyChange, isUnderstood, isUnknownProtection, type StoredChange } from './later-rules.ts'
 import { MissingRules } from './missing-rules.ts'
@@ -22,11 +22,13 @@ interface Snapshot {
 }
 
 const turnMs = 250
+/** For an edge that has no rule to end, and no other edge to hear of one from. */
+const idleTurnMs = 1000
 /** How long the start, and then visitors, wait for the first comparison. */
 const waitMs = 10_000
 
 export class RuleStore {
-  /** Has the passwords and other secrets of sites. It opens later than the rules. */
+  /** Has the passwords and other secrets of sites, encrypted. It opens later than the rules. */
   secretStore: ValueStore | undefined
   readonly limits = new ClientLimits()
   readonly #host: BaseHost
@@ -83,10 +85,15 @@ export class RuleStore {
     const host = this.#host
     const attempt = (): Promise<void> => this.#first.attempt().then(() => this.#announce())
     const begun = attempt()
-    host.every(turnMs, 'fetching the rules of sites', () => begun.then(attempt))
-    host.every(turnMs, 'applying the rules of sites', async () => this.#announce())
-    if (host.isPrivateNetwork)
-      host.every(1000, 'finding the blocks of a restore', async () => this.#reportBlocks())
+    const fetchMs = (): number => (this.#first.isDone ? 60_000 : turnMs)
+    const isIdle = (): boolean =>
+      this.#isKnown && this.#snapshots.size === 0 && host.peers.registered().length === 1
+    host.every(fetchMs, 'fetching the rules of sites', () => begun.then(attempt))
+    host.every(
+      () => (isIdle() ? idleTurnMs : turnMs),
+      'applying the rules of sites',
+      async () => this.#announce(),
+    )
     await (this.#first.isRegistered ? this.pending() : begun)
   }
 
@@ -158,18 +165,6 @@ export class RuleStore {
       verdict === 'new' && this.#statements.spread(label, change),
       change.rule?.action === 'password' && this.onPassword(label).catch(withoutFault),
     ])
-  }
-
-  #reportBlocks(): void {
-    const findings = this.#statements.labels().flatMap(site => {
-      const block = this.#snapshotOf(site)?.changes.find(({ rule }) => rule!.note?.startsWith(restoreNote))
-      if (block === undefined) return []
-      const hint =
-        `\`inxt rule list ${site}\` shows why. Repeat the lost change, ` +
-        `and then run \`inxt rule remove ${site} ${block.id}\`.`
-      return { subject: site, cause: `a restore has blocked ${site}`, hint }
-    })
-    this.#host.setProblem('restore', findings)
   }
 
   #knows(label: string): boolean {

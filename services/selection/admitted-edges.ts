@@ -53,7 +53,7 @@ export function openAdmission(context: EdgeContext, parts: Parts, prices: EdgePr
     const policy = policyOf(label)
     const admitted = policy && admittedBy(policy)
     if (!network.withdrawals.concerns(label)) return admitted
-    const isCutOff = 2 * network.members().length <= network.follower.registry.edges().length
+    const isCutOff = 2 * network.members().length <= network.registered().length
     return network.withdrawals.serving(label, admitted ?? network.liveEdges(), isCutOff)
   }
   const admission = policyFilter(countries, prices)

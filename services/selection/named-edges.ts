@@ -7,6 +7,7 @@
 // (docs/decisions/0067-one-verdict-from-probes.md).
 
 import { LRUCache } from 'lru-cache'
+import { isListed } from '../../base/edge-list.ts'
 import { memoize, memoizePair } from '../../base/memoize.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { EdgePolicy } from '../../resolver/selection/edge-policy.ts'
@@ -74,7 +75,7 @@ export class NamedEdges {
     this.#overIpv6 = memoize(standings, () => new WeakMap())
   }
 
-  /** Returns `liveEdges()` itself if all of them qualify. `only` has the IPv4 addresses that a zone admits. */
+  /** Returns `liveEdges()` itself if all of them qualify. `only` lists the edges that a zone admits. */
   of(label: string, only?: ReadonlySet<string>): Edges {
     const { liveEdges, preferred } = this.#options
     const isOpen = this.#isUsual(label) && only === undefined && preferred().length === 0
@@ -112,7 +113,7 @@ export class NamedEdges {
     let lists = known.byAddresses.get(only ?? anyAddress)
     if (lists === undefined) {
       const admit: Admit = group => {
-        const signed = group.filter(({ address }) => only?.has(address) ?? true)
+        const signed = group.filter(edge => only === undefined || isListed(only, edge))
         return policy === undefined ? signed : this.#options.admission()(policy, signed)
       }
       const working = this.#find(label, admit)

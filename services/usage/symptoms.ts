@@ -6,6 +6,7 @@ import {
   hasField,
   type IngressRequest,
   type IngressResponse,
+  type RequestTrace,
 } from '../../edge/semantics/message.ts'
 
 export interface Symptoms {
@@ -32,9 +33,10 @@ export const noSymptoms = (): Symptoms => ({
   limited: new Map(),
 })
 
-export function failureOfStatus(failedStatus: number | undefined): PageFailure {
+export function failureOf(trace: RequestTrace | undefined): PageFailure {
+  if (trace?.departure === 'failed') return 'timeout'
   const failures = Object.keys(failedStatuses) as (keyof typeof failedStatuses)[]
-  return failures.find(one => failedStatuses[one] === failedStatus) ?? 'server-error'
+  return failures.find(one => failedStatuses[one] === trace?.failedStatus) ?? 'server-error'
 }
 
 /** Takes a response that no rule or limit of the edge has caused. */

@@ -3,9 +3,10 @@
 import { probePath } from '../../base/api/edge.ts'
 import { isOwnAgent } from '../../base/pages/own-requests.ts'
 import { maintenanceField } from '../../base/pages/page-failure.ts'
+import { isUncachedAsset } from '../../edge/cache/assets.ts'
 import { cacheResultOf } from '../../edge/cache/cache-result.ts'
 import type { OnResponse } from '../../edge/io/client-limits.ts'
-import { leftStatus } from '../../edge/request-log.ts'
+import { hungStatus, leftStatus } from '../../edge/request-log.ts'
 import { detachedString } from '../../edge/semantics/detached-string.ts'
 import {
   type Field,
@@ -16,7 +17,7 @@ import {
 } from '../../edge/semantics/message.ts'
 import { pathLengthMax, smokeTestAgent } from '../publish/api/smoke-test-paths.ts'
 import { countPageView, mayBePage, noPageViews, type PageViews } from './page-views.ts'
-import { countSymptoms, failureOfStatus, noSymptoms, type Symptoms } from './symptoms.ts'
+import { countSymptoms, failureOf, noSymptoms, type Symptoms } from './symptoms.ts'
 
 export interface Payer {
   readonly site: string
@@ -31,6 +32,7 @@ export const noSums = () => ({
   requests: 0,
   bytes: 0,
   hits: 0,
+  uncachedAssets: 0,
   functions: 0,
   /** Refused requests, which are neither hits nor errors. */
   blocked: 0,
@@ -104,26 +106,24 @@ export class TrafficCounter {
     const counts = path === probePath ? undefined : this.#countsOf(host)
     if (counts === undefined) return
     const { fields } = response
-    const status = trace?.departure === undefined ? (trace?.failedStatus ?? response.status) : leftStatus
+    const departure = trace?.departure
+    const hasHung = departure === 'failed'
+    const status = hasHung ? hungStatus : departure ? leftStatus : (trace?.failedStatus ?? response.status)
     const { sums, details } = counts
     sums.requests++
     sums.bytes += bytes
     if (trace?.waitedMs !== undefined) countWait(sums, trace.waitedMs)
-    let result = cacheResultOf(response)
-    if (trace?.departure !== undefined) {
-      result = 'abandoned'
-      if (trace.departure === 'failed' && failsVisitor(response, request)) sums.failures++
-    } else if (result === 'edge' && isRefusal(response, trace)) {
+    let result = departure ? 'abandoned' : cacheResultOf(response)
+    if (result === 'edge' && isRefusal(response, trace)) {
       result = 'blocked'
       sums.blocked++
-    } else {
+    } else if (departure !== 'early') {
       if (status >= 400) {
         sums.errors++
         details.errors++
       }
       if (result === 'function') sums.functions++
-      const failure =
-        status >= 500 && failsVisitor(response, request) ? failureOfStatus(trace?.failedStatus) : undefined
+      const failure = status >= 500 && failsVisitor(response, request) ? failureOf(trace) : undefined
       // A browser requests one loop twenty times, so loops count only for the start page.
       if (failure !== undefined && failure !== 'redirect-loop') sums.failures++
       // An error that is no failure, like that of a smoke test, is no good answer either.
@@ -132,6 +132,7 @@ export class TrafficCounter {
       if (status >= 500) sums.serverErrors++
       // RFC 9211: a cache that forwarded a request says `fwd`.
       else if (result !== 'function' && !fieldValue(fields, 'cache-status')?.includes('fwd=')) sums.hits++
+      else if (request !== undefined && isUncachedAsset(path, request, response)) sums.uncachedAssets++
     }
     if (request?.method === 'GET' && mayBePage(response)) {
       const { pages } = details

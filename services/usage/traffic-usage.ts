@@ -51,12 +51,13 @@ export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => vo
     if (tenure === undefined && !sinks.isServed(site, parseAuthority(host).host)) return
     sinks.metrics?.add(report)
     const formerTenure = tenure === sinks.tenureOf(site) ? undefined : tenure
-    const { requests, bytes, hits, functions, blocked, errors, serverErrors } = sums
+    const { requests, bytes, hits, uncachedAssets, functions, blocked, errors, serverErrors } = sums
     const amounts = {
       requests,
       classified: requests,
       bytes,
       'cache-hits': hits,
+      'uncached-assets': uncachedAssets,
       functions,
       blocked,
       errors,

@@ -124,6 +124,8 @@ export interface ServerOptions {
   readonly variables?: readonly string[]
   /** Podman needs the control groups in /sys, which `ip netns exec` hides. */
   readonly hasContainers?: boolean
+  /** Prefix for all commands, which puts them into a control group. They can read its limits. */
+  readonly wrapper?: readonly string[] | undefined
 }
 
 /** The server ends with the test bed. `resolver` is the address of its name server. */
@@ -132,12 +134,11 @@ export async function bootServer(
   machine: number,
   prefix: string,
   resolver: string,
-  { disk = '', logs = '', variables = [], hasContainers = false }: ServerOptions = {},
+  { disk = '', logs = '', variables = [], hasContainers = false, wrapper = [] }: ServerOptions = {},
 ): Promise<Server> {
   const namespace = `--net=/run/netns/${bed.inside(machine).at(-1)}`
-  const [program, ...inside] = hasContainers
-    ? ['nsenter', namespace, 'unshare', '--mount']
-    : bed.inside(machine)
+  const [program, ...inside] =
+    hasContainers || wrapper.length > 0 ? ['nsenter', namespace, 'unshare', '--mount'] : bed.inside(machine)
   const values = [prefix, resolver, `host${machine}`, disk, logs]
   const words = [...inside, 'unshare', '--uts', 'sh', '-c', boot, ...values]
   const first = spawn(program!, words, { stdio: ['ignore', 'pipe', 'inherit'] })
@@ -155,6 +156,8 @@ export async function bootServer(
     address: bed.address(machine),
     root: `/proc/${first.pid}/root`,
     run: line =>
-      ran('nsenter', [...enter, ...environment, 'sh', '-c', `cd; ${line}`], { timeoutMs: 300_000 }),
+      ran('nsenter', [...enter, ...environment, ...wrapper, 'sh', '-c', `cd; ${line}`], {
+        timeoutMs: 300_000,
+      }),
   }
 }

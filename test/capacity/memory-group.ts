@@ -8,11 +8,11 @@ export class MemoryGroup implements AsyncDisposable {
   readonly #folder: string
   readonly #isV1: boolean
 
-  constructor(bytesMax: number) {
+  constructor(bytesMax: number, name = 'capacity') {
     const own = /^\d+:memory:(.*)$/m.exec(readFileSync('/proc/self/cgroup', 'utf8'))?.[1]
     this.#isV1 = own !== undefined
     // In version 2, a group with processes cannot have children with limits.
-    this.#folder = join('/sys/fs/cgroup', this.#isV1 ? `memory${own}` : '', `inxt-capacity-${process.pid}`)
+    this.#folder = join('/sys/fs/cgroup', this.#isV1 ? `memory${own}` : '', `inxt-${name}-${process.pid}`)
     mkdirSync(this.#folder)
     writeFileSync(join(this.#folder, this.#isV1 ? 'memory.limit_in_bytes' : 'memory.max'), `${bytesMax}`)
     const swap = join(this.#folder, this.#isV1 ? 'memory.swappiness' : 'memory.swap.max')

@@ -62,6 +62,10 @@ const notPassed = new Set([
   'surrogate-no-store-cc-fresh',
   'surrogate-fresh-cc-nostore',
   ...parts.map(name => `partial-store-partial-${name}`),
+  // These are optional. A response without a lifetime may be personal, so it is not stored.
+  ...[200, 203, 204, 404, 405, 410, 414, 501, 599].map(status => `heuristic-${status}-cached`),
+  'cc-resp-no-cache-revalidate',
+  'cc-resp-no-cache-revalidate-fresh',
   // RFC 9111 §4.3.2: without Last-Modified the Date of the response counts, and it is later.
   'conditional-lm-fresh-no-lm',
   // RFC 9110 §9.3.3 allows a cache to reuse the response to a POST for later GETs. Hardly any origin expects it.

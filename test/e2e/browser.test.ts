@@ -24,6 +24,7 @@ import { toolsMissing } from '../tools.ts'
 import { trusting } from './browser-trust.ts'
 import { expectButtonsGuarded, killAndStart } from './devnet-page.ts'
 import { publish } from './edge-view.ts'
+import { publishWithOnlyEth } from './newcomer-with-eth.ts'
 import {
   collectEarnings,
   confirm,
@@ -363,6 +364,9 @@ describe('a browser', { skip: missing }, () => {
     await expectAccessible(ownerPage)
     await ownerPage.context().close()
   })
+
+  test('a newcomer with only ETH in a browser wallet publishes, and then uses a deploy key', () =>
+    publishWithOnlyEth(browser, shared))
 
   test('the dashboard is also a site of the network, and on the admin interface of each edge', async () => {
     const folder = join(shared.folder, 'dashboard')

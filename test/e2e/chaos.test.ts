@@ -7,6 +7,8 @@ import { buffer } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
+import { checkEdges } from '../../client/checks/edges.ts'
+import { edgeReports } from '../../client/edges/status.ts'
 import { type Published, type Replica, suffix, type TestedEdge, viewOf } from '../chaos/network.ts'
 import { planFaults } from '../chaos/plan.ts'
 import { openRun, type RunSetup, runFaults } from '../chaos/run.ts'
@@ -124,6 +126,12 @@ describe('chaos', () => {
       if (!isLeftOut || views.some(({ serving }) => serving.length < honest.length)) return undefined
       const holders = await Promise.all(honest.map(holdersAt))
       return holders.every(found => !found.includes(liar.address)) || undefined
+    })
+    await until('`inxt doctor` names the cause', 120_000, async () => {
+      const checks = checkEdges(await edgeReports({ edges: edges.map(edge => ({ ...edge, pid: 0 })) }), true)
+      return checks.find(({ what }) =>
+        what.endsWith(`${liar.address}: other edges received wrong data from it`),
+      )
     })
     liar.relay.mode = 'honest'
     const seconds = ((performance.now() - startedAt) / 1000).toFixed(1)

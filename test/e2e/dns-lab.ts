@@ -60,7 +60,7 @@ export class DnsLab {
   }
 
   /** Starts a validating Unbound, with its clock `aheadMs` ahead. */
-  async startResolver(address: string, aheadMs = 0): Promise<ChildProcess> {
+  async startResolver(address: string, aheadMs = 0, ttlSMax = ttlS): Promise<ChildProcess> {
     const date = new Date(Date.now() + aheadMs).toISOString().replace(/\D/g, '').slice(0, 14)
     const lines = [
       `interface: ${address}`,
@@ -71,7 +71,7 @@ export class DnsLab {
       ...['use-syslog', 'do-not-query-localhost', 'do-ip6'].map(name => `${name}: no`),
       'val-log-level: 2',
       'log-servfail: yes',
-      `cache-max-ttl: ${ttlS}`,
+      `cache-max-ttl: ${ttlSMax}`,
       ...(aheadMs === 0 ? [] : [`val-override-date: ${date}`]),
     ]
     const text = `server:\n${lines.join('\n')}\nremote-control:\ncontrol-enable: no\n`

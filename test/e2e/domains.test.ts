@@ -10,7 +10,7 @@ import { startNsd } from '../conformance/lab.ts'
 import { labAddresses, rootAddresses } from '../conformance/lab-zones.ts'
 import { answers, type Namespace, openNamespace } from '../conformance/namespace.ts'
 import { labMissing } from '../conformance/tools.ts'
-import { startDevnet } from '../harness/launcher.ts'
+import { type Devnet, startDevnet } from '../harness/launcher.ts'
 import { inxtPath, outputOf, projectRoot, type Ran, until } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 
@@ -27,6 +27,7 @@ const com = (serial: number, more: string): string => `${head(serial)}${cut('@')
 const stack = new AsyncDisposableStack()
 const skip = labMissing() || toolsMissing('curl')
 let namespace: Namespace
+let devnet: Devnet
 const inxt = (...words: string[]): Promise<Ran> => namespace.run(process.execPath, [inxtPath, ...words])
 /** Adds `text` to the zone of a top-level domain. */
 const delegate = async (zone: string, text: string): Promise<void> => {
@@ -48,7 +49,7 @@ describe('a custom domain', { skip }, () => {
     await answers(namespace, 'lab', one, 'lab')
     const ports = ['--dns-port', '53', '--http-port', '80']
     const flags = ['--data', join(namespace.folder, '.inxt'), '--edges', '2', ...ports]
-    stack.use(await startDevnet({ ...namespace.launch, flags, hasExamples: true }))
+    devnet = stack.use(await startDevnet({ ...namespace.launch, flags, hasExamples: true }))
   })
   after(() => stack.disposeAsync())
 
@@ -156,5 +157,34 @@ describe('a custom domain', { skip }, () => {
       assert.match((await namespace.run('delv', words)).stdout, /; fully validated/, question.join(' '))
     }
     assert.match(await typed(keepZone), /nothing to do/)
+  })
+
+  test('an edge is admitted by its key, and its owner is told when it is gone', async () => {
+    const { address, pid } = (await devnet.network()).edges[1]!
+    const claim = outputOf(await inxt('domain', 'claim', 'own.lab', 'welcome', '--yes', '--json'))
+    const named = JSON.parse(claim).servers as { host: string }[]
+    await delegate(
+      'lab',
+      lab(3, named.map(({ host }) => `own NS ${host}.\n${host}. A ${address}\n`).join('')),
+    )
+    const leadsTo = async (): Promise<string> => (await dig(`@${edge}`, '+short', 'own.lab', 'A')).trim()
+    await until('the domain', 60_000, async () => (await leadsTo()) || undefined)
+    const { code, stderr } = await inxt('domain', 'dns', 'sign', 'own.lab', '--edges', address)
+    assert.equal(code, 0, stderr)
+    assert.match(stderr, /Now admitted by key/)
+    await until('the admitted edge alone', 60_000, async () => (await leadsTo()) === address || undefined)
+    assert.doesNotMatch((await inxt('domain', 'show', 'own.lab')).stdout, /admits/)
+
+    process.kill(pid, 'SIGSTOP')
+    try {
+      const cause = new RegExp(`one of the edges that own.lab admits is left: ${address} is down`)
+      await until('the warning', 90_000, async () => {
+        return cause.exec((await inxt('domain', 'show', 'own.lab')).stdout) ?? undefined
+      })
+      const doctor = await inxt('doctor', 'own.lab', '--roots', rootAddresses[0]!, '--json')
+      assert.match(JSON.parse(doctor.stdout).verdict.readers.what, cause)
+    } finally {
+      process.kill(pid, 'SIGCONT')
+    }
   })
 })

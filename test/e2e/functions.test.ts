@@ -356,7 +356,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     await runExample('publishing/discovery.md', 'Register', setting)
   })
 
-  // This test kills an edge, so it comes last.
+  // This test kills edges, so it comes last.
   test('in a network every edge answers, also for those that have failed', async () => {
     started ??= startNetwork()
     const { place, devnet } = await started
@@ -379,6 +379,7 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
         services: { BOOK: { site: 'guestbook' }, NOBODY: { site: 'nobody' } },
       }),
       '.dev.vars': 'KEY=local',
+      'index.html': 'keyed',
       'functions/call.js': `export default { fetch: (request, env) =>
         env[new URL(request.url).search.slice(1)].fetch('https://book.example/api/entries') }`,
       'functions/object.js': `export default { async fetch(request, env) {
@@ -422,6 +423,19 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     }
     assert.deepEqual(await readFile(received), await readFile(sent))
     assert.equal((await ask(first!, 'an object', 'keyed.inxt/object')).stdout, 'an object')
+    const created = await inxt([
+      'db',
+      'query',
+      'CREATE TABLE notes (text)',
+      'keyed',
+      '--database',
+      'main',
+      ...network,
+    ])
+    assert.equal(created.code, 0, created.stderr)
+    const healthy = await inxt(['doctor', 'keyed', ...network])
+    assert.match(healthy.stdout, /Visitors are served/)
+    assert.doesNotMatch(healthy.stdout, /^ {2}. store /m)
     process.kill(first!.pid, 'SIGKILL')
     for (const edge of others)
       assert.match((await ask(edge, '{"name":"Bo","text":"later"}')).stdout, /later.*one edge/)
@@ -442,5 +456,25 @@ describe('functions', { skip: toolsMissing('bwrap', 'curl') }, () => {
     const before = countLines()
     await ask(others[0]!, undefined, 'keyed.inxt/key')
     await until('a new line', 30_000, async () => countLines() > before || undefined)
+
+    process.kill(others[0]!.pid, 'SIGKILL')
+    await until(
+      'the error page blames the edges',
+      90_000,
+      async () =>
+        /cannot provide the stored data of guestbook.*not at fault/s.exec((await ask(others[1]!)).stdout) ??
+        undefined,
+    )
+    const [ofGuestbook, ofKeyed] = await Promise.all([
+      inxt(['doctor', 'guestbook', ...network]),
+      inxt(['doctor', 'keyed', ...network]),
+    ])
+    assert.match(
+      ofGuestbook.stdout,
+      /Visitors fail: the key-value store of guestbook cannot be used: .*majority/,
+    )
+    assert.equal(ofGuestbook.code, 1)
+    for (const kind of ['databases', 'objects'])
+      assert.match(ofKeyed.stdout, RegExp(`the ${kind} of keyed cannot be used`))
   })
 })

@@ -11,6 +11,9 @@ import { inxtPath, outputOf, ran } from '../harness/processes.ts'
 import { fetchSite } from '../harness/visitor.ts'
 import { shareDevnet } from './suite-devnet.ts'
 
+// These tests play people at their laptops.
+for (const name of ['CI', 'TF_BUILD', 'JENKINS_URL']) delete process.env[name]
+
 describe('the gate', () => {
   const shared = shareDevnet('gate')
   const stopped = (message: RegExp) => ({ code: 'publish/stopped', message })
@@ -60,14 +63,18 @@ describe('the gate', () => {
     await assert.rejects(publish(folder, name, options), stopped(/ignores: b.sql$/))
   })
 
-  test('a page of a preview that cannot be deleted stops the live version', async () => {
+  test('a live file that no build writes stops one publication, and a deleted page none', async () => {
     const { name, folder } = siteCalled('gate-news')
     const project = JSON.stringify({ name, folder: 'dist', build: 'mkdir -p dist && cp *.html dist' })
-    commit(folder, { 'inxt.json': project, '.gitignore': 'dist', ...page('news'), 'embargo.html': 'secret' })
-    outputOf(await inxt(folder, 'publish --preview --dry-run'), 'publish')
-    await rm(join(folder, 'embargo.html'))
-    write(folder, { 'dist/embargo.html': 'edited by hand' })
-    assert.match((await inxt(folder, 'publish')).stderr, /did not write: embargo.html/)
+    commit(folder, { 'inxt.json': project, '.gitignore': 'dist', ...page('news'), 'old.html': 'old' })
+    outputOf(await inxt(folder, 'publish'), 'publish')
+    write(folder, { 'dist/menu.pdf': 'placed by hand' })
+    outputOf(await inxt(folder, 'publish --no-build'), 'publish')
+    await rm(join(folder, 'old.html'))
+    write(folder, { 'dist/draft.html': 'never live' })
+    for (const words of ['publish --dry-run', 'publish'])
+      assert.match((await inxt(folder, words)).stderr, /would lose files .*: menu.pdf\n/)
+    outputOf(await inxt(folder, 'publish'), 'publish')
   })
 
   test('a site keeps its start page, and may go on without one', async () => {
@@ -90,9 +97,10 @@ describe('the gate', () => {
 
   test('an older commit does not replace a newer one, whatever the clone knows', async () => {
     const { name, folder, options, clone, live, takeWarnings } = siteCalled('gate-prices')
-    commit(folder, page('0'), '2020-01-01T00:00:00Z')
+    commit(folder, page('0'))
     const stale = clone('stale')
     const lateJob = clone('late-job', '--depth=1')
+    const createdAt = new Date().toISOString()
     const first = commit(folder, page('1'))
     const firstJob = clone('first-job', '--depth=1')
     await publish(firstJob, name, options)
@@ -110,14 +118,23 @@ describe('the gate', () => {
     await publish(lastJob, name, options)
     assert.equal(takeWarnings(), '')
 
-    await assert.rejects(publish(firstJob, name, options), stopped(/first published before/))
-    await assert.rejects(publish(stale, name, options), stopped(/which this clone lacks/))
-    await assert.rejects(promote(preview), stopped(/first published before/))
+    await assert.rejects(publish(firstJob, name, options), stopped(/was replaced by/))
+    await assert.rejects(
+      publish(stale, name, options),
+      stopped(/does not contain the live commit \w+, which \S+ published/),
+    )
+    await assert.rejects(promote(preview), stopped(/previewed before/))
     assert.match((await inxt(folder, `promote ${name} ${preview.version}`)).stderr, /is an ancestor/)
     gitIn(branch, ['fetch'])
-    await assert.rejects(promote(draft), stopped(/first published before/))
+    await assert.rejects(promote(draft), stopped(/does not contain/))
     await planPublish(lateJob, name, options)
-    assert.match(takeWarnings(), /may be older than the live commit.*shallow clone/)
+    const pipeline = {
+      CI_COMMIT_SHA: gitIn(lateJob, ['rev-parse', 'HEAD']),
+      CI_PIPELINE_CREATED_AT: createdAt,
+    }
+    Object.assign(process.env, pipeline)
+    await assert.rejects(publish(lateJob, name, options), stopped(/was pushed or previewed before/))
+    for (const variable in pipeline) delete process.env[variable]
     gitIn(folder, ['checkout', first])
     for (const run of [publish, planPublish])
       await assert.rejects(run(folder, name, options), stopped(/is an ancestor/))
@@ -125,12 +142,16 @@ describe('the gate', () => {
 
     for (const diverged of [folder, stale]) {
       commit(diverged, page('rewritten'))
-      await planPublish(diverged, name, options)
-      assert.match(takeWarnings(), /does not contain the live commit/)
+      await assert.rejects(planPublish(diverged, name, options), stopped(/does not contain/))
     }
+    gitIn(folder, ['checkout', 'main'])
+    gitIn(folder, ['reset', '--hard', first])
+    await planPublish(folder, name, options)
+    assert.equal(takeWarnings(), '')
     await rollback(options)
     assert.equal(await live(), '1')
-    await publish(lastJob, name, options)
+    await assert.rejects(publish(lastJob, name, options), stopped(/was replaced by/))
+    await publish(lastJob, name, { ...options, allow: ['older-commit'] })
     outputOf(await inxt(folder, `promote ${name} ${preview.version} --allow older-commit`), 'promote')
     assert.equal(await live(), '2')
   })

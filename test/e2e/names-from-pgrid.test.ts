@@ -120,7 +120,7 @@ describe('names from the P-Grid', { skip: toolsMissing('dig', 'curl') }, () => {
     await soon('the status has the problem', async () =>
       (await status()).problems!.some(one => one.kind === 'endpoint'),
     )
-    for (const words of [['status'], ['why', 'fresh', '--edge', '3']])
+    for (const words of [['status'], ['doctor', 'fresh'], ['why', 'fresh', '--edge', '3']])
       assert.match(
         (await commands.run([...words, '--data', data])).stdout,
         /headers\s+that\s+other\s+edges\s+attest/,

@@ -2,10 +2,10 @@
 // each with a wallet, an Ethereum endpoint with the limits of a free plan, and certificates by ACME.
 //
 // The hosts are network namespaces that share a file system, so /opt, /etc and /var are folders of each host. Without
-// systemd, the test starts what the unit would start.
+// systemd, the test adds --foreground, and starts what the unit would start.
 
 import assert from 'node:assert/strict'
-import { type ChildProcess, spawn } from 'node:child_process'
+import { spawn } from 'node:child_process'
 import { X509Certificate } from 'node:crypto'
 import { once } from 'node:events'
 import { chmod, cp, mkdir, readFile, writeFile } from 'node:fs/promises'
@@ -21,7 +21,15 @@ import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { isBackedUp } from '../../services/backups/data-files.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
 import { temporaryFolder } from '../harness/place.ts'
-import { inxtPath, projectRoot, type Ran, ran, until } from '../harness/processes.ts'
+import {
+  inxtPath,
+  projectRoot,
+  type Ran,
+  ran,
+  type Started,
+  startProcess,
+  until,
+} from '../harness/processes.ts'
 import { commandsIn } from '../manual/commands-in.ts'
 import { assertOutput, type Step, stepsIn } from '../manual/examples.ts'
 import { toolsMissing } from '../tools.ts'
@@ -36,11 +44,12 @@ const missing = testbedMissing() || toolsMissing('pebble', 'openssl', 'curl', 'd
 
 describe('from the documentation alone', { skip: missing }, () => {
   const stack = new AsyncDisposableStack()
-  const services = new Map<number, ChildProcess>()
+  const services = new Map<number, Started>()
   let folder: string
   let machines: Testbed
   let endpoint: FreePlan
   let profileUrl: string
+  let asFounder: (...words: string[]) => Promise<string>
   let authority: { url: string; manage: string; certificate: string }
 
   const home = (host: number): string => join(folder, `host${host}`)
@@ -58,9 +67,12 @@ describe('from the documentation alone', { skip: missing }, () => {
   /** A command of the documentation, as this host has to run it. */
   function translate(host: number, command: string): string {
     return command
+      .replace(
+        /^sudo inxt (doctor|edge (join|backup|restore|leave))[^;]*/,
+        '$& --data /var/lib/inxt --config /etc/inxt/edge.json',
+      )
       .replace(/^sudo /, '')
       .replace(/^(useradd|npm install) .*/, 'true')
-      .replace('chown -R inxt:', 'chown -R root:')
       .replaceAll(/(?<![\w.:/])\/(opt|etc|var|usr)\//g, `${home(host)}/$1/`)
       .replace(' -C / ', ` -C ${home(host)} `)
       .replace('network add inxt.example.org', `network add ${profileUrl}`)
@@ -87,6 +99,15 @@ describe('from the documentation alone', { skip: missing }, () => {
     return result
   }
 
+  function startJoining(host: number, command: string): Started {
+    const options = `--foreground --address 203.0.113.7 --set certificates.authority=${authority.url}`
+    const line = `exec ${translate(host, `${command} ${options}`)}`
+    const launch = { cwd: home(host), env: environment(host), stopSignal: 'SIGKILL' } as const
+    const started = stack.use(startProcess([...machines.inside(host), 'sh', '-c', line], launch))
+    services.set(host, started)
+    return started
+  }
+
   /** Compares the output, after it has been given the names and paths of the documentation. */
   async function follow(host: number, step: Step): Promise<string> {
     const { stdout } = await run(host, step.command)
@@ -109,25 +130,25 @@ describe('from the documentation alone', { skip: missing }, () => {
   async function systemctl(host: number, line: string): Promise<Ran> {
     const running = services.get(host)
     if (running !== undefined) {
-      const ended = once(running, 'exit')
-      running.kill('SIGTERM')
+      const ended = once(running.child, 'exit')
+      running.child.kill('SIGTERM')
       await until(
         'the edge leaves',
         60_000,
-        async () =>
-          (await readFile(join(home(host), 'log'), 'utf8')).includes('the edge is shutting down') ||
-          undefined,
+        async () => running.output().includes('the edge is shutting down') || undefined,
       )
-      running.kill('SIGTERM') // skips the delay
+      running.child.kill('SIGTERM') // skips the delay
       await ended
       services.delete(host)
     }
     if (!line.includes('disable')) {
-      const unit = await readFile(join(home(host), 'etc/systemd/system/inxt-edge.service'), 'utf8')
+      const unit = await readFile(join(projectRoot, 'deploy/systemd/inxt-edge.service'), 'utf8')
       const start = translate(host, /^ExecStart=(.*)$/m.exec(unit)![1]!)
-      const [program, ...inside] = machines.inside(host)
-      const words = [...inside, 'sh', '-c', `exec ${start} 2>${home(host)}/log`]
-      services.set(host, spawn(program!, words, { env: environment(host), stdio: 'ignore' }))
+      const launch = { env: environment(host), stopSignal: 'SIGKILL' } as const
+      services.set(
+        host,
+        stack.use(startProcess([...machines.inside(host), 'sh', '-c', `exec ${start}`], launch)),
+      )
     }
     return { code: 0, stdout: '', stderr: '' }
   }
@@ -197,6 +218,8 @@ describe('from the documentation alone', { skip: missing }, () => {
     const deployed = await inxt(...args, '--out', folder, '--wallet', wallet)
     assertOutput(deploy!, deployed.replaceAll(suffix, 'inxt.example.org').replaceAll(folder, 'deployments'))
     const profile = join(folder, `${chainId}-network.json`)
+    asFounder = (...words) => inxt(...words, '--network', profile, '--wallet', wallet)
+    await asFounder('shop', '--price', '0.0001', '--add', '1000', '--yes')
     const giving = [entryPoint, 'faucet', '--network', profile, '--wallet', wallet, '--listen', faucet]
     const child = spawn(process.execPath, giving, { env, stdio: 'ignore' })
     stack.defer(() => void child.kill('SIGKILL'))
@@ -212,7 +235,7 @@ describe('from the documentation alone', { skip: missing }, () => {
 
   /** An empty server: a firewall, and a release archive that starts the program of this checkout. */
   async function prepareHost(host: number): Promise<void> {
-    for (const path of ['usr/local/bin', 'etc/systemd/system', 'config', 'mysite'])
+    for (const path of ['usr/local/bin', 'config', 'mysite'])
       await mkdir(join(home(host), path), { recursive: true })
     const program = `#!/bin/sh\nexec ${process.execPath} ${entryPoint} "$@"\n`
     if (host === publisher) {
@@ -227,9 +250,7 @@ describe('from the documentation alone', { skip: missing }, () => {
     )
     await run(host, 'nft -f firewall')
     const name = 'inxt-0.7.0-linux-x64'
-    const unit = join(home(host), name, 'node_modules/inxt/deploy/systemd')
     await mkdir(join(home(host), name, 'bin'), { recursive: true })
-    await cp(join(projectRoot, 'deploy/systemd'), unit, { recursive: true })
     await writeFile(join(home(host), name, 'bin/inxt'), program)
     await chmod(join(home(host), name, 'bin/inxt'), 0o755)
     await run(host, `tar -czf ${name}.tar.gz ${name}`)
@@ -240,20 +261,54 @@ describe('from the documentation alone', { skip: missing }, () => {
 
   test('three operators bring up edges', async t => {
     const page = 'open-networks/edges.md'
-    const start = async (host: number): Promise<void> => {
+    const install = async (host: number): Promise<void> => {
       await runAll(host, 'installation.md', 'The release archive')
       for (const command of await commandsIn('installation.md', 'Firewall'))
         if (command.startsWith('sudo nft ')) await run(host, command)
-      await runAll(host, page, 'Configure')
-      for (const command of await commandsIn(page, 'Start'))
-        if (!command.includes('inxt doctor')) await run(host, command)
     }
-    await Promise.all(operators.map(start))
+    await Promise.all(operators.map(install))
+    const [founding] = await commandsIn('open-networks/founding.md', '3. Start the edges')
+    await cp(join(folder, 'network.json'), join(home(1), 'network.json'))
+    const first = startJoining(1, founding!)
+    await run(1, (await first.printed(/has a faucet: (.*)/))[1]!.replace(home(1), ''))
+    await first.printed(/no other edge answers.*This server is an edge of/s, 180_000)
+
+    // A stranger has only ETH, and the profile that the first edge serves.
+    const served = `http://${machines.address(1)}/.well-known/inxt-network.json`
+    const [joining] = await stepsIn(page, 'Join')
+    const stranger = async (): Promise<void> => {
+      const second = startJoining(2, `${joining!.command.replace('inxt.example.org', served)} --yes`)
+      const [, wallet, eth] = await second.printed(/this edge is (0x\w+)\..* so ([\d.]+) ETH alone/s)
+      await asFounder('wallet', 'send', wallet!, eth!, '--currency', 'eth', '--yes')
+      await second.printed(/This server is an edge of/, 240_000)
+      const printed = second.output().replaceAll(/^\{.*\n/gm, '')
+      assertOutput(joining!, printed.replaceAll(suffix, 'inxt.example.org'))
+      assert.match(printed, /bought 100 INXT for 0\.01 ETH/)
+    }
+    const byHand = async (): Promise<void> => {
+      const paths = '/var/lib/inxt --config /etc/inxt/edge.json'
+      const { stdout } = await run(3, `inxt edge init ${paths} --network ${profileUrl} --address 203.0.113.7`)
+      assert.match(stdout, /has a faucet/)
+      await run(
+        3,
+        `inxt wallet fund --network ${join(folder, 'network.json')} --wallet /var/lib/inxt/operator.json`,
+      )
+      await run(3, 'systemctl enable --now inxt-edge')
+    }
+    await Promise.all([stranger(), byHand()])
+    const fetched = async (url: string, ...words: string[]) =>
+      (await ran('curl', ['-sS', url, ...words])).stdout
+    const profile = JSON.parse(await fetched(served.replace(machines.address(1), machines.address(2))))
+    const founded = JSON.parse(await readFile(join(folder, 'network.json'), 'utf8'))
+    assert.deepEqual([profile.rpc, profile.addresses], [founded.rpc, founded.addresses])
+    const startPage = await fetched(`http://${machines.address(2)}/`, '-H', `Host: ${suffix}`)
+    for (const text of [`sudo inxt edge join ${suffix}<`, '100 INXT', '0.0001 ETH'])
+      assert.ok(startPage.includes(text), startPage)
     await until('all edges name each other', 120_000, async () => {
       const seen = await Promise.all(operators.map(host => statusOf(host).catch(() => undefined)))
       return seen.every(status => status?.serving.length === operators.length) || undefined
     })
-    assert.match(await follow(1, (await stepsIn(page, 'Start')).at(-1)!), /DNS lists this edge/)
+    assert.match(await follow(1, (await stepsIn(page, 'Check'))[0]!), /DNS lists this edge/)
     t.diagnostic(`requests: ${JSON.stringify(Object.fromEntries(endpoint.counts))}`)
   })
 
@@ -329,7 +384,7 @@ describe('from the documentation alone', { skip: missing }, () => {
 
   test('without the chain, doctor and status still check the edges', async () => {
     await endpoint.close()
-    const [doctor] = (await commandsIn('open-networks/edges.md', 'Start')).slice(-1)
+    const [doctor] = await commandsIn('open-networks/edges.md', 'Check')
     const { stdout } = await run(2, `${doctor}; test $? = 1`)
     for (const line of [/✖ endpoint/, /✔ edge/, /DNS lists this edge/, /✔ add-ons/])
       assert.match(stdout, line)

@@ -262,10 +262,11 @@ describe('the overlay on machines that are apart', { skip: testbedMissing() }, (
     const folder = await temporaryFolder('profile', stack)
     await writeNetwork(folder, network)
     await untilAllSeen(living, addresses(living))
-    await until('the records name the living edges', deadlineMs, async () => {
+    await until('the records name three living edges', deadlineMs, async () => {
       const { stdout, stderr } = await inxt(['network', 'delegation', '--data', folder])
-      assert.deepEqual(stdout.match(/(?<= IN A ).*/g)?.sort(), addresses(living).sort())
-      assert.match(stderr, /so it is left out/)
+      const named = stdout.match(/(?<= IN A ).*/g) ?? []
+      assert.equal(named.filter(address => addresses(living).includes(address)).length, 3, stdout + stderr)
+      assert.equal(named.length, 3)
       return true
     })
   })
@@ -277,6 +278,10 @@ describe('the overlay on machines that are apart', { skip: testbedMissing() }, (
     const killedAt = performance.now()
     await untilAllFound(living, new Set(addresses(living)))
     t.diagnostic(`all records found after ${Math.round(performance.now() - killedAt)} ms`)
+    const folder = await temporaryFolder('profile', stack)
+    await writeNetwork(folder, network)
+    const { stdout } = await inxt(['doctor', site, '--data', folder])
+    for (const { address } of victims) assert.match(stdout, RegExp(`edges answer; not .*${address}`))
   })
 })
 

@@ -28,7 +28,12 @@ export async function expectAccessible(page: Page): Promise<void> {
 }
 
 /** The dashboard in a browser of its own, signed in with an account of the devnet. Account k owns edge k. */
-export async function openAs(browser: Browser, shared: SharedDevnet, account: number): Promise<Page> {
+export async function openAs(
+  browser: Browser,
+  shared: SharedDevnet,
+  account: number,
+  dashboard = dashboardOf(shared),
+): Promise<Page> {
   const context = await browser.newContext()
   context.setDefaultTimeout(120_000)
   const rpc = createRpc({ url: shared.network.rpc })
@@ -36,7 +41,7 @@ export async function openAs(browser: Browser, shared: SharedDevnet, account: nu
   const key = { mnemonic: devnetMnemonic, account }
   await installWallet(context, await createWallet({ rpc, chainId: devnetChainId, key }))
   const page = await context.newPage()
-  await page.goto(dashboardOf(shared))
+  await page.goto(dashboard)
   await page.locator('header').getByRole('button', { name: 'Sign in' }).click()
   await page.getByRole('dialog').getByRole('button', { name: 'Test wallet' }).click()
   await page.getByRole('button', { name: 'Sign out' }).waitFor()

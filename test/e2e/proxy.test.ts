@@ -3,10 +3,11 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { readFile, writeFile } from 'node:fs/promises'
-import { createServer } from 'node:http'
+import { createServer, get } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
+import { eventually } from '../../base/io/eventually.ts'
 import type { NetworkEdge } from '../../client/network/network-profile.ts'
 import type { ListedBan } from '../../client/rules/bans.ts'
 import { startInxt } from '../harness/launcher.ts'
@@ -235,6 +236,28 @@ describe('a site that is nothing but its origin', () => {
     assert.deepEqual((await json('proxy', 'front')).origins, [origin])
   })
 
+  test('names assets without a lifetime, and the command that makes the edges cache them', async t => {
+    const plain = createServer(({ url }, to) => {
+      to.writeHead(200, { 'Last-Modified': new Date(0).toUTCString() })
+      to.end(url === '/' ? '<img src="/img/logo.png">' : 'picture')
+    })
+    t.after(() => plain.close().closeAllConnections())
+    await once(plain.listen(0, '127.0.0.1'), 'listening')
+    const created = await run('proxy', 'gallery', `http://127.0.0.1:${(plain.address() as AddressInfo).port}`)
+    assert.match(created.stderr, /no lifetime for \/img\/logo\.png.*inxt proxy gallery --cache-assets 1h/s)
+    const { address, httpPort: port } = shared.network.edges[0]!
+    const twice = async (path: string): Promise<string> => {
+      await loadPage({ address, port, host: 'gallery.inxt', path })
+      return `${(await loadPage({ address, port, host: 'gallery.inxt', path })).headers['cache-status']}`
+    }
+    assert.match(await twice('/img/logo.png'), /fwd=uri-miss/)
+    const notes = async () => JSON.stringify(await json('stats', 'gallery'))
+    await eventually('the note', async () => (await notes()).includes('inxt proxy gallery --cache-assets 1h'))
+    await json('proxy', 'gallery', '--cache-assets', '1h')
+    assert.match(await twice('/img/logo.png'), /; hit/)
+    assert.match(await twice('/'), /fwd=uri-miss/)
+  })
+
   test('warns of an HTTPS origin that fails, although plain HTTP only redirects', async () => {
     const { code, stderr } = await run(
       'proxy',
@@ -261,6 +284,44 @@ describe('a site that is nothing but its origin', () => {
     assert.match(stdout, new RegExp(`miss .* origin=${origin} +originMs=`))
     assert.match(stdout, /reason="No cached copy/)
     assert.match(stdout, /inxt rule add front block --address 127\.[\d.]+ --expires 1d/)
+  })
+
+  test('gets plain headers through a tunnel to a Unix socket, where a form waits for a restart', async t => {
+    const path = join(shared.folder, 'app.sock')
+    const app = createServer((from, to) => {
+      // An edge never repeats a form, so one that crossed the close of a kept connection would fail.
+      to.setHeader('Connection', 'close')
+      to.write(`${from.headers['x-script-name']} `)
+      from.pipe(to)
+    })
+    t.after(() => app.close().closeAllConnections())
+    await once(app.listen(path), 'listening')
+    const rules = join(shared.folder, 'socket.json')
+    await writeFile(rules, '{"origins": {"tunnel:app": {"headers": {"X-Script-Name": "/shop"}}}}')
+    await json('name', 'register', 'socket', '--yes')
+    const words = 'service register app --type inxt-origin --under socket --through-edge --restart-wait 60s'
+    await using tunnel = startInxt([
+      ...words.split(' '),
+      ...['--socket', path, '--check', 'http:/health', '--data', shared.data, '--yes'],
+    ])
+    await tunnel.printed(/tunnel:app/)
+    await json('proxy', 'socket', 'tunnel:app')
+    await json('proxy', 'socket', '--rules', rules)
+    const post = async ({ address, httpPort: port }: NetworkEdge): Promise<string> =>
+      `${(await loadPage({ address, port, host: 'socket.inxt', path: '/', method: 'POST', body: 'order' })).body}`
+    const { edges } = shared.network
+    for (const edge of edges)
+      await until('the tunnel', 60_000, async () => (await post(edge)) === '/shop order' || undefined)
+    app.close().closeAllConnections()
+    await once(app, 'close')
+    const waitsForASecond = ({ address, httpPort: port }: NetworkEdge): Promise<void> => {
+      const to = { host: address, port, headers: { host: 'socket.inxt' }, signal: AbortSignal.timeout(1000) }
+      return assert.rejects(once(get(to), 'response'), { name: 'AbortError' })
+    }
+    const answers = Promise.all(edges.map(post))
+    await Promise.all(edges.map(waitsForASecond))
+    app.listen(path)
+    assert.deepEqual(new Set(await answers), new Set(['/shop order']))
   })
 
   test('shows its requests at all edges, with shortened addresses', async () => {

@@ -52,6 +52,6 @@ export async function followPublishingGuides({ home, edge, run }: Publisher): Pr
   await follow('publishing/encrypted.md', 'Encrypted sites')
 
   commit(join(home, 'club'), { 'index.html': 'club', '.gitignore': '*.sql', 'backup.sql': 'members' })
-  await follow('publishing/checks.md', 'When a check stops you', 'club')
+  await follow('publishing/checks.md', 'Git says what is private', 'club')
   await follow('publishing/branches.md', 'A workflow for GitHub or GitLab', 'club')
 }

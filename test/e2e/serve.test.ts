@@ -216,6 +216,18 @@ describe('inxt serve', () => {
       assert.equal(await stopProcess(child), 0)
     })
 
+  test('a proxy with workers waits for a Unix socket that does not exist yet', async t => {
+    const path = join(folder, 'app.sock')
+    const settings = ['--set', 'origin.restartWaitMs=60000', '--set', 'http.workers=2']
+    const { listeners } = await start('serve', 'proxy', `unix:${path}`, '--http', `${address}:0`, ...settings)
+    const url = `http://${listeners['HTTP']}/`
+    const answer = fetch(url, { method: 'POST', body: 'order' })
+    await assert.rejects(fetch(url, { signal: AbortSignal.timeout(500) }), { name: 'TimeoutError' })
+    const origin = createServer((from, to) => from.pipe(to)).listen(path)
+    t.after(() => origin.close().closeAllConnections())
+    assert.equal(await (await answer).text(), 'order')
+  })
+
   const mistakes: [words: string, what: RegExp][] = [
     ['edge --standalone', /there is nothing to serve/],
     ['edge --standalone --http 127.0.0.1:0', /needs one thing to serve/],
@@ -229,6 +241,7 @@ describe('inxt serve', () => {
     ['serve files examples --https 127.0.0.1:0', /--https needs --tls-cert/],
     ['serve files examples --http localhost:1', /must be an IP address/],
     ['serve proxy http://a/b', /not the URL of an origin/],
+    ['serve proxy unix:', /the path of a Unix socket must have/],
   ]
   for (const [words, what] of mistakes) {
     test(`error for ${words}`, async () => {

@@ -6,6 +6,7 @@ import { readFile, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { checkKeyFolders } from '../../client/checks/key-folders.ts'
+import { ZonePath } from '../../client/checks/zone-path.ts'
 import { addDomains } from '../../client/domains/add-domains.ts'
 import { askParent } from '../../client/domains/ask-parent.ts'
 import { openDomain } from '../../client/domains/domain-session.ts'
@@ -16,6 +17,7 @@ import { signDomain, signZone } from '../../client/domains/sign-domain.ts'
 import { defaultKeyFolder, zoneOf } from '../../client/domains/zone-keys.ts'
 import type { Network } from '../../client/network/network-profile.ts'
 import { findMember, listMembers } from '../../client/team/members.ts'
+import { previewRemoval, type TeamRemoval } from '../../client/team/removal-requests.ts'
 import { planRemoval } from '../../client/team/remove-member.ts'
 import type { InputOf, OperationName, ResultOf } from '../../dashboard/server/operations/all-operations.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -86,6 +88,17 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
     return JSON.stringify(await checkKeyFolders(await session.chain(), suite().network.edges[0]!))
   }
 
+  /** What `inxt doctor` says of the DS records that the parent has now. */
+  async function dsWarnings(): Promise<string> {
+    await using session = await openDomain(as('administrator'))
+    const { ds } = await askParent(session.zone.answering, session.zone.log.id)
+    const { edges } = suite().network
+    const servers = edges.map(({ address, dnsPort }) => ({ address, port: dnsPort }))
+    using path = new ZonePath({ roots: [edges[0]!.address] })
+    const { dnssec } = await path.ask(domain, [], servers, ds, edges)
+    return dnssec.flatMap(({ state, what }) => (state === 'ok' ? [] : what)).join()
+  }
+
   async function isNamedAtRemoval(): Promise<boolean> {
     await using session = await openDomain(as('administrator'))
     const chain = await session.chain()
@@ -123,6 +136,14 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
       await addDomains({ ...member, domains: [{ domain: member.domain }] })
       const { records } = await signDomain({ ...member, roll: { role: 'zsk' } })
       assert.deepEqual([records.isKeptByTeam, records.dnskey.length], [true, 2])
+      const { knownSecrets } = (await previewRemoval({
+        ...administrator,
+        member: suite().member.address,
+      })) as TeamRemoval
+      assert.deepEqual(
+        knownSecrets!.signedDomains.filter(one => [domain, member.domain].includes(one)),
+        [member.domain],
+      )
       await signDomain({ ...administrator, roll: { role: 'ksk' } })
       await assert.rejects(signDomain(member), /is not an administrator/)
     })
@@ -177,9 +198,11 @@ export function describeTeamKeys(suite: () => Suite, perform: Perform): void {
       const [, newDs] = /waits for its DS record.* IN DS (.*)/s.exec(await threeSteps())!
       await serves(3, 'DNSKEY')
       await setDs(domain, [...oldDs, newDs!])
+      assert.equal(await dsWarnings(), '')
       assert.equal(await threeSteps(), '')
       await serves(2, 'DNSKEY')
       assert.deepEqual(await served('CDS'), [newDs!.toUpperCase()])
+      assert.match(await dsWarnings(), new RegExp(`DS record for key ${oldDs[0]!.split(' ')[0]},`))
     })
 
     test('the request to remove the DS record outlasts other work, and the keys outlast unsigning', async () => {

@@ -88,7 +88,7 @@ async function bootHost(number: number, folder: string, stack: AsyncDisposableSt
   await ip(`netns add ${name}; link add ${name} up master br0 type veth peer name eth0 netns ${name}`)
   stack.defer(() => ip(`link delete ${name}; netns delete ${name}; neighbour flush dev br0`))
   await ip(`-n ${name} address add ${address}/24 dev eth0; -n ${name} link set eth0 up`)
-  // The dry run of a release needs the right to set up a network namespace.
+  // The dry run of releases up to 0.7.0 needs the right to set up a network namespace.
   const options = { hasContainers: true, network: name }
   const machine = stack.use(await bootMachine(join(folder, name), join(folder, 'shared'), options))
   const sshd = [

@@ -151,12 +151,12 @@ describe('a private network under systemd', () => {
     await keepsNote()
   })
 
-  test('a working release replaces the old one on both hosts, after a backup', async () => {
+  test('a working release replaces the old one on both hosts, and saves their data', async () => {
     await whileVisited(site, () => fleet.apply(archiveOf(next)))
     assert.deepEqual(await versions(), [next, next])
     await keepsNote()
     for (const { machine } of fleet.hosts)
-      await machine.run('test -s /var/backups/inxt/before-upgrade-*.tar.gz; inxt network members')
+      await machine.run('test -s /var/lib/inxt/.backup-upgrade/before/identity.pem; inxt network members')
   })
 
   test('a second run changes nothing', () => changesNothingMore(archiveOf(next)))
@@ -174,6 +174,7 @@ describe('a private network under systemd', () => {
   })
 
   test('the edges are removed, and the first host creates a new network', async () => {
+    await fleet.hosts[0]!.machine.run('inxt edge backup /var/backups/daily --keep 2 --schedule daily')
     await fleet.apply('', [
       '-e',
       'inxt_state=absent',
@@ -184,6 +185,7 @@ describe('a private network under systemd', () => {
     ])
     for (const { machine } of fleet.hosts)
       await machine.run(`test "$(systemctl is-active inxt-edge)" = inactive
+        test -z "$(systemctl list-timers --all --no-legend 'inxt-*')"
         for path in /opt/inxt /var/lib/inxt /etc/inxt; do test ! -e $path; done; test ! -L /usr/local/bin/inxt`)
     await logsNoInvitation(archiveOf(next), 'edge1')
     assert.deepEqual(await lookUp(addressOf(1), 'cdn.example.org', 'A'), [addressOf(1)])

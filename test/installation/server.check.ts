@@ -67,27 +67,36 @@ describe('a server with the Debian package', () => {
     notes = await setUp(guest, whileLocked(create))
   })
 
-  test('is not restarted for a release that only root can run', async () => {
-    const pid = await mainPid()
-    await refuses(upgradeWith('test $(id -u) = 0 || exit 1'), /the dry run of the new release failed/)
-    assert.equal(await mainPid(), pid)
-    await guest.run('test ! -e /var/lib/inxt-trial')
-  })
-
-  test('goes back from a release that passes the dry run and then fails', async () => {
-    await refuses(upgradeWith('test "$3" != /var/lib/inxt || exit 1'), /The earlier release runs again/)
+  test('goes back from a release that only root can run', async () => {
+    await refuses(upgradeWith('test $(id -u) = 0 || exit 1'), /The earlier release runs again/)
     await keepsNotes(notes)
   })
 
   test('goes back from a release whose edge starts, but is not healthy', async () => {
-    await refuses(upgradeWith('test "$2" != runtime || exit 1'), /The earlier release runs again/)
-    await guest.run('test -s /var/backups/inxt/before-upgrade-*.older')
+    const upgrade = upgradeWith('test "$2" != runtime || exit 1')
+    await refuses(`${upgrade} --backup-folder /var/backups/inxt`, /The earlier release runs again/)
+    await guest.run('test -s /var/backups/inxt/before-upgrade-*.tar.gz')
     await keepsNotes(notes)
+  })
+
+  test('fails only one run of apt for a failed upgrade', async () => {
+    const dropIn = '/etc/systemd/system/inxt-edge.service.d/own.conf'
+    await guest.run(
+      `mkdir -p $(dirname ${dropIn}); printf '[Service]\\nExecStart=\\nExecStart=/bin/true\\n' >${dropIn}`,
+    )
+    await refuses(
+      `apt-get install --reinstall ./inxt_${version}_amd64.deb`,
+      /apt will not repeat this upgrade/,
+    )
+    await guest.run(
+      `apt-get install bubblewrap; test -z "$(dpkg --audit)"; rm ${dropIn}; systemctl daemon-reload`,
+    )
   })
 
   test('keeps all data through an upgrade with a strict umask, and a reboot', async () => {
     await follow('Upgrade', line => checksApplications(guest, `umask 027; ${line}`), /apt/)
     assert.equal((await status()).version, next)
+    await guest.run('cd /var/lib/inxt/.backup-upgrade/before; test -s identity.pem; test ! -e blocks')
     await keepsNotes(notes)
     await guest.reboot()
     await keepsNotes(notes)
@@ -122,13 +131,17 @@ describe('a server with the Debian package', () => {
       `cp /opt/inxt/current/node_modules/inxt/deploy/systemd/inxt-resolver.service /etc/systemd/system
         systemctl enable --now inxt-resolver`,
     )
+    await guest.run('inxt edge backup /var/backups/daily --keep 2 --schedule daily')
+    await guest.run('apt-get remove inxt; systemctl is-enabled inxt-edge')
     await guest.run('apt-get purge inxt; test ! -L /usr/local/bin/inxt')
+    assert.doesNotMatch(await guest.run('systemctl list-timers --all'), /inxt/)
     await refuses(
       'systemctl is-active inxt-resolver || systemctl is-enabled inxt-resolver',
       /^inactive\ndisabled/,
     )
     assert.equal(await mainPid(), '0')
-    await guest.run(`apt-get install ./inxt_${next}_amd64.deb; systemctl enable --now inxt-edge`)
+    await guest.run(`apt-get install ./inxt_${next}_amd64.deb; systemctl start inxt-edge`)
+    assert.match((await guest.attempt(`inxt doctor --roots ${guestAddress}`)).stdout, /inxt-edge is disabled/)
     await keepsNotes(notes)
   })
 })

@@ -102,6 +102,12 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: [...everyEdge, 'overlay', 'registry-contract', 'resolver'],
     usualS: 751,
   },
+  year: {
+    summary: 'an open network lasts a year without its founder, while all its edges are replaced twice',
+    command: 'test/year/main.ts',
+    usualS: 1237,
+    covers: ['cli/commands/edge', 'client/delegation', 'registry-contract', 'resolver', ...everyEdge],
+  },
   soak: {
     summary: 'a team works on a private network under faults, and loses nothing that was confirmed',
     command: 'test/soak/main.ts',
@@ -259,10 +265,17 @@ export const suites: Readonly<Record<string, Suite>> = {
     debian: ['mmdebstrap', 'systemd-container', 'dnsmasq-base'],
   },
   'platforms-upgrade': {
-    summary: 'an upgrade goes back from releases that break HTTPS or origins, but not for a dead origin',
+    summary: 'an upgrade goes back from releases that break HTTPS or origins, and names a dead origin',
     ...platform('upgrade'),
     covers: [...archive, 'client/smoke-test'],
     debian: ['systemd-container'],
+  },
+  linters: {
+    summary: 'lintian, ansible-lint and promtool check the Debian package, the role and the alert rules',
+    command: 'test/linters.ts',
+    preparation: 'test/installation/prepare.ts',
+    covers: ['deploy', 'base/api/edge.ts', 'daemon/admin/prometheus-metrics.ts'],
+    debian: ['lintian', 'ansible-lint', 'prometheus'],
   },
   'platforms-hardhat': {
     summary: 'a network on Hardhat 3, as an OP chain and with other gas prices; a Safe owns the name',
@@ -316,7 +329,13 @@ export const suites: Readonly<Record<string, Suite>> = {
     summary: 'one command restores the service from the backup at a partner',
     command: 'test/partners/recovery.ts',
     usualS: 120,
-    covers: ['services/partners', 'services/backups', 'cli/commands/backups', 'docs/operating/recovery.md'],
+    covers: [
+      'services/partners',
+      'services/backups',
+      'services/recovery',
+      'cli/commands/backups',
+      'docs/operating/recovery.md',
+    ],
   },
   'domain-moves': {
     summary: 'Zonemaster before a delegation, and 60 proxied hosts',

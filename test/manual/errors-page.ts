@@ -24,6 +24,8 @@ Scripts can rely on \`code\` and on the exit code. The texts may change. A bug i
 | 1 | The same command would fail again. |
 | 2 | The network did not answer or confirm in time. Run the same command again. |
 | 3 | Somebody else changed the name at the same time. |
+| 4 | \`inxt network delegation --check\` found records that must change. |
+| 78 | A restore has replaced this edge, so do not start it again. |
 
 The [HTTP API](http-api.md) uses the same codes. This page is generated from \`base/fault.ts\`.
 

@@ -40,6 +40,7 @@ const rows: Record<Exclude<NamedAsLimit, Internal>, Row> & Partial<Record<Number
     'requests to a further one fail',
   ],
   'cache.bytesMax': ['responses of origins in memory', 'the cache evicts'],
+  'store.memoryBytesMax': ['files of sites in memory', 'the cache evicts'],
   'requestLog.bytesMax': ['request log of all sites', 'the largest site loses its oldest lines'],
   'hosting.memoryBytesMax': ['memory of all applications', 'the machine refuses a further one'],
   'hosting.processors': ['cores of all applications', 'the machine refuses a further one'],
@@ -61,7 +62,7 @@ const rows: Record<Exclude<NamedAsLimit, Internal>, Row> & Partial<Record<Number
   'http.handshakesPerClientPerS': ['TLS handshakes of a client', 'the connection is closed'],
   'http.activeResponsesMax': ['concurrent responses', '503'],
   'http.headBytesMax': ['header of a request', '414 or 431'],
-  'http.rateMinBytesPerS': ['lowest speed of a visitor', 'the connection is closed'],
+  'http.rateMinBytesPerS': ['lowest speed of a visitor', 'the response is cut off'],
   'origin.connectionsMax': ['concurrent requests to an origin', 'requests wait'],
   'origin.requestsPerSiteMax': [
     'concurrent requests to the origins of a site',

@@ -23,7 +23,7 @@ const archive = `inxt-${version}-linux-x64.tar.gz`
 await cp(earlierFolder, shared, { recursive: true })
 await cp(join(releasesFolder, archive), join(shared, archive))
 
-// The dry run of a release needs the right to set up a network namespace.
+// The dry run of releases up to 0.7.0 needs the right to set up a network namespace.
 const machine = stack.use(await bootMachine(join(folder, 'server'), shared, { hasContainers: true }))
 await machine.run(`mkdir /opt/inxt; tar -xzf ${installed}.tar.gz -C /opt/inxt
   ln -s /opt/inxt/${installed} /opt/inxt/current; ln -s /opt/inxt/current/bin/inxt /usr/local/bin/inxt`)

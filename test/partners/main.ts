@@ -9,7 +9,7 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { unlessMissing, writeWhole } from '../../base/io/file.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
-import { seedIn } from '../../services/partners/backups/recovery-key.ts'
+import { seedsIn } from '../../services/partners/backups/recovery-key.ts'
 import { providerAddress, recordIn } from '../e2e/domain-lab.ts'
 import { webHost } from '../e2e/https-lab.ts'
 import { stopProcess, until } from '../harness/processes.ts'
@@ -136,6 +136,14 @@ describe('two teams keep each other online', () => {
     await teams.on(team, `domain dns set ${team.domain} note TXT last`)
     expect(team, { note: 'last' })
     await untilCurrent()
+    // The state has the time of its last change.
+    const changedAt = teams.now()
+    await teams.on(team, 'secret set CHANGED app', 'after all other changes')
+    await eventually(
+      'the partner has the state',
+      async () => assert.ok((await teams.partnerOf(team, 'owner')).backup!.stateAt! >= changedAt),
+      60_000,
+    )
   }
 
   async function destroy(team: Team): Promise<void> {
@@ -150,16 +158,18 @@ describe('two teams keep each other online', () => {
     return onServer(team, `edge restore --partner ${otherThan(team).suffix} ${options} ${addresses}`)
   }
 
-  /** Without systemd, the command runs again once the edge has started. */
+  /** Without systemd, the command runs again once the edge has started, and prints the records. */
   async function recover(team: Team): Promise<void> {
     const { domain, suffix } = team
     const hidden = hiddenOf(team)
-    console.log(await restore(team))
+    const unpacked = await restore(team)
+    assert.match(unpacked, /The state of .* is restored/)
+    assert.doesNotMatch(unpacked, /Newer at/)
     team.address = team.spareAddress
     await teams.resume(team)
     const output = await restore(team)
     console.log(output)
-    assert.match(output, new RegExp(`site shop: taken\n +zone ${domain}: taken`))
+    assert.doesNotMatch(output, /Newer at/)
     const [glue, server] = new RegExp(`(\\S+) \\d+ IN A ${team.address}\n`).exec(output)!
     await teams.register(suffix, `${suffix}. NS ${server}\n${glue.replace(/ \d+ IN/, '')}`)
     await visitor.requireServed(expect(team, { isDown: false }))
@@ -206,7 +216,7 @@ describe('two teams keep each other online', () => {
       assert.doesNotMatch(output, /AGE-SECRET-KEY/)
       const shown = await teams.on(team, `partner key ${otherThan(team).suffix}`)
       await teams.lab.namespace.file(`${team.data}.key`, /AGE-SECRET-KEY-\w+\n/.exec(shown)![0])
-      assert.equal(seedIn(await onServer(team, `partner key ${otherThan(team).suffix}`)), seedIn(shown))
+      assert.deepEqual(seedsIn(await onServer(team, `partner key ${otherThan(team).suffix}`)), seedsIn(shown))
       await teams.register(team.domain, `${ownServers(team)}${team.domain}. NS ${partnerServer(team)}.\n`)
     }
     await visitor.requireServed(expected)
@@ -251,7 +261,7 @@ describe('two teams keep each other online', () => {
 
   test('age opens the stored backups, and a new version and record arrive after them', async () => {
     console.log(await onServer(north, `edge backup --partner ${south.suffix}`))
-    const names = await teams.lab.type(`age -d -i north.key south/partner-backups/*/2-*.age | tar -tz`)
+    const names = await teams.lab.type(`age -d -i north.key south/partner-backups/????????/2-*.age | tar -tz`)
     assert.match(names, /data\/identity.pem/)
     assert.doesNotMatch(names, /partner-backups/)
     await changeAfterBackup(north)
@@ -269,7 +279,7 @@ describe('two teams keep each other online', () => {
       const recoveryKey = (await readFile(at(`${team.data}.key`), 'utf8')).trim()
       const keys = [
         Buffer.from(createPrivateKey(pem).export({ format: 'jwk' }).d!, 'base64url'),
-        Buffer.from(seedIn(recoveryKey), 'hex'),
+        Buffer.from(seedsIn(recoveryKey)[0]!, 'hex'),
       ].flatMap(key => [key, key.toString('hex'), key.toString('base64').slice(0, 40)])
       for (const needle of [...Object.values(hiddenOf(team)), pem.split('\n')[1]!, recoveryKey, ...keys])
         assert.deepEqual(pathsWith(files, needle), [], `${needle}`)
@@ -329,7 +339,7 @@ describe('two teams keep each other online', () => {
     await assert.rejects(restore(north, '--key north.key --skip 2'), /has 2 of your backups/)
     // The same archive, encrypted by somebody who knows only the public key.
     const reencrypt = 'age -d -i north.key $f | age -r $(age-keygen -y north.key) >forged && mv forged $f'
-    await teams.lab.type(`f=$(ls south/partner-backups/*/1-*.age) && ${reencrypt}`)
+    await teams.lab.type(`f=$(ls south/partner-backups/????????/1-*.age) && ${reencrypt}`)
     await assert.rejects(restore(north, '--key north.key --skip 1'), /damaged or altered/)
   })
 

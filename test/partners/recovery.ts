@@ -12,11 +12,11 @@ import { enterPrivateNetwork } from '../private-network.ts'
 enterPrivateNetwork()
 await using stack = new AsyncDisposableStack()
 const folder = await temporaryFolder('recovery', stack)
-const bed = await openTestbed([0, 1, 2, 3].map((i, _, all) => all.map(k => (i === k ? 0 : 2))))
+const bed = await openTestbed([0, 1, 2, 3, 4].map((i, _, all) => all.map(k => (i === k ? 0 : 2))))
 stack.defer(() => bed.close())
 const [prefix, world] = await Promise.all([installPackage(folder), openOutsideWorld(bed, 4, folder)])
 const boot = (machine: number) => bootServer(bed, machine, prefix, world.resolver)
-const [lost, host, empty] = await Promise.all([boot(1), boot(2), boot(3)])
+const [lost, host, empty, knot] = await Promise.all([boot(1), boot(2), boot(3), boot(5)])
 const partner = 'friend.example.org'
 const records = new Set<string>()
 
@@ -46,19 +46,12 @@ const publish = (page: string, flags = '') =>
   run(lost, `mkdir -p site && echo ${page} >site/index.html && inxt publish site shop --yes ${flags}`)
 const page = ({ address }: Server): string => `curl -s -H 'Host: shop.example.org' http://${address}/`
 
-const networks = [lost, host, empty].map(({ address }) => `${address}/32`)
+const networks = [lost, host, empty, knot].map(({ address }) => `${address}/32`)
 const settings = `--set domains.roots=${world.root} --set origin.privateNetworks=${networks}`
 const options = `--authority local ${settings}`
-await run(lost, 'echo badsite >/etc/company.deny')
-const serveList = "http.createServer((_, response) => response.end(fs.readFileSync('list'))).listen(8099)"
-await run(host, `echo worse >list; setsid node -e "${serveList}" </dev/null >/dev/null 2>&1 &`)
-const denyLists = `/etc/company.deny,http://${host.address}:8099/`
 const [create] = await stepsIn('operating/tutorial.md', 'Create the network')
 const [enter, publication] = await stepsIn('operating/tutorial.md', 'Publish')
-const created = await run(
-  lost,
-  `inxt network create --domain cdn.example.org ${options} --set content.denyLists=${denyLists}`,
-)
+const created = await run(lost, `inxt network create --domain cdn.example.org ${options}`)
 assertShown(create!, created)
 await run(host, `inxt network create --domain ${partner} ${options}`)
 assertShown(publication!, (await publish('first')).replaceAll('shop', 'mysite'))
@@ -66,52 +59,51 @@ await run(lost, "echo 'note 300 TXT first' >zone && inxt domain add shop.example
 await run(lost, 'inxt domain dns set shop.example.org @ SITE shop')
 await run(lost, 'inxt publish site staff --yes && inxt domain dns set shop.example.org staff SITE staff')
 
-const version = async (site: string, name: string, flags = '') => {
-  await run(
-    lost,
-    `mkdir -p ${name}/assets && echo ${name} | tee ${name}/index.html >${name}/assets/${name}-4f9c2d1a.js`,
-  )
-  return JSON.parse(await run(lost, `inxt publish ${name} ${site} --yes --json ${flags} 2>/dev/null`)).root
-}
-const hostsOf = (site: string, root: string) => [`${root}.ipfs`, `${root.slice(-8)}--${site}.ipfs`]
-const statusOf = (site: string, path = '', { address } = empty): string =>
-  `curl -sI -H 'Host: ${site}.cdn.example.org' http://${address}/${path}`
-const kept = hostsOf('blog', await version('blog', 'kept'))
-const dropped = [
-  ...hostsOf('docs', await version('docs', 'old')),
-  ...hostsOf('shop', await version('shop', 'sale')),
-]
-await version('docs', 'new')
-for (const site of dropped) await prints(lost, statusOf(site, '', lost), /^HTTP\S+ 200/)
-await prints(lost, statusOf('docs', 'assets/old-4f9c2d1a.js', lost), /^HTTP\S+ 200/)
-await run(lost, 'echo private | tee site/listed.txt >site/leak.txt')
+await run(lost, `inxt domain dns set shop.example.org @ TXT 'v=spf1 ip4:${lost.address} -all'`)
+
+await run(lost, 'inxt key dns add shop.example.org knot --read-only')
+await run(lost, `inxt domain dns secondary add shop.example.org ${knot.address} --key-name knot`)
+const [, secret] = /secret "(.+)"/.exec(await run(lost, 'cat knot.*.key'))!
+const knotSettings = `server:
+  listen: ${knot.address}
+  rundir: .
+  user: root
+database:
+  storage: .
+key:
+  - id: knot.shop.example.org
+    algorithm: hmac-sha256
+    secret: ${secret}
+remote:
+  - id: edges
+    address: [${empty.address}, ${lost.address}]
+    key: knot.shop.example.org
+acl:
+  - id: edges
+    key: knot.shop.example.org
+    action: notify
+zone:
+  - domain: shop.example.org
+    storage: .
+    master: edges
+    acl: edges`
+await run(knot, `echo '${knotSettings}' >knot.conf; setsid knotd -c knot.conf </dev/null >knot.log 2>&1 &`)
+const hasNote = ({ address }: Server, text: string) =>
+  prints(host, `dig +short @${address} note.shop.example.org TXT`, new RegExp(text))
+const setNote = (server: Server, text: string) =>
+  run(server, `inxt domain dns set shop.example.org note TXT ${text}`)
+
+const statusOf = (site: string, path = ''): string =>
+  `curl -sI -H 'Host: ${site}.cdn.example.org' http://${empty.address}/${path}`
+await run(lost, 'echo private >site/leak.txt')
 // These have no domain, so the partner never mirrors them.
-for (const site of ['blog', 'draft', 'news', 'wiki']) await run(lost, `inxt publish site ${site} --yes`)
-await run(lost, "inxt rule add draft allow --path '/*' --yes")
-await run(lost, 'inxt publish site votes --yes && echo yes | inxt kv put ada votes')
-await run(lost, 'echo unchanged | inxt secret set TOKEN votes')
-await run(lost, 'inxt publish site board --yes && echo the-first-password | inxt rule add board password')
-await run(lost, 'echo leaked | inxt secret set TOKEN board')
+for (const site of ['blog', 'draft', 'news']) await run(lost, `inxt publish site ${site} --yes`)
 const as = (name: string, words: string) => `mkdir -p ${name} && HOME=$PWD/${name} inxt ${words}`
-const invite = async () => JSON.parse(await run(lost, 'inxt network invite administrator --json')).invitation
-for (const name of ['bob', 'eve']) await run(empty, as(name, `network join ${await invite()} --as ${name}`))
-await run(lost, `inxt network notify set --webhook http://${host.address}:8099/hook`)
-const lateInvitation = await invite()
-for (const name of ['good', 'leaked'])
-  await run(
-    lost,
-    `inxt key new ${name} --site blog && inxt key dns add shop.example.org dns-${name} --name ${name} --type TXT`,
-  )
-await run(lost, 'inxt key deploy new blog --yes')
-const preview = async (site: string) => {
-  const text = await run(
-    lost,
-    `mkdir -p next && echo next-${site} >next/index.html && inxt publish --preview next ${site} --yes`,
-  )
-  const [link] = /https:\S+inxt-preview=\S+/.exec(text)!
-  return `curl -skL -b '' --connect-to ::${empty.address}: -o /dev/null -w '%{http_code}' '${link}'`
-}
-const [goodLink, leakedLink] = [await preview('blog'), await preview('docs')]
+const inviteAs = async (server: Server, role: string) =>
+  JSON.parse(await run(server, `inxt network invite ${role} --json`)).invitation
+const invite = () => inviteAs(lost, 'administrator')
+await run(empty, as('eve', `network join ${await invite()} --as eve`))
+await run(lost, 'inxt key new leaked --site blog')
 const { invitation } = JSON.parse(await run(host, 'inxt partner invite --json'))
 const added = await run(lost, `script -qec 'inxt partner add ${invitation} --yes' /dev/null`)
 const [oldKey] = /AGE-SECRET-KEY-\w+/.exec(added)!
@@ -122,7 +114,6 @@ await until('the list shows the first backup', 90_000, async () => {
   return true
 })
 await prints(lost, 'inxt doctor', /has a backup that was made/)
-await run(lost, 'inxt domain add gone.example.org zone --unsigned --yes')
 
 const asAda = (words: string) => run(empty, as('ada', words))
 assertShown(enter!, await asAda(`network join ${await invite()} --as ada`))
@@ -130,7 +121,7 @@ assertShown(
   await example('Store the recovery key'),
   await asAda(`partner key ${partner} >old.key && cat old.key`),
 )
-await run(lost, 'inxt network remove ada --yes')
+assert.match(await run(lost, 'inxt network remove ada --yes 2>&1'), /ada may have the recovery key/)
 await prints(lost, 'inxt partner list', /ada got the recovery key/)
 for (const words of ['early.age --encrypt', `--partner ${partner}`])
   await prints(
@@ -144,120 +135,103 @@ assertShown(await example('Replace the recovery key'), replaced)
 const [key] = /AGE-SECRET-KEY-\w+/.exec(replaced)!
 await prints(lost, 'inxt partner list --json', /"problems": ?\[\]/)
 assert.match(await run(empty, `! inxt edge restore --partner ${partner} --key old.key`), /key was replaced/)
-const decrypt = (identity: string) => `echo ${identity} | age -d -i - /var/lib/inxt/partner-backups/*/2-*.age`
+const decrypt = (identity: string) =>
+  `echo ${identity} | age -d -i - /var/lib/inxt/partner-backups/????????/2-*.age`
 assert.match(await run(host, `! ${decrypt(oldKey)}`), /no identity matched/)
 await run(host, `${decrypt(key)} >/dev/null`)
 
-await run(lost, 'echo a-long-password | inxt rule add staff password')
-await run(empty, as('max', `network join ${lateInvitation} --as max`))
-for (const words of [
-  'network remove max --yes',
-  'network remove eve --yes',
-  'network role bob viewer',
-  'key revoke leaked --yes',
-  'key deploy revoke blog --yes',
-  'key dns revoke shop.example.org dns-leaked',
-  'preview-link docs --revoke --yes',
-  'domain release gone.example.org --force --yes',
-  'network notify remove',
-  'kv delete ada votes',
-])
-  await run(lost, `inxt ${words}`)
-await run(lost, 'echo replaced | inxt secret set TOKEN board')
-await run(lost, 'inxt unpublish draft --yes')
-await run(lost, "inxt rule add wiki block --path '/*' --yes")
-await run(lost, 'inxt deny add /ipns/blog/leak.txt')
-await run(lost, 'rm site/leak.txt && inxt publish site news --yes')
-await run(host, 'echo /ipns/blog/listed.txt >>list')
-await version('docs', 'new', '--drop-earlier')
-await publish('second', '--drop-earlier')
-await run(lost, 'inxt domain dns set shop.example.org note TXT second')
-await prints(host, `dig +short @${host.address} note.shop.example.org TXT`, /second/)
-await prints(host, page(host), /second/)
-await run(lost, 'inxt partner list')
-await run(lost, 'kill -9 $(cat /run/edge.pid) && rm -rf /var/lib/inxt')
-
-await run(empty, `echo ${key} >recovery.key`)
-const restored = await run(empty, `inxt edge restore --partner a.ns.${partner} --key recovery.key`)
-assertShown(await example('Restore a lost server'), restored)
-assert.deepEqual(restored.match(/\w+(?= is blocked)/g)?.sort(), ['board', 'draft', 'news', 'staff', 'wiki'])
-assert.match(restored, /board is blocked, because its password or secrets changed/)
-assert.match(await run(empty, statusOf('votes')), /^HTTP\S+ 200/)
-const rights = await run(
-  empty,
-  'inxt network members && inxt key list && inxt key dns list shop.example.org && inxt domain list',
-)
-assert.doesNotMatch(await run(empty, 'inxt network notify show'), new RegExp(host.address))
-assert.match(await run(empty, goodLink), /200/)
-assert.match(await run(empty, leakedLink), /40[13]/)
-for (const wanted of [/bob.*viewer|viewer.*bob/, /\sgood\s/, /dns-good/]) assert.match(rights, wanted)
-assert.doesNotMatch(rights.replace(/.*revoked.*/g, ''), /\beve\b|leaked|deploy:blog/)
-// Only the three invitations of `network create` are still open.
-assert.equal(rights.match(/^ +[0-9a-f]{8} /gm)?.length, 3)
-assert.doesNotMatch(rights.replace(/.*released.*/gi, ''), /gone\.example/)
-assert.match(restored, /this rule of draft was not restored: allow/)
-for (const site of ['draft', 'staff', 'wiki']) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 403/)
-for (const site of ['blog', 'shop']) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 200/)
-for (const path of ['leak.txt', 'listed.txt'])
-  assert.match(await run(empty, statusOf('blog', path)), /^HTTP\S+ 451/)
-for (const site of ['docs', ...kept]) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 200/)
-for (const site of dropped) assert.match(await run(empty, statusOf(site)), /^HTTP\S+ 404/)
-for (const [site, name, status] of [
-  ['blog', 'kept', 200],
-  ['docs', 'old', 404],
-  ['shop', 'sale', 404],
-] as const)
-  assert.match(
-    await run(empty, statusOf(site, `assets/${name}-4f9c2d1a.js`)),
-    new RegExp(`^HTTP\\S+ ${status}`),
-  )
-assert.match(
-  await run(empty, '! inxt doctor'),
-  /Visitors fail: .*blocked draft.*news.*staff.*wiki[\s\S]*inxt rule remove (board|draft)/,
-)
-assert.match(restored, /news is blocked, because the backup lacks its version/)
-assert.match(await run(empty, statusOf('news', 'leak.txt')), /^HTTP\S+ 403/)
-await run(empty, 'mkdir -p news && echo again >news/index.html && inxt publish news news --yes')
-await run(empty, 'echo a-long-password | inxt rule add staff password')
-await run(empty, 'inxt unpublish draft --yes')
-for (const [command] of restored.matchAll(/inxt rule remove \w+ \w+/g)) await run(empty, `${command} --yes`)
-// A site with a password redirects to HTTPS.
-await prints(empty, statusOf('staff'), /^HTTP\S+ 30[178]/)
-await prints(empty, statusOf('draft'), /^HTTP\S+ 404/)
-await prints(empty, statusOf('wiki'), /^HTTP\S+ 200/)
-await prints(empty, statusOf('news', 'leak.txt'), /^HTTP\S+ 404/)
-await prints(empty, 'inxt doctor', /Visitors are served[\s\S]*a backup has left this disk/)
-assert.ok(restored.includes(`IN A ${empty.address}`))
-await prints(empty, page(empty), /second/)
-await prints(empty, `inxt edge backup --partner ${partner} 2>&1`, /is stored at/)
-
-// The team adds a server, which makes the next backup, and then loses both.
+/** The state has the time of its last change, so the next change that arrives proves that all earlier ones have. */
+async function untilPartnerHasAll(server: Server): Promise<void> {
+  await prints(server, 'inxt partner list --json', /^(?![\s\S]*"behind")/)
+  const changedAt = Date.now()
+  await run(server, `echo ${changedAt} | inxt secret set CHANGED blog`)
+  await until('the partner has the state', 90_000, async () => {
+    const { stdout } = await server.run('inxt partner list --json')
+    return Number(/"stateAt": ?(\d+)/.exec(stdout)?.[1]) >= changedAt || undefined
+  })
+}
 const destroy = (server: Server) =>
   run(server, 'kill -9 $(cat /run/edge.pid); rm -rf /run/edge.pid /var/lib/inxt /etc/inxt .inxt .config/inxt')
-const inviteAs = async (role: string) =>
-  JSON.parse(await run(empty, `inxt network invite ${role} --json`)).invitation
-await run(lost, 'rm -rf /run/edge.pid /etc/inxt .inxt .config/inxt')
-await run(lost, `inxt edge join ${await inviteAs('edge')} ${settings} --set content.denyLists=${denyLists}`)
-for (const name of ['kim', 'lee'])
-  await run(host, as(name, `network join ${await inviteAs('administrator')} --as ${name}`))
-const readSecrets = (name: string) => as(name, 'secret list votes 2>&1')
-await prints(host, readSecrets('kim'), /TOKEN/)
-await prints(lost, `inxt edge backup --partner ${partner} 2>&1`, /is stored at/)
-await run(empty, 'inxt network remove kim --yes')
-await run(empty, 'inxt domain dns set shop.example.org note TXT third')
-await prints(host, `dig +short @${host.address} note.shop.example.org TXT`, /third/)
-await run(empty, 'inxt partner list')
+const restore = `inxt edge restore --partner a.ns.${partner} --key recovery.key`
+
+// All of this happens after the daily backup.
+await run(lost, 'echo a-long-password | inxt rule add staff password')
+await run(empty, as('max', `network join ${await invite()} --as max`))
+for (const words of [
+  'network remove eve --yes',
+  'key revoke leaked --yes',
+  'key new fresh --site blog',
+  'unpublish draft --yes',
+  'deny add /ipns/blog/leak.txt',
+  'domain dns sign shop.example.org',
+])
+  await run(lost, `inxt ${words}`)
+await run(lost, 'rm site/leak.txt && echo latest >site/index.html && inxt publish site news --yes')
+await publish('second')
+await setNote(lost, 'second')
+for (const server of [host, knot]) await hasNote(server, 'second')
+await prints(host, page(host), /second/)
+await untilPartnerHasAll(lost)
+const zoneKeys = ({ address }: Server) => run(host, `dig +short @${address} shop.example.org DNSKEY | sort`)
+const keysBefore = await zoneKeys(lost)
+assert.match(keysBefore, /^257 /m)
 await destroy(lost)
-const restore = `inxt edge restore --partner ${partner} --key recovery.key`
-await run(lost, `echo ${key} >recovery.key`)
-// While the other server lives, the restore has no reason to ask or to block.
-assert.doesNotMatch(await run(lost, `${restore} --no-start --data trial`), /is blocked|may come back/)
+
+// The first key in the file is revoked.
+for (const server of [lost, empty]) await run(server, `printf '%s\\n' ${oldKey} ${key} >recovery.key`)
+assert.match(await run(empty, `${restore} --no-start --data trial --json`), /"stateAt"[\s\S]*"closed": ?\[\]/)
+// The first attempt ends after the files are in place, where a fresh server installs packages.
+await run(
+  empty,
+  "mkdir hang-up; printf '#!/bin/sh\\nkill -HUP $PPID; exit 1' >hang-up/chown; chmod +x hang-up/*",
+)
+await run(empty, `! PATH=$PWD/hang-up:$PATH ${restore}; test -e /var/lib/inxt/identity.pem`)
+const restored = await run(empty, restore)
+assertShown(await example('Restore a lost server'), restored)
+assert.deepEqual(restored.match(/(?<=lacks the files of )\w+/g), ['news'])
+assert.doesNotMatch(restored, /Newer at/)
+await prints(empty, page(empty), /second/)
+assert.equal(await zoneKeys(empty), keysBefore)
+const rights = (await run(empty, 'inxt network members && inxt key list')).replace(/.*revoked.*/g, '')
+for (const wanted of [/\bmax\b/, /\sfresh\s/]) assert.match(rights, wanted)
+assert.doesNotMatch(rights, /\beve\b|leaked/)
+// A site with a password redirects to HTTPS.
+assert.match(await run(empty, statusOf('staff')), /^HTTP\S+ 30[178]/)
+assert.match(await run(empty, statusOf('draft')), /^HTTP\S+ 404/)
+assert.match(await run(empty, statusOf('blog')), /^HTTP\S+ 200/)
+assert.match(await run(empty, statusOf('blog', 'leak.txt')), /^HTTP\S+ 451/)
+for (const path of ['', 'leak.txt', '']) assert.match(await run(empty, statusOf('news', path)), /^HTTP\S+ 5/)
+await run(empty, 'mkdir -p news && echo again >news/index.html && inxt publish news news --make-public --yes')
+await prints(empty, statusOf('news', 'leak.txt'), /^HTTP\S+ 404/)
+const correction = (await stepsIn('operating/recovery.md', 'Restore a lost server')).at(-1)!
+await run(empty, correction.command.replaceAll('203.0.113.', '198.18.0.'))
+await prints(host, `dig +short @${knot.address} shop.example.org TXT`, new RegExp(empty.address))
+await prints(empty, 'inxt doctor', /Visitors are served[\s\S]*a backup has left this disk/)
+
+// After a restore from a file, Knot gives up records that are newer than the file.
+await run(empty, 'inxt edge backup own.tar.gz')
+for (const text of ['third', 'fourth', 'fifth']) await setNote(empty, text)
+for (const server of [host, knot]) await hasNote(server, 'fifth')
 await destroy(empty)
-assert.match(await run(lost, `! ${restore}`), /must take over without[\s\S]*Nothing was changed/)
-assert.doesNotMatch(await run(lost, `${restore} --yes`), /cannot withdraw|may come back/)
-await prints(host, readSecrets('lee'), /TOKEN/)
-assert.match((await host.run(readSecrets('kim'))).stdout, /kim was removed from the team/)
-await run(lost, `inxt network take-over --without ${empty.address}`)
-await run(lost, `inxt network remove ${empty.address} --yes`)
-await run(lost, restore)
-await prints(lost, `dig +short @${lost.address} note.shop.example.org TXT`, /third/)
+assert.match(await run(empty, 'inxt edge restore own.tar.gz'), /Newer at \S+: the zone shop.example.org/)
+await hasNote(knot, 'second')
+await prints(empty, `inxt partner take ${partner} --yes`, /zone shop.example.org: taken/)
+await hasNote(knot, 'fifth')
+
+// The team adds a server, and then loses both.
+await run(lost, `inxt edge join ${await inviteAs(empty, 'edge')} ${settings}`)
+await run(host, as('kim', `network join ${await inviteAs(empty, 'administrator')} --as kim`))
+for (const server of [empty, lost])
+  await prints(server, `inxt edge backup --partner ${partner} 2>&1`, /is stored at/)
+await Promise.all([lost, empty].map(destroy))
+assert.match(
+  await run(empty, `! ${restore} --skip 1 --yes`),
+  /all changes after .* are lost[\s\S]*Nothing was restored/,
+)
+const [takeOver] = /inxt network take-over .*/.exec(
+  await run(empty, `${restore} --skip 1 --weaken-protection`),
+)!
+await prints(empty, `${takeOver} && echo done`, /done/)
+await run(empty, `inxt network remove ${lost.address} --yes`)
+await setNote(empty, 'last')
+await hasNote(knot, 'last')

@@ -51,6 +51,7 @@ export class Teams {
   /** The records in `com`, by their subject. */
   readonly #registered = new Map([[north.domain, oldDelegation]])
   #resolvers: ChildProcess[] = []
+  #aheadMs = 0
 
   private constructor(lab: DomainLab, stack: AsyncDisposableStack) {
     this.lab = lab
@@ -84,8 +85,14 @@ export class Teams {
     return this.lab.setParent([...this.#registered.values()].join(''))
   }
 
+  /** The date at the edges. */
+  now(): number {
+    return Date.now() + this.#aheadMs
+  }
+
   /** Pebble and OpenSSL keep the real time. */
   async setClock(aheadMs: number): Promise<void> {
+    this.#aheadMs = aheadMs
     await Promise.all(this.#resolvers.map(resolver => stopProcess(resolver)))
     await this.lab.type(`echo ${aheadMs} >clock.new && mv clock.new clock`)
     const addresses = [resolverAddress, authorityResolver]

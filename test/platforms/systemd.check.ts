@@ -26,18 +26,16 @@ describe('under systemd', () => {
   let machines = 0
   const shared = (path = ''): string => join(folder, 'shared', path)
 
-  /** Runs the commands of a section of the manual, except those that `skipped` matches. */
-  async function follow(page: string, section: string, address = '127.0.0.2', skipped = /^$/): Promise<void> {
+  /** Runs the commands of a section of the manual. */
+  async function follow(page: string, section: string, address = '127.0.0.2'): Promise<void> {
     const lines = await commandsIn(page, section)
-    for (const line of lines.filter(one => !skipped.test(one))) {
+    for (const line of lines) {
       const command = line
         .replaceAll('sudo ', '')
         .replaceAll('inxt-0.7.0-linux-x64', releaseName(process.arch))
         .replace('$(npm root -g)', '/opt/inxt/current/node_modules')
-        .replace('network add inxt.example.org', 'network add 31337-network.json')
         .replace('203.0.113.7', address)
-      // The wallet of a new edge is empty.
-      await (command.startsWith('inxt edge init') ? machine.attempt(command) : machine.run(command))
+      await machine.run(command)
     }
   }
 
@@ -76,14 +74,19 @@ describe('under systemd', () => {
   after(() => stack.disposeAsync())
 
   test('the edge runs functions at the ports of the Internet', async () => {
-    await follow('open-networks/edges.md', 'Configure', '127.0.0.2', /wallet fund|doctor/)
-    const { address } = JSON.parse(await machine.run('cat /var/lib/inxt/operator.json'))
-    await machine.run('inxt network use example')
-    for (const currency of ['inxt', 'eth'])
-      await machine.run(
-        `inxt wallet send 0x${address} 1000 --currency ${currency} --wallet renewal-wallet.json --yes`,
-      )
-    await follow('open-networks/edges.md', 'Start', '', /inxt doctor/)
+    const joining = 'inxt edge join 31337-network.json --address 127.0.0.2'
+    const send = (currency: string): string =>
+      `inxt wallet send $wallet 1000 --currency ${currency} --wallet renewal-wallet.json --yes`
+    await machine.run(
+      `${joining} > joining.txt & until grep -q Waiting joining.txt; do kill -0 $! || exit 1; sleep 1; done; ` +
+        `wallet=$(grep -om1 '0x[0-9a-f]*' joining.txt); ${send('inxt')} && ${send('eth')} && wait $!`,
+    )
+    assert.match(await machine.run('cat joining.txt'), /This server is an edge of inxt\. Back up/)
+    const started = 'systemctl show -p InvocationID inxt-edge'
+    const before = await machine.run(started)
+    for (const again of [joining, 'inxt edge join'])
+      assert.match(await machine.run(again), /Nothing was changed/)
+    assert.equal(await machine.run(started), before)
     await machine.run('inxt publish site mysite --wallet renewal-wallet.json --yes')
     await functionAt('127.0.0.2', 'mysite.inxt')
     assert.match(await machine.run('inxt doctor'), /✔ add-ons/)

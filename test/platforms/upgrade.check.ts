@@ -63,7 +63,6 @@ describe('an upgrade under systemd', () => {
       shared('site/functions/index.js'),
       "export default { fetch: () => new Response('hello') }",
     )
-    // The dry run of a release needs the right to set up a network namespace.
     machine = stack.use(
       await bootMachine(join(folder, 'server'), join(folder, 'shared'), { hasContainers: true }),
     )
@@ -92,7 +91,7 @@ describe('an upgrade under systemd', () => {
       /breaks a page that worked before:\s+front\.cdn\.example\.org\/ answers 502/,
     ))
 
-  test('keeps a good release although an origin dies meanwhile', async () => {
+  test('names an origin that dies meanwhile, and then succeeds without its pages', async () => {
     const upgrading = upgradeWith(`sed -i '1a # next' bin/inxt`)
     await until(
       'the release is selected',
@@ -100,8 +99,8 @@ describe('an upgrade under systemd', () => {
       async () => (await current()) !== '/opt/inxt/first' || undefined,
     )
     origin.close().closeAllConnections()
-    const { code, stdout } = await upgrading
-    assert.match(stdout, /fail with the earlier release too.*front\.cdn\.example\.org\/ answers 502/s)
+    assert.match((await upgrading).stdout, /But front\.cdn\.example\.org\/ answers 502.*there too/s)
+    const { code, stdout } = await upgradeWith(`sed -i '1a # next' bin/inxt`)
     assert.equal(code, 0, stdout)
     assert.match(await current(), /release-/)
     await requireServed('program')

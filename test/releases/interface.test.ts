@@ -12,13 +12,21 @@ import { describeExports, describeRoutes, signatureOf } from './describe-interfa
 import { commandFor } from './parse-command.ts'
 import { readRecorded, readRows, releasesWith } from './recordings.ts'
 
+const backupFolder = 'edge upgrade --backup-folder<>="/var/backups/inxt"'
+
 /** Differences that break no script, each with its reason. */
 const accepted: Readonly<Record<string, readonly string[]>> = {
   // The option remains, and the command chooses its default (client/team/usual-invitation.ts).
   '0.3.0 commands': ['network invite --uses<>=20'],
-  // Higher limits.
-  '0.4.0 settings': ['http.headBytesMax=81920', 'functions.processesMax=64'],
-  '0.5.0 settings': ['http.headBytesMax=81920'],
+  // The option remains. Without it, the edge saves its data by itself, which a half-full disk has room for.
+  '0.5.0 commands': [backupFolder],
+  '0.6.0 commands': [backupFolder],
+  '0.7.0 commands': [backupFolder],
+  // Higher limits, and no guessed lifetimes, which disclosed personal responses.
+  '0.4.0 settings': ['http.headBytesMax=81920', 'cache.heuristicPercent=0', 'functions.processesMax=64'],
+  '0.5.0 settings': ['http.headBytesMax=81920', 'cache.heuristicPercent=0'],
+  '0.6.0 settings': ['cache.heuristicPercent=0'],
+  '0.7.0 settings': ['cache.heuristicPercent=0'],
 }
 
 /** The arguments of commands that accept only certain words. */

@@ -40,20 +40,22 @@ export const otherPaths = {
     /inxt/chain/repair`),
   'only for partners': paths(`
     /inxt/partner/accept /inxt/partner/key /inxt/partner/sync /inxt/partner/zones /inxt/partner/zones/<domain>
-    /inxt/partner/blocks/<cid> /inxt/partner/backups /inxt/partner/backups/write /inxt/partner/backups/read`),
+    /inxt/partner/blocks/<cid> /inxt/partner/backups /inxt/partner/backups/write /inxt/partner/backups/read
+    /inxt/partner/state/write /inxt/partner/state/read`),
   'the request has a signature or a secret': paths(`
     /nic/update /inxt/following/<name>/note /inxt/handover/<name> /v1/apps/<name>/orders
     /inxt/versions/<name> /inxt/services /inxt/carried/<host> /inxt/sessions/<ticket> /inxt/visits
     /inxt/partner/sites/<site>/<cid>`),
   'public, about the edges': paths(`
     /.well-known/inxt-network.json /inxt/edges /inxt/ports /inxt/load /inxt/supply /inxt/pinned
-    /v1/machines /routing/v1/peers/<id> /inxt/partner/ready`),
+    /v1/machines /routing/v1/peers/<id> /inxt/partner/ready /inxt/partner/epochs`),
   'public, about a name or a hash that the caller knows': paths(`
     /inxt/dns /inxt/probe /inxt/why /inxt/receipts/<name> /inxt/following/<name> /inxt/domains/<domain>/delegation
     /v1/apps/<name> /inxt/apps/<name> /inxt/apps/<name>/volumes/<hash> /v1/services/<domain>
     /v1/services/<domain>/<type> /inxt/holders/<cid> /routing/v1/providers/<cid>
-    /inxt/partner/challenges/<host>`),
+    /inxt/partner/challenges/<host> /inxt/stores/<name>/check`),
   'only in open networks': paths(`
-    /inxt/statement /inxt/usage-reports /inxt/vouchers /inxt/witness /inxt/witness/digests /inxt/witness/names`),
+    /inxt/statement /inxt/usage-reports /inxt/vouchers /inxt/witness /inxt/witness/digests /inxt/witness/names
+    /inxt/admitted-edges`),
   'public if the operator announces sites to indexers': ['/ipni/v1/ad/<cid>'],
 }

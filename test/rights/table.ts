@@ -329,6 +329,7 @@ export const otherCommands = {
     'network deploy',
     'powers',
     'treasury',
+    'shop',
   ],
 } as const
 

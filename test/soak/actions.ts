@@ -188,7 +188,11 @@ function forSite(
 const isSet = (value: string | undefined): boolean => value !== undefined && value !== absent
 
 /** Returns a new version of the site, and its folder on the laptop. */
-function newVersion(soak: Soak, site: Site, migrations?: Migrations): [version: string, folder: string] {
+export function newVersion(
+  soak: Soak,
+  site: Site,
+  migrations?: Migrations,
+): [version: string, folder: string] {
   const version = soak.unique('v')
   writeVersion(join(soak.network.laptop.mountPoint, 'home', site.name), site.kind, version, migrations)
   site.uploads++

@@ -8,13 +8,12 @@ import { delay } from '../../base/io/clock.ts'
 import { until } from '../harness/processes.ts'
 
 const run = promisify(execFile)
-const diskBytes = 1024 ** 3
 const refillMs = 300
 /** EXT4_IOC_SHUTDOWN with EXT4_GOING_FLAGS_NOLOGFLUSH (ext4(5)): nothing more is written, not even the journal. */
 const shutDown = `import fcntl, os, struct, sys
 fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587D, struct.pack('I', 2))`
 
-export async function formatDisk(image: string): Promise<void> {
+export async function formatDisk(image: string, diskBytes: number): Promise<void> {
   await writeFile(image, '')
   await truncate(image, diskBytes)
   await run('mkfs.ext4', ['-q', '-m', '0', '-J', 'size=16', '-E', 'assume_storage_prezeroed=1', image])

@@ -36,8 +36,11 @@ export async function requireTrueVerdict(soak: Soak): Promise<void> {
   if (server === undefined) return
   const before = await tryNetwork(soak)
   const report = await runDoctor(soak, server)
+  // The visitor tries only a few sites, which may not need the store that has failed.
+  const isOfStore =
+    report.checks.find(one => one.state === 'failed' && one.affects === 'readers')?.name === 'store'
   const isWrong = (kind: keyof Working, working: Working): boolean =>
-    working[kind] === (report.verdict[kind].state === 'failed')
+    !(kind === 'readers' && isOfStore) && working[kind] === (report.verdict[kind].state === 'failed')
   const doubted = (['readers', 'changes'] as const).filter(kind => isWrong(kind, before))
   if (doubted.length === 0) return soak.count('verdicts of doctor during a fault')
   const after = await tryNetwork(soak)

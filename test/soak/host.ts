@@ -9,6 +9,7 @@ import { withSettings } from '../../config/edit-settings.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { bootServer, type Server } from '../bed/servers.ts'
 import type { Testbed } from '../bed/testbed.ts'
+import type { MemoryGroup } from '../capacity/memory-group.ts'
 import { type Ran, until } from '../harness/processes.ts'
 import { dropCache, formatDisk, snapshotDisk, untilUnmounted } from './disk.ts'
 import { controlGroupsOf, machineOf, processesWith } from './machine-processes.ts'
@@ -21,12 +22,15 @@ export interface Premises {
   readonly disks: string
   readonly logs: string
   readonly hasContainers: boolean
+  readonly diskBytes: number
 }
 
 const settingsFile = '/etc/inxt/edge.json'
 
 export class Host {
   readonly machine: number
+  /** Limits the service and the commands together. */
+  readonly memory: MemoryGroup | undefined
   address: string
   boots = 0
   /** How often the disk has returned to a snapshot. */
@@ -35,8 +39,9 @@ export class Host {
   readonly #image: string
   #server: Server | undefined
 
-  constructor(premises: Premises, machine: number) {
+  constructor(premises: Premises, machine: number, memory?: MemoryGroup) {
     this.machine = machine
+    this.memory = memory
     this.address = premises.bed.address(machine)
     this.#premises = premises
     this.#image = join(premises.disks, `${machine}.img`)
@@ -97,7 +102,7 @@ export class Host {
   /** Boots from an empty disk. */
   async install(): Promise<void> {
     await this.cutPower()
-    await formatDisk(this.#image)
+    await formatDisk(this.#image, this.#premises.diskBytes)
     await this.boot()
   }
 
@@ -107,7 +112,13 @@ export class Host {
       'NODE_OPTIONS=--import=/usr/local/soak/shift-clock.mjs',
       `INXT_TEST_CLOCK=/usr/local/soak/${this}.clock`,
     ]
-    const options = { disk: this.#image, logs: this.#logs, variables, hasContainers }
+    const options = {
+      disk: this.#image,
+      logs: this.#logs,
+      variables,
+      hasContainers,
+      wrapper: this.memory?.inside,
+    }
     this.boots++
     bed.setLink(this.machine, 'up')
     this.#server = await bootServer(bed, this.machine, prefix, resolver, options)

@@ -1,5 +1,5 @@
 // `npm run test:long -- soak [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--sites N] [--names N]
-// [--each] [--application] [--partner] [--keep-going]`: a team uses a private network while faults strike it
+// [--each] [--application] [--partner] [--small] [--keep-going]`: a team uses a private network while faults strike it
 // (docs/internals/soak.md). The exit code is 1 after a violation.
 
 import { randomInt } from 'node:crypto'
@@ -21,6 +21,7 @@ const { values } = parseArgs({
     'keep-going': { type: 'boolean', default: false },
     application: { type: 'boolean', default: false },
     partner: { type: 'boolean', default: false },
+    small: { type: 'boolean', default: false },
     sites: { type: 'string', default: '5' },
     names: { type: 'string', default: '0' },
   },
@@ -28,7 +29,8 @@ const { values } = parseArgs({
 process.env['PATH'] = searchPath
 enterPrivateNetwork()
 await exitAfter(() => {
-  const missing = soakMissing(values.application) || toolsMissing('nginx')
+  const missing =
+    soakMissing(values.application) || toolsMissing('nginx', ...(values.partner ? (['knotd'] as const) : []))
   if (missing) throw new Error(`The soak test ${missing}.`)
   useBuild()
   console.log(`Servers: ${values.servers}. Seed: ${values.seed}.`)
@@ -42,12 +44,13 @@ await exitAfter(() => {
     servers: wholeNumber('servers', values.servers),
     sites: wholeNumber('sites', values.sites),
     names: wholeNumber('names', values.names),
-    hasRestores: true,
-    variesThreads: true,
+    hasRestores: !values.small,
+    variesThreads: !values.small,
     hasThefts: true,
     changesRules: true,
-    breaksSites: true,
+    breaksSites: !values.small,
     hasApplication: values.application,
     hasPartner: values.partner,
+    isSmall: values.small,
   })
 })

@@ -48,6 +48,12 @@ export class Fact {
     return outcome
   }
 
+  /** The only server is lost, with the commands that it had not finished. Its successor has one of these values. */
+  rewind(values: ReadonlySet<string>): void {
+    this.possible = values
+    this.#open.clear()
+  }
+
   /** Takes the value of each edge, by its name. Returns what is wrong with them, or undefined. */
   judge(served: ReadonlyMap<string, string>): string | undefined {
     const values = new Set(served.values())

@@ -8,11 +8,13 @@ import { dirname, join } from 'node:path'
 import { chainApi } from '../../base/api/chain.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
+import { gib, mib } from '../../config/setting-definition.ts'
 import { parseEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import { needsGlue } from '../../registry-contract/names/name-servers.ts'
 import { type OutsideWorld, openOutsideWorld } from '../bed/outside-world.ts'
 import { installPackage } from '../bed/servers.ts'
 import { openTestbed, type Testbed, testbedMissing } from '../bed/testbed.ts'
+import { MemoryGroup } from '../capacity/memory-group.ts'
 import { containerTools } from '../e2e/container-image.ts'
 import { writeNotesApplication } from '../e2e/notes-image.ts'
 import { temporaryFolder } from '../harness/place.ts'
@@ -46,7 +48,7 @@ const quickSettings = [
  * By default, unbound keeps name servers for a day, and avoids a silent one for 15 minutes. After all of them were
  * down, its doubled timeouts also let queries fail for a minute longer, with NSD as with edges.
  */
-const unboundSettings = [
+export const unboundSettings = [
   ...['cache-max-ttl', 'cache-max-negative-ttl', 'infra-host-ttl'].map(name => `${name}: ${ttlS}`),
   `infra-cache-max-rtt: ${1000 * ttlS}`,
   'infra-keep-probing: yes',
@@ -98,12 +100,16 @@ export class Network {
     hasHosting: boolean,
     logs: string,
     stack: AsyncDisposableStack,
+    isSmall = false,
   ): Promise<Network> {
     const folder = await temporaryFolder('soak', stack)
     const disks = join(folder, 'disks')
     await mkdir(disks)
-    execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', disks])
-    stack.defer(() => void execFileSync('umount', ['--lazy', disks]))
+    // A disk in memory could count against the limit of a small server.
+    if (!isSmall) {
+      execFileSync('mount', ['-t', 'tmpfs', 'tmpfs', disks])
+      stack.defer(() => void execFileSync('umount', ['--lazy', disks]))
+    }
     const machines = Array.from({ length: servers + 2 }, (_, i) => i + 1)
     const bed = await openTestbed(machines.map(a => machines.map(b => (a === b ? 0 : rttMs))))
     stack.defer(() => bed.close())
@@ -114,16 +120,22 @@ export class Network {
     ])
     await equip(prefix, world)
     const premises = { bed, prefix, resolver: world.resolver, disks, logs, hasContainers: hasHosting }
-    const hosts = machines.map(machine => new Host(premises, machine))
+    const hosts = machines.map(machine => {
+      const isLimited = isSmall && machine !== machines.at(-1)
+      const memory = isLimited ? stack.use(new MemoryGroup(512 * mib, `soak${machine}`)) : undefined
+      return new Host({ ...premises, diskBytes: isSmall ? 2 * gib : gib }, machine, memory)
+    })
     const network = new Network(bed, world, prefix, hosts)
     network.hasHosting = hasHosting
     if (hasHosting) {
       await writeNotesApplication(join(prefix, 'soak', 'notes'))
       // The test bed would not find the containers.
       stack.defer(async () => void (await Promise.all(hosts.map(host => host.cutPower()))))
+    }
+    // Containers and control groups would outlive this process.
+    if (hasHosting || isSmall)
       for (const signal of ['SIGINT', 'SIGTERM'])
         process.once(signal, () => void stack.disposeAsync().finally(() => process.exit(1)))
-    }
     await network.laptop.install()
     return network
   }

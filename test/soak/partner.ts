@@ -4,6 +4,7 @@
 import type { Partner } from '../../services/partners/api.ts'
 import { until } from '../harness/processes.ts'
 import { lookUp } from '../harness/visitor.ts'
+import { burnOnlyServer } from './fire.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'
 import { type NameServer, parentZone, suffix } from './network.ts'
@@ -116,6 +117,16 @@ export class PartnerTeam {
       await Promise.any(edges.map(edge => edge.untilReady()))
       end()
     }),
+    'the only server burns': alone(4, async soak =>
+      soak.network.edges.length > 1
+        ? impossible
+        : burnOnlyServer(soak, {
+            suffix: partnerSuffix,
+            address: this.#host.address,
+            recoveryKey: this.#recoveryKey,
+            share: (...zones) => this.#add(soak, partnerSuffix, zones),
+          }),
+    ),
   }
 
   async start(soak: Soak): Promise<void> {
@@ -169,9 +180,9 @@ export class PartnerTeam {
     if (createdAt <= Date.now()) this.#backupAt = createdAt
   }
 
-  async #add(soak: Soak, partner: string): Promise<void> {
+  async #add(soak: Soak, partner: string, zones: readonly string[] = []): Promise<void> {
     const domains = [...soak.team.domains]
-    const options = domains.map(({ name }) => `--domain ${name}`).join(' ')
+    const options = [...domains.map(({ name }) => name), ...zones].map(name => `--domain ${name}`).join(' ')
     await soak.insist(() => soak.on(soak.network.sequencer, `partner add ${partner} ${options} --yes`))
     this.#domains = domains
   }

@@ -26,9 +26,8 @@ export class ProtectedPage {
     this.#soak = soak
   }
 
-  async protect(): Promise<void> {
+  async protect(site = this.#soak.team.sitesOf('files')[0]!): Promise<void> {
     const soak = this.#soak
-    const site = soak.team.sitesOf('files')[0]!
     const words = `rule add ${site.name} password --path '/staff/*'`
     await soak.insist(() => soak.as(soak.team.administrators[0]!, words, { input: password }))
     this.#site = site

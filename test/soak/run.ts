@@ -10,6 +10,7 @@ import { damagedCopies } from './damaged-copies.ts'
 import { databaseActions } from './database-actions.ts'
 import { requirePassing } from './doctor.ts'
 import { faults } from './faults.ts'
+import { fillLimits } from './full-limits.ts'
 import { Messages } from './messages.ts'
 import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
@@ -52,6 +53,8 @@ export interface SoakOptions extends RunOptions {
   readonly hasApplication?: boolean
   /** A second team keeps copies of the domains. */
   readonly hasPartner?: boolean
+  /** The servers have 512 MiB of memory and a disk of 2 GiB. At the end, the team fills their limits. */
+  readonly isSmall?: boolean
 }
 
 interface OptionalParts {
@@ -90,9 +93,9 @@ export function runSoak(options: SoakOptions): Promise<string> {
 }
 
 async function soakIn({ stack, logs, log: writeLog, report }: Run, options: SoakOptions): Promise<string> {
-  const { servers, seed, only = /./, hasApplication = false } = options
+  const { servers, seed, only = /./, hasApplication = false, isSmall } = options
   const partner = options.hasPartner ? new PartnerTeam() : undefined
-  const network = await Network.open(servers + (partner ? 1 : 0), hasApplication, logs, stack)
+  const network = await Network.open(servers + (partner ? 1 : 0), hasApplication, logs, stack, isSmall)
   network.hasPartner = partner !== undefined
   const targets = options.breaksSites ? new WatchedTargets(stack) : undefined
   const panel = options.breaksSites ? new PanelSite(stack) : undefined
@@ -147,7 +150,7 @@ async function live(
   soak: Soak,
   page: ProtectedPage,
   { targets, panel, partner }: OptionalParts,
-  { servers, spanMs, names = 0, sites = 0, hasRestores, triesEach }: SoakOptions,
+  { servers, spanMs, names = 0, sites = 0, hasRestores, triesEach, isSmall }: SoakOptions,
 ): Promise<void> {
   await found(soak)
   await soak.insist(() =>
@@ -188,6 +191,7 @@ async function live(
   await soak.act('look up an error page')
   await soak.act('count queries')
   await page.requireOpening()
+  if (isSmall) await fillLimits(soak)
 }
 
 async function round(soak: Soak, ...faultNames: string[]): Promise<void> {

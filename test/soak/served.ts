@@ -36,16 +36,16 @@ export async function requireHealth(edges: readonly Host[], excused: readonly st
   if (ended.dead !== undefined) throw new Violation(1, `the edge of ${ended.dead} has ended by itself`)
 }
 
-export async function requireServed(edges: readonly Host[], facts: readonly Fact[]): Promise<void> {
+export async function requireServed(edges: readonly Host[], facts: readonly Fact[], rule = 1): Promise<void> {
   const waiting = [...facts]
   const checkNext = async (): Promise<void> => {
     for (let fact = waiting.shift(); fact !== undefined; fact = waiting.shift())
-      await requireFact(edges, fact)
+      await requireFact(edges, fact, rule)
   }
   await Promise.all(Array.from({ length: factsAtOnce }, checkNext))
 }
 
-async function requireFact(edges: readonly Host[], fact: Fact): Promise<void> {
+async function requireFact(edges: readonly Host[], fact: Fact, rule: number): Promise<void> {
   const readAt = async (edge: Host): Promise<[string, string]> => [
     `${edge}`,
     await fact.read(edge.address).catch(({ message }: Error) => `nothing (${message})`),
@@ -54,7 +54,7 @@ async function requireFact(edges: readonly Host[], fact: Fact): Promise<void> {
     const wrong = fact.judge(new Map(await Promise.all(edges.map(readAt))))
     if (wrong !== undefined) throw new Error(wrong)
     return true
-  }).catch(({ message }: Error) => Promise.reject(new Violation(1, message)))
+  }).catch(({ message }: Error) => Promise.reject(new Violation(rule, message)))
 }
 
 /** Rule 5: until `change` ends, every edge gives each visitor the same answer as before, at the first attempt. */

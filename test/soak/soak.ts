@@ -8,6 +8,7 @@ import { Browser } from '../harness/visitor.ts'
 import { judgeCommand, type Outcome } from './commands.ts'
 import { EndedKeys } from './ended-keys.ts'
 import type { Host } from './host.ts'
+import { KeptBlocks } from './kept-blocks.ts'
 import type { Messages } from './messages.ts'
 import { type Fact, Violation } from './model.ts'
 import { requireNamedServers } from './name-servers.ts'
@@ -67,6 +68,7 @@ export class Soak {
   readonly backups = new Map<Host, string>()
   /** Rules that only some runs have. */
   readonly furtherChecks: (() => Promise<void>)[] = []
+  readonly #keptBlocks = new KeptBlocks()
   readonly #setup: SoakSetup
   readonly #unfinished: { readonly work: () => Promise<void>; readonly problem: string | undefined }[] = []
   #serial = 0
@@ -224,7 +226,7 @@ export class Soak {
     if (excused.length > 0) await requireHealth(this.network.edges)
   }
 
-  /** Checks rules 1, 4 and 9. Call it while no fault is in force. */
+  /** Checks rules 1, 4, 9 and 38. Call it while no fault is in force. */
   async check(which: 'some' | 'all'): Promise<void> {
     const { team, network } = this
     const startedAt = performance.now()
@@ -238,6 +240,7 @@ export class Soak {
       ...(which === 'all' ? others : sample(this.#setup.random, others, untouchedChecked)),
     ]
     await requireServed(network.edges, facts)
+    await this.#keptBlocks.require(network.edges, team)
     await requireNamedServers(this)
     this.messages.requireNoneRepeated()
     for (const check of this.furtherChecks) await check()

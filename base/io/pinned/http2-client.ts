@@ -39,6 +39,11 @@ export class Http2Client {
     return this.#streams > 0 || Math.abs(Date.now() - this.#usedAt) < idleMs
   }
 
+  /** Number of requests that are under way. */
+  get streams(): number {
+    return this.#streams
+  }
+
   /** Accepts no more requests, and closes the connection after the last response. */
   retire(): void {
     this.#isRetired = true

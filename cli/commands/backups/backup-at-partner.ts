@@ -45,7 +45,7 @@ export async function backUpAtPartner(typed: string, source: BackupSource): Prom
   // An administrator may have left while the archive was written.
   if ((await partnersWithKey(data, owned.id))[0]!.seed !== owned.seed)
     throw new Fault('input/invalid', 'the recovery key was replaced during the backup, so repeat it')
-  await uploadBackup(openWire({ settings, stack }), owned, file, createdAt)
+  await uploadBackup(openWire({ settings, folder: data, stack }), owned, file, createdAt)
   await recordDestination(data, undefined, backup.without.length === 0)
   return { ...backup, file: owned.name, deleted: [] }
 }

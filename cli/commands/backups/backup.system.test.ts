@@ -30,7 +30,9 @@ import { backUp as backUpEdge, backUpIntoCommand } from './backup.ts'
 import { publicCommand, scheduleCommand, timerUnits } from './backup-timer.ts'
 import { checkBackups } from './check-backups.ts'
 import { requireNoCopy } from './find-original.ts'
-import { otherEdgesLines, restoreBackup, resumeSchedule } from './restore.ts'
+import { otherEdgesLines } from './print-restore.ts'
+import { resumeSchedule } from './restore.ts'
+import { restoreBackup } from './testing-restore.ts'
 
 const skip = (await diskProblem('btrfs')) ?? false
 

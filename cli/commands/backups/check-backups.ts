@@ -2,7 +2,15 @@
 
 import { withoutFault } from '../../../base/fault.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
-import { type CheckResult, ok, warning } from '../../../client/checks/check-result.ts'
+import {
+  type CheckResult,
+  type Checks,
+  notApplicable,
+  notChecked,
+  ok,
+  orElse,
+  warning,
+} from '../../../client/checks/check-result.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
 import { listPartners } from '../../../client/partners/partners.ts'
 import type { OwnEdgeOptions } from '../../../client/server/own-settings.ts'
@@ -19,29 +27,34 @@ const dayMs = 86_400_000
 /** A weekly backup is never this old. */
 const oldDays = 8
 
-export async function checkBackups(data: string, isOnlyServer: boolean, now: number): Promise<CheckResult[]> {
-  return [...(await checkCopy(data)), ...(isOnlyServer ? [await checkOffDisk(data, now)] : [])]
+export async function checkBackups(data: string, isOnlyServer: boolean, now: number): Promise<Checks> {
+  const copy = await checkCopy(data)
+  return isOnlyServer ? orElse([...copy, await checkOffDisk(data, now)], notApplicable) : copy
 }
 
 /** The edge itself reports a backup that is missing or has failed. */
 export async function checkPartnerBackups(
   paths: OwnEdgeOptions & { data: string },
   now: number,
-): Promise<CheckResult[]> {
-  if (!(await savedPartners(paths.data).catch(withoutFault))?.active.length) return []
+): Promise<Checks> {
+  if (!(await savedPartners(paths.data).catch(withoutFault))?.active.length) return notApplicable
   const list = async () => listPartners((await administrator(paths)).request)
-  return ((await list().catch(withoutFault)) ?? []).flatMap(({ name, role, backup }) => {
+  const partners = await list().catch(withoutFault)
+  if (partners === undefined)
+    return [notChecked('backup', 'the partners could not be listed', '`inxt partner list` shows why.')]
+  const results = partners.flatMap(({ name, role, backup }) => {
     if (role === 'host' || backup?.createdAt === undefined) return []
     const what = `${name} has a backup that was made ${durationText(Math.max(0, now - backup.createdAt))} ago`
     return backup.problem === undefined
       ? ok('backup', what)
       : warning('backup', what, '`inxt partner list` shows the problem.')
   })
+  return orElse(results, notApplicable)
 }
 
-async function checkCopy(data: string): Promise<CheckResult[]> {
+async function checkCopy(data: string): Promise<Checks> {
   const original = await readOriginal(data)
-  if (original === undefined) return []
+  if (original === undefined) return notApplicable
   const [refusal, , hint = ''] = refusedCopy(data, original).lines()
   if (original.wasRunning) return [warning('restore', refusal, hint)]
   const what = `this restored server has not replaced ${original.address} yet, so ${testRestoreEffect}`

@@ -1,21 +1,25 @@
 // Fetches a backup from a partner with nothing but its name and the recovery key. The partner is not trusted.
 
+import { hash } from 'node:crypto'
 import { lookup } from 'node:dns/promises'
 import { writeFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
+import { buffer } from 'node:stream/consumers'
 import { inTurn } from '../../../base/concurrency/in-turn.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { keyAt } from '../../../base/io/pinned/dial.ts'
 import { retry } from '../../../base/io/poll.ts'
 import type { ScratchFolder } from '../../../services/backups/io/scratch-folder.ts'
+import { openSeries, type TeamState } from '../../../services/backups/state-changes.ts'
 import { pairHosts } from '../../../services/domains/api/name-server-pair.ts'
 import { type BackupLabel, partnerApi, partnerLimits } from '../../../services/partners/api.ts'
-import { type AccessList, openAccessList } from '../../../services/partners/backups/access-list.ts'
-import { genuineLabels, newestFirst } from '../../../services/partners/backups/backup-label.ts'
+import { genuineLabels, genuineState, newestFirst } from '../../../services/partners/backups/backup-label.ts'
+import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
 import { sha256Of } from '../../../services/partners/io/stored-backups.ts'
 import { PartnerKey } from '../../../services/partners/partner-key.ts'
+import { type AccessList, openAccessLists } from '../../../services/recovery/io/access-list.ts'
 import { printWarning } from '../../terminal.ts'
 
 interface Wanted {
@@ -26,11 +30,23 @@ interface Wanted {
   readonly skip: number
 }
 
+interface Download {
+  readonly file: string
+  /** Whether the owner had stopped sending changes, so that neither the state nor the backup is its last one. */
+  readonly isStalled: boolean
+  /** Without it and without `whyNoState`, the newest backup is later than the state. */
+  readonly state?: TeamState
+  readonly whyNoState?: string
+  readonly accessLists: readonly AccessList[]
+}
+
+type Listed = Awaited<ReturnType<typeof listAt>>
+
 /** Faults: net/unreachable, access/denied, content/missing, content/mismatch, store/full. */
 export async function downloadBackup(
   { partner, seed, skip }: Wanted,
   scratch: ScratchFolder,
-): Promise<{ file: string; accessLists: AccessList[] }> {
+): Promise<Download> {
   const key = new PartnerKey(seed)
   const results = await Promise.allSettled((await edgesOf(partner)).map(edge => listAt(edge, key)))
   const lists = results.flatMap(result => (result.status === 'fulfilled' ? result.value : []))
@@ -47,8 +63,11 @@ export async function downloadBackup(
   if (label === undefined) throw nobody
   await scratch.requireRoom(label.bytes)
   const file = join(scratch.path, 'backup')
-  const download = async ({ edge }: (typeof lists)[number]): Promise<string> => {
-    await writeFile(file, partsFrom(edge, label))
+  const download = async ({ edge }: Listed): Promise<string> => {
+    await writeFile(
+      file,
+      partsOf(label, offset => callEdge(edge, partnerApi.readBackup, { body: { label, offset }, timeoutMs })),
+    )
     if ((await sha256Of(file)) === label.sha256) return file
     throw new Fault('content/mismatch', `the backup at ${edge.address} is damaged or altered`, {
       meaning: 'Nothing was restored.',
@@ -57,9 +76,44 @@ export async function downloadBackup(
   }
   const holders = lists.filter(({ backups }) => backups.some(({ mac }) => mac === label.mac))
   await inTurn(holders, download, { isPassedOver: error => isFault(error), nobody })
-  return { file, accessLists: lists.flatMap(({ accessList }) => accessList ?? []) }
+  return {
+    file,
+    isStalled: lists.some(({ keepsState, sendsState }) => keepsState && !sendsState),
+    accessLists: openAccessLists(key, lists),
+    ...(await downloadState(lists, labels[0]!, seed)),
+  }
 }
 
+async function downloadState(
+  lists: readonly Listed[],
+  backup: BackupLabel,
+  seed: string,
+): Promise<Pick<Download, 'state' | 'whyNoState'>> {
+  const [label] = lists.flatMap(({ state }) => state ?? []).sort(newestFirst)
+  if (label === undefined)
+    return lists.some(({ keepsState }) => keepsState)
+      ? { whyNoState: 'the partner has no changes for this key, and an edge of release 0.7.0 sends none' }
+      : { whyNoState: 'the partner needs a release after 0.7.0 to keep the changes since a backup' }
+  if (label.number < backup.number && label.createdAt < backup.createdAt) return {}
+  const download = async ({ edge, state }: Listed): Promise<TeamState> => {
+    const read = (offset: number) => callEdge(edge, partnerApi.readState, { body: { offset }, timeoutMs })
+    const series = (await buffer(partsOf(state!, read))).subarray(0, state!.bytes)
+    if (hash('sha256', series) !== state!.sha256)
+      throw new Fault('content/mismatch', `the changes at ${edge.address} are damaged or altered`)
+    return { createdAt: state!.createdAt, files: await openSeries(series, recoveryKeyOf(seed)) }
+  }
+  // Each edge gets a series of its own, so the next newest stands in for a damaged one.
+  const holders = lists
+    .filter(({ state }) => state?.number === label.number)
+    .sort((a, b) => newestFirst(a.state!, b.state!))
+  const nobody = new Fault('content/missing', 'no edge has the changes')
+  return inTurn(holders, download, { isPassedOver: error => isFault(error), nobody }).then(
+    state => ({ state }),
+    error => (isFault(error) ? { whyNoState: error.message } : Promise.reject(error)),
+  )
+}
+
+const timeoutMs = 60_000
 const exportHint = 'Its team can export your zones and public sites: see docs/operating/recovery.md.'
 
 async function edgesOf(partner: string): Promise<EdgeEndpoint[]> {
@@ -88,12 +142,16 @@ async function listAt(server: EdgeEndpoint, key: PartnerKey) {
       hint: `Check the name of the partner. ${exportHint}`,
     })
   })
-  return { edge, backups, accessList: openAccessList(key, (await answer).accessList) }
+  const { state, keepsState, sendsState, accessList } = await answer
+  return { edge, backups, state: genuineState(key, state), keepsState, sendsState, accessList }
 }
 
-async function* partsFrom(edge: EdgeEndpoint, label: BackupLabel): AsyncGenerator<Uint8Array> {
+async function* partsOf(
+  label: BackupLabel,
+  readAt: (offset: number) => Promise<{ part: string }>,
+): AsyncGenerator<Uint8Array> {
   for (let offset = 0; offset < label.bytes; offset += partnerLimits.partBytes) {
-    const read = () => callEdge(edge, partnerApi.readBackup, { body: { label, offset }, timeoutMs: 60_000 })
+    const read = () => readAt(offset)
     const isPassing = (error: unknown): boolean => isFault(error, 'net/unreachable')
     yield Buffer.from((await retry({ withinMs: 120_000, pauseMs: 2000 }, read, isPassing)).part, 'base64')
   }

@@ -12,7 +12,7 @@ import { readArchive, writeArchive } from '../../../services/backups/io/archive.
 import { holdersItem, recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
 import { backUp, backUpIntoCommand } from './backup.ts'
 import { scheduleCommand } from './backup-timer.ts'
-import { restoreBackup } from './restore.ts'
+import { restoreBackup } from './testing-restore.ts'
 
 describe('an encrypted backup', () => {
   const seeds = { first: '1f'.repeat(32), second: '2e'.repeat(32), unseen: '3d'.repeat(32) }

@@ -1,6 +1,6 @@
 // `inxt service`: registers services of this machine below a site, and shows and removes them.
 
-import { withoutFault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { delay } from '../../../base/io/clock.ts'
 import { shutdownSignal } from '../../../base/io/shutdown-signal.ts'
 import { counted } from '../../../base/text/counted.ts'
@@ -34,7 +34,9 @@ import { type PublishingOptions, sessionOptions, timeText } from '../publish/pub
 
 interface RegisterOptions extends PublishingOptions {
   type: string
-  port: number
+  port?: number
+  socket?: string
+  restartWait?: number
   under: string
   host: string[]
   tag: string[]
@@ -53,9 +55,9 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
   const network = await findEdges(options)
   const terminal = resultTerminal(options)
   const { under, type, port, weight, check, maintenance, keep } = options
-  const request: OfferRequest = {
+  const request: Omit<OfferRequest, 'port'> = {
     ...sessionOptions(options, network, terminal),
-    ...{ name, under, type, port, weight, check, maintenance },
+    ...{ name, under, type, weight, check, maintenance },
     tags: options.tag,
     subtypes: options.subtype,
     allow: omitEmpty(options.allow),
@@ -63,7 +65,10 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
     onWarning: printWarning,
   }
   if (options.throughEdge) return forward(request, options, terminal)
-  const service = await registerService({ ...request, hosts: omitEmpty(options.host), keep })
+  if ((options.socket ?? options.restartWait) !== undefined)
+    throw new Fault('input/invalid', '--socket and --restart-wait need --through-edge')
+  if (port === undefined) throw new Fault('input/invalid', 'the option --port is missing')
+  const service = await registerService({ ...request, port, hosts: omitEmpty(options.host), keep })
   const { kind, offer, host, confirmedBy, health } = service
   if (options.json) printJson({ ...kind, ...offer, host, edges: confirmedBy, health })
   const took = durationText(service.tookMs)
@@ -77,7 +82,7 @@ export async function serviceRegister(name: string, options: RegisterOptions): P
 }
 
 async function forward(
-  request: OfferRequest,
+  request: Omit<OfferRequest, 'port'>,
   options: RegisterOptions,
   { line, paint }: Terminal,
 ): Promise<void> {
@@ -85,6 +90,9 @@ async function forward(
   await forwardService({
     ...request,
     host: options.host[0],
+    port: options.port,
+    socket: options.socket,
+    restartWaitMs: options.restartWait,
     edgePort: options.edgePort,
     signal: untilShutdown(),
     onEdge: address => line(`  The edge ${address} forwards the requests for ${request.name} until Ctrl-C`),

@@ -8,7 +8,7 @@ import { requireRoots } from '../../../client/domains/domain-lookup.ts'
 import { addedParentOf } from '../../../client/domains/name-servers.ts'
 import { readDomain } from '../../../client/domains/read-domain.ts'
 import { undelegatedSuffix } from '../../../client/domains/suffix-delegation.ts'
-import { listEdges } from '../../../client/edges/registry-from-edges.ts'
+import { countedEdges } from '../../../client/edges/registry-from-edges.ts'
 import { findNetwork } from '../../../client/io/find-network.ts'
 import { addressesOf } from '../../../client/network/network-profile.ts'
 import { requireDomain } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -60,7 +60,7 @@ export async function domainClaim(typed: string, name: string, options: ClaimOpt
     const { watchDomain } = await import('./watch.ts')
     await using chain = await openChainFor(options)
     await watchDomain(
-      { chain, claim, servers: records ? [] : servers, edges: await listEdges(chain), roots },
+      { chain, claim, servers: records ? [] : servers, edges: await countedEdges(chain), roots },
       terminal,
     )
   }
@@ -109,6 +109,7 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
     glue,
     pending,
     warning,
+    edgeWarnings,
   } = await readDomain({
     ...requestOn(network, options),
     domain,
@@ -130,6 +131,7 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
       ...result,
       ...parent,
       glue,
+      ...(edgeWarnings.length > 0 && { edgeWarnings }),
       ...(pending && { servers: pending.servers }),
     })
   }
@@ -175,5 +177,6 @@ export async function domainShow(typed: string, options: ShowOptions): Promise<v
   if (signer !== undefined) terminal.line(`\n  ${signer.lines.join('\n  ')}`)
   if (pending !== undefined) printServers(terminal, pending.claim, pending.servers)
   printServerWarning(terminal, warning)
+  for (const text of edgeWarnings) terminal.line(`\n  ${terminal.paint('yellow', text)}`)
   terminal.line()
 }

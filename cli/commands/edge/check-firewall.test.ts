@@ -43,6 +43,22 @@ test('the command for ufw opens exactly the closed ports', async () => {
   )
 })
 
+test('rules that root cannot read are not checked, and a missing firewall adds no line', async () => {
+  const settings = settingsFrom([{ source: 'test', values }])
+  const outputs: Record<string, string> = {
+    '--state': 'running',
+    '--list-all': 'public\n  services: dns',
+  }
+  for (const failing of ['verbose', '--state', '--list-all', '--info-service=dns']) {
+    const read = async (...words: string[]) =>
+      words.includes(failing) ? undefined : (outputs[words.at(-1)!] ?? '')
+    const unchecked = async (mayRead: boolean) =>
+      (await checkFirewall(settings, read, mayRead)).filter(({ isUnchecked }) => isUnchecked).length
+    assert.deepEqual([await unchecked(true), await unchecked(false)], [1, 0], failing)
+  }
+  assert.deepEqual(await checkFirewall(settings, async () => '', true), [])
+})
+
 test('services, ports and rich rules of firewalld count', async () => {
   const outputs = {
     '--state': 'running',

@@ -4,18 +4,32 @@
 import { execFile } from 'node:child_process'
 import { networkInterfaces } from 'node:os'
 import { promisify } from 'node:util'
+import { isInContainer } from '../../../base/io/in-container.ts'
 import { addressTowards } from '../../../base/io/source-address.ts'
-import { type CheckResult, ok, warning } from '../../../client/checks/check-result.ts'
+import {
+  type Checks,
+  notApplicable,
+  notChecked,
+  ok,
+  orElse,
+  warning,
+} from '../../../client/checks/check-result.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 
-/** Resolves to the output, or to '' if the program is missing or fails, as without root. */
-type Read = (program: string, ...args: string[]) => Promise<string>
+/** Resolves to the output, to '' if the program is missing or its service is stopped, and else to undefined. */
+type Read = (program: string, ...args: string[]) => Promise<string | undefined>
+
+/** 36 and 252 are the exit codes of firewall-cmd without D-Bus and without its service. */
+const codesOfAbsence = ['ENOENT', 36, 252]
+
+/** Other users may not read the rules, and a container has the firewall of its host. */
+const mayReadRules = (): boolean => process.getuid?.() === 0 && !isInContainer()
 
 const readOutput: Read = (program, ...args) =>
   promisify(execFile)(program, args, { timeout: 15_000, env: { ...process.env, LC_ALL: 'C' } }).then(
     ({ stdout }) => stdout.trim(),
-    () => '',
+    ({ code }) => (codesOfAbsence.includes(code) ? '' : undefined),
   )
 
 interface Firewall {
@@ -25,12 +39,20 @@ interface Firewall {
   commandFor(ports: readonly string[]): string
 }
 
+interface Unreadable {
+  readonly failedCommand: string
+}
+
 /** Returns a result for each active firewall. */
-export async function checkFirewall(settings: Settings, read = readOutput): Promise<CheckResult[]> {
-  if (settings['edge.address'].startsWith('127.')) return []
+export async function checkFirewall(
+  settings: Settings,
+  read = readOutput,
+  mayRead = mayReadRules(),
+): Promise<Checks> {
+  if (settings['edge.address'].startsWith('127.')) return notApplicable
   const device = await deviceTowards(settings['edge.address'])
   const hasIpv6 = settings['edge.ipv6'] !== ''
-  return checkFirewallPorts(portsOf(settings), { owner: 'the edge', device, hasIpv6 }, read)
+  return checkFirewallPorts(portsOf(settings), { owner: 'the edge', device, hasIpv6 }, read, mayRead)
 }
 
 /** `ports` have the form `53/udp`, and `device` is the interface of the clients. */
@@ -38,11 +60,21 @@ export async function checkFirewallPorts(
   ports: readonly string[],
   { owner, device, hasIpv6 }: { owner: string; device: string | undefined; hasIpv6: boolean },
   read = readOutput,
-): Promise<CheckResult[]> {
+  mayRead = mayReadRules(),
+): Promise<Checks> {
   const firewalls = await Promise.all([readUfw(read, device, hasIpv6), readFirewalld(read, device)])
-  return firewalls
+  const results = firewalls
     .filter(one => one !== undefined)
-    .map(({ name, opens, commandFor }) => {
+    .flatMap(firewall => {
+      if ('failedCommand' in firewall)
+        return mayRead
+          ? notChecked(
+              'firewall',
+              'its rules cannot be read',
+              `\`sudo ${firewall.failedCommand}\` shows why.`,
+            )
+          : []
+      const { name, opens, commandFor } = firewall
       const closed = ports.filter(port => !opens(port))
       if (closed.length === 0) return ok('firewall', `${name} opens the ports of ${owner}`)
       return warning(
@@ -51,6 +83,7 @@ export async function checkFirewallPorts(
         `Run \`${commandFor(closed)}\`.`,
       )
     })
+  return orElse(results, notApplicable)
 }
 
 function portsOf(settings: Settings): string[] {
@@ -87,8 +120,9 @@ async function readUfw(
   read: Read,
   device: string | undefined,
   hasIpv6: boolean,
-): Promise<Firewall | undefined> {
+): Promise<Firewall | Unreadable | undefined> {
   const status = await read('ufw', 'status', 'verbose')
+  if (status === undefined) return { failedCommand: 'ufw status' }
   if (!/^Status: active$/m.test(status)) return undefined
   const rules = [...status.matchAll(/^(\S.*?) +(ALLOW|LIMIT|DENY|REJECT) IN +(\S+)/gm)]
     .map(([, to = '', action, from = '']) => ({
@@ -121,18 +155,26 @@ async function readUfw(
   }
 }
 
-async function readFirewalld(read: Read, device: string | undefined): Promise<Firewall | undefined> {
+async function readFirewalld(
+  read: Read,
+  device: string | undefined,
+): Promise<Firewall | Unreadable | undefined> {
   const ask = (...args: string[]) => read('firewall-cmd', ...args)
-  if ((await ask('--state')) !== 'running') return undefined
+  const state = await ask('--state')
+  if (state === undefined) return { failedCommand: 'firewall-cmd --state' }
+  if (state !== 'running') return undefined
   const zone =
     (device && (await ask(`--get-zone-of-interface=${device}`))) || (await ask('--get-default-zone'))
   const listing = await ask(`--zone=${zone}`, '--list-all')
-  if (listing === '') return undefined
+  if (!listing) return { failedCommand: 'firewall-cmd --list-all' }
   const field = (text: string, name: string): string[] =>
     RegExp(`^ +${name}:(.*)`, 'm').exec(text)?.[1]?.match(/\S+/g) ?? []
   const lists = field(listing, 'ports')
-  for (const service of field(listing, 'services'))
-    lists.push(...field(await ask(`--info-service=${service}`), 'ports'))
+  for (const service of field(listing, 'services')) {
+    const info = await ask(`--info-service=${service}`)
+    if (info === undefined) return { failedCommand: `firewall-cmd --info-service=${service}` }
+    lists.push(...field(info, 'ports'))
+  }
   for (const [, range, protocol] of listing.matchAll(/ port port="([\d-]+)" protocol="(\w+)".* accept/g))
     lists.push(`${range}/${protocol}`)
   return {

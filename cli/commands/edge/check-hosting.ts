@@ -2,7 +2,7 @@
 
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
-import { type CheckResult, ok, warning } from '../../../client/checks/check-result.ts'
+import { type CheckResult, notChecked, ok, warning } from '../../../client/checks/check-result.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { isInstalled } from '../../../services/hosting/io/run-tool.ts'
 import { podmanProblem } from '../../../services/hosting/privileged/container-podman.ts'
@@ -25,6 +25,7 @@ export async function checkHosting(
   settings: Settings,
   ownFolder: string,
   isRunning: boolean,
+  askForRefusal = refusalOf,
 ): Promise<CheckResult> {
   if (settings['hosting.run'] === 'off') return ok(name, 'switched off by hosting.run')
   if (settings['hosting.engine'] === 'kubernetes') {
@@ -40,7 +41,8 @@ export async function checkHosting(
     return isInstalled('podman')
       ? ok(name, 'Podman is installed; the edge tests it at startup')
       : warning(name, 'do not run: podman is not installed', hostingHint)
-  const refusal = await refusalOf(settings).catch(withoutFault)
+  const refusal = await askForRefusal(settings).catch(error => withoutFault(error) ?? null)
+  if (refusal === null) return notChecked(name, 'the edge does not say whether it accepts them')
   if (refusal !== undefined) return warning(name, printableText(refusal), hostingHint)
   if ((await runtimeFolderOf(ownFolder)) === serviceFolder && !(await isServed(socketOf(serviceFolder))))
     return warning(name, 'the service inxt-hosting is not running', hostingHint)

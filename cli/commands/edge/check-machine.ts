@@ -17,7 +17,17 @@ import { addOnHint, missingAddOns } from '../../../base/io/native-addon.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { frozenEndpoint } from '../../../client/checks/chain-progress.ts'
-import { type CheckResult, failed, ok, warning } from '../../../client/checks/check-result.ts'
+import {
+  type CheckResult,
+  type Checks,
+  failed,
+  notApplicable,
+  notChecked,
+  nothingFound,
+  ok,
+  orElse,
+  warning,
+} from '../../../client/checks/check-result.ts'
 import { checkRunning } from '../../../client/checks/check-running-edge.ts'
 import { isLeftOut } from '../../../client/checks/named-edges.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
@@ -31,12 +41,7 @@ import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import { createChain } from '../../../registry-contract/io/chain-endpoint.ts'
 import { nodesFrom } from '../../../registry-contract/io/request-proof.ts'
-import { createReader } from '../../../registry-contract/io/wallet/contract-reader.ts'
-import {
-  createEdgeTransactions,
-  type EdgeState,
-} from '../../../registry-contract/io/wallet/edge-transactions.ts'
-import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
+import type { EdgeState } from '../../../registry-contract/io/wallet/edge-transactions.ts'
 import { billGas, claimGas } from '../../../registry-contract/payments/funds.ts'
 import { firstAnswer } from '../../../registry-contract/sync/first-answer.ts'
 import { isWithdrawn, requireNotWithdrawn } from '../../../services/chain/io/withdrawal-mark.ts'
@@ -47,8 +52,8 @@ import { checkFirewall } from './check-firewall.ts'
 import { checkHosting } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
 import { checkSandbox } from './check-sandbox.ts'
+import { balanceText, missingText, readEdgeFunds } from './edge-funds.ts'
 import { isLocalAddress, movedHint, ownAddresses } from './own-addresses.ts'
-import { registerGas } from './register.ts'
 
 export interface CheckedEdge {
   readonly settings: Settings
@@ -87,7 +92,7 @@ export class MachineCheck {
         ? [...(await checkFiles(settings)), ...(await checkPorts(settings, others))]
         : checkRunning(status, isEdgeUrls(settings['chain.rpc']), await this.#isLeftOut(status.address))),
       ...(await checkFirewall(settings)),
-      ...(isReported('clock') ? [] : [await attempt('clock', () => this.#checkClock())]),
+      ...(isReported('clock') ? [] : await this.checkClock()),
       ...(isReported('disk') ? [] : [await attempt('disk', () => this.#checkDisk())]),
       ...(await this.#checkChain(status)),
       checkAddOns(status),
@@ -125,14 +130,17 @@ export class MachineCheck {
     const isTranslated = !local.includes(address) && !address.startsWith('127.')
     const ask = async (edge: EdgeEndpoint): Promise<string> =>
       (await callEdge(edge, reachabilityApi.ports, { timeoutMs: 2000 })).address.replace(/^::ffff:/, '')
-    const seen = isTranslated ? await Promise.any(others.slice(0, 3).map(ask)).catch(() => address) : address
-    if (seen !== address && !local.includes(seen)) {
+    const seen = isTranslated
+      ? await Promise.any(others.slice(0, 3).map(ask)).catch(() => undefined)
+      : address
+    if (seen !== undefined && seen !== address && !local.includes(seen)) {
       const what = `other edges see this machine at ${printableText(seen)}, and not at ${address}`
       return warning(name, what, isMember ? movedHint : 'If its address has changed, correct edge.address.')
     }
     for (const one of listenAddresses(settings))
       if (await isMissingIpv6(one))
         return warning(name, `this machine does not have the address ${one}`, lostIpv6Hint(isMember))
+    if (seen === undefined && others.length > 0) return notChecked(name, `no other edge confirms ${address}`)
     if (!isLocalAddress(address)) return ok(name, address)
     return warning(
       name,
@@ -141,7 +149,14 @@ export class MachineCheck {
     )
   }
 
-  async #checkClock(): Promise<CheckResult> {
+  async checkClock(): Promise<Checks> {
+    const { chain, others } = this.#edge
+    // The only server of a private network makes the blocks itself, so no other clock exists.
+    if (others.length === 0 && !isFault(chain) && chain.addresses.builtIn) return notApplicable
+    return [await attempt('clock', () => this.#compareClock())]
+  }
+
+  async #compareClock(): Promise<CheckResult> {
     const { chain, others } = this.#edge
     const name = 'clock'
     const hint = 'Start a time service.'
@@ -152,6 +167,8 @@ export class MachineCheck {
       isFault(chain) || chain.addresses.builtIn ? 0 : (await chain.reader.now()) * 1000 - Date.now()
     if (behindMs > behindChainMsMax)
       return failed(name, `the clock is ${Math.round(behindMs / 1000)} s behind the chain`, hint)
+    if (errorMs === undefined && (others.length > 0 || isFault(chain)))
+      return notChecked(name, 'no other edge tells its time')
     return ok(name, new Date().toISOString().slice(0, 19).replace('T', ' '))
   }
 
@@ -218,24 +235,12 @@ export class MachineCheck {
         'there is no wallet',
         'An edge without a wallet is not registered, and DNS does not list it.',
       )
-    const { addresses, rpc } = chain
-    const reader = createReader({ rpc, chainId: addresses.chainId, address: operator })
-    const owner = settings['chain.owner'].toLowerCase() || operator
-    // Only view functions are called, so no wallet is needed.
-    const registry = createEdgeTransactions({ wallet: reader as never, addresses, owner })
-    const [{ eth, inxt }, price, commitGas, stakeMin, state] = await Promise.all([
-      chain.balancesOf(operator),
-      rpc.call('eth_gasPrice', []),
-      estimateCommit(call => estimateGas(rpc, chain.reader.address, call), addresses),
-      registry.stakeMin(),
-      peerKey === undefined ? undefined : registry.edgeState(peerKey),
-    ])
-    const gas = BigInt(String(price)) * BigInt(guessGas(1.2 * registerGas, commitGas))
-    const balance = `${amountText(inxt, 'down')} INXT, ${amountText(eth, 'down')} ETH`
-    if (state?.owner !== undefined) {
-      this.#isUnbonding = state.withdrawableAt !== 0
-      const stake = checkStake(state)
-      const fee = BigInt(String(price)) * BigInt(guessGas(Number(claimGas + billGas), commitGas))
+    const funds = await readEdgeFunds(chain, settings, operator, peerKey)
+    const { eth, entry } = funds
+    if (entry !== undefined) {
+      this.#isUnbonding = entry.withdrawableAt !== 0
+      const stake = checkStake(entry)
+      const fee = funds.feeFor(Number(claimGas + billGas))
       if (stake.state !== 'ok' || eth >= fee) return stake
       const hint = `Send ETH to ${operator}. A transaction costs about ${amountText(fee)} ETH.`
       const what = `the wallet has ${amountText(eth, 'down')} ETH, so the edge cannot`
@@ -244,30 +249,18 @@ export class MachineCheck {
         : failed(name, `${what} collect its earnings`, hint)
     }
     requireNotWithdrawn(this.#edge.folder)
-    const missing = [
-      ...(inxt < stakeMin && owner === operator ? [`${amountText(stakeMin)} INXT for the stake`] : []),
-      // Leaving and withdrawing the stake cost about as much again.
-      ...(eth < gas ? [`${amountText(2n * gas)} ETH for fees`] : []),
-    ]
-    if (missing.length === 0) return ok(name, `${operator} has ${balance}`)
-    const faucet = `On a test network, run \`inxt wallet fund ${operator}\`.`
-    const hint = `Send ${missing.join(' and ')} to ${operator}. ${faucet}`
-    return failed(name, `${operator} has ${balance}`, hint)
+    const [what, missing] = [`${operator} has ${balanceText(funds)}`, missingText(funds)]
+    return missing === '' ? ok(name, what) : failed(name, what, `Send ${missing} to ${operator}.`)
   }
 
-  async #checkChain(status: EdgeStatus | undefined): Promise<CheckResult[]> {
+  async #checkChain(status: EdgeStatus | undefined): Promise<Checks> {
     const { chain, settings } = this.#edge
-    if (isFault(chain, 'chain/unreachable'))
-      return [
-        failed(
-          'endpoint',
-          chain.message,
-          isEdgeUrls(settings['chain.rpc'])
-            ? chain.hint
-            : 'Check chain.rpc. An edge serves the names that it knows meanwhile.',
-        ),
-      ]
-    if (isFault(chain)) return [failed('endpoint', chain.message, chain.hint)]
+    if (isFault(chain)) {
+      if (isEdgeUrls(settings['chain.rpc'])) return [failed('endpoint', chain.message, chain.hint)]
+      const silentHint = 'Check chain.rpc. An edge serves the names that it knows meanwhile.'
+      const hint = chain.code === 'chain/unreachable' ? silentHint : chain.hint
+      return [failed('endpoint', chain.message, hint), notChecked('funds', 'it needs the chain')]
+    }
     if (isPrivateNetwork(chain.addresses)) return [ok('endpoint', 'the built-in chain answers')]
     return [
       await attempt('endpoint', () => this.#checkEndpoint(chain, status)),
@@ -290,11 +283,12 @@ export function checkStake({ stake, withdrawableAt }: EdgeState): CheckResult {
 }
 
 /** A running edge reports its faulty files itself. */
-async function checkFiles(settings: Settings): Promise<CheckResult[]> {
+async function checkFiles(settings: Settings): Promise<Checks> {
   const hint = 'Correct the file. The edge may not start without it.'
-  return (await findFaultyFiles(settings)).map(({ what, preventsStart }) =>
+  const results = (await findFaultyFiles(settings)).map(({ what, preventsStart }) =>
     (preventsStart ? failed : warning)('file', printableText(what), hint),
   )
+  return orElse(results, nothingFound)
 }
 
 /** A running edge may be another installation than this command. */

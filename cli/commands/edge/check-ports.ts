@@ -8,7 +8,7 @@ import { type Fault, isFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { createHttpClient } from '../../../base/io/http-client.ts'
 import { edgeOrigin } from '../../../base/io/pinned/dial.ts'
-import { type CheckResult, failed, ok, warning } from '../../../client/checks/check-result.ts'
+import { type Checks, failed, notChecked, ok, warning } from '../../../client/checks/check-result.ts'
 import { openHint } from '../../../client/checks/check-running-edge.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { listenAddresses } from '../../../config/listen-addresses.ts'
@@ -44,10 +44,7 @@ export async function askForPorts(
 }
 
 /** Listens at the ports of the edge, and has another edge connect to them. */
-export async function checkPorts(
-  settings: Settings,
-  others: readonly EdgeEndpoint[],
-): Promise<CheckResult[]> {
+export async function checkPorts(settings: Settings, others: readonly EdgeEndpoint[]): Promise<Checks> {
   const tcp = [settings['http.port'], settings['http.tlsPort'], settings['overlay.port']].filter(
     port => port !== 0,
   )
@@ -66,10 +63,7 @@ export async function checkPorts(
   const all = [dns, ...tcp].join(', ')
   const local = ok('ports', `${all} are free`)
   if (others.length === 0)
-    return [
-      local,
-      warning('reachability', 'not checked: there is no other edge yet', 'Run `inxt doctor` later.'),
-    ]
+    return [local, notChecked('reachability', 'there is no other edge yet', 'Run `inxt doctor` later.')]
   const { httpPort, httpsPort } = publicPorts(settings)
   const reached = [httpPort, httpsPort, settings['overlay.port']].filter(port => port !== 0)
   const answer = await askForPorts(settings, others, { tcp: reached, dns: [dns] })

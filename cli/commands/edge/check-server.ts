@@ -4,8 +4,8 @@ import { join } from 'node:path'
 import { toHex } from '../../../base/bytes.ts'
 import { isFault, withoutFault } from '../../../base/fault.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
-import { checkNetwork } from '../../../client/checks/check-network.ts'
 import type { CheckResult } from '../../../client/checks/check-result.ts'
+import { checkWithSites } from '../../../client/checks/check-site.ts'
 import { patience, tryChain, viewpointOf } from '../../../client/checks/open-for-checks.ts'
 import { affecting, asWarning, causedBy, isAmong, unknown } from '../../../client/checks/verdict.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
@@ -15,11 +15,13 @@ import { readIdentity } from '../../../overlay/io/identity.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { readWalletAddress } from '../../../registry-contract/io/wallet/wallet-file.ts'
+import { readSuccessor, replacedBy } from '../../../services/partners/epochs/epoch-file.ts'
 import { promptFor } from '../../open-chain.ts'
 import { checkWebServer, webServerCheck } from '../../web-server/check-web-server.ts'
 import { checkBackups, checkPartnerBackups } from '../backups/check-backups.ts'
 import { MachineCheck } from './check-machine.ts'
 import { checkEdgeServices } from './check-services.ts'
+import { checkUnit } from './check-unit.ts'
 
 type ServerOptions = EdgeOptions & { readonly roots?: string | undefined }
 
@@ -34,32 +36,39 @@ const notStarted = unknown(
 )
 
 export async function checkServer(options: ServerOptions): Promise<CheckResult[]> {
+  // The checks would advise leading visitors back to this server.
+  const { data: folder } = await edgeSettings(options)
+  const successor = await readSuccessor(folder).catch(withoutFault)
+  if (successor !== undefined) throw replacedBy(successor, folder)
   await using stack = new AsyncDisposableStack()
   const { data, settings, machine, hasStarted, checkServices, ...opened } = await openServer(options, stack)
   const [ofMachine, webServer, services, network] = await Promise.all([
     machine.run(),
     checkWebServer(settings),
     checkServices(),
-    hasStarted ? checkNetwork(opened) : undefined,
+    hasStarted ? checkWithSites(opened) : undefined,
   ])
-  const own = [...ofMachine, ...webServer, ...services, ...(hasStarted ? [] : [notStarted])]
-  const others = (network?.checks ?? []).filter(({ what }) => !own.some(one => one.what === what))
+  const own = [
+    ...ofMachine,
+    ...(await checkUnit(data)),
+    ...webServer,
+    ...services,
+    ...(hasStarted ? [] : [notStarted]),
+  ]
+  const others = (network ?? []).filter(({ what }) => !own.some(one => one.what === what))
   // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
   if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
     const cause = own.find(
       ({ name, state }) => ['address', webServerCheck].includes(name) && state === 'failed',
     )
-    const additional = own.filter(
-      one => one !== cause && !isAmong(network.checks, one, settings['edge.address']),
-    )
-    // Only the edge of this machine names the blocked sites.
-    const blocks = own.find(({ name }) => name === 'restore')
-    const named = network.checks.map(one => (one.name === blocks?.name ? { ...one, ...blocks } : one))
-    const checks = [...named, ...additional.map(asWarning)]
+    const additional = own.filter(one => one !== cause && !isAmong(network, one, settings['edge.address']))
+    const checks = [...network, ...additional.map(asWarning)]
     const role = await readRole(join(data, 'chain', 'role.json')).catch(withoutFault)
     const isOnlyServer = (role?.peers.length || opened.network.edges.length) <= 1
-    const backups = await checkBackups(data, isOnlyServer, Date.now())
-    backups.push(...(await checkPartnerBackups({ ...options, data, json: true }, Date.now())))
+    const backups = [
+      ...(await checkBackups(data, isOnlyServer, Date.now())),
+      ...(await checkPartnerBackups({ ...options, data, json: true }, Date.now())),
+    ]
     return [...(cause === undefined ? checks : causedBy(cause, checks)), ...backups]
   }
   return [

@@ -1,6 +1,6 @@
 // Chooses the services of others that an edge uses, for `inxt doctor`. No other one is contacted.
 
-import type { CheckResult } from '../../../client/checks/check-result.ts'
+import { type Checks, notApplicable, orElse } from '../../../client/checks/check-result.ts'
 import {
   beaconList,
   checkServices,
@@ -19,7 +19,7 @@ export async function checkEdgeServices(
   settings: Settings,
   folder: string,
   addresses: Addresses | undefined,
-): Promise<CheckResult[]> {
+): Promise<Checks> {
   const sources = await readFollowedSources(folder)
   const lists = [indexerList(settings['ipfs.indexers'])]
   if (sources.length > 0) lists.push(...ipfsLists(settings))
@@ -31,5 +31,5 @@ export async function checkEdgeServices(
     if (settings['chain.rpc'].includes(',')) lists.push(endpoints('chain.rpc'))
     lists.push(endpoints('chain.publicRpc'), beaconList('chain.beacon', settings['chain.beacon']))
   }
-  return (await checkServices(lists)).map(asWarning)
+  return orElse((await checkServices(lists)).map(asWarning), notApplicable)
 }

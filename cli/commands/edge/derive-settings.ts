@@ -1,12 +1,12 @@
-// Derives the settings of a server in a private network from its settings file, the options and the machine. The set-up
-// and the restore of a backup both use it. Nothing is written here.
+// Derives the settings of a server from its settings file, the options and the machine. The set-up and the restore of a
+// backup both use it. Nothing is written here.
 
 import { join } from 'node:path'
 import * as v from 'valibot'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { readJson } from '../../../base/io/file.ts'
 import { measureMachine } from '../../../base/io/measure-machine.ts'
-import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
 import { usualAuthority } from '../../../config/certificate-settings.ts'
@@ -38,6 +38,7 @@ export interface SettingOptions {
   ipv6?: string | undefined
   email?: string
   authority?: string
+  rpc?: string
   set?: string[]
   hosting?: boolean
   foreground?: boolean
@@ -53,6 +54,8 @@ export interface Surroundings {
   readonly authority?: string | undefined
   readonly contact?: string | undefined
   readonly privateNetworks?: string | undefined
+  /** Defaults that only an open network has. */
+  readonly ofOpenNetwork?: Partial<Settings>
 }
 
 export interface ServerState {
@@ -94,7 +97,7 @@ export async function deriveSettings(
   options: SettingOptions,
   network: Surroundings,
 ): Promise<DerivedSettings> {
-  const file = { source: config, values: parseJsonText(text) }
+  const file = { source: config, values: parseJsonText(text, keepLastKey) }
   const before = settingsFrom([file])
   const layer = optionLayer(options)
   const typed = settingsFrom([file, layer])
@@ -114,14 +117,14 @@ export async function deriveSettings(
   const offer = options.hosting
     ? usualOffer(await measureMachine(options.foreground ? data : serviceFolder))
     : {}
-  const ofNewEdge = member === undefined && { 'origin.defaultCheck': 'on' }
+  const ofNewEdge = network.ofOpenNetwork ?? (member === undefined && { 'origin.defaultCheck': 'on' })
   const defaults = Object.entries({ ...usualSettings(data, given, network), ...ofNewEdge, ...offer }).filter(
     ([name, value]) => value !== '' && !spans.has(name),
   )
   const chosen = { ...Object.fromEntries(defaults), ...given, ...values }
   const shared = sharingSettings({ ...before, ...chosen }, options)
   const derived = withSettings(text, { ...chosen, ...shared })
-  const settings = settingsFrom([{ source: config, values: parseJsonText(derived) }])
+  const settings = settingsFrom([{ source: config, values: parseJsonText(derived, keepLastKey) }])
   if (member === undefined) return { text: derived, settings, changes: {}, last, warnings }
   const changed = addressSettings.filter(name => settings[name] !== before[name])
   if (
@@ -132,7 +135,7 @@ export async function deriveSettings(
     await requireGone({ ...publicEdgeAddress(before), peerKey: member.peerKey }, settings)
   const changes = Object.fromEntries(changed.map(name => [name, settings[name]]))
   const own = { text: derived, settings, changes, last, warnings }
-  return withOwnEdge(own, member.peerKey, knownEdges(settings))
+  return network.ofOpenNetwork ? own : withOwnEdge(own, member.peerKey, knownEdges(settings))
 }
 
 /** Commands on this server fall back to the other entries of chain.rpc, so a stolen server must not stay there. */
@@ -156,12 +159,14 @@ export function withOwnEdge(
   return { ...derived, text: withSettings(derived.text, rpc), settings: { ...derived.settings, ...rpc } }
 }
 
-function optionLayer({ address, listen, ipv6, email, authority, hosting, behind, set = [] }: SettingOptions) {
+function optionLayer(options: SettingOptions) {
+  const { address, listen, ipv6, email, authority, rpc, hosting, behind, set = [] } = options
   const named = {
     'edge.address': address,
     'edge.listen': listen,
     'edge.ipv6': ipv6 === 'none' ? '' : ipv6,
     'certificates.authority': authority,
+    'chain.rpc': rpc,
     'http.behind': behind,
     'hosting.run': hosting ? 'on' : undefined,
     'certificates.contact': email && `mailto:${email}`,

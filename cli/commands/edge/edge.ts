@@ -1,17 +1,19 @@
 // `inxt edge`: runs one edge as a process.
 
+import { readdir } from 'node:fs/promises'
 import { flushCompileCache } from 'node:module'
 import { join } from 'node:path'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { lockEdgeFolder } from '../../../base/io/folder-lock.ts'
+import { alignPauses } from '../../../base/io/interval.ts'
 import { LastSettings, type StartAttempt } from '../../../base/io/last-settings.ts'
 import { openLog } from '../../../base/io/log.ts'
 import { fixOwnEdge } from '../../../base/io/own-edge.ts'
 import { duplicateMs, onReloadSignal, shutdownSignal } from '../../../base/io/shutdown-signal.ts'
 import { type EdgeOptions, edgeSettings } from '../../../client/server/edge-settings.ts'
-import { logRenamed } from '../../../config/io/read-settings.ts'
+import { logWarnings, refuseRepeated } from '../../../config/io/read-settings.ts'
 import { handoverMsMax, startEdge } from '../../../daemon/edge.ts'
 import { limitHeapGrowth, prepareHeap } from '../../../daemon/io/heap-growth.ts'
 import { notifySystemd } from '../../../daemon/io/systemd.ts'
@@ -36,6 +38,7 @@ interface AfterSetup {
 
 export async function edge(options: EdgeOptions, setup?: AfterSetup): Promise<void> {
   prepareHeap()
+  alignPauses()
   const stopped = shutdownSignal()
   const { config, data: folder } = options
   const last = config && folder ? new LastSettings(config, join(folder, 'last-settings.json')) : undefined
@@ -90,14 +93,18 @@ type Running = Awaited<ReturnType<typeof start>>
 
 async function start(options: EdgeOptions, setup: AfterSetup | undefined, attempt?: StartAttempt) {
   const { fault, isProven = false } = attempt ?? {}
-  const { data, settings, renamed } = await edgeSettings(options)
+  const given = await edgeSettings(options)
+  const { data, settings, repeated } = given
+  // An edge that has run before must start again.
+  if (setup === undefined && (await readdir(data).catch(() => [])).length === 0)
+    refuseRepeated(repeated, options.config)
   await checkFilesOf('log.file', settings)
   const { log, reopen } = openLog({
     name: settings['edge.address'],
     level: settings['log.level'],
     file: settings['log.file'],
   })
-  logRenamed(renamed, log)
+  logWarnings(given, log)
   if (fault) log.error({ what: fault.message }, 'the edge starts with the last settings that worked')
   // A devnet has no earlier release to go back to.
   const beginsUpgrade = setup === undefined && options.preset !== 'devnet'
@@ -109,8 +116,11 @@ async function start(options: EdgeOptions, setup: AfterSetup | undefined, attemp
     log,
     isProven,
     checkSuffix,
-    backUpAtPartner: async (id, signal) =>
-      (await import('../backups/backup-at-partner.ts')).runBackupProcess({ ...options, data }, id, signal),
+    backUpAtPartner: {
+      config: options.config,
+      run: async (id, signal) =>
+        (await import('../backups/backup-at-partner.ts')).runBackupProcess({ ...options, data }, id, signal),
+    },
     dashboard: dashboardOfEdge({ ...options, data }, settings, async server =>
       (await import('./check-server.ts')).checkServer(server),
     ),
@@ -122,22 +132,27 @@ async function start(options: EdgeOptions, setup: AfterSetup | undefined, attemp
     throw error
   })
   node.reportSettings(fault)
-  return { node, data, log, reopen, unlock, fault }
+  return { node, data, log, reopen, unlock, fault, repeated }
 }
 
 /** Handles SIGHUP. Invalid settings are reported and not applied. */
 async function reload(
   options: EdgeOptions,
-  { node: edge, log, reopen, fault }: Running,
+  { node: edge, log, reopen, fault, repeated }: Running,
   last: LastSettings | undefined,
 ): Promise<void> {
   try {
     reopen(edge.settings['log.file'])
     const text = await last?.read()
-    const { settings, renamed } = await edgeSettings(options)
+    const given = await edgeSettings(options)
+    const { settings } = given
+    refuseRepeated(
+      given.repeated.filter(key => !repeated.some(({ what }) => what === key.what)),
+      options.config,
+    )
     await checkFilesOf('log.file', settings)
     if (settings['log.file'] !== edge.settings['log.file']) reopen(settings['log.file'])
-    logRenamed(renamed, log)
+    logWarnings(given, log)
     const { applied, needRestart } = edge.reload(settings)
     // Only a start proves the settings that need one.
     if (needRestart.length === 0 && !(await findFaultyFiles(settings)).some(file => file.preventsStart))

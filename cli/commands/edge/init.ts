@@ -1,36 +1,31 @@
 // `inxt edge init`: prepares a machine to run an edge. It asks for what is missing, writes the settings, creates the
-// wallet of the edge, and checks everything.
+// wallet of the edge, and checks everything. Unlike `inxt edge join`, it installs and starts nothing.
 //
-//   <folder>/edge.json            settings, for `inxt edge --config`; --config names another file
-//   <folder>/contracts.json       addresses of the contracts
-//   <folder>/operator.json        wallet that registers the edge, encrypted
-//   <folder>/operator.passphrase  its passphrase, since an edge starts without a person
+//   <folder>/edge.json       settings, for `inxt edge --config`; --config names another file
+//   <folder>/contracts.json  addresses of the contracts
 //
 // A second run keeps what is there, and changes only the settings that are given.
 
-import { randomBytes } from 'node:crypto'
 import { existsSync } from 'node:fs'
 import { isIPv4 } from 'node:net'
 import { join, resolve } from 'node:path'
 import { createInterface } from 'node:readline/promises'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { lockOwner } from '../../../base/io/folder-lock.ts'
-import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { findNetwork, type NetworkOptions } from '../../../client/io/find-network.ts'
-import { publishedEndpoints } from '../../../client/network/endpoints-for-others.ts'
-import { addressesOf, type Network } from '../../../client/network/network-profile.ts'
+import { readSource } from '../../../client/io/network-list.ts'
+import { addressesOf, type Network, withOwnRpc } from '../../../client/network/network-profile.ts'
 import type { SettingName, Settings } from '../../../config/all-settings.ts'
-import { usualAuthority } from '../../../config/certificate-settings.ts'
 import { valueSpans, withSettings } from '../../../config/edit-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
 import { sharingSettings } from '../../../config/sharing-settings.ts'
-import { createKeystore } from '../../../registry-contract/io/wallet/keystore.ts'
-import { readPassphrase } from '../../passphrase-prompt.ts'
 import { printChecks } from '../../print-checks.ts'
 import { markFailed } from '../../standard-streams.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 import { checkSettings } from './check-server.ts'
+import { authorityOf, chainDefaults, provideWallet } from './open-network-settings.ts'
 import { ownAddresses } from './own-addresses.ts'
 import { readSettingsFile, writeSettings } from './settings-file.ts'
 
@@ -56,7 +51,7 @@ export async function edgeInit(options: InitOptions): Promise<void> {
   const { text: before, settings: old } = await readSettingsFile(file)
   const keepsNetwork =
     options.network === undefined && options.data === undefined && existsSync(old['chain.addresses'])
-  const network = keepsNetwork ? undefined : await findNetwork(options)
+  const network = keepsNetwork ? undefined : await networkOf(options)
   const addresses = network && (await addressesOf(network))
   if (addresses?.builtIn !== undefined) {
     throw new Fault(
@@ -70,12 +65,12 @@ export async function edgeInit(options: InitOptions): Promise<void> {
   const changes = await changesFor(options, network, old, valueSpans(before))
   const text = withSettings(before, { ...changes, ...sharingSettings({ ...old, ...changes }, options) })
   // Every error is named before anything is written.
-  const settings = settingsFrom([{ source: file, values: parseJsonText(text) }])
+  const settings = settingsFrom([{ source: file, values: parseJsonText(text, keepLastKey) }])
   if (addresses !== undefined)
     await writeWhole(settings['chain.addresses'], `${JSON.stringify(addresses, null, 2)}\n`, {
       folder: 0o700,
     })
-  if (!existsSync(settings['chain.wallet'])) await createWallet(settings)
+  await provideWallet(settings)
   await writeSettings(file, text)
   const results = await checkSettings({ data: folder, config: file, preset: 'internet', set: [] })
   const isReady = results.every(({ state }) => state !== 'failed')
@@ -86,11 +81,22 @@ export async function edgeInit(options: InitOptions): Promise<void> {
   const terminal = createTerminal()
   printChecks(terminal, results)
   terminal.line(`  settings  ${terminal.paint('cyan', file)}`)
+  if (network?.faucet && results.some(({ name, state }) => name === 'funds' && state === 'failed'))
+    terminal.line('\n  This test network has a faucet: inxt wallet fund ADDRESS')
   terminal.line(
     isReady
       ? `\n  Start the edge: inxt edge --data ${folder} --config ${file}\n`
       : `\n  Fix the problems marked above, then run: inxt doctor --data ${folder} --config ${file}\n`,
   )
+}
+
+/** --network may also be the domain or the URL of a network that was not added. */
+function networkOf(options: InitOptions): Promise<Network> {
+  const { network, rpc } = options
+  return findNetwork(options).catch(async error => {
+    if (!isFault(error, 'config/unreadable') || !network?.includes('.')) throw error
+    return withOwnRpc(await readSource(network), rpc)
+  })
 }
 
 /** An option replaces a setting. A default applies only to a setting that the file lacks. */
@@ -103,11 +109,11 @@ async function changesFor(
   const folder = resolve(options.folder)
   const address = options.address ?? (written.has('edge.address') ? old['edge.address'] : await askAddress())
   const tlsPort = options.httpsPort ?? (written.has('http.tlsPort') ? old['http.tlsPort'] : 443)
-  const authority = authorityFor(tlsPort, (network?.suffix ?? old['edge.suffix']).includes('.'))
+  const authority = tlsPort === 0 ? 'none' : authorityOf(network?.suffix ?? old['edge.suffix'])
   // An edge with an HTTPS port does not start without an authority.
   const turnsOnHttps = tlsPort !== 0 && old['certificates.authority'] === 'none'
-  const wallet = old['chain.wallet'] || join(folder, 'operator.json')
-  const passphrase = join(folder, 'operator.passphrase')
+  const others = network && { ...network, edges: network.edges.filter(edge => edge.address !== address) }
+  const defaults = chainDefaults(folder, old, others)
   const rows: [name: SettingName, given: string | number | undefined, usual?: string | number | undefined][] =
     [
       ['edge.address', address],
@@ -119,40 +125,14 @@ async function changesFor(
       ['http.tlsPort', tlsPort],
       ['http.behind', options.behind],
       ['overlay.port', options.overlayPort, 4001],
-      ['chain.rpc', options.rpc, network?.rpc],
-      ['chain.publicRpc', undefined, network && publishedEndpoints(network)],
+      ['chain.rpc', options.rpc],
       ['chain.addresses', old['chain.addresses'] || join(folder, 'contracts.json')],
-      ['chain.snapshots', undefined, network && snapshotsFrom(network, address)],
-      ['chain.wallet', wallet],
-      [
-        'chain.passphraseFile',
-        undefined,
-        existsSync(wallet) && !existsSync(passphrase) ? undefined : passphrase,
-      ],
+      ['chain.wallet', defaults['chain.wallet']],
       ['certificates.authority', options.authority ?? (turnsOnHttps ? authority : undefined), authority],
     ]
   const values = rows.map(([name, given, usual]) => [name, given ?? (written.has(name) ? undefined : usual)])
-  return Object.fromEntries(values.filter(([, value]) => value !== undefined))
-}
-
-/** Uses the operator's passphrase, if one was provided. */
-async function createWallet(settings: Settings): Promise<void> {
-  const file = settings['chain.passphraseFile']
-  if (file !== '' && !existsSync(file))
-    await writeWhole(file, `${randomBytes(24).toString('base64url')}\n`, { file: 0o600, folder: 0o700 })
-  const passphrase = await readPassphrase({ file }, settings['chain.wallet'])
-  await createKeystore({ file: settings['chain.wallet'], passphrase })
-}
-
-/** Returns the URLs of up to three other edges of the profile. */
-function snapshotsFrom({ edges }: Network, own: string): string {
-  const others = edges.filter(({ address }) => address !== own).slice(0, 3)
-  return others.map(({ address, httpPort }) => `http://${address}:${httpPort}`).join()
-}
-
-function authorityFor(httpsPort: number, isPublic: boolean): string {
-  if (httpsPort === 0) return 'none'
-  return isPublic ? usualAuthority : 'local'
+  const lacking = Object.entries(defaults).filter(([name]) => !written.has(name))
+  return Object.fromEntries([...values.filter(([, value]) => value !== undefined), ...lacking])
 }
 
 /** Suggests the machine's first non-loopback address. */

@@ -40,7 +40,7 @@ test('a second set-up does not replace settings that it cannot find with default
   const data = join(network.folder, 'data')
   await writeWhole(join(data, 'contracts.json'), JSON.stringify(network.addresses))
   await openIdentity(join(data, 'identity.pem'))
-  const options = { data, address: '127.0.0.1', foreground: false, start: false, json: true }
+  const options = { data, address: '127.0.0.1', foreground: false, start: false, json: true, buyLimit: '0' }
   await assert.rejects(edgeJoin(undefined, options), { code: 'config/unreadable', hint: /--config/ })
   assert.deepEqual(await readdir(data), ['contracts.json', 'identity.pem'])
 })

@@ -1,14 +1,18 @@
-// `inxt edge join`: makes this machine an edge of a private network, with an invitation. Without one, it brings a
-// server that has joined up to date.
+// `inxt edge join`: makes this machine an edge of a private network, with an invitation, or of an open one, with its
+// profile. Without either, it brings a server that has joined up to date.
 
+import { statSync } from 'node:fs'
 import { hostname } from 'node:os'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
+import { readTextFile } from '../../../base/io/file.ts'
 import { requireCurrentEdges } from '../../../client/edges/edge-features.ts'
 import { InvitingNetwork } from '../../../client/io/join-network.ts'
 import { parseEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
 import { printWarning } from '../../terminal.ts'
 import { readInvitation } from '../network/read-invitation.ts'
+import type { FundsOptions } from './await-funds.ts'
 import { withoutRemovedEdges } from './derive-settings.ts'
+import { joinOpenNetwork } from './join-open.ts'
 import { ServerSetup, type SetupOptions } from './server-setup.ts'
 import { confirmReplacing, staleRegistrationText, takenAddress } from './stale-registration.ts'
 
@@ -17,11 +21,12 @@ const secondServerNote = `
   Changes and key-value stores will need both. With a third server, any one may be down.
 `
 
-export async function edgeJoin(
-  typed: string | undefined,
-  options: SetupOptions & { as?: string; yes?: boolean },
-): Promise<void> {
+type JoinOptions = SetupOptions & FundsOptions & { as?: string }
+
+export async function edgeJoin(typed: string | undefined, options: JoinOptions): Promise<void> {
   if (typed === undefined) return setUpAgain(options)
+  if (await namesProfile(typed)) return joinOpenNetwork(await ServerSetup.open(options), typed, options)
+  refuseEndpoint(options)
   const invitation = await readInvitation(typed)
   if (invitation.role !== 'edge') {
     throw new Fault('access/denied', 'the invitation is for a publisher, not for an edge', {
@@ -71,22 +76,32 @@ export async function edgeJoin(
   await server.finish(addresses, prepared, member?.isNew ?? false, { fields: { ghost: member?.ghost } })
 }
 
-async function setUpAgain(options: SetupOptions): Promise<void> {
+/** A damaged invitation must not pass for a domain, because errors quote those. */
+async function namesProfile(typed: string): Promise<boolean> {
+  if (typed.includes('#') || /^\s*inxt\w*1_/.test(typed)) return false
+  const found = typed.length < 256 ? statSync(typed, { throwIfNoEntry: false }) : undefined
+  if (found === undefined) return typed.includes('.')
+  // A pipe can be read only once.
+  return found.isDirectory() || (found.isFile() && (await readTextFile(typed)).trimStart().startsWith('{'))
+}
+
+function refuseEndpoint({ rpc }: JoinOptions): void {
+  if (rpc !== undefined) throw new Fault('input/invalid', 'a private network has no use for --rpc')
+}
+
+async function setUpAgain(options: JoinOptions): Promise<void> {
   const server = await ServerSetup.open(options)
   const { joined } = server
-  if (joined?.builtIn === undefined) {
-    throw new Fault(
-      'input/invalid',
-      `${server.data} has no edge of a private network, so an invitation is needed`,
-      {
-        hint:
-          joined === undefined
-            ? 'Run `sudo inxt network invite edge` on another server, and `sudo inxt edge join INVITATION` here.'
-            : 'On an open network, change the address with `inxt edge init`, and restart the edge.',
-      },
-    )
+  if (joined === undefined) {
+    throw new Fault('input/invalid', `${server.data} has no edge, so an invitation or a domain is needed`, {
+      hint:
+        'Run `sudo inxt network invite edge` on another server, and `sudo inxt edge join INVITATION` here. ' +
+        'For an open network, run `sudo inxt edge join DOMAIN`.',
+    })
   }
   server.requireSettingsFile()
+  if (joined.builtIn === undefined) return joinOpenNetwork(server, undefined, options)
+  refuseEndpoint(options)
   const derived = await withoutRemovedEdges(await server.derive({ suffix: joined.suffix, edges: [] }))
   await server.finish(joined, await server.prepare(derived, []), false)
 }

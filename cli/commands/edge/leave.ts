@@ -13,7 +13,7 @@ import { realClock } from '../../../base/io/clock.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { isDelegable, isLastNameServer, readParent } from '../../../client/checks/delegation.ts'
-import { listEdges } from '../../../client/edges/registry-from-edges.ts'
+import { countedEdges } from '../../../client/edges/registry-from-edges.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { collectLastEarnings } from '../../../client/payments/last-earnings.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
@@ -127,7 +127,7 @@ export async function requireNotSequencer({ rpc }: OpenChain, wallet: Wallet): P
 /** Only a warning: the owner of the parent zone must not be able to keep an operator from leaving. */
 async function warnOfLastNameServer(chain: OpenChain, peerKey: string, roots: string[]): Promise<void> {
   const { suffix } = chain.addresses
-  const edges = (await listEdges(chain).catch(withoutFault)) ?? []
+  const edges = (await countedEdges(chain).catch(withoutFault)) ?? []
   if (isDelegable(suffix, edges) && isLastNameServer(suffix, edges, peerKey, await readParent(suffix, roots)))
     printWarning(
       `The parent zone lists no other edge as a name server, so all names under ${suffix} fail without this one. ` +

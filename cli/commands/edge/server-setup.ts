@@ -1,9 +1,10 @@
-// Turns this machine into an edge of a private network: the steps of `inxt network create` and `inxt edge join`.
+// Turns this machine into an edge: the steps of `inxt network create` and `inxt edge join`.
 //
 // Each step looks at what is there. So a second run continues an interrupted one, brings the server up to date with its
 // machine, and otherwise changes nothing.
 
 import type { KeyObject } from 'node:crypto'
+import { existsSync } from 'node:fs'
 import { join, resolve } from 'node:path'
 import { edgeApi } from '../../../base/api/edge.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
@@ -12,7 +13,6 @@ import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
 import { createLog } from '../../../base/io/log.ts'
 import { installForService } from '../../../base/io/optional-packages.ts'
-import { listNetworks } from '../../../client/io/network-list.ts'
 import { offerEdgeSecret } from '../../../client/server/offer-edge-secret.ts'
 import { service, withUsualPaths } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
@@ -66,6 +66,14 @@ export interface PreparedServer extends DerivedSettings {
   readonly key: KeyObject
 }
 
+/** What an open network adds to the last step. */
+interface OpenSteps {
+  readonly faucet?: string | undefined
+  /** Returns whether the edge must start again. */
+  beforeStart?(): Promise<boolean>
+  afterStart?(): Promise<void>
+}
+
 export class ServerSetup {
   readonly data: string
   readonly terminal: Terminal
@@ -75,6 +83,7 @@ export class ServerSetup {
   readonly #paths: ServicePaths
   readonly #before: SettingsFile
   #hasInstalled = false
+  #isOpen = false
 
   private constructor(
     options: SetupOptions,
@@ -120,6 +129,14 @@ export class ServerSetup {
     return keyFileIn(this.data)
   }
 
+  get oldSettings(): Settings {
+    return this.#before.settings
+  }
+
+  get hasSettingsFile(): boolean {
+    return this.#before.exists
+  }
+
   /** Edges listed in the settings. */
   get knownEdges(): ChainPeer[] {
     return knownEdges(this.#before.settings)
@@ -130,9 +147,11 @@ export class ServerSetup {
     if (this.#before.exists) return
     throw new Fault('config/unreadable', `the settings of this edge are not in ${this.#paths.config}`, {
       meaning: 'The edge would start again with default settings. Nothing was changed.',
-      hint:
-        'Specify their file with --config. If it is lost, run `sudo inxt edge join INVITATION` with a new ' +
-        'invitation.',
+      hint: `Specify their file with --config. If it is lost, run ${
+        this.joined?.builtIn
+          ? '`sudo inxt edge join INVITATION` with a new invitation'
+          : `\`sudo inxt edge join ${this.joined?.suffix}\``
+      }.`,
     })
   }
 
@@ -143,13 +162,18 @@ export class ServerSetup {
       hint: isInContainer()
         ? 'Set the earlier DOMAIN or INVITATION again. To start anew and lose all data, delete the volume: ' +
           '`docker compose down --volumes`.'
-        : `To leave that network permanently, run \`sudo inxt edge uninstall --data ${this.data}\` here.`,
+        : this.joined?.builtIn
+          ? `To leave that network permanently, run \`sudo inxt edge uninstall --data ${this.data}\` here.`
+          : 'Its wallet may hold a stake, so keep that folder. Name other paths with --data and --config.',
     })
   }
 
   /** Chooses the settings, and changes nothing. */
   async derive(network: Surroundings): Promise<DerivedSettings> {
-    const member = this.joined && (await memberIn(this.data))
+    this.#isOpen = network.ofOpenNetwork !== undefined
+    // `inxt edge init` creates no identity.
+    const isUnstarted = this.#isOpen && !existsSync(join(this.data, 'identity.pem'))
+    const member = this.joined && !isUnstarted ? await memberIn(this.data) : undefined
     const derived = await deriveSettings(
       { ...this.#paths, text: this.#before.text, member },
       this.#options,
@@ -180,7 +204,8 @@ export class ServerSetup {
         ),
       )
     const { key } = await openIdentity(join(this.data, 'identity.pem'))
-    return { ...(this.joined === undefined ? withOwnEdge(derived, peerKeyOf(key), others) : derived), key }
+    const isNewMember = this.joined === undefined && !this.#isOpen
+    return { ...(isNewMember ? withOwnEdge(derived, peerKeyOf(key), others) : derived), key }
   }
 
   /** Writes the files, starts the edge, and reports. With --foreground it never returns. */
@@ -188,7 +213,7 @@ export class ServerSetup {
     addresses: Addresses,
     prepared: PreparedServer,
     isNew: boolean,
-    additions: Additions = {},
+    additions: Additions & OpenSteps = {},
   ): Promise<void> {
     const { settings } = prepared
     const paths = this.#paths
@@ -196,9 +221,10 @@ export class ServerSetup {
     const upgrade = foreground
       ? await beginUpgrade(this.data, createLog({ name: settings['edge.address'] }))
       : undefined
-    const hasNewFiles = (await writeServerFiles(paths, prepared, addresses)) || isNew || this.#hasInstalled
-    if (this.#isService && (hasNewFiles || !(await listNetworks()).includes(addresses.suffix)))
-      await rememberNetwork(profileIn(this.data, settings, addresses))
+    const isWritten = await writeServerFiles(paths, prepared, addresses, additions.faucet)
+    const isUpdated = isWritten || isNew || this.#hasInstalled
+    if (this.#isService) await rememberNetwork(profileIn(this.data, settings, addresses), isUpdated)
+    const hasNewFiles = (await additions.beforeStart?.()) || isUpdated
     const report = (isChanged: boolean, offer?: Offer): Promise<void> =>
       reportSetup(
         { ...prepared, paths, addresses, isChanged, isRunning: start, offer, upgradedFrom: upgrade?.from },
@@ -211,6 +237,7 @@ export class ServerSetup {
       await this.terminal.step(`the edge serves ${addresses.suffix}`, () =>
         awaitServing(settings, peerKeyOf(prepared.key), this.#isService, this.terminal),
       )
+      await additions.afterStart?.()
       if (!hosting) return report(isChanged)
       const offered = this.terminal.step('this machine accepts applications', async () => {
         const offer = await awaitOffer(settings)

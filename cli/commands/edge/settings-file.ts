@@ -7,12 +7,12 @@ import { join } from 'node:path'
 import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
 import { hasKey } from '../../../base/text/endpoint-url.ts'
-import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { service } from '../../../client/server/usual-paths.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { readSettings } from '../../../config/io/read-settings.ts'
 import { settingsFrom } from '../../../config/merge-settings.ts'
-import { createTerminal } from '../../terminal.ts'
+import { createTerminal, printWarning } from '../../terminal.ts'
 
 export const hostingHint = 'Run `sudo inxt edge join --hosting` on this server.'
 
@@ -28,11 +28,16 @@ export function usualConfig(data: string): string {
   return data === service.data && !isImage ? service.config : join(data, 'edge.json')
 }
 
+/** A command may read a file several times. */
+const warned = new Set<string>()
+
 /** A missing file is read as one without settings. Faults: config/invalid, config/unreadable. */
 export async function readSettingsFile(config: string): Promise<SettingsFile> {
   const text = await readOptionalText(config)
   const exists = text !== undefined
-  const { settings } = await readSettings({ ...(exists && { config }), set: [] })
+  const { settings, repeated } = await readSettings({ ...(exists && { config }), set: [] })
+  for (const { line, what } of warned.has(config) ? [] : repeated) printWarning(`${config}:${line}: ${what}`)
+  warned.add(config)
   return { exists, text: text ?? '{\n  "version": 1\n}\n', settings }
 }
 
@@ -41,7 +46,7 @@ export async function readSettingsFile(config: string): Promise<SettingsFile> {
  * config/invalid names every error, and nothing is written then.
  */
 export async function writeSettings(file: string, text: string): Promise<void> {
-  const settings = settingsFrom([{ source: file, values: parseJsonText(text) }])
+  const settings = settingsFrom([{ source: file, values: parseJsonText(text, keepLastKey) }])
   const before = await stat(file).catch(() => undefined)
   const mode = (before?.mode ?? 0o644) & 0o777
   const hasSecret =

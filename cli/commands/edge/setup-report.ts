@@ -101,7 +101,8 @@ export async function reportSetup(
   const { suffix } = addresses
   const own = ownEndpoint(settings)
   await offerWalletFile(addresses, keyFileIn(paths.data))
-  const records = isRunning ? await recordChangesAt(settings, addresses) : undefined
+  // The parent zone of an open network is not its operators' to change.
+  const records = isRunning && addresses.builtIn ? await recordChangesAt(settings, addresses) : undefined
   if (offer?.diskBytes === 0) printWarning(`this machine refuses applications with volumes. ${volumesHint}`)
   if (json) {
     const statusUrl = `http://${own.address}:${own.httpPort}${edgeApi.status.path}`
@@ -119,6 +120,8 @@ export async function reportSetup(
   const { line } = terminal
   if (upgradedFrom !== undefined) line(`\n  This edge of ${suffix} was upgraded from inxt ${upgradedFrom}.`)
   else if (!isChanged) line(`\n  This server is an edge of ${suffix} already. Nothing was changed.`)
+  else if (isRunning && !addresses.builtIn)
+    line(`\n  This server is an edge of ${suffix}. Back up its keys now: they control its stake.`)
   if (Object.keys(changes).length > 0) line()
   for (const [name, value] of Object.entries(changes)) line(`  ${name} is now ${value || 'empty'}`)
   if (isChanged && last['edge.ipv6']?.isFound && settings['edge.ipv6'] !== '')
@@ -127,7 +130,7 @@ export async function reportSetup(
     )
   if (offer !== undefined) line(`\n  ${offerText(settings)}`)
   if (records !== undefined) printRecordChanges(terminal, suffix, records)
-  else line(`\n  Start the edge: inxt edge --data ${paths.data} --config ${paths.config}`)
+  else if (!isRunning) line(`\n  Start the edge: inxt edge --data ${paths.data} --config ${paths.config}`)
   additions.print?.(terminal)
   line()
 }

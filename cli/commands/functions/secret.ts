@@ -77,7 +77,14 @@ export async function secretImport(
   typed: string | undefined,
   options: SecretOptions,
 ): Promise<void> {
-  const all = Object.entries(parseSecretFile(await readTextFile(file), file))
+  const { values: read, errors, warnings } = parseSecretFile(await readTextFile(file), file)
+  if (errors.length > 0)
+    throw new Fault('config/invalid', errors.join('\n'), {
+      meaning: 'No secret was set.',
+      hint: 'Correct the file. `inxt secret set` takes any value as it is.',
+    })
+  for (const warning of warnings) printWarning(warning)
+  const all = Object.entries(read)
   for (const [key] of all.filter(([, value]) => value === '')) printWarning(`${key} is empty, and is not set`)
   const values = Object.fromEntries(all.filter(([, value]) => value !== ''))
   const keys = Object.keys(values)

@@ -1,8 +1,8 @@
 // `inxt db`: queries, migrates, imports, exports and restores the SQL databases of a site.
 
 import { resolve } from 'node:path'
-import { text } from 'node:stream/consumers'
-import { sizeText } from '../../../base/bytes.ts'
+import { buffer } from 'node:stream/consumers'
+import { fileText, sizeText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { printableLines } from '../../../base/text/printable-text.ts'
@@ -108,7 +108,7 @@ export async function dbList(typed: Typed, options: Options): Promise<void> {
 }
 
 export async function dbQuery(arg: string, typed: Typed, options: Options): Promise<void> {
-  const sql = arg === '-' ? await text(process.stdin) : arg
+  const sql = arg === '-' ? fileText(await buffer(process.stdin)) : arg
   const { results, meta } = await withDatabase(typed, options, database => database.query(sql))
   if (options.json) return printJson({ ...results, changes: meta.changes })
   const { line, table } = createTerminal()

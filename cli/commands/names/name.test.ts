@@ -18,13 +18,17 @@ test('an owner elsewhere registers, renews, changes and transfers a name with th
   const network = `--rpc ${chain.anvil.url} --addresses ${join(chain.folder, 'addresses.json')}`
   const run = async (command: string, wallet = 'none.json'): Promise<unknown> => {
     const words = `name ${command} ${network} --wallet ${join(chain.folder, wallet)}`.split(' ')
-    return JSON.parse((await promisify(execFile)(process.execPath, [program, ...words])).stdout)
+    const env = { ...process.env, XDG_CONFIG_HOME: chain.folder }
+    return JSON.parse((await promisify(execFile)(process.execPath, [program, ...words], { env })).stdout)
   }
   const sendPrinted = async (command: string, wallet?: string): Promise<void> => {
     for (const call of (await run(command, wallet)) as Call[]) await owner.send(call)
   }
-  for (const _ of ['commit', 'register'])
+  for (const _ of ['commit', 'register']) {
     await sendPrinted(`register mysite --account ${owner.address}`, 'own.json')
+    await sendPrinted(`register keyless --account ${owner.address}`)
+  }
+  assert.equal((await registrar.record('keyless')).owner, owner.address, 'needs no wallet file')
   const before = await registrar.record('mysite')
   assert.equal(before.owner, owner.address)
   assert.partialDeepStrictEqual(await run('renew mysite --within 60 --json', 'own.json'), {

@@ -53,12 +53,13 @@ export async function createOpenNetwork(options: OpenOptions): Promise<void> {
   const { line, paint } = createTerminal()
   line(`\n  ${suffix} is on ${chain}, and commands use it now. Your wallet has all INXT and all powers.`)
   line(`\n  1. Copy the profile to each server: ${paint('cyan', profile)}`)
-  line('  2. There, run: sudo inxt edge init /var/lib/inxt --config /etc/inxt/edge.json --network FILE')
+  line('  2. There, run: sudo inxt edge join FILE')
   line(`     The profile names the endpoint ${sharedRpc}. Add --rpc URL for another one.`)
   line(
     '  3. Here, send each edge the funds that it asks for: inxt wallet send ADDRESS AMOUNT --currency inxt',
   )
-  line('  4. When the edges run, enter these records in the parent zone: inxt network delegation\n')
+  line('  4. When the edges run, enter these records in the parent zone: inxt network delegation')
+  line('     Edges come and go, so let a timer keep the records with its option --update or --check.\n')
 }
 
 function chainNamed(name: string | undefined): (typeof publicChains)[number] {

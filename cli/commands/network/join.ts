@@ -1,6 +1,7 @@
 // `inxt network join`: makes this machine a member of a private network, and chooses that network for all commands.
 
 import { typedLine } from '../../../base/io/shell.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
 import type { Membership } from '../../../client/io/join-network.ts'
 import { useNetwork } from '../../../client/io/network-list.ts'
 import type { NetworkEdge } from '../../../client/network/network-profile.ts'
@@ -37,12 +38,10 @@ export async function networkJoin(typed: string, options: JoinOptions): Promise<
       device,
     })
   const { line, paint } = createTerminal()
+  const member = printableText(membership.name)
   if (device === undefined)
-    line(`\n  You ${isNew ? 'have joined' : 'are already a member of'} ${suffix} as ${membership.name}.`)
-  else
-    line(
-      `\n  This machine is signed in to ${suffix} as ${membership.name}, and listed as the device ${device}.`,
-    )
+    line(`\n  You ${isNew ? 'have joined' : 'are already a member of'} ${suffix} as ${member}.`)
+  else line(`\n  This machine is signed in to ${suffix} as ${member}, and listed as the device ${device}.`)
   if (rights === undefined) line(`  Your key is in ${keyFile}. It owns your names, so keep a copy of it.`)
   else line(`  You are ${roleText(rights)}. Your key is in ${keyFile}.`)
   if (rights?.sites.length === 0 && rights.domains.length > 0)

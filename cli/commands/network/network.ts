@@ -1,9 +1,10 @@
 // `inxt network`: adds networks by their profile, lists them, chooses the one that commands use.
 
-import { isFault } from '../../../base/fault.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
 import { delegationRecords, nameServersOf, unfitEdges } from '../../../client/checks/delegation.ts'
 import { agreedServing } from '../../../client/checks/named-edges.ts'
+import { openTtlS } from '../../../client/delegation/plan-delegation.ts'
 import { addedParentOf } from '../../../client/domains/name-servers.ts'
 import { listEdges } from '../../../client/edges/registry-from-edges.ts'
 import { edgeReports } from '../../../client/edges/status.ts'
@@ -18,9 +19,12 @@ import {
 } from '../../../client/io/network-list.ts'
 import { endpointsForOthers } from '../../../client/network/endpoints-for-others.ts'
 import { addressesOf, profileOf } from '../../../client/network/network-profile.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import { isEdgeUrls } from '../../../registry-contract/built-in/edge-urls.ts'
+import type { NameServer } from '../../../registry-contract/names/name-servers.ts'
 import { openChainFor } from '../../open-chain.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
+import type { DelegationOptions } from './open-delegation.ts'
 
 export async function networkAdd(
   source: string,
@@ -88,23 +92,33 @@ export async function networkShow(options: NetworkOptions & { publicRpc?: string
   printJson(profileOf({ ...network, rpc, edges, addresses: await addressesOf(network) }))
 }
 
-export async function networkDelegation(options: NetworkOptions & { json: boolean }): Promise<void> {
-  await using chain = await openChainFor(options)
-  const { suffix, builtIn } = chain.addresses
+/** A private network keeps unfit edges: its team will repair them, and should not change the parent zone twice. */
+async function privateServers(chain: OpenChain, options: NetworkOptions): Promise<NameServer[]> {
   const edges = await listEdges(chain)
   const reports = edges.length === 0 ? [] : await edgeReports(await findEdges(options))
-  const unfit = unfitEdges(edges, agreedServing(reports.map(({ status }) => status)))
-  // A private network keeps unfit edges: its team will repair them, and should not change the parent zone twice.
-  const servers = nameServersOf(suffix, builtIn ? edges : edges.filter(edge => !unfit.includes(edge)))
-  for (const { addresses } of unfit)
-    printWarning(
-      `DNS does not list ${addresses[0]}${builtIn ? '' : ', so it is left out'}. \`inxt status\` shows why.`,
-    )
+  for (const { addresses } of unfitEdges(edges, agreedServing(reports.map(({ status }) => status))))
+    printWarning(`DNS does not list ${addresses[0]}. \`inxt status\` shows why.`)
+  return nameServersOf(chain.addresses.suffix, edges)
+}
+
+export async function networkDelegation(options: NetworkOptions & DelegationOptions): Promise<void> {
+  if ((options.update === undefined) !== (options.tsigFile === undefined))
+    throw new Fault('input/invalid', '--update and --tsig-file must be given together')
+  await using chain = await openChainFor(options)
+  const { suffix, builtIn } = chain.addresses
+  if (builtIn && (options.check || options.update !== undefined))
+    throw new Fault('input/invalid', '--check and --update are for open networks', {
+      hint: 'In a private network, `inxt status` prints the records that must change.',
+    })
+  const { checkParent, chooseServers, updateParent } = await import('./open-delegation.ts')
+  if (options.update !== undefined) return await updateParent(chain, options)
+  if (options.check) return await checkParent(chain, options)
+  const servers = await (builtIn ? privateServers : chooseServers)(chain, options)
   if (options.json) return printJson({ suffix, servers })
   const { line } = createTerminal()
   if (servers.length === 0) return line(`\n  No edge of ${suffix} answers DNS at port 53 yet.\n`)
   line(`; Delegates ${suffix} to its edges. Add this to the parent zone.`)
-  for (const record of delegationRecords(suffix, servers)) line(record)
+  for (const record of delegationRecords(suffix, servers, builtIn ? undefined : openTtlS)) line(record)
   const parent = await addedParentOf(chain, suffix)
   if (parent !== undefined)
     line(

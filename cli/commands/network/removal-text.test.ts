@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { servicesBy } from '../../../client/team/ending-services.ts'
+import type { KnownSecrets } from '../../../client/team/known-secrets.ts'
 import { isHarmless, needsConsent, type Removal } from '../../../client/team/removal-requests.ts'
 import type { RemovalPlan } from '../../../client/team/remove-member.ts'
 import { recordText } from '../../../services/discovery/record-text.ts'
@@ -44,6 +45,23 @@ test('a removal says that previews and earlier versions go offline, even if the 
       removalLines(removal, { keepsKeys }).join('\n'),
       /Previews and earlier versions that ben .* offline/,
     )
+})
+
+test('a removal lists the secrets that stay valid, and how to replace each', () => {
+  const textWith = (knownSecrets: KnownSecrets) => {
+    const known = { ...removal, knownSecrets }
+    return removalLines(known, {}).slice(removalLines(removal, {}).length).join('\n')
+  }
+  const none = { secrets: [], signedDomains: [], recoveryKeys: [], unread: [] }
+  assert.equal(textWith(none), '')
+  for (const [some, text] of [
+    [{ signedDomains: ['corp.example'] }, /DNSSEC keys of corp\.example.*--roll ksk/],
+    [{ recoveryKeys: [{ id: 'one', name: 'cdn.example.net' }] }, /cdn\.example\.net.*key one --replace/],
+    [{ unread: ['shop'] }, /No edge has listed the secrets or keys of shop/],
+    [{ recoveryKeys: undefined }, /unknown whether ben has a recovery key/],
+    [{ secrets: [{ site: 'shop', key: 'TOKEN' }] }, /shop \(TOKEN\).*inxt secret set/],
+  ] as const)
+    assert.match(textWith({ ...none, ...some }), text)
 })
 
 test('before a conversion, a member without names is not harmless to remove if DNS keys may end', () => {

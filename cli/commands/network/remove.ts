@@ -106,7 +106,7 @@ async function approve(removal: Removal, request: RemovalRequest, options: Remov
 function endedOf(removal: Removal, { keepKeys = false }: RemoveOptions): object {
   const { dnsKeys, liveVersions, expiringZones } = removal
   if (!removal.isTeam) return { domains: removal.domains, dnsKeys, liveVersions, expiringZones }
-  const { keys, deployKeys, services, exposure } = removal
+  const { keys, deployKeys, services, exposure, knownSecrets } = removal
   return {
     domains: [],
     keys,
@@ -117,6 +117,7 @@ function endedOf(removal: Removal, { keepKeys = false }: RemoveOptions): object 
     expiringZones,
     services,
     exposure,
+    knownSecrets,
   }
 }
 

@@ -204,6 +204,7 @@ function print(partner: Partner): void {
   if (backup?.createdAt !== undefined)
     row('backup', `made ${ago(backup.createdAt)}; ${backup.count} stored, ${sizeText(backup.bytes)}`)
   else if (backup !== undefined) row('backup', 'none yet')
+  if (backup?.stateAt !== undefined) row('state', `last changed ${ago(backup.stateAt)}`)
   for (const copy of copies) {
     const facts = [
       copyTexts[copy.state],

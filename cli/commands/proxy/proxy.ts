@@ -13,11 +13,14 @@ import type { OriginChange } from '../../../client/proxy/origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from '../../../client/proxy/proxy-site.ts'
 import { writeFiles } from '../../../client/proxy/publish-rule-files.ts'
 import { changeOrigin, proxySite, readOrigin } from '../../../client/proxy/site-origin.ts'
+import { hasAssetRule } from '../../../client/proxy/uncached-assets.ts'
+import { readAssetNote } from '../../../client/usage/site-statistics.ts'
 import { originAddress } from '../../../config/web-server.ts'
-import { parseProxyFile } from '../../../edge/sites/proxy-file.ts'
+import { findingText, seriousMistakes } from '../../../edge/sites/file-mistakes.ts'
+import { parseProxyFile, proxyFileName } from '../../../edge/sites/proxy-file.ts'
 import { printHealth } from '../../print-health.ts'
 import { readInput } from '../../standard-streams.ts'
-import { createTerminal, printJson, quiet } from '../../terminal.ts'
+import { createTerminal, printJson, printWarning, quiet } from '../../terminal.ts'
 import { commandText } from '../publish/print-outcome.ts'
 import {
   type PublishingOptions,
@@ -70,6 +73,7 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
 
 interface OriginOptions extends SharedOptions {
   readonly url?: string
+  readonly cacheAssets?: string
   readonly rules?: string
   readonly errorPage?: string
 }
@@ -79,8 +83,8 @@ export async function originSettings(typed: string | undefined, options: OriginO
   const network = await findEdges(options)
   const terminal = options.json ? quiet : createTerminal()
   const request = { ...sessionOptions(options, network, terminal), site: name }
-  const { url, concurrency } = options
-  if ((url ?? concurrency ?? options.rules ?? options.errorPage) === undefined) {
+  const { url, concurrency, cacheAssets } = options
+  if ((url ?? concurrency ?? cacheAssets ?? options.rules ?? options.errorPage) === undefined) {
     const settings = await readOrigin(request)
     const { origins, rules } = settings
     const health =
@@ -93,16 +97,25 @@ export async function originSettings(typed: string | undefined, options: OriginO
       `${name} has ${origins.length === 0 ? 'no origin' : `the origin ${listed(origins)}`}.`,
     )
     printHealth(createTerminal(process.stderr), health)
+    const uncached = origins.length > 0 && !hasAssetRule(rules) && (await readAssetNote(request))
+    if (uncached) printWarning(uncached)
+    for (const mistake of seriousMistakes(proxyFileName, rules))
+      printWarning(findingText(proxyFileName, mistake))
     return terminal.line(rules.trimEnd())
   }
   const rules =
     options.rules === '-' ? await readInput() : options.rules && (await readTextFile(options.rules))
   const errorPage = options.errorPage && (await readTextFile(options.errorPage))
-  const published = await changeOrigin({ ...request, url, concurrency, rules, errorPage })
+  const published = await changeOrigin({ ...request, url, concurrency, cacheAssets, rules, errorPage })
   const hasCheck = namesCheck(rules ?? '')
   const health = await readOriginHealth(request, { isNew: hasCheck || url !== undefined, hasCheck })
   if (options.json) return printJson({ ...published, health })
   printHealth(terminal, health)
+  if (cacheAssets !== undefined)
+    terminal.line(
+      '  The lifetime does not apply to requests with cookies, unless the rule ignores them. If the origin\n' +
+        '  neither reads nor sets cookies for these files, add "ignoreCookies": "*" to the rule in _proxy.json.',
+    )
   const undo = published.undoArgs ? ` To undo this: ${commandText(published.undoArgs, options)}` : ''
   terminal.line(`\n  The settings of ${name} are live.${undo}\n`)
 }

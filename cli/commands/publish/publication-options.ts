@@ -22,6 +22,7 @@ export interface PublishingOptions extends AccountOptions {
   allowEarlierEdges?: boolean
   skipTrial?: boolean
   ifLive?: string
+  buyLimit?: string
 }
 
 export function sessionOptions(
@@ -44,7 +45,7 @@ export function sessionOptions(
     allowEarlierEdges: options.allowEarlierEdges,
     skipTrial: options.skipTrial,
     ifLive: options.ifLive,
-    confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes),
+    confirm: cost => confirmCost(cost, noticeTerminal(options), options.yes, options.buyLimit),
     ask: askerFor(options),
     askFirst: askerAtTerminal(options),
   }

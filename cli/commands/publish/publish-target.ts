@@ -1,7 +1,7 @@
-// Applies the production branch of `inxt.json` to the options of `inxt publish`.
+// Applies the production branch of `inxt.json`, and the rule for pull requests, to the options of `inxt publish`.
 
 import { Fault } from '../../../base/fault.ts'
-import { readCheckout } from '../../../client/project/git-checkout.ts'
+import { checkoutOfJob, readCheckout } from '../../../client/project/git-checkout.ts'
 import { chooseTarget } from '../../../client/project/production-branch.ts'
 import { readProject, siteLabel } from '../../../client/project/read-project.ts'
 import { printWarning } from '../../terminal.ts'
@@ -15,10 +15,13 @@ export async function withTarget(
   if (options.preview && options.production)
     throw new Fault('input/invalid', '--production conflicts with --preview')
   const { productionBranch, name, encrypt } = await readProject()
-  if (productionBranch === undefined) return options
-  if (name !== undefined && (await siteLabel(typedName)) !== (await siteLabel(name))) return options
+  const hasBranch =
+    productionBranch !== undefined &&
+    (name === undefined || (await siteLabel(typedName)) === (await siteLabel(name)))
+  const isPullRequest = checkoutOfJob(process.env)?.kind === 'pull request'
+  if (!hasBranch && (!isPullRequest || options.preview || options.production)) return options
   const { isPreview, branch, note } = chooseTarget(
-    productionBranch,
+    hasBranch ? productionBranch : undefined,
     await readCheckout('.', process.env),
     options,
   )

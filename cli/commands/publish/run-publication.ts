@@ -17,7 +17,7 @@ import {
 import type { Publication } from '../../../client/publish/publish.ts'
 import { type RequestedPages, requestPages, watchFronts } from '../../../client/publish/request-pages.ts'
 import { browserUrl } from '../../../client/publish/site-urls.ts'
-import { canBeIncluded, skipText } from '../../../content/io/scan-folder.ts'
+import { canBeIncluded, isWorthNoting, skipText } from '../../../content/io/scan-folder.ts'
 import { markFailed } from '../../standard-streams.ts'
 import { printJson, printNote, printWarning, type Terminal, warnOn } from '../../terminal.ts'
 import { printChangedFiles, printChanges } from './print-file-changes.ts'
@@ -66,8 +66,14 @@ export class PublishCommand {
     const faultyFronts = await findFaultyFronts(done)
     const unnamedEdges = [...done.unnamedEdges, ...faultyFronts.map(({ address }) => address)]
     const pages = await requestPages(this.#request, { ...done, unnamedEdges })
-    if ((await addressesOf(network)).contracts.EdgePayments !== undefined)
-      for (const text of await unpaidWarnings(network.edges, done)) printWarning(text)
+    if ((await addressesOf(network)).contracts.EdgePayments !== undefined) {
+      const { dwindlingWarnings } = await import('../../../client/publish/edge-warnings.ts')
+      const found = await Promise.all([
+        unpaidWarnings(network.edges, done),
+        dwindlingWarnings(this.#request, done),
+      ])
+      for (const text of found.flat()) printWarning(text)
+    }
     if (this.#options.json) return printJson({ ...done, receiptFile, ...pages, faultyFronts })
     const terminal = this.#terminal
     this.#printNotes(done)
@@ -149,14 +155,15 @@ export class PublishCommand {
 
   #printNotes({ skipped, foldersWithoutIndex }: Pick<Publication, 'skipped' | 'foldersWithoutIndex'>): void {
     const { line } = this.#terminal
-    const notes = skipped.map(entry => `not published: ${skipText(entry)}`)
+    const noted = skipped.filter(isWorthNoting)
+    const notes = noted.map(entry => `not published: ${skipText(entry)}`)
     if (foldersWithoutIndex.length > 0)
       notes.push(`not found without an index.html: ${listed(foldersWithoutIndex)}`)
     for (const note of notes.slice(0, notesShown)) printNote(this.#terminal, note)
     if (notes.length > notesShown) line(`  and ${notes.length - notesShown} more; --json lists all`)
-    if (skipped.some(canBeIncluded))
+    if (noted.some(canBeIncluded))
       line('  --include PATH publishes an excluded file, --hidden those whose names begin with a dot')
-    if (skipped.some(({ reason }) => reason === 'outside'))
+    if (noted.some(({ reason }) => reason === 'outside'))
       line('  To publish a file outside the folder, replace its link with a copy.')
   }
 

@@ -106,6 +106,7 @@ export async function siteOf(
   const allow = await exceptionsOf(name, options.allow)
   const goesLive = !options.preview && !options.dryRun
   const buildStartedAt = site ? Date.now() : undefined
+  const startedAt = Date.now()
   const [liveBeforeBuild, built] = await Promise.all([
     // A network that does not answer is reported after the build.
     site && goesLive ? readLive(name, options).catch(withoutFault) : undefined,
@@ -130,6 +131,7 @@ export async function siteOf(
     allow,
     repository,
     liveBeforeBuild,
+    startedAt,
     buildStartedAt,
     ignore: file.ignore ?? [],
     publicValues: [...(file.publicValues ?? []), ...options.publicValue],

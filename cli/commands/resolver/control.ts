@@ -81,6 +81,7 @@ export async function resolverDoctor(page: string | true, json: boolean): Promis
 
 export async function resolverStatus(options: ControlOptions): Promise<void> {
   const status = await ask(options, resolver => callEdge(resolver, resolverApi.status))
+  if (status.configuration?.problem) markFailed()
   if (options.json) return printJson(status)
   const { statistics, cache, network, upstreams } = status
   const { queries, cached, blocked, failed, stale } = statistics
@@ -117,6 +118,8 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
   if (configuration?.isPending) terminal.line(`  ${terminal.paint('yellow', pendingText)}`)
   else if (configuration?.problem)
     terminal.line(`  ${terminal.paint('red', 'the configuration is not applied:')} ${configuration.problem}`)
+  for (const text of configuration?.addressProblems ?? [])
+    terminal.line(`  ${terminal.paint('yellow', 'an address is left out:')} ${text}`)
   if (status.logIn) terminal.line(`  ${terminal.paint('yellow', logInText(status.logIn))}`)
   const megabytes = (cache.bytes / 1024 / 1024).toFixed(1)
   terminal.line(`  ${counted(cache.entries, 'cached answer')} in ${megabytes} MB, ${stale} served stale`)
@@ -294,6 +297,11 @@ export async function resolverWhy(name: string, type: string, options: ClientOpt
   if (answer.source !== '' && answer.source !== answer.reason)
     line('source', `${answer.source}${answer.isCached ? ', cached' : ''}${answer.isStale ? ', expired' : ''}`)
   line('valid for', `${answer.ttlS} s`)
+  if (answer.configurationProblem)
+    line(
+      'settings',
+      `${terminal.paint('red', 'the configuration is not applied:')} ${answer.configurationProblem}`,
+    )
   terminal.line()
 }
 

@@ -12,7 +12,7 @@ import { lockFolder } from '../../../base/io/folder-lock.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import type { ListenAddress } from '../../../base/io/listen.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
-import { configuredPassphrase } from '../../../base/io/passphrase.ts'
+import { configuredPassphrase, readSecretFile } from '../../../base/io/passphrase.ts'
 import { poll } from '../../../base/io/poll.ts'
 import { parse } from '../../../base/schema.ts'
 import { accessRoutes } from '../../../local-resolver/api/access.ts'
@@ -121,7 +121,7 @@ async function lastingProblem(page: ListenAddress | undefined): Promise<string |
 }
 
 async function newPassword(file: string | undefined): Promise<{ text: string; isGenerated: boolean }> {
-  const given = await configuredPassphrase({ file })
+  const given = await (file ? readSecretFile(file) : configuredPassphrase({}))
   if (given === undefined && !process.stdin.isTTY) return { text: generatePassword(), isGenerated: true }
   if (given === undefined) createTerminal(process.stderr).line("Choose the password of the resolver's page.")
   const password = given ?? (await choosePassphrase({}))

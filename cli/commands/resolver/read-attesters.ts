@@ -29,14 +29,18 @@ export function attesterReader(
         list => list !== undefined,
       )
       if (lists.length < 2) throw error
-      return [...new Map(lists.flat().map(edge => [edge.peerKey, edge])).values()]
+      // The last copy of an entry counts, so it has lapsed only if no list says otherwise.
+      const all = lists.flat().sort((a, b) => Number(b.isLapsed ?? false) - Number(a.isLapsed ?? false))
+      return [...new Map(all.map(edge => [edge.peerKey, edge])).values()]
     })
   return {
     edges: () =>
       new Voting({ endpoints, now: realClock.now }).vote('the registered edges', async rpc =>
         (await listAt(rpc))
-          .flatMap(({ peerKey, addresses: [address], dnsPort, httpPort, httpsPort }) =>
-            address === undefined ? [] : { peerKey, address, dnsPort, httpPort, httpsPort },
+          .flatMap(({ peerKey, addresses: [address], dnsPort, httpPort, httpsPort, isLapsed }) =>
+            address === undefined
+              ? []
+              : { peerKey, address, dnsPort, httpPort, httpsPort, ...(isLapsed && { isLapsed }) },
           )
           .sort((a, b) => a.peerKey.localeCompare(b.peerKey)),
       ),

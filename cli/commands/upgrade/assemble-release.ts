@@ -1,6 +1,6 @@
 // Turns the npm package into a folder that needs nothing else: the content of a release archive.
 
-import { existsSync } from 'node:fs'
+import { existsSync, globSync } from 'node:fs'
 import { mkdir, rename, rm, writeFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
@@ -23,6 +23,8 @@ export async function assembleRelease(tarball: string, home: string, arch: strin
   if (!existsSync(join(home, node))) throw new Fault('edge/not-upgraded', `npm has not installed ${node}`)
   // Only a compiler needs the headers of Node.js.
   await rm(join(home, node, 'include'), { recursive: true, force: true })
+  const otherAddOns = `**/*.{darwin-*,win32-*,linux-${arch === 'x64' ? 'arm64' : 'x64'}*}.node`
+  for (const path of globSync(otherAddOns, { cwd: home })) await rm(join(home, path))
   const runtime = join(home, 'runtime')
   const pins = (await readJson(join(packageIn(home), 'base/io/pinned-packages.json'))) as Pins | undefined
   await installPinned([`@cloudflare/workerd-linux-${arch === 'x64' ? '64' : arch}`], runtime, pins)

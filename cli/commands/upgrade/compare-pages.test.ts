@@ -77,24 +77,16 @@ test('neither a slow start nor a page that failed before condemns a release', as
   assert.equal(await upgrade(({ host }) => (host === 'site1' ? 502 : 200)), 'new | success')
 })
 
-test('an origin that dies meanwhile fails with both releases, so the upgrade is repeated', async () => {
+test('an origin that dies meanwhile fails with both releases, and the error says so', async () => {
   assert.match(
     await upgrade(({ host, restarts }) => (host === 'site1' && restarts > 0 ? 502 : 200)),
-    /^new earlier new \| success .*earlier release too.*site1\/ answers 502$/,
+    /^new earlier \| .*But site1\/ answers 502 there too.*A repeated upgrade/s,
   )
 })
 
-test('a slow start of the earlier release does not excuse the new one', async () => {
+test('a slow start of the earlier release is not reported as a failure', async () => {
   assert.match(
     await upgrade(({ isNew, restarts, upMs }) => (isNew || (restarts > 0 && upMs < 30_000) ? 502 : 200)),
     /^new earlier \| .*These pages work again/s,
   )
-})
-
-test('any failure that outlasts the way back is named, and does not undo the upgrade', async () => {
-  for (const status of [404, 500])
-    assert.match(
-      await upgrade(({ host, restarts }) => (host === 'site1' && restarts > 0 ? status : 200)),
-      new RegExp(`^new earlier new \\| success .*earlier release too.*site1/ answers ${status}$`),
-    )
 })

@@ -24,7 +24,7 @@ interface PagesOptions {
 interface Visits {
   readonly target: SmokeTarget
   /** The results before the upgrade. */
-  before: readonly PageResult[]
+  readonly before: readonly PageResult[]
   /** The results of the pages that the new release has failed to serve. */
   broken: readonly PageResult[]
 }
@@ -66,27 +66,16 @@ export class EdgePages {
     throw new Fault('edge/not-upgraded', brokenFault('it', broken, advice).message, advice)
   }
 
-  /** Call it after a rollback. If all broken pages fail on the earlier release too, they are no longer tested. */
-  async excuseFailures(): Promise<boolean> {
-    const broken = this.#broken()
-    if (broken.length === 0) return false
-    const failing = await this.#findStillBroken('any works')
-    if (failing.length < this.#visits.flatMap(({ broken }) => broken).length) return false
-    for (const visits of this.#visits) {
-      visits.before = visits.before.filter(page => !isAmong(visits.broken, page))
-      visits.broken = []
-    }
-    const pages = broken.slice(0, 10).map(failureText).join(', ')
-    this.#options.onWarning(
-      `these pages now fail with the earlier release too, so the upgrade is repeated: ${pages}`,
-    )
-    return true
-  }
-
   /** Says whether the broken pages work again. Returns undefined if none broke. */
   async stateText(): Promise<string | undefined> {
     if (this.#broken().length === 0) return undefined
-    const [failing] = await this.#findStillBroken('all work')
+    const again = this.#visits.map(({ target, before, broken }) =>
+      this.#findBroken(
+        target,
+        before.filter(page => isAmong(broken, page)),
+      ),
+    )
+    const [failing] = (await Promise.all(again)).flat()
     return failing ? `But ${failureText(failing)} there too.` : 'These pages work again.'
   }
 
@@ -95,22 +84,7 @@ export class EdgePages {
     return [...new Map(all.map(page => [urlOf(page), page])).values()]
   }
 
-  async #findStillBroken(until: Until): Promise<PageResult[]> {
-    const failing = this.#visits.map(({ target, before, broken }) =>
-      this.#findBroken(
-        target,
-        before.filter(page => isAmong(broken, page)),
-        until,
-      ),
-    )
-    return (await Promise.all(failing)).flat()
-  }
-
-  async #findBroken(
-    target: SmokeTarget,
-    before: readonly PageResult[],
-    until: Until = 'all work',
-  ): Promise<PageResult[]> {
+  async #findBroken(target: SmokeTarget, before: readonly PageResult[]): Promise<PageResult[]> {
     const { hasApplications, onWarning, time } = this.#options
     const withinMs = hasApplications ? startMs.applications : startMs.functions
     let broken: PageResult[] = []
@@ -122,12 +96,9 @@ export class EdgePages {
       const found = await comparePages(target, pending)
       broken = [...broken.filter(page => isAmong(found.untested, page)), ...found.broken, ...found.missing]
       untested = found.untested.filter(page => !isAmong(broken, page))
-      const left = broken.length + untested.length
-      return left === 0 || (until === 'any works' && left < before.length)
+      return broken.length + untested.length === 0
     })
     if (broken.length === 0 && untested.length > 0) onWarning(untestedText(untested))
     return broken
   }
 }
-
-type Until = 'all work' | 'any works'

@@ -10,7 +10,7 @@ import { silentLog } from '../../../base/io/log.ts'
 import { folderFormat, formatOfFolder } from '../../../services/io/folder-format.ts'
 import { beginUpgrade, deleteOldSavedData, noteRelease } from './first-start.ts'
 import { restoreSavedData } from './saved-data.ts'
-import { readNote, upgradePaths, writeFailure, writeNote } from './upgrade-note.ts'
+import { hasSavedSince, readNote, upgradePaths, writeFailure, writeNote } from './upgrade-note.ts'
 
 function openFolder(t: TestContext, format: number) {
   const data = mkdtempSync(join(tmpdir(), 'inxt-first-start-'))
@@ -46,6 +46,16 @@ test('each release saves the data once, and neither a restart loop nor going bac
   write('own.deny', 'third')
   assert.equal(await start('B'), undefined)
   assert.equal(saved(), 'second')
+})
+
+test('only a new copy counts as saved, not an old one that has stayed or was deleted', async t => {
+  const { data, start } = openFolder(t, folderFormat)
+  const old = { release: 'B', saved: { release: 'A', format: folderFormat, createdAt: '2020-01-01T00:00Z' } }
+  await writeNote(data, old)
+  assert.equal(hasSavedSince(old, await readNote(data)), false)
+  assert.equal(hasSavedSince(old, { release: 'C' }), false)
+  await start('C')
+  assert.equal(hasSavedSince(old, await readNote(data)), true)
 })
 
 test('a failed release is refused until another one has run, or the operator insists', async t => {

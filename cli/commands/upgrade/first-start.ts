@@ -1,5 +1,5 @@
-// The upgrade of an edge whose program was replaced while it was stopped, as in a container (decision 0079). The first
-// start of a release saves the data, and gets ready only after a smoke test.
+// The upgrade of an edge, whether `inxt edge upgrade` or a new container has replaced its program (decision 0079). The
+// first start of a release saves the data, and gets ready only after a smoke test.
 
 import { existsSync } from 'node:fs'
 import { rename, rm } from 'node:fs/promises'
@@ -20,6 +20,7 @@ import { readEarlierRelease } from '../../../services/io/earlier-releases/folder
 import { folderFormat, formatOfFolder, markFolder } from '../../../services/io/folder-format.ts'
 import { requireStopped } from './require-stopped.ts'
 import {
+  hasServed,
   readFailure,
   readNote,
   type UpgradeNote,
@@ -58,11 +59,10 @@ export async function beginUpgrade(
   const isConverting = format < folderFormat
   const note = (await readNote(data)) ?? noteOfEarlyRelease(data, format)
   if (note === undefined) return undefined
-  // Going back needs no test, and must not replace the data from before a bad release.
-  if (!isConverting && [note.release, note.saved?.release].includes(release)) return undefined
+  if (!isConverting && hasServed(note, release)) return undefined
 
   const failure = await readFailure(data)
-  const { skipBackup, skipTrial } = skippedAtStart(isConverting)
+  const { skipBackup, skipTrial } = skippedAtStart()
   const upgrade = new Upgrade({ data, release, note, log, skipTrial })
   const hasJustFailed =
     failure?.release === release && Math.abs(Date.now() - failure.failedAt) < retryMinutes * 60_000

@@ -29,7 +29,7 @@ export async function goBack(
   if (!existsSync(paths.saved) && !existsSync(paths.restoring))
     throw new Fault('input/invalid', `${data} has no data from before an upgrade`, {
       meaning: 'Nothing was changed.',
-      hint: 'Restore a backup instead. `inxt edge upgrade` has left one in /var/backups/inxt.',
+      hint: 'Restore a backup instead.',
     })
   await using stack = new AsyncDisposableStack()
   requireStopped(data)

@@ -14,8 +14,6 @@ const profileFile = '/etc/apparmor.d/inxt-edge'
 export interface InstalledService extends ServicePaths {
   /** Command line that starts the installed program. */
   readonly program: readonly string[]
-  /** Text of all drop-ins of the unit. */
-  readonly dropIns: string
 }
 
 /** Texts by path. */
@@ -39,7 +37,7 @@ export function parseService(unit: string, dropIns: string): InstalledService {
   )
   const [command, first, data = '', second, config = ''] = args.splice(-5)
   const isUsual = `${command} ${first} ${second}` === 'edge --data --config' && config.startsWith('/')
-  if (isUsual && !/^\s*ExecStart\s*=/m.test(dropIns)) return { program: args, data, config, dropIns }
+  if (isUsual && !/^\s*ExecStart\s*=/m.test(dropIns)) return { program: args, data, config }
   throw new Fault('edge/not-upgraded', `the service ${edgeUnit} is masked, or has an ExecStart of its own`, {
     hint: `See \`systemctl cat ${edgeUnit}\`. Use the shipped ExecStart, and move other options to the settings.`,
   })

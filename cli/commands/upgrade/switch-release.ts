@@ -24,8 +24,7 @@ const failureOf = (attempt: Promise<unknown>): Promise<string | undefined> =>
   )
 
 /** Fault edge/not-upgraded says which release is installed in the end. */
-export async function switchRelease(steps: Switch, isRepeated = false): Promise<void> {
-  const { select, restart, stop, isConverted, pages } = steps
+export async function switchRelease({ select, restart, stop, isConverted, pages }: Switch): Promise<void> {
   const startNew = () => restart().then(() => pages?.requireWorking())
   const failure = await failureOf(select('new').then(startNew))
   if (failure === undefined) return
@@ -40,11 +39,13 @@ export async function switchRelease(steps: Switch, isRepeated = false): Promise<
       const second = await failureOf(select('earlier').then(restart))
       if (second !== undefined)
         throw fault(`Rolling back to the earlier release has failed too: ${second}`, repair)
-      if (!isRepeated && (await pages?.excuseFailures())) return switchRelease(steps, true)
       const state = await pages?.stateText()
       const meaning = 'The earlier release runs again, with all data.'
       if (state === undefined) throw fault(meaning, logHint)
-      throw fault(`${meaning} ${state}`, `${logHint} To upgrade although these pages fail, add --skip-trial.`)
+      throw fault(
+        `${meaning} ${state}`,
+        `${logHint} A repeated upgrade tests only the pages that work then. --skip-trial tests none.`,
+      )
     }
     if ((await failureOf(startNew())) === undefined) return
   }

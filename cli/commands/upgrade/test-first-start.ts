@@ -1,5 +1,5 @@
-// The smoke test of an edge that tests itself. Nobody has loaded its pages before the upgrade, and nobody starts the
-// earlier release after a failure. So only what no origin and no site can cause keeps the edge down.
+// The smoke test of an edge that tests itself. It does not know which pages worked before the upgrade, and in a
+// container nobody starts the earlier release. So only what no origin and no site can cause keeps the edge down.
 
 import { type EdgeStatus, probePath } from '../../../base/api/edge.ts'
 import type { Log } from '../../../base/io/log.ts'

@@ -43,6 +43,14 @@ const noteSchema = v.object({
 })
 export type UpgradeNote = Omit<Infer<typeof noteSchema>, 'version'>
 
+/** The start of such a release is no upgrade: going back needs no test, and must not replace the saved data. */
+export const hasServed = (note: UpgradeNote, release: string): boolean =>
+  [note.release, note.saved?.release].includes(release)
+
+/** A start may also have deleted an old copy without making a new one. */
+export const hasSavedSince = (before: UpgradeNote | undefined, now: UpgradeNote | undefined): boolean =>
+  now?.saved !== undefined && now.saved.createdAt !== before?.saved?.createdAt
+
 const failureSchema = v.object({ release: v.string(), what: v.string(), failedAt: wholeNumber })
 type UpgradeFailure = Infer<typeof failureSchema>
 

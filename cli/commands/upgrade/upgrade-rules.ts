@@ -1,4 +1,4 @@
-// What `inxt edge upgrade` and the first start of a release agree on: who does which step, and the way back.
+// What `inxt edge upgrade` and the first start of a release agree on: the steps to skip, and the way back.
 
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
@@ -13,30 +13,27 @@ export interface SkippedSteps {
 
 export const lockedByUpgrade = '/run/inxt-upgrade'
 const marks = {
+  /** Releases 0.6.0 and 0.7.0 ignore `noBackup` without it. */
   switching: join(lockedByUpgrade, 'switching'),
   noBackup: join(lockedByUpgrade, 'no-backup'),
   noTest: join(lockedByUpgrade, 'no-test'),
 }
 
-/** Tells a starting edge that the command has started it, and which steps it must skip. */
+/** Tells a starting edge which steps it must skip. */
 export async function announceSwitch({ skipBackup, skipTrial }: SkippedSteps): Promise<AsyncDisposable> {
   const remove = async (): Promise<void> => {
     for (const mark of Object.values(marks)) await rm(mark, { force: true })
   }
   await remove()
-  await writeFile(marks.switching, '')
-  if (skipBackup) await writeFile(marks.noBackup, '')
+  if (skipBackup) for (const mark of [marks.switching, marks.noBackup]) await writeFile(mark, '')
   if (skipTrial) await writeFile(marks.noTest, '')
   return { [Symbol.asyncDispose]: remove }
 }
 
 /** Reads environment variables, because the earlier release would refuse a new setting. */
-export function skippedAtStart(isConverting: boolean): SkippedSteps {
-  const isSwitching = existsSync(marks.switching)
+export function skippedAtStart(): SkippedSteps {
   return {
-    skipBackup:
-      process.env['INXT_SKIP_BACKUP'] === 'on' ||
-      (isSwitching && (!isConverting || existsSync(marks.noBackup))),
+    skipBackup: process.env['INXT_SKIP_BACKUP'] === 'on' || existsSync(marks.noBackup),
     skipTrial: process.env['INXT_SKIP_TRIAL'] === 'on' || existsSync(marks.noTest),
   }
 }

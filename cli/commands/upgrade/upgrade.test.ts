@@ -3,7 +3,6 @@ import { describe, test } from 'node:test'
 import type { Fault } from '../../../base/fault.ts'
 import { shippedUnit, unitText } from '../edge/systemd-service.ts'
 import { awaitHealth, type Health } from './compare-health.ts'
-import { dryRunUnit } from './dry-run.ts'
 import { parseService } from './installed-service.ts'
 import { switchRelease } from './switch-release.ts'
 
@@ -72,19 +71,9 @@ test('the command of a unit is read as the set-up wrote it, and any other is ref
     data: '/srv/5%% "$x"\\',
     config: '/etc/e',
   }
-  assert.deepEqual(parseService(unitText(shipped, service.program, service), ''), { ...service, dropIns: '' })
+  assert.deepEqual(parseService(unitText(shipped, service.program, service), ''), service)
   const refusal = { code: 'edge/not-upgraded' }
   for (const unit of ['', shipped.replace(/^ExecStart=.*/m, '$& --set log.level=debug')])
     assert.throws(() => parseService(unit, ''), refusal)
   assert.throws(() => parseService(shipped, '[Service]\nExecStart=\n'), refusal)
-})
-
-test('a dry run has the restrictions of the service, but not its data, network or hooks', async () => {
-  const shipped = await shippedUnit('inxt-edge')
-  const dropIns = `[Unit]\nOnFailure=hook\n[Service]\nMemoryMax=1G\nPrivateNetwork=no\n ExecStartPost=x \\\n a=hook\n`
-  const text = dryRunUnit(shipped, '/opt/inxt/new', parseService(shipped, dropIns), 'net:[1]')
-  const last = Object.fromEntries(text.split('\n').map(line => line.split('=')))
-  const keys = ['User', 'ProtectSystem', 'MemoryMax', 'PrivateNetwork', 'ReadOnlyPaths']
-  assert.equal(keys.map(key => last[key]).join(' '), 'inxt strict 1G yes /var/lib/inxt')
-  assert.doesNotMatch(text, /hook|StateDirectory|Restart=|WantedBy|inxt\/current/)
 })

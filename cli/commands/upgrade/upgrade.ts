@@ -1,5 +1,5 @@
-// `inxt edge upgrade`: installs a release beside the present one, tries it, makes a backup, and switches the service to
-// it. The Debian package runs this command too.
+// `inxt edge upgrade`: installs a release beside the present one, and switches the service to it. The edge saves its
+// data and tests itself (first-start.ts). The Debian package runs this command too.
 
 import { existsSync } from 'node:fs'
 import { lstat, mkdir, realpath, rename } from 'node:fs/promises'
@@ -13,6 +13,7 @@ import { lockFolder } from '../../../base/io/folder-lock.ts'
 import { ignoreProxy } from '../../../base/io/https-proxy.ts'
 import { isInContainer } from '../../../base/io/in-container.ts'
 import { poll } from '../../../base/io/poll.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
 import { offerEdgeSecret } from '../../../client/server/offer-edge-secret.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { hostingApi } from '../../../services/hosting/api.ts'
@@ -27,7 +28,6 @@ import { launcherIn } from './assemble-release.ts'
 import { awaitApplications, runningApplications, unhealthyApplications } from './compare-applications.ts'
 import { awaitHealth } from './compare-health.ts'
 import { EdgePages } from './compare-pages.ts'
-import { tryRelease } from './dry-run.ts'
 import {
   changedFiles,
   edgeUnit,
@@ -46,13 +46,13 @@ import {
 } from './releases.ts'
 import { propertyOf, runProgram, systemctl } from './run-program.ts'
 import { switchRelease } from './switch-release.ts'
-import { readNote } from './upgrade-note.ts'
+import { hasSavedSince, hasServed, readFailure, readNote, upgradePaths } from './upgrade-note.ts'
 import { upgradeResolver } from './upgrade-resolver.ts'
 import { announceSwitch, lockedByUpgrade, newerDataFault, type SkippedSteps } from './upgrade-rules.ts'
 import { visitsToEdge } from './visits-to-edge.ts'
 
 interface UpgradeOptions extends SkippedSteps {
-  backupFolder: string
+  backupFolder?: string
   acceptLoss: boolean
   json: boolean
 }
@@ -70,7 +70,10 @@ const firstSteps = `  To create a network for your sites and domains, run \`sudo
 
 interface Upgraded {
   readonly service: keyof typeof outcomes
+  /** An archive for `inxt edge restore`. */
   readonly backup?: string | undefined
+  /** The folder for `inxt edge restore --before-upgrade`. */
+  readonly savedData?: string | undefined
 }
 
 const previousLink = join(dirname(releaseLink), 'previous')
@@ -105,6 +108,7 @@ export async function edgeUpgrade(file: string, options: UpgradeOptions): Promis
     if (isResolverRestarted) terminal.line('  The resolver was restarted.')
     else if (service === undefined && !existsSync(servicePaths.unit)) terminal.line(firstSteps)
     if (upgraded.backup) terminal.line(`  The backup ${upgraded.backup} contains the keys of this edge.`)
+    if (upgraded.savedData) terminal.line(`  The earlier data is saved in ${upgraded.savedData}.`)
     terminal.line()
   } catch (error) {
     throw isSystemError(error) ? unwritten(error.path ?? releaseLink, error) : error
@@ -164,20 +168,18 @@ async function upgradeService(
   if (before?.chain.sequencer !== undefined && !is060(release.version) && !isOutdated(release.version))
     await requireCurrentPeers(own, before.address)
   // Only releases after 0.5.0 leave a note.
-  if (is060(release.version) && current !== release.folder && (await readNote(service.data))) {
+  const note = await readNote(service.data)
+  if (is060(release.version) && current !== release.folder && note) {
     const warning = await step('the data is checked for the earlier release', () =>
       checkDataFor('0.6.0', () => findUnsupportedIn060(service.data, settings), options.acceptLoss),
     )
     if (warning !== undefined) printWarning(warning)
   }
-  if (!options.skipTrial)
-    await step('it starts on a copy of the data', () =>
-      tryRelease(release.folder, service, own.httpPort, before),
-    )
   // The last backup that an earlier release can restore must outlast the next upgrade.
-  const backup = options.skipBackup
-    ? undefined
-    : resolve(options.backupFolder, `before-upgrade-${format}.tar.gz`)
+  const backup =
+    options.skipBackup || options.backupFolder === undefined
+      ? undefined
+      : resolve(options.backupFolder, `before-upgrade-${format}.tar.gz`)
   if (backup !== undefined) await step('the edge is backed up', () => backUp(backup, service, release))
 
   const applications = before ? await runningApplications(service.data, readApplication) : []
@@ -195,7 +197,12 @@ async function upgradeService(
   let hasStarted = false
   const restart = async (): Promise<void> => {
     await systemctl('reset-failed', edgeUnit, 'inxt-hosting').catch(withoutFault)
-    await systemctl('restart', edgeUnit)
+    await systemctl('restart', edgeUnit).catch(async error => {
+      const failure = await readFailure(service.data)
+      const isRolledBack = (await targetOf(releaseLink)) !== release.folder
+      if (isRolledBack || failure?.release !== release.version) throw error
+      throw new Fault('edge/not-upgraded', printableText(failure.what), { hint: logHint })
+    })
     hasStarted = true
     const failure =
       (await awaitHealth(before, readStatus)) ??
@@ -210,9 +217,7 @@ async function upgradeService(
     await setLink(previousLink, previous)
   }
   outliveTerminal()
-  // Without pages to compare, as after a failed start, the edge has to test itself.
-  const skipTrial = options.skipTrial || pages !== undefined
-  await using _announced = await announceSwitch({ skipBackup: options.skipBackup, skipTrial })
+  await using _announced = await announceSwitch(options)
   await step(isStopped ? 'the service uses it' : 'the edge restarts and is healthy', () => {
     if (isStopped) return select('new')
     // An earlier attempt has switched already, so there is nothing to go back to.
@@ -237,7 +242,11 @@ async function upgradeService(
         hint: 'Run `inxt app status NAME` before you upgrade another server, or see "Go back" in docs/installation.md.',
       })
     })
-  return { service: isStopped ? 'stopped' : 'restarted', backup }
+  if (isStopped) return { service: 'stopped', backup }
+  const isSaved = hasSavedSince(note, await readNote(service.data))
+  if (!isSaved && !isSelected && !options.skipBackup && note && !hasServed(note, release.version))
+    printWarning(`the edge could not save its data from before the upgrade. ${logHint}`)
+  return { service: 'restarted', backup, savedData: isSaved ? upgradePaths(service.data).saved : undefined }
 }
 
 /** The installed program writes the backup, because it may be unable to restore that of a later release. */
@@ -254,7 +263,7 @@ async function backUp(
     ({ message }: Fault) => {
       throw new Fault('edge/not-upgraded', message, {
         meaning: 'The edge and its data are unchanged.',
-        hint: 'Choose another disk with --backup-folder. If you have a recent backup, add --skip-backup.',
+        hint: 'Choose another disk, or leave out --backup-folder: the edge saves all but the files of sites by itself.',
       })
     },
   )

@@ -35,7 +35,7 @@ export async function verifySavedData(saved: string, data: string): Promise<void
   } catch (cause) {
     throw new Fault('state/broken', printableText(`${saved} is damaged: ${(cause as Error).message}`), {
       meaning: 'Nothing was changed.',
-      hint: 'Keep this release, or restore a backup. `inxt edge upgrade` has left one in /var/backups/inxt.',
+      hint: 'Keep this release, or restore a backup.',
       cause,
     })
   }

@@ -1,5 +1,5 @@
 import assert from 'node:assert/strict'
-import { mkdtemp, readFile, rm } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
@@ -166,4 +166,23 @@ test('a full-text table without content has the same index after an export and a
     assert.deepEqual(await query('SELECT * FROM v'), before, option)
     assert.deepEqual(await query("SELECT rowid FROM f('agreed')"), [[3], [7]])
   }
+})
+
+test('a dump may be in UTF-16, and a table in its place is named', async context => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-import-'))
+  context.after(() => rm(folder, { recursive: true }))
+  const [{ database, query }, file] = [open('windows'), join(folder, 'dump.sql')]
+  const dump = Buffer.from(
+    "\ufeffBEGIN;\r\nCREATE TABLE t(a);\r\nINSERT INTO t VALUES('é😀');\r\nCOMMIT;\r\n",
+    'utf16le',
+  )
+  for (const bytes of [dump, Buffer.from(dump).swap16()]) {
+    await writeFile(file, bytes)
+    await database.import(readSql(file), { replaces: true })
+    assert.deepEqual(await query('SELECT a FROM t'), [['é😀']])
+  }
+  await writeFile(file, "INSERT INTO t VALUES('Thé');\n", 'latin1')
+  await assert.rejects(database.import(readSql(file), { replaces: true }), { hint: /Save a dump as UTF-8/ })
+  await writeFile(file, 'id;name\r\n1;Ada\r\n')
+  await assert.rejects(database.import(readSql(file), { replaces: true }), /is not SQL: .*CSV/)
 })

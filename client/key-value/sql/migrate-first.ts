@@ -7,7 +7,7 @@ import * as v from 'valibot'
 import { fileText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { readOptionalText } from '../../../base/io/file.ts'
-import { parseJsonText } from '../../../base/text/json-with-comments.ts'
+import { keepLastKey, parseJsonText } from '../../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../../edge/sites/function-routes.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { migrationRuleOf } from '../../../services/key-value/api/database-operations.ts'
@@ -124,7 +124,7 @@ async function databasesWithMigrations({ folder, generated }: PublishRequest): P
   const bytes = generated?.get(optionsFile)
   const text = bytes === undefined ? await readOptionalText(join(folder, optionsFile)) : fileText(bytes)
   try {
-    const json = text?.trim() ? parseJsonText(text) : {}
+    const json = text?.trim() ? parseJsonText(text, keepLastKey) : {}
     const { databases = {} } = v.parse(v.object({ databases: v.optional(databaseBindingsSchema) }), json)
     return Object.values(databases).filter(({ migrations }) => migrations !== undefined)
   } catch (cause) {

@@ -1,23 +1,38 @@
 // Reads and writes files of SQL in parts. An export can be longer than the longest string of JavaScript.
 
 import { createReadStream } from 'node:fs'
+import { fileEncoding, fileText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
 import { unreadable, writeWhole } from '../../../base/io/file.ts'
+import { csvNote, looksLikeCsv } from '../../../base/text/csv.ts'
 import { scriptPartBytes } from '../../../services/key-value/api/database-limits.ts'
 
 /** Faults: config/unreadable, input/invalid. */
 export async function* readSql(file: string): AsyncGenerator<string> {
-  const decoder = new TextDecoder('utf-8', { fatal: true })
+  let decoder: InstanceType<typeof TextDecoder> | undefined
   try {
-    for await (const chunk of createReadStream(file, { highWaterMark: scriptPartBytes }))
+    for await (const chunk of createReadStream(file, { highWaterMark: scriptPartBytes })) {
+      if (decoder === undefined) refuseTable(fileText(chunk), file)
+      decoder ??= new TextDecoder(fileEncoding(chunk), { fatal: true })
       yield decoder.decode(chunk, { stream: true })
-    yield decoder.decode()
+    }
+    yield decoder?.decode() ?? ''
   } catch (cause) {
+    if (cause instanceof Fault) throw cause
     if (Object(cause).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA') throw unreadable(file, cause)
     throw new Fault('input/invalid', `${file} is not UTF-8 SQL text`, {
-      hint: 'Convert a database file first: sqlite3 FILE .dump > export.sql',
+      meaning: 'It has another encoding, is cut short, or is not text.',
+      hint: 'Save a dump as UTF-8. Convert a database file first: sqlite3 FILE .dump > export.sql',
     })
   }
+}
+
+function refuseTable(start: string, file: string): void {
+  if (!looksLikeCsv(start) || /^\s*(BEGIN|CREATE|DELETE|DROP|INSERT|PRAGMA|SELECT|UPDATE)\b/im.test(start))
+    return
+  throw new Fault('input/invalid', `${file} is not SQL: ${csvNote}`, {
+    hint: 'Convert it first: sqlite3 :memory: ".import --csv FILE TABLE" .dump > export.sql',
+  })
 }
 
 /** Returns the size of the file. If `parts` throws, an existing file stays as it is. */

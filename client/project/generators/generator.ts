@@ -22,8 +22,6 @@ export interface Generator {
   readonly output: string
   /** Options that name another output, unless they are the usual ones, and the site's folder in that output. */
   readonly outputOption?: { readonly names: readonly string[]; readonly subfolder?: string }
-  /** Whether the generator leaves the files of earlier builds in its output. */
-  readonly keepsOldFiles?: boolean
   /** Subfolder with the pages, in which `inxt` may be run too. */
   readonly sources?: string | undefined
   /** Folders of the configured themes. */

@@ -46,7 +46,6 @@ export async function findHugo(folder: string): Promise<Generator | undefined> {
     command: 'hugo --minify',
     invocation: /^hugo( build)?(?!.* serve)( -|$)/,
     output,
-    keepsOldFiles: settings['cleandestinationdir'] !== true,
     themes: themeFolders(settings),
     address: asText(settings['baseurl']),
     takesHost: true,

@@ -87,7 +87,6 @@ export function findEleventy(folder: string): Generator | undefined {
     command: 'eleventy',
     invocation: /^(@11ty\/)?eleventy( |$)/,
     output: literalOf(folders, 'output') ?? /setOutputDirectory\(["']([^"'\n]+)/.exec(code)?.[1] ?? '_site',
-    keepsOldFiles: true,
     sources: literalOf(folders, 'input'),
     address: basePathOf(code, 'pathPrefix'),
     takesHost: false,

@@ -66,21 +66,6 @@ export function outputOption(call: string, generator: Generator): string | undef
   return folder && `${folder}/${subfolder}`
 }
 
-/** Returns the call of the generator if the command runs nothing else. */
-export function onlyCall(
-  command: string,
-  generator: Generator,
-  scripts: Scripts,
-  depth = 0,
-): string | undefined {
-  const step = command.replace(/^cd "[^"]*" && /, '')
-  if (/[&;|\n]/.test(step) || depth > depthMax) return undefined
-  if (isCall(step, generator)) return step
-  const name = scriptCall.exec(step)?.[2]
-  if (name === undefined || `pre${name}` in scripts || `post${name}` in scripts) return undefined
-  return onlyCall(`${scripts[name]}`, generator, scripts, depth + 1)
-}
-
 /** Returns the command with options for the generator, or undefined if there is no place for them. */
 export function withOptions(
   command: string,

@@ -6,6 +6,7 @@ import { withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import { passSockets } from '../../../base/io/inherited-sockets.ts'
+import { startInterval } from '../../../base/io/interval.ts'
 import { Link } from '../../../base/io/threads/link.ts'
 import { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import { shareLog } from '../../../base/io/threads/thread-log.ts'
@@ -15,6 +16,7 @@ import { type PublishedState, Publisher } from './publisher.ts'
 
 interface Options extends Pick<EdgeContext, 'log'>, Omit<ThreadData, 'lastSent'> {
   readonly state: PublishedState
+  readonly isOnlyEdge?: () => boolean
 }
 
 interface Running {
@@ -25,6 +27,8 @@ interface Running {
 
 /** Delay of the changes that have no event, such as distances and verdicts. */
 const pollMs = 200
+/** An only edge has no edges to choose between, and just shows that its main thread runs. */
+const onlyEdgePollMs = 1000
 const restartMs = 500
 const closeMsMax = 5000
 
@@ -32,7 +36,7 @@ export class DnsThread implements AsyncDisposable {
   readonly group = new ThreadGroup()
   readonly #options: Options
   readonly #sharedLog: Disposable
-  readonly #timer = setInterval(() => this.changed(), pollMs).unref()
+  readonly #stopPolling: () => void
   #running: Running
   #isListening = false
   #isScheduled = false
@@ -41,6 +45,11 @@ export class DnsThread implements AsyncDisposable {
     this.#options = options
     this.#sharedLog = shareLog(this.group, options.log)
     this.#running = this.#start()
+    this.#stopPolling = startInterval(
+      () => (options.isOnlyEdge?.() ? onlyEdgePollMs : pollMs),
+      async () => this.changed(),
+      err => options.log.error({ err }, 'updating the DNS thread failed because of a bug'),
+    )
   }
 
   /** Throws the Faults of `openTransports`. */
@@ -70,7 +79,7 @@ export class DnsThread implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     const { worker, link } = this.#running
     this.#isListening = false
-    clearInterval(this.#timer)
+    this.#stopPolling()
     await within(realClock, closeMsMax, link.call(toThread.close, undefined).catch(withoutFault))
     await worker.terminate()
     this.#sharedLog[Symbol.dispose]()

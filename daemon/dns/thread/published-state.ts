@@ -73,7 +73,8 @@ function snapshotOf({ network, clients, admission, names, discovery }: DnsParts)
     services: discovery.scope(),
     serial: names.serial(),
     isStale: names.isStale?.() === true,
-    takenAt: 1000 * Math.floor(realClock.now() / 1000),
+    // The timer for a whole second may fire a millisecond early.
+    takenAt: 1000 * Math.floor((realClock.now() + 2) / 1000),
   })
 }
 

@@ -11,6 +11,7 @@ const healthy = {
   chain: { healthy: true, height: 7 },
   content: { bytes: 1, bytesMax: 10, holds: [] },
   certificates: { held: 0, problems: [] },
+  domains: { problems: [] },
   counts: {},
   members: [],
 }

@@ -142,7 +142,12 @@ function EditRule({ file, index }: { readonly file: RulesFile; readonly index?: 
           'Such as 30s, 5m, 2h or 7d. Private responses are never cached.',
           'As the origin says',
         )}
-        {field('Stale on errors', 'staleOnError', 'How long an expired response may replace an error.', '1d')}
+        {field(
+          'Stale on errors',
+          'staleOnError',
+          'How long an expired response may replace an error. Set it only for public paths.',
+          '1d',
+        )}
       </div>
       <div>
         <Check name="bypass" label="Never cache these paths" isOn={hasAny('bypass')} />

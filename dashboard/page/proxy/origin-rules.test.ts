@@ -6,7 +6,7 @@ const origin = 'https://origin.example.com'
 const text = `{
   // The office only.
   "access": [{ "path": "/admin/*", "allow": "198.51.100.0/24" }],
-  "origins": { "https://Origin.example.com/": { "shield": "203.0.113.7", "host": "origin", "tlsName": "a.example" } },
+  "origins": { "https://Origin.example.com/": { "shield": "203.0.113.7", "host": "origin", "headers": {"X-A": "b"} } },
 }`
 
 test('a form changes its own fields, and keeps every other rule', () => {
@@ -23,7 +23,7 @@ test('a form changes its own fields, and keeps every other rule', () => {
     origins: {
       'https://Origin.example.com/': {
         shield: '203.0.113.7',
-        tlsName: 'a.example',
+        headers: { 'X-A': 'b' },
         concurrency: 5,
         fallbacks: ['https://b.example', 'https://c.example'],
       },

@@ -20,7 +20,7 @@ interface Rules {
 }
 
 export function rulesIn(text: string): Rules {
-  return parseJsonText(text.replace(/^\ufeff/, '').trim() || '{}') as Rules
+  return parseJsonText(text.trim() || '{}') as Rules
 }
 
 export const textOfRules = (rules: Rules): string => `${JSON.stringify(rules, null, 2)}\n`

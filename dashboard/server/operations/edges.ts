@@ -1,8 +1,9 @@
 // Operations on an edge of this machine: its checks and its deny list.
 
 import * as v from 'valibot'
-import { checkDelegation } from '../../../client/checks/delegation.ts'
+import { checkDelegation, isDelegable, readParent } from '../../../client/checks/delegation.ts'
 import { addDenyRule, listDenyRules, removeDenyRule } from '../../../client/content/deny-rules.ts'
+import { checkOpenDelegation } from '../../../client/delegation/check-open-delegation.ts'
 import { edgeSettings } from '../../../client/server/edge-settings.ts'
 import { openNetworkChain } from '../../../client/wallet/network-chain.ts'
 import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -20,7 +21,15 @@ export const edgeOperations = {
     async run(_, { server, commandOptions }) {
       const roots = (await edgeSettings(server)).settings['domains.roots'].split(',')
       await using chain = await openNetworkChain(commandOptions)
-      return await checkDelegation(chain.addresses.suffix, await edgesOn(chain.rpc, chain.addresses), roots)
+      const { suffix, builtIn } = chain.addresses
+      const registered = await edgesOn(chain.rpc, chain.addresses)
+      if (builtIn || !isDelegable(suffix, registered)) return await checkDelegation(suffix, registered, roots)
+      return await checkOpenDelegation(await readParent(suffix, roots), {
+        suffix,
+        chain,
+        registered,
+        serving: [],
+      })
     },
   }),
   'deny.list': serverOperation({

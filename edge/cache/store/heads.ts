@@ -15,6 +15,7 @@ import {
 import { controlOf } from '../cdn-cache-control.ts'
 import { type PurgeNames, purgeNamesOf } from '../purge.ts'
 import type { Freshness } from '../response-age.ts'
+import { hasStatedLifetime } from '../storable.ts'
 import type { Head, Stored } from '../stored-response.ts'
 import type { Entries } from './entries.ts'
 import { entry } from './layout.ts'
@@ -56,6 +57,14 @@ export function withReceivedAt(head: Buffer, receivedAt: (times: Times) => numbe
   const [key, status, lines, freshness, ...rest] = JSON.parse(head.toString('utf8', start))
   const all = [key, status, lines, { ...freshness, receivedAt: receivedAt(freshness) }, ...rest]
   return Buffer.concat([head.subarray(0, start), Buffer.from(JSON.stringify(all))])
+}
+
+/** Whether release 0.7.0 stored the response without a stated lifetime. Only its heads have `allowsHeuristic`. */
+export function wasStoredUnasked(head: Buffer): boolean {
+  const [, , lines, freshness] = JSON.parse(head.toString('utf8', head.indexOf(lineFeed) + 1))
+  return (
+    'allowsHeuristic' in freshness && !hasStatedLifetime({ ...freshness, ...controlOf(lines.map(fieldOf)) })
+  )
 }
 
 /** Every method needs a transaction. */

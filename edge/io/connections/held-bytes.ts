@@ -5,7 +5,7 @@ import type { Socket } from 'node:net'
 import { ordinaryHeadBytesMax } from '../../../base/limits/head-sizes.ts'
 import type { Client, ServerContext } from '../client-limits.ts'
 
-/** Ordinary connections never create one. */
+/** Connections without uploads or large heads never create one. */
 export class HeldBytes {
   readonly #context: ServerContext
   readonly #network: string

@@ -47,6 +47,11 @@ export class SendQueue {
     return this.#chunks.size === 0
   }
 
+  /** The responses that have a chunk in the queue. */
+  get waiting(): Sender[] {
+    return this.#chunks.values().map(({ sender }) => sender)
+  }
+
   /**
    * Whether a body may skip the queue, by `sendWhole`. It need not wait for 'drain': TLS reports a write a turn after
    * the kernel has taken it, and a near client has sent its next requests by then.
@@ -135,8 +140,7 @@ export class SendQueue {
   }
 
   #ready(): Sender[] {
-    const waiting = this.#chunks.values().map(({ sender }) => sender)
-    return waiting.filter(({ stream }) => this.#session.room(stream) > 0)
+    return this.waiting.filter(({ stream }) => this.#session.room(stream) > 0)
   }
 
   /** Returns whether the chunk is complete. */

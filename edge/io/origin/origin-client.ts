@@ -53,7 +53,7 @@ function originUrl(text: string): string {
   const url = URL.parse(text)
   if (url === null || !/^https?:$/.test(url.protocol) || url.href !== `${url.origin}/`) {
     throw new Fault('config/invalid', `${text} is not the URL of an origin`, {
-      hint: 'Use a scheme, a host and optionally a port, such as http://127.0.0.1:3000',
+      hint: 'Use a scheme, a host and optionally a port, such as http://127.0.0.1:3000, or unix:PATH for a socket.',
     })
   }
   return url.origin

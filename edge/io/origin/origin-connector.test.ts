@@ -13,6 +13,7 @@ test('the errors of DNS and TLS are put into plain words', () => {
     failureOf(Object.assign(new Error(`raw ${code} 192.0.2.7`), { code, ...more }), false).what
   assert.equal(causeOf('ENOTFOUND', { syscall: 'queryA' }), 'its host name has no address in DNS')
   assert.equal(causeOf('ECONNREFUSED', { syscall: 'queryA' }), 'DNS does not answer for its host name')
-  assert.equal(causeOf('EACCES', { syscall: 'connect' }), 'connecting to it failed (EACCES)')
+  assert.equal(causeOf('EACCES', { syscall: 'connect' }), 'the edge has no permission to connect to it')
+  assert.equal(causeOf('EPROTO', { syscall: 'connect' }), 'connecting to it failed (EPROTO)')
   assert.equal(causeOf('ERR_SSL_X', { reason: 'no shared cipher' }), 'TLS failed (no shared cipher)')
 })

@@ -179,6 +179,8 @@ const closedEarly = 'it closed the connection'
 /** Causes by the codes of Node.js, whose messages name system calls. */
 const causes: Readonly<Record<string, string>> = {
   ECONNREFUSED: 'its port is closed',
+  ENOENT: 'its socket does not exist',
+  EACCES: 'the edge has no permission to connect to it',
   EHOSTUNREACH: unreachable,
   ENETUNREACH: unreachable,
   ETIMEDOUT: 'the connection timed out',

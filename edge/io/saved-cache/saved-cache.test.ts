@@ -1,13 +1,14 @@
 import assert from 'node:assert/strict'
 import * as fs from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { basename, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { realClock } from '../../../base/io/clock.ts'
 import { eventually } from '../../../base/io/eventually.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { purgeMatcher } from '../../cache/purge.ts'
+import { decodeRecord, encodeRecord } from '../../cache/store/saved-record.ts'
 import {
   type Answer,
   bytes,
@@ -144,6 +145,20 @@ test('bodies of each size, variants and slices are served right after a restart,
       Array(9).fill(0),
     )
   }
+})
+
+test('of the records of release 0.7.0, only those with a stated lifetime are loaded', async t => {
+  const data = dataFolder(t)
+  const { records } = await fill(data, '/a', '/b')
+  for (const file of records()) {
+    const record = decodeRecord(basename(file), fs.readFileSync(file))!
+    const explicit = record.head.includes(' /a"')
+    const head = `${record.head}`.replace('"explicit":true', `"explicit":${explicit},"allowsHeuristic":true`)
+    fs.writeFileSync(file, encodeRecord(basename(file), { ...record, head: Buffer.from(head) }))
+  }
+  await using edge = await start(data, deadOrigin)
+  assert.deepEqual(await edge.served('/a', '/b'), ['/a'])
+  await edge.untilRecords(1)
 })
 
 test('responses are saved while the edge runs, and their records are gone when a purge is confirmed', async t => {

@@ -21,7 +21,7 @@ export interface SavedCacheOptions {
   readonly log: Pick<Log, 'error'>
 }
 
-const checkMs = 500
+const checkMs = 1000
 
 export class SavedCache implements SavedResponses, AsyncDisposable {
   readonly hasEarlierResponses: boolean

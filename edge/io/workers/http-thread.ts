@@ -31,7 +31,7 @@ export class HttpThread {
   readonly #roundTrips: RoundTrip[] = []
   #counts: Promise<SharedCounts> | undefined
   readonly context = {
-    ...(workerData as ThreadData),
+    threadCount: (): number => (workerData as ThreadData).startedCount[0]!,
     link: this.#link,
     log: openThreadLog(this.#link),
     meter: this.#meter.meter,

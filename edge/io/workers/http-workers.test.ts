@@ -9,6 +9,7 @@ import { after, before, describe, test } from 'node:test'
 import { connect as connectTls } from 'node:tls'
 import { eventually } from '../../../base/io/eventually.ts'
 import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
+import { topic } from '../../../base/io/threads/link.ts'
 import { createMeter } from '../../../base/meter.ts'
 import { emptyResponse, type Handler } from '../../semantics/message.ts'
 import { createTestIngress } from '../../transcripts/testing-sites.ts'
@@ -158,6 +159,29 @@ describe('an HTTP server with two threads', () => {
     for (const agent of agents) agent.destroy()
     const answers = await Promise.all(Array.from({ length: 20 }, () => read('/style.css')))
     assert.ok(answers.every(answer => answer.startsWith('200')))
+  })
+})
+
+test('busy threads get company up to the limit, and no request fails meanwhile', async () => {
+  await using growing = startTestWorkers(3, ingress, createMeter(), true)
+  assert.equal(growing.workers.length, 1)
+  const { port } = await growing.serve({ address, port: 0 })
+  const visit = async (): Promise<void> => {
+    const [response] = await once(get({ host: address, port, headers, agent: false }), 'response')
+    assert.equal(response.resume().statusCode, 200)
+  }
+  await eventually('three threads run', async () => {
+    await Promise.all([growing.group.broadcast(topic<number>('test.work'), 1000), visit()])
+    return growing.workers.length >= 3
+  })
+  assert.deepEqual(
+    await growing.group.broadcast(topic<undefined, number>('test.threadCount'), undefined),
+    [3, 3, 3],
+  )
+  await eventually('each thread has served a visitor', async () => {
+    await visit()
+    const counts = await growing.group.broadcast(topic<undefined, number>('test.responses'), undefined)
+    return counts.every(responses => responses > 0)
   })
 })
 

@@ -8,6 +8,7 @@ import type { Worker, WorkerOptions } from 'node:worker_threads'
 import { keepAliveClock, realClock } from '../../../base/io/clock.ts'
 import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import { takeSockets } from '../../../base/io/inherited-sockets.ts'
+import { startInterval } from '../../../base/io/interval.ts'
 import { type ListenAddress, listenTcp } from '../../../base/io/listen.ts'
 import { addressCheckMs, isMissingIpv6 } from '../../../base/io/missing-address.ts'
 import { SharedCounts, shareCounts } from '../../../base/io/threads/joint-counts.ts'
@@ -18,6 +19,7 @@ import { shareMeter, type ThreadMeters } from '../../../base/io/threads/thread-m
 import type { Handler } from '../../semantics/message.ts'
 import { defaultLimits } from '../http-limits.ts'
 import type { HttpServer, ServeOptions } from '../server.ts'
+import { createBusyCheck } from './busy-threads.ts'
 import { createSharedLimits } from './cross-thread-limits.ts'
 import { answerRequests } from './main-thread-requests.ts'
 import { shareCertificates } from './thread-certificates.ts'
@@ -34,6 +36,10 @@ import { watchThread } from './watch-thread.ts'
 
 export interface HttpWorkersOptions extends Pick<ServeOptions, 'log' | 'meter'> {
   readonly count: number
+  /** Begins with one thread, and doubles their number, up to `count`, whenever all are busy. */
+  readonly startsOnDemand?: boolean
+  /** Whether a further thread would load another release, whose messages may differ. */
+  readonly isScriptReplaced?: () => boolean
   /** Starts a script that creates an `HttpThread`. */
   readonly spawn: (options: WorkerOptions) => Worker
 }
@@ -53,6 +59,7 @@ interface Thread {
 const restartMs = 1000
 /** Time for a thread to close its parts, before it is terminated. */
 const stopMs = 5000
+const busyCheckMs = 1000
 
 export class HttpWorkers implements AsyncDisposable {
   readonly group = new ThreadGroup()
@@ -63,7 +70,9 @@ export class HttpWorkers implements AsyncDisposable {
   readonly #servers = new Map<number, ListenRequest>()
   /** By the number of the server. One that is closing still needs certificates for its last handshakes. */
   readonly #secures: ServeOptions['secure'][] = []
+  readonly #startedCount = new Int32Array(new SharedArrayBuffer(4))
   #stopping: Promise<void> | undefined
+  #stopGrowing = (): void => {}
 
   constructor(options: HttpWorkersOptions) {
     const { group } = this
@@ -75,7 +84,8 @@ export class HttpWorkers implements AsyncDisposable {
     group.handle(roundTrips, all => {
       for (const [server, client, rttMs] of all) this.#secures[server]?.onHandshake?.(client, rttMs)
     })
-    for (let index = 0; index < options.count; index++) this.#start(index)
+    this.#growTo(options.startsOnDemand ? 1 : options.count)
+    if (this.#threads.length < options.count) this.#growOnDemand()
   }
 
   get workers(): readonly Worker[] {
@@ -92,8 +102,9 @@ export class HttpWorkers implements AsyncDisposable {
     const { count } = this.#options
     const isSharedPort = count > 1
     const at = { address, port: wanted }
-    // Further threads can join a port that was shared before.
-    const inherited = takeSockets('tcp', at, count, Math.min(2, count))
+    const inherited = takeSockets('tcp', at, count, true)
+    // Clients may be waiting at each of these sockets.
+    this.#growTo(inherited.length)
     if (isSharedPort && inherited.length === 0) at.port = await freePort(secure ? 'HTTPS' : 'HTTP', at)
     const server = this.#secures.push(secure) - 1
     const limits = { ...defaultLimits, ...given }
@@ -132,6 +143,7 @@ export class HttpWorkers implements AsyncDisposable {
   }
 
   async #stop(): Promise<void> {
+    this.#stopGrowing()
     for (const { cancelRestart } of this.#threads) cancelRestart?.()
     await settledWithin(
       stopMs,
@@ -141,12 +153,35 @@ export class HttpWorkers implements AsyncDisposable {
     this.#log[Symbol.dispose]()
   }
 
+  #growOnDemand(): void {
+    const { log, count, isScriptReplaced } = this.#options
+    const areBusy = createBusyCheck()
+    const check = async (): Promise<void> => {
+      if (this.#servers.size === 0 || !areBusy(this.#threads.map(({ worker }) => worker))) return
+      if (isScriptReplaced?.()) {
+        log.warn({}, 'the HTTP threads are busy, and the program has been replaced: restart it to get more')
+        return this.#stopGrowing()
+      }
+      this.#growTo(Math.min(count, 2 * this.#threads.length))
+      log.info({ threads: this.#threads.length }, 'the HTTP threads are busy: starting more')
+    }
+    this.#stopGrowing = startInterval(busyCheckMs, check, err =>
+      log.error({ err }, 'cannot start an HTTP thread'),
+    )
+  }
+
+  #growTo(count: number): void {
+    while (this.#threads.length < count) this.#start(this.#threads.length)
+    this.#startedCount[0] = this.#threads.length
+    if (this.#threads.length === this.#options.count) this.#stopGrowing()
+  }
+
   #start(threadIndex: number): void {
-    const { log, meter, spawn, count: threadCount } = this.#options
+    const { log, meter, spawn } = this.#options
     const startedAt = performance.now()
     const worker = spawn({
       name: 'http',
-      workerData: { threadCount } satisfies ThreadData,
+      workerData: { startedCount: this.#startedCount } satisfies ThreadData,
       env: envWithCompileCache(),
       // A cached file outlives the thread that opened it.
       trackUnmanagedFds: false,

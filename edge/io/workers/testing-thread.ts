@@ -12,12 +12,21 @@ const exchange = topic<{ sent: RequestParts; isForMain: boolean }, IngressRespon
 
 const thread = new HttpThread()
 const own = createTestIngress(thread.context.meter)
+let responses = 0
 thread.serve({
   ingress: asked => (hasField(asked.fields, 'x-main') ? thread.askMain : own)(asked),
   onResponse(_host, _response, _bytes, _client, _path, _request, trace) {
+    responses++
     if (trace?.departure !== undefined) thread.context.meter.count('test.departures')
   },
 })
+thread.context.link.handle(topic<undefined, number>('test.threadCount'), thread.context.threadCount)
+thread.context.link.handle(topic<undefined, number>('test.responses'), () => responses)
+// A thread that is blocked counts as busy, and needs no CPU time.
+thread.context.link.handle(
+  topic<number>('test.work'),
+  ms => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms),
+)
 thread.context.link.handle(exchange, async ({ sent, isForMain }) => {
   const { status, fields, sizeBytes, body } = await (isForMain ? thread.askMain : createTestIngress())(
     request(sent),

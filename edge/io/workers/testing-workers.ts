@@ -6,9 +6,15 @@ import { createMeter } from '../../../base/meter.ts'
 import type { Handler } from '../../semantics/message.ts'
 import { HttpWorkers } from './http-workers.ts'
 
-export function startTestWorkers(count: number, ingress: Handler, meter = createMeter()): HttpWorkers {
+export function startTestWorkers(
+  count: number,
+  ingress: Handler,
+  meter = createMeter(),
+  startsOnDemand = false,
+): HttpWorkers {
   const workers = new HttpWorkers({
     count,
+    startsOnDemand,
     meter,
     log: silentLog,
     spawn: options => new Worker(new URL('./testing-thread.ts', import.meta.url), options),

@@ -7,7 +7,8 @@ import type { HttpLimits } from '../http-limits.ts'
 import type { SharedLimits } from './cross-thread-limits.ts'
 
 export interface ThreadData {
-  readonly threadCount: number
+  /** Holds the number of threads, in shared memory. */
+  readonly startedCount: Int32Array
 }
 
 export interface ListenRequest extends ListenAddress {

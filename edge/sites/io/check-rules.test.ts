@@ -24,6 +24,18 @@ describe('checking the rules of a folder', () => {
     assert.equal(rulesText(await checkRules(folder, new Set(['_redirects']))), '1 rule in _redirects')
   })
 
+  test('a rule file in UTF-16 is checked too', async () => {
+    const text = '/*\r\n  X-Frame-Options: DENY # why\r\n'
+    await writeFile(join(folder, '_headers'), `\ufeff${text}`, 'utf16le')
+    const { mistakes } = await checkRules(folder, new Set(['_headers']))
+    assert.match(mistakes.join(), /^_headers:2: the comment/)
+  })
+
+  test('a table in place of a rule file is named', async () => {
+    await writeFile(join(folder, '_redirects'), 'from,to,status\n/old,/new,301\n')
+    await assert.rejects(checkRules(folder, files), /_redirects:1: .*CSV/s)
+  })
+
   test('migrations among the files of a site with functions are reported', async () => {
     const notesOf = async (...names: string[]) => (await checkRules(folder, new Set(names))).notes.join()
     assert.match(await notesOf('_functions.json', 'migrations/0001.sql'), /is public.*inxt db migrate/)

@@ -5,9 +5,12 @@
 // redirect loops and rewrites to missing files. All errors are reported at once, each with file and line.
 
 import { join } from 'node:path'
+import { asUtf8, fileText } from '../../../base/bytes.ts'
 import { Fault } from '../../../base/fault.ts'
-import { fileLimits, readWholeFile } from '../../../base/io/file.ts'
+import { fileLimits, readBytes } from '../../../base/io/file.ts'
+import { csvNote, looksLikeCsv } from '../../../base/text/csv.ts'
 import { checkProxySettings } from '../check-proxy-settings.ts'
+import { checkedFiles, findingText, mistakesIn } from '../file-mistakes.ts'
 import { proxyFileName } from '../proxy-file.ts'
 import { findRedirectLoops } from '../redirect-loops.ts'
 import type { LineError } from '../redirects.ts'
@@ -37,12 +40,11 @@ export async function checkRules(
   generated?: ReadonlyMap<string, Uint8Array>,
   isTeam: () => Promise<boolean> = async () => false,
 ): Promise<CheckedRules> {
-  const published = ruleFiles.filter(name => files.has(name))
+  const published = checkedFiles.filter(name => files.has(name))
+  const read = async (name: string) =>
+    asUtf8((await readBytes(join(folder, name), fileLimits.json)) ?? new Uint8Array())
   const given = await Promise.all(
-    published.map(
-      async name =>
-        [name, generated?.get(name) ?? (await readWholeFile(join(folder, name), fileLimits.json))] as const,
-    ),
+    published.map(async name => [name, generated?.get(name) ?? (await read(name))] as const),
   )
   const { rules, errors, notes } = readRules(Object.fromEntries(given), { keepsValidLines: true })
   const loops = findRedirectLoops(rules.redirects, segments => isServed(files, segments.join('/')))
@@ -52,17 +54,31 @@ export async function checkRules(
   const all = [...errors, ...inFile('_redirects', loops.errors), ...proxy.errors.map(inProxyFile)].sort(
     byLine,
   )
-  if (all.length > 0)
-    throw new Fault('config/invalid', all.slice(0, shownMax).map(lineOf).concat(remainder(all)).join('\n'))
+  const texts = given.map(([file, bytes]) => [file, fileText(bytes)] as const)
+  if (all.length > 0) {
+    const tables = texts.filter(
+      ([name, text]) =>
+        !name.endsWith('.json') && looksLikeCsv(text) && errors.some(({ file }) => file === name),
+    )
+    throw new Fault(
+      'config/invalid',
+      [...listOf(all), ...tables.map(([file]) => `${file}: ${csvNote}`)].join('\n'),
+    )
+  }
+  const mistakes = texts.flatMap(([file, text]) => mistakesIn(file, text).map(one => ({ file, ...one })))
   const overlaps = inFile('_headers', rules.headers.overlaps())
   const allNotes = [
     ...notes,
     ...inFile('_redirects', loops.notes),
     ...overlaps,
+    ...mistakes.filter(({ isMinor }) => isMinor),
     ...proxy.notes.map(inProxyFile),
   ].sort(byLine)
-  const lines = allNotes.slice(0, shownMax).map(lineOf).concat(remainder(allNotes))
-  return { ...rules, notes: [...lines, ...withoutEffect(files)] }
+  return {
+    ...rules,
+    notes: [...listOf(allNotes), ...withoutEffect(files)],
+    mistakes: listOf(mistakes.filter(({ isMinor }) => !isMinor)),
+  }
 }
 
 const similarNames = ruleFiles.map(
@@ -95,9 +111,13 @@ function withoutEffect(files: ReadonlySet<string>): string[] {
 export interface CheckedRules extends SiteRules {
   /** Skipped lines and other warnings, with file and line. */
   readonly notes: readonly string[]
+  /** Valid lines that cannot do what was meant. */
+  readonly mistakes: readonly string[]
 }
 
-function byLine(a: RuleError, b: RuleError): number {
+type Finding = LineError & { readonly file: string }
+
+function byLine(a: Finding, b: Finding): number {
   return a.file === b.file ? a.line - b.line : a.file < b.file ? 1 : -1
 }
 
@@ -121,10 +141,7 @@ function isServed(files: ReadonlySet<string>, path: string): boolean {
   return names.some(name => files.has(name))
 }
 
-function lineOf({ file, line, what }: RuleError): string {
-  return line === 0 ? `${file}: ${what}` : `${file}:${line}: ${what}`
-}
-
-function remainder(all: readonly unknown[]): string[] {
-  return all.length > shownMax ? [`and ${all.length - shownMax} more`] : []
+function listOf(all: readonly Finding[]): string[] {
+  const shown = all.slice(0, shownMax).map(one => findingText(one.file, one))
+  return all.length > shownMax ? [...shown, `and ${all.length - shownMax} more`] : shown
 }

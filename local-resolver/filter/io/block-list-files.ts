@@ -248,6 +248,8 @@ export class BlockLists implements Disposable {
       // The kind of a file is the name of its setting. Lines of the configuration are named after theirs already.
       list = await (source.text === undefined ? readForSetting(source.kind, read) : read())
       if (list.firstOverLimit) warn(list.firstOverLimit, 'lines of a list exceed a limit and are ignored')
+      if (source.text !== undefined && list.firstIgnored)
+        warn(list.firstIgnored, 'a line of the settings has a word that is not a valid name')
     }
     const total = [...this.#lists].reduce((sum, [other, { names }]) => sum + (other === id ? 0 : names), 0)
     // A list that has grown must not prevent the next start.

@@ -78,8 +78,8 @@ export async function readList(found: FoundList, compiled: CompiledLists): Promi
   if (source.kind === 'records') return readRecords(found)
   const large = asLarge(found)
   const { counts, rules, firstLines } = await (large ? compiled.load(large) : parseSmall(found))
-  if (source.text !== undefined && counts.firstIgnored !== undefined)
-    throw ruleFault(`${source.file}:${counts.firstIgnored.line}`, counts.firstIgnored.text)
+  if (source.text !== undefined && counts.firstInvalid !== undefined)
+    throw ruleFault(`${source.file}:${counts.firstInvalid.line}`, counts.firstInvalid.text)
   const matcher = rules.expressions.length === 0 ? undefined : await loadMatcher()
   for (const { text } of rules.expressions) matcher!.add(text)
   return { ...found, ...counts, rules: { ...rules, source: source.file, matcher }, records: [], firstLines }

@@ -106,14 +106,14 @@ class Servers implements Transport {
     return added.length > 0
   }
 
-  async ask(name: Name, type: number, limitMs: number): Promise<Reply> {
+  async ask(name: Name, type: number, limitMs: number, signal?: AbortSignal): Promise<Reply> {
     const endsAt = realClock.now() + limitMs
     const servers = this.#servers
     const { promise: answered, resolve } = Promise.withResolvers<Reply>()
     const asking: Promise<Reply>[] = []
     for (const server of servers) {
       if (realClock.now() >= endsAt) break
-      const replying = server.transport.ask(name, type, endsAt - realClock.now()).then(reply => {
+      const replying = server.transport.ask(name, type, endsAt - realClock.now(), signal).then(reply => {
         if (typeof reply === 'string') return reply
         if (this.#servers.indexOf(server) > 0)
           this.#servers = [server, ...this.#servers.filter(other => other !== server)]
@@ -126,7 +126,9 @@ class Servers implements Transport {
     }
     const reply = await Promise.race([answered, Promise.all(asking).then(([first]) => first ?? silence)])
     const wasReplaced = servers.some(server => !this.#servers.includes(server)) && !this.isEmpty
-    return typeof reply === 'string' && wasReplaced ? this.ask(name, type, endsAt - realClock.now()) : reply
+    return typeof reply === 'string' && wasReplaced
+      ? this.ask(name, type, endsAt - realClock.now(), signal)
+      : reply
   }
 
   close(): void {
@@ -152,17 +154,21 @@ export function namedForwarder(
       return addresses.length > 0 && servers.replace(addresses)
     }))
   return {
-    async ask(name, type, limitMs) {
+    async ask(name, type, limitMs, signal) {
       const endsAt = realClock.now() + limitMs
       if (servers.isEmpty) servers.replace(known())
       if (servers.isEmpty) await within(realClock, limitMs, find())
       else if (foundAt === undefined) void find()
       if (servers.isEmpty) return 'has a host name whose address cannot be found'
-      const reply = await servers.ask(name, type, endsAt - realClock.now())
-      if (typeof reply !== 'string' || (foundAt !== undefined && realClock.now() - foundAt < retryMs))
+      const reply = await servers.ask(name, type, endsAt - realClock.now(), signal)
+      if (
+        typeof reply !== 'string' ||
+        signal?.aborted ||
+        (foundAt !== undefined && realClock.now() - foundAt < retryMs)
+      )
         return reply
       const hasMoved = await within(realClock, Math.min(overdueMs, endsAt - realClock.now()), find())
-      return hasMoved ? servers.ask(name, type, endsAt - realClock.now()) : reply
+      return hasMoved ? servers.ask(name, type, endsAt - realClock.now(), signal) : reply
     },
     close: () => servers.close(),
   }
@@ -179,10 +185,10 @@ export function fileForwarder(file: string, open: Open): Transport {
     servers.replace(serversIn(text.includes(stubAddress) ? await textOf(uplinkFile) : text))
   }
   return {
-    async ask(name, type, limitMs) {
+    async ask(name, type, limitMs, signal) {
       if (performance.now() - readAt > fileReadEveryMs) reading = read()
       await reading
-      return servers.isEmpty ? 'names no server of another machine' : servers.ask(name, type, limitMs)
+      return servers.isEmpty ? 'names no server of another machine' : servers.ask(name, type, limitMs, signal)
     },
     close: () => servers.close(),
   }

@@ -8,6 +8,7 @@ import { createServer as createHttpsServer } from 'node:https'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
 import { describe, type TestContext, test } from 'node:test'
 import { createServer as createTlsServer, getCACertificates, setDefaultCACertificates } from 'node:tls'
+import { eventually } from '../../../base/io/eventually.ts'
 import { createTestCertificate } from '../../../base/io/testing-certificate.ts'
 import { types } from '../../../resolver/wire/codes.ts'
 import { parseName } from '../../../resolver/wire/name.ts'
@@ -105,6 +106,26 @@ describe('the connection to a forwarder', () => {
     const { ask, connections } = await open(t, server, https)
     for (const count of [60, 19, 1, 1, 60]) assert.equal(await ask(count), 'answer')
     assert.ok(connections.length > 1)
+  })
+
+  test('queries that get no answer do not hold up others, and end with their signal', async t => {
+    let held = 0
+    const settings = { maxConcurrentStreams: 100 }
+    const server = createSecureServer({ cert, key, settings }, async (request, response) => {
+      const packet = Buffer.concat(await request.toArray().catch(() => []))
+      if (packet.includes('dead')) held++
+      else if (packet.length > 0) response.end(await answerPacket(packet))
+    })
+    const { ask, forwarder } = await open(t, server, https)
+    const givenUp = new AbortController()
+    const dead = Array.from({ length: 100 }, () =>
+      forwarder.ask(parseName('dead.test'), types.A, 60_000, givenUp.signal),
+    )
+    await eventually('all streams are taken', () => held >= 100)
+    assert.equal(await ask(), 'answer')
+    givenUp.abort()
+    await Promise.all(dead)
+    assert.equal(forwarder.state.problem, undefined)
   })
 
   test('closing ends the queries that wait', async t => {

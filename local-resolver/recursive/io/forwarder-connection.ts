@@ -43,8 +43,8 @@ export class ForwarderConnection implements Transport {
     this.#open = open
   }
 
-  async ask(name: Name, type: number, limitMs: number): Promise<Reply> {
-    if (this.#isClosed) return closed
+  async ask(name: Name, type: number, limitMs: number, signal?: AbortSignal): Promise<Reply> {
+    if (this.#isClosed || signal?.aborted) return closed
     const { promise, resolve } = Promise.withResolvers<Reply>()
     const ended = new AbortController()
     let attempts = 0
@@ -77,6 +77,7 @@ export class ForwarderConnection implements Transport {
       }
     }
     const timer = setTimeout(resolve, limitMs, silence)
+    signal?.addEventListener('abort', () => resolve(silence))
     this.#waiting.add(resolve)
     void send()
     const reply = await promise

@@ -188,6 +188,11 @@ test('silence counts against a forwarder only if it answers nothing else', async
   await ask('dead.test', 5000)
   assert.deepEqual(health(), [undefined, 0])
   server.removeAllListeners('message')
+  const givenUp = new AbortController()
+  const asking = upstream(parseName('www.plain.test'), 1, realClock.now() + 5000, undefined, givenUp.signal)
+  givenUp.abort()
+  await asking
+  assert.deepEqual(health(), [undefined, 0], 'a query that was given up does not count')
   await ask('www.plain.test', 100)
   assert.deepEqual(health(), ['does not answer in time', 1])
 })

@@ -65,11 +65,12 @@ export function openForwarder(
     text,
     label: parseForwarder(text).label,
     state,
-    async ask(name, type, limitMs) {
+    async ask(name, type, limitMs, signal) {
       const startedAt = realClock.now()
       const cancel = whenLate(() => void check(startedAt))
-      const reply = await transport.ask(name, type, Math.min(timeoutMs, limitMs))
+      const reply = await transport.ask(name, type, Math.min(timeoutMs, limitMs), signal)
       cancel()
+      if (signal?.aborted) return reply
       if (typeof reply !== 'string') state.repliedAt = realClock.now()
       else if (reply === silence && state.repliedAt > startedAt) return nameSilence
       // SERVFAIL is about the name, not about the forwarder.
@@ -125,9 +126,9 @@ function plainForwarder({ address, port }: ForwarderServer): Transport {
     ...queryOptions,
   })
   return {
-    async ask(name, type, limitMs) {
+    async ask(name, type, limitMs, signal) {
       const startedAt = realClock.now()
-      const answer = await client.ask({ server: address, name, type }, limitMs)
+      const answer = await client.ask({ server: address, name, type }, limitMs, signal)
       if (answer !== undefined) return answer
       // Only an ICMP message or a missing route ends a query early.
       return realClock.now() - startedAt < limitMs / 2 ? 'refuses the connection or is unreachable' : silence

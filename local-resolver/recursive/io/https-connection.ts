@@ -17,6 +17,8 @@ type Client = Pick<Http2Client, 'isUsable' | 'request' | 'retire'>
 /** Placeholder: `dial` opens the connections with TLS, and the field Host names the server. */
 const origin = 'http://forwarder'
 const connectionsMax = 8
+/** Servers allow at least so many streams (RFC 9113 §6.5.2). More would wait behind the queries for dead domains. */
+const streamsMax = 100
 const versionNotSupported = 505
 
 export async function openHttpsConnection(
@@ -29,7 +31,7 @@ export async function openHttpsConnection(
   const headers = { host: authority, 'content-type': messageMedia, accept: messageMedia }
   return {
     get isUsable() {
-      return client.isUsable
+      return client.isUsable && !(client instanceof Http2Client && client.streams >= streamsMax)
     },
     async ask(name, type, signal) {
       // RFC 8484 §4.1 recommends id 0 for HTTP caches; a random one does not help an answer that TLS protects.

@@ -40,10 +40,11 @@ import {
   forwardersForAll,
   isLocalAddress,
   isOnThisMachine,
+  isPublicForwarder,
   parseForwarder,
 } from '../parse-forwarders.ts'
 import type { Found, Upstream } from '../query-zone-servers.ts'
-import { Recursor, type Resolution, type ResolveOptions } from '../recursor.ts'
+import { Recursor, type RecursorOptions, type Resolution, type ResolveOptions } from '../recursor.ts'
 import { localResolution } from '../responder.ts'
 import { resolveDespiteClock } from '../time-servers.ts'
 import { ValidatedAnswers } from '../validated-answer-cache.ts'
@@ -66,6 +67,7 @@ export interface Surroundings {
   readonly log: Log
   /** Called when earlier answers may no longer be valid. */
   readonly onChange: () => void
+  readonly onLimited?: RecursorOptions['onLimited']
 }
 
 export interface LogIn {
@@ -139,7 +141,12 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     this.#route = this.#choose(noFindings)
     this.store = newStore(options.cacheBytesMax)
     const followed = followAnchors(anchors, readAnchorState(anchorFile))
-    const common = { clock: realClock, wallNow: Date.now, later: afterThisTurn }
+    const common = {
+      clock: realClock,
+      wallNow: Date.now,
+      later: afterThisTurn,
+      onLimited: surroundings.onLimited,
+    }
     this.#usual = new Recursor({
       ...common,
       store: this.store,
@@ -213,6 +220,16 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
   belongsToNetwork(name: Name, client?: string): boolean {
     if (this.#asksBack(name, client)) return false
     return this.#portalNames.has(name) || closestDomain(this.#domains, name) !== undefined
+  }
+
+  /** Returns whether the name may go to a forwarder on the Internet that the user has not named for its domain. */
+  asksPublicForwarder(name: Name, client: string): boolean {
+    if (this.isLocal(name, client) || this.#upstreams.ruleFor(name) !== undefined) return false
+    const { kind } = this.#route
+    if (kind === 'router' || kind === 'unvalidated') return false
+    return this.#upstreams[kind === 'fallback' ? 'fallbacks' : 'forwarders'].some(({ text }) =>
+      isPublicForwarder(text),
+    )
   }
 
   /** Notes whether look-ups work. If this machine or its network is the cause of a failure, the result says so. */
@@ -308,7 +325,7 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
   }
 
   /** A look-up that fails because the route has changed is repeated on the new one. */
-  readonly #ask: Upstream = (name, type, endsAt, avoided) => {
+  readonly #ask: Upstream = (name, type, endsAt, avoided, signal) => {
     const used = this.#upstreams
     const { problem } = this.#route
     const rule = used.ruleFor(name)
@@ -318,11 +335,11 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
     if (!rule && problem !== undefined && this.#needsSignatures && isImitated) return Promise.resolve(problem)
     const retry = async (why: string): Promise<Found | string> => {
       if (!rule && problem === undefined) await this.#suspect()
-      return used === this.#upstreams || this.#isClosed ? why : this.#ask(name, type, endsAt, avoided)
+      return used === this.#upstreams || this.#isClosed ? why : this.#ask(name, type, endsAt, avoided, signal)
     }
     const upstream = rule ?? used.of(this.#route)
-    return upstream(name, type, endsAt, avoided).then(found =>
-      typeof found === 'string' ? retry(found) : found,
+    return upstream(name, type, endsAt, avoided, signal).then(found =>
+      typeof found === 'string' && !signal?.aborted ? retry(found) : found,
     )
   }
 

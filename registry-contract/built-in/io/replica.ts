@@ -9,6 +9,7 @@ import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'
 import { createKeyedMutex } from '../../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
+import { alignedMs } from '../../../base/io/interval.ts'
 import type { RpcAnswer } from '../../io/rpc-endpoint.ts'
 import { type ChainPeer, compareTerms } from '../blocks.ts'
 import { peerKeyOf } from '../signatures.ts'
@@ -413,6 +414,7 @@ export class Replica {
   async #follow(): Promise<void> {
     const { sequencer } = this.#copy.promise
     const isReplaced = (): boolean => this.#copy.promise.sequencer !== sequencer
+    if (sequencer === this.#self) return void (await this.#until(isReplaced, this.#times.surveyMs))
     const peer = this.#peerOf(sequencer)
     const ended = new AbortController()
     const signal = AbortSignal.any([ended.signal, this.#stopped.signal])
@@ -442,7 +444,7 @@ export class Replica {
     const endsAt = realClock.now() + surveyMs
     const isCalm = (): boolean =>
       !exchange.isBehind && !this.obstacle() && !exchange.witnessObstacle() && !this.split()
-    do await this.#until(() => false, 2 * retryMs)
+    do await this.#until(() => false, alignedMs(2 * retryMs))
     while (!this.#stopped.signal.aborted && realClock.now() < endsAt && isCalm())
   }
 
@@ -461,7 +463,7 @@ export class Replica {
         this.#hasSearched = true
         copy.notify()
       }
-      await this.#until(() => false, retryMs)
+      await this.#until(() => false, alignedMs(retryMs))
     }
   }
 
@@ -473,6 +475,7 @@ export class Replica {
     const pause = (): Promise<boolean> => this.#until(() => false, this.#times.goneMs / 6)
     let lastFailure = ''
     return async () => {
+      if (!(await this.#until(() => !copy.isSequencer, this.#times.surveyMs))) return
       if (!(await this.#until(() => isAgreed() || isOpen(), this.#times.retryMs))) return
       if (isOpen()) await pause()
       else

@@ -23,8 +23,8 @@ export interface Artifact {
   readonly bytecode: string
 }
 
-/** The last two are deployed on the built-in chain only. */
-const compiledNames = [...contractNames, 'LastingNameRegistry', 'Members'] as const
+/** The shop is no part of a deployment. The last two are deployed on the built-in chain only. */
+const compiledNames = [...contractNames, 'TokenShop', 'LastingNameRegistry', 'Members'] as const
 type CompiledName = (typeof compiledNames)[number]
 
 export type Artifacts = Readonly<Record<CompiledName, Artifact>>
@@ -58,6 +58,7 @@ const shares: readonly (readonly CompiledName[])[] = [
     'EdgePayments',
     'LastingNameRegistry',
     'TeamRegistry',
+    'TokenShop',
   ],
   ['TokenSale', 'EdgeRegistry', 'InxtToken', 'NameResolver', 'DomainClaims', 'PaymentAccounts', 'Members'],
 ]

@@ -18,6 +18,7 @@ import {
   registrarCalls,
   registryCalls,
   saleCalls,
+  shopCalls,
   slashCalls,
   teamCalls,
   tokenCalls,
@@ -55,6 +56,7 @@ test('every call, error and constructor in contract-functions.ts exists in the c
     ['SlashPolicy', slashCalls],
     ['InxtToken', tokenCalls],
     ['TokenSale', saleCalls],
+    ['TokenShop', shopCalls],
     ['PaymentAccounts', [...accountCalls, ...powerCalls]],
     ['Treasury', [...treasuryCalls, ...powerCalls]],
     ['EdgePayments', edgePaymentCalls],
@@ -70,7 +72,9 @@ test('every call, error and constructor in contract-functions.ts exists in the c
     for (const line of lines(new Interface(texts), 'function'))
       assert(theirs.has(strip(line)), `${name}: ${line}`)
   }
-  const compiledErrors = new Set(contractNames.flatMap(name => lines(of(name), 'error')))
+  const compiledErrors = new Set(
+    [...contractNames, 'TokenShop' as const].flatMap(name => lines(of(name), 'error')),
+  )
   const ourErrors = new Set(lines(new Interface(errorTexts), 'error'))
   assert.deepEqual([...ourErrors].sort(), [...compiledErrors].sort())
   for (const name of contractNames) {

@@ -8,6 +8,7 @@
 import { Interface, type InterfaceAbi } from 'ethers/abi'
 import { childNode } from '../../names/label.ts'
 import { parseQuantity } from '../../sync/parse-answers.ts'
+import { buyCall, shopAddress, shopCall, shopCreation } from '../wallet/token-shop.ts'
 import type { Receipt, Wallet } from '../wallet/wallet.ts'
 import { measurePayments, type Send } from './gas-payments.ts'
 import { compiled, type Devchain, startDevchain } from './testing-chain.ts'
@@ -108,6 +109,15 @@ async function measureOthers(chain: Devchain, send: Send, keep: Keep): Promise<v
   await keep('claimDomain', send(alice!, 'DomainClaims', 'claim', 'www.example.com', site))
 }
 
+async function measureShop(chain: Devchain, send: Send, keep: Keep): Promise<void> {
+  const [alice, seller] = await Promise.all([0, 9].map(chain.wallet))
+  const shop = { address: shopAddress(chain.addresses)!, price: 10n ** 15n, stock: 10n ** 20n }
+  await keep('createShop', seller!.send(await shopCreation(seller!, chain.addresses)))
+  await keep('setShopPrice', seller!.send(shopCall(shop.address, 'setPrice', shop.price)))
+  await send(alice!, 'InxtToken', 'transfer', shop.address, shop.stock)
+  await keep('buyFromShop', seller!.send(buyCall(shop, 10n ** 18n)))
+}
+
 /** Every row of the table in docs/reference/contracts.md. */
 export async function measureGas(): Promise<Cost[]> {
   const chain = await startDevchain()
@@ -120,6 +130,7 @@ export async function measureGas(): Promise<Cost[]> {
     await measureNames(chain, send, keep)
     await measureOthers(chain, send, keep)
     await measurePayments(chain, send, keep, edgeKey)
+    await measureShop(chain, send, keep)
     return costs
   } finally {
     await chain.stop()

@@ -51,6 +51,7 @@ export async function startDevchain(
   given: Partial<AnvilOptions> = {},
   names: Partial<Parameters['names']> = { commitmentAgeMinS: 0 },
   payments: Partial<Parameters['payments']> = {},
+  suffix = 'inxt',
 ): Promise<Devchain> {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-chain-'))
   const anvil = await startAnvil({ port: 0, ...given })
@@ -70,14 +71,14 @@ export async function startDevchain(
         names: { ...devnet.names, ...names },
         payments: { ...devnet.payments, ...payments },
       },
-      suffix: 'inxt',
+      suffix,
       file,
     })
     const accounts = await Promise.all(Array.from({ length: 9 }, async (_, i) => (await wallet(i)).address))
     await fundAccounts(deployer, addresses.contracts.InxtToken.address, accounts, 10n ** 24n)
     return { state: await rpc.call('anvil_dumpState', []), addresses, text: await readFile(file, 'utf8') }
   }
-  const key = JSON.stringify([given.chainId, given.mnemonic, names, payments], (_, value) =>
+  const key = JSON.stringify([given.chainId, given.mnemonic, names, payments, suffix], (_, value) =>
     typeof value === 'bigint' ? `${value}` : value,
   )
   let known = deployed.get(key)

@@ -7,7 +7,7 @@
 import { domainToASCII } from 'node:url'
 import { Interface } from 'ethers/abi'
 import type { RegisteredEdge } from '../../../base/api/edge.ts'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, withoutFault } from '../../../base/fault.ts'
 import { onFirstUse } from '../../../base/memoize.ts'
 import { claimChangeData } from '../../built-in/team-calls.ts'
 import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
@@ -17,8 +17,10 @@ import { type ClaimEntry, domainHash, noSite, tokenOf } from '../../names/domain
 import { claimSpelling } from '../../names/domain-spelling.ts'
 import { followedContracts, type Source } from '../../names/event-signatures.ts'
 import { childNode, requireLabel } from '../../names/label.ts'
+import { lapseMs, minedAtOf, notRenewedSince } from '../../names/lapse.ts'
 import { createRegistry, type Registry } from '../../names/registry.ts'
 import type { MinedLog } from '../../sync/parse-answers.ts'
+import { createChain } from '../chain-endpoint.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { logsSince } from '../name-history.ts'
 import { readTeam } from '../read-team.ts'
@@ -120,18 +122,38 @@ export async function labelOn(rpc: Rpc, addresses: Addresses, node: string): Pro
   return undefined
 }
 
-/** All registered edges. Faults as above. */
+/** All registered edges. If the endpoint lacks the time of a block, none counts as lapsed. Faults as above. */
 export async function edgesOn(rpc: Rpc, addresses: Addresses): Promise<RegisteredEdge[]> {
-  const edges = registryOf(addresses, await logsFrom(rpc, addresses, 'EdgeRegistry', [])).edges()
+  const chain = createChain(rpc)
+  const [now, logs] = await Promise.all([
+    addresses.builtIn ? undefined : minedAtOf(chain, 'latest').catch(withoutFault),
+    logsFrom(rpc, addresses, 'EdgeRegistry', []),
+  ])
+  const edges = registryOf(addresses, logs).edges()
+  const old =
+    now === undefined
+      ? []
+      : await notRenewedSince(edges, now - lapseMs, block => minedAtOf(chain, block)).catch(withoutFault)
+  const lapsed = new Set(old?.map(({ peerKey }) => peerKey))
   return edges.map(({ address, ipv6, peerKey, owner, operatorKey, ...ports }) => {
     const addresses = [address, ipv6].filter(text => text !== '')
     const { dnsPort, httpPort, httpsPort, overlayPort } = ports
-    return { peerKey, owner, operatorKey, addresses, dnsPort, httpPort, httpsPort, overlayPort }
+    return {
+      peerKey,
+      owner,
+      operatorKey,
+      addresses,
+      dnsPort,
+      httpPort,
+      httpsPort,
+      overlayPort,
+      ...(lapsed.has(peerKey) && { isLapsed: true }),
+    }
   })
 }
 
 /** Applies logs of any blocks as if they were in one. */
-function registryOf(addresses: Addresses, logs: MinedLog[]): Registry {
+export function registryOf(addresses: Addresses, logs: MinedLog[]): Registry {
   const registry = createRegistry(followedContracts(addresses))
   logs.sort((a, b) => a.blockNumber - b.blockNumber || a.blockIndex - b.blockIndex)
   registry.apply({ number: 1, hash: '', parentHash: '', logs })

@@ -195,6 +195,8 @@ export function createEdgeTransactions({
     edgeState,
     stakeMin,
     registerFor,
+    /** Sets the endpoint, which also renews the entry. Unlike `registerEdge`, it never adds stake. */
+    update,
     /** Creates or updates the entry, with at least `stake` INXT wei (the default is the minimum of the contract). */
     async registerEdge(edge: EdgeAddress, sign: SignByEdge, stake = 0n): Promise<Receipt> {
       const [wanted, state] = await Promise.all([wantedStake(stake), edgeState(edge.peerKey)])

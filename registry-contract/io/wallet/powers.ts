@@ -4,9 +4,10 @@ import { decodeBytes32String, encodeBytes32String, Interface } from 'ethers/abi'
 import { Fault } from '../../../base/fault.ts'
 import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
 import { powerCalls, treasuryCalls } from '../../deployment/contract-functions.ts'
+import { createViewCaller } from '../contract-call.ts'
 import type { Rpc } from '../json-rpc.ts'
 import { logsSince } from '../name-history.ts'
-import type { Call } from './contract-reader.ts'
+import type { Call, Reader } from './contract-reader.ts'
 
 const calls = new Interface([...powerCalls, ...treasuryCalls])
 const events = new Interface([
@@ -72,6 +73,17 @@ export async function grantsOn(
   return [...grants.values()]
     .filter(({ startsAt, endsAt }) => startsAt !== 0 && (endsAt === 0 || endsAt > now))
     .map(grant => ({ ...grant, isLocked: locked.has(`${grant.contract} ${grant.power}`) }))
+}
+
+/** Faults: `chain/*`. */
+export async function holdsPower(
+  reader: Pick<Reader, 'read'>,
+  contract: string,
+  power: string,
+  holder: string,
+): Promise<boolean> {
+  const [holds] = await createViewCaller(reader)(contract, calls, 'holds', encodeBytes32String(power), holder)
+  return holds
 }
 
 /** Finds the contract by the name of a power; `governor` needs the contract's own. Fault `input/invalid`. */

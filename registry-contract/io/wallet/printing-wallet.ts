@@ -1,8 +1,11 @@
 // A wallet for an account whose key is elsewhere, such as a Safe. It sends nothing: the command ends with the
 // transactions that the account has to send. Commands continue where they stopped, so another run prints the next step.
 
+import { join } from 'node:path'
 import { toHex } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
+import { settingsFolder } from '../../../base/io/environment-variables.ts'
+import { readOptionalText, writeWhole } from '../../../base/io/file.ts'
 import { isSignedBy } from '../../signed/contract-signature.ts'
 import { hashOfText } from '../../signed/signed-text.ts'
 import { isGrantText } from '../../signed/upload-grant.ts'
@@ -46,14 +49,25 @@ export function createPrintingWallet(options: PrintingWalletOptions): Wallet {
   }
 }
 
+/** Returns a random text that is the same in every run on this machine. It hides a name until its registration. */
+async function commitmentSeed(): Promise<string> {
+  const file = join(settingsFolder(), 'commitment-seed')
+  const kept = await readOptionalText(file)
+  if (kept) return kept
+  const seed = toHex(crypto.getRandomValues(new Uint8Array(32)))
+  await writeWhole(file, seed, { file: 0o600, folder: 0o700 })
+  return seed
+}
+
 async function signFor(options: PrintingWalletOptions, account: string, text: string): Promise<string> {
   const { rpc, chainId, openSigner, askSignature } = options
-  // Nobody verifies this signature. It is the secret of a commitment, which every run must derive alike.
-  if (text.startsWith('INXT registration\n')) return (await openSigner()).sign(text)
   const signer = await openSigner().catch(error => {
     if (isFault(error, 'config/unreadable')) return undefined
     throw error
   })
+  // Nobody verifies this signature. It is the secret of a commitment, which every run must derive alike.
+  if (text.startsWith('INXT registration\n'))
+    return signer?.sign(text) ?? `${await commitmentSeed()}\n${text}`
   if (signer?.address === account) return signer.sign(text)
   if (!isGrantText(text) && (await rpc.call('eth_getCode', [account, 'latest'])) !== '0x') {
     throw new Fault('wallet/refused', `${account} is a contract, and edges accept this only from a key.`, {

@@ -28,7 +28,8 @@ async function register(registration: EdgeRegistration): Promise<ChildMessage> {
     // The edge's own copy of the registry may predate the withdrawal, or a later registration by its owner.
     if (withdrawnHint !== undefined && (await operator.edgeState(place.peerKey)).owner === undefined)
       throw new Fault('chain/edge-left', 'this edge has left the registry', { hint: withdrawnHint })
-    await operator.registerEdge(place, signByParent, stake)
+    if (registration.isRenewal) await operator.update(place)
+    else await operator.registerEdge(place, signByParent, stake)
     return { owner: owner ?? wallet.address }
   } catch (error) {
     if (!isFault(error)) throw error

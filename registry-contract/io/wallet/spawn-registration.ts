@@ -26,6 +26,8 @@ export interface EdgeRegistration {
   readonly stake: bigint
   /** Advice for an edge whose stake was withdrawn. Such an edge updates an entry, but creates none. */
   readonly withdrawnHint?: string | undefined
+  /** Whether the entry is only renewed, so that no stake is paid. */
+  readonly isRenewal?: boolean
   /** See `WalletOptions`. */
   readonly sentFolder?: string | undefined
 }

@@ -42,6 +42,7 @@ interface Call {
   readonly known: KnownServer
   readonly limitAt: number
   readonly onOverdue: () => void
+  readonly signal: AbortSignal | undefined
 }
 
 type OnReply = (reply: Message | 'doubtful' | undefined) => void
@@ -67,16 +68,16 @@ export class ServerClient {
     this.#options = options
   }
 
-  readonly exchange: Exchange = (question, limitMs, onOverdue) => {
+  readonly exchange: Exchange = (question, limitMs, onOverdue, signal) => {
     const address = this.#options.addressOf(question.server)
     if (address === undefined || limitMs <= 0) return Promise.resolve(undefined)
     const known = this.#knownOf(question.server)
-    const call = { question, address, known, limitAt: realClock.now() + limitMs, onOverdue }
+    const call = { question, address, known, limitAt: realClock.now() + limitMs, onOverdue, signal }
     return question.isRetry === true ? this.#retry(call, isAnswer) : this.#ask(call)
   }
 
   /** Queries a server that has no alternative, and retries if its answer is overdue or an error. */
-  ask(question: Question, limitMs: number): Promise<Message | undefined> {
+  ask(question: Question, limitMs: number, signal?: AbortSignal): Promise<Message | undefined> {
     const limitAt = realClock.now() + limitMs
     return new Promise((resolve, reject) => {
       let open = 0
@@ -99,7 +100,7 @@ export class ServerClient {
       }
       const send = (question: Question): void => {
         open++
-        this.exchange(question, retries === 0 ? limitMs : limitAt - realClock.now(), retry).then(
+        this.exchange(question, retries === 0 ? limitMs : limitAt - realClock.now(), retry, signal).then(
           onEnd,
           reject,
         )
@@ -202,10 +203,10 @@ export class ServerClient {
 
   /** Calls `onReply` once. A query that `isRepeated` waits for something better than a doubtful packet. */
   #send(call: Call, form: QueryForm, isRepeated: boolean, onReply: OnReply): void {
-    const { question, address, known } = call
+    const { question, address, known, signal } = call
     const { times, port, lateMs } = this.#options
     const sentAt = realClock.now()
-    if (this.#isClosed || sentAt >= call.limitAt) {
+    if (this.#isClosed || signal?.aborted || sentAt >= call.limitAt) {
       onReply(undefined)
       return
     }
@@ -217,6 +218,8 @@ export class ServerClient {
     const query: OpenQuery = {
       endsAt: Math.min(call.limitAt, sentAt + Math.max(lateMs, 3 * timeoutMs)),
       overdueAt: sentAt + timeoutMs,
+      signal,
+      isRepeated,
       onPacket: bytes => {
         const reply = replyTo(packet, bytes, form.hasMixedCase)
         if (reply === undefined) return false
@@ -248,7 +251,8 @@ export class ServerClient {
         call.onOverdue()
       },
       onFailure: () => {
-        if (!isOverdue && !isRepeated && !this.#isClosed) times.report(question.server, undefined)
+        if (!isOverdue && !isRepeated && !this.#isClosed && !signal?.aborted)
+          times.report(question.server, undefined)
         onReply(undefined)
       },
     }

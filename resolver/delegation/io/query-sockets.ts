@@ -9,6 +9,8 @@ import { createFramer, frame } from '../../wire/stream-frame.ts'
 export interface OpenQuery {
   readonly endsAt: number
   readonly overdueAt: number
+  readonly signal: AbortSignal | undefined
+  readonly isRepeated: boolean
   /** Returns whether the query ends with this packet, which is only valid during the call. */
   onPacket(bytes: Uint8Array): boolean
   onOverdue(): void
@@ -43,7 +45,8 @@ export class QuerySockets {
   }
 
   overTcp(address: string, port: number, packet: Uint8Array, query: OpenQuery): void {
-    if (this.#connections >= connectionsMax) {
+    // Retries for dead domains must leave connections for answers that are too long for UDP.
+    if (this.#connections >= (query.isRepeated ? connectionsMax / 2 : connectionsMax)) {
       query.onFailure()
       return
     }
@@ -88,7 +91,7 @@ export class QuerySockets {
   #check(): void {
     const now = realClock.now()
     for (const waiting of this.#waiting) {
-      if (waiting.query.endsAt <= now) this.#fail(waiting)
+      if (waiting.query.endsAt <= now || waiting.query.signal?.aborted) this.#fail(waiting)
       else if (!waiting.isOverdue && waiting.query.overdueAt <= now) {
         waiting.isOverdue = true
         waiting.query.onOverdue()

@@ -3,16 +3,21 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { DatabaseSync } from 'node:sqlite'
-import { Fault, withoutFault } from '../../../base/fault.ts'
+import * as v from 'valibot'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { reportSuspicion } from '../../../base/io/copy-database.ts'
 import { readMarks } from '../../../base/io/damage-marks.ts'
 import { fileLimits, readBytes, readJson, readWholeFile } from '../../../base/io/file.ts'
+import { checkState } from '../../../base/io/state-file.ts'
+import { parse } from '../../../base/schema.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { dagPbCodec, formatCid, inlineBytes, parseCid } from '../../../content/dag/cid.ts'
 import { walk } from '../../../content/dag/walk-blocks.ts'
 import { blockPathOf } from '../../../content/io/block-files.ts'
 import { readObjectLists } from '../../../content/io/object-lists.ts'
 import { createPinnedRootsFile } from '../../../content/io/pinned-roots-file.ts'
+import { hasUnknownReferences } from '../../../content/io/reference-holders.ts'
+import { blocksBelow, listedRoots } from '../../../content/io/stored-references.ts'
 import { readAddresses } from '../../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { followedContracts } from '../../../registry-contract/names/event-signatures.ts'
 import { createRegistry, type Registry } from '../../../registry-contract/names/registry.ts'
@@ -54,8 +59,8 @@ export interface MissingParts {
   readonly lost: readonly string[]
 }
 
-export async function missingParts(contents: Contents): Promise<MissingParts> {
-  const { copies, hasContent } = contents
+/** Returns the live root of each site. Only a private network has a registry here. */
+async function liveRoots(contents: Pick<Contents, 'settings' | 'copies'>) {
   const registry = await privateRegistry(contents).catch(withoutFault)
   const roots = new Map<string, string>()
   for (const { label, contenthash } of registry?.names() ?? []) {
@@ -63,7 +68,47 @@ export async function missingParts(contents: Contents): Promise<MissingParts> {
     if (root !== undefined) roots.set(label, root)
   }
   // This file is saved more often than the registry.
-  for (const [label, { root }] of await readSavedVersions(copies)) roots.set(label, root)
+  for (const [label, { root }] of await readSavedVersions(contents.copies)) roots.set(label, root)
+  return { registry, roots }
+}
+
+const versionNote = v.object({ isPreview: v.boolean(), versions: v.array(v.object({ root: v.string() })) })
+const savedNotes = v.object({ statements: v.array(v.tuple([v.string(), v.object({ note: versionNote })])) })
+
+/** Includes the versions of offline sites, which have no pins. Returns undefined if the list is damaged. */
+export async function keptRoots(state: string): Promise<string[] | undefined> {
+  const list = await checkState(join(state, 'statements', 'versions.json'), json =>
+    parse(savedNotes, json, 'state/broken', 'the list').statements.flatMap(([, { note }]) =>
+      note.isPreview ? [] : note.versions.map(({ root }) => formatCid(parseCid(root))),
+    ),
+  )
+  return isFault(list) ? undefined : (list?.state ?? [])
+}
+
+/** Returns the blocks that the `states` refer to; undefined in an open network, and in any doubt. */
+export async function referencedBlocks(
+  { settings, data }: Pick<Contents, 'settings' | 'data'>,
+  states: readonly string[],
+): Promise<ReadonlySet<string> | undefined> {
+  if (hasUnknownReferences(data)) return undefined
+  const folder = join(data, 'blocks')
+  const lists: string[][] = []
+  for (const copies of states) {
+    const { registry, roots } = await liveRoots({ settings, copies })
+    const listed = registry && (await listedRoots(copies))
+    const kept = listed && (await keptRoots(copies))
+    if (!listed || !kept || !existsSync(join(copies, 'sites.json')) || readMarks(data).size > 0)
+      return undefined
+    // Other edges may be responsible for a version.
+    const stored = [...roots.values(), ...kept].filter(root => existsSync(blockPathOf(folder, root)))
+    lists.push(listed, stored)
+  }
+  return blocksBelow(folder, lists.flat())
+}
+
+export async function missingParts(contents: Contents): Promise<MissingParts> {
+  const { copies, hasContent } = contents
+  const { registry, roots } = await liveRoots(contents)
   const edges = registry?.edges().length ?? 0
   const pinned = new Set(await createPinnedRootsFile(join(copies, 'sites.json')).read())
   const hasAllSites = registry !== undefined && edges <= contents.settings['content.replicas']
@@ -151,7 +196,10 @@ function naming(what: string, labels: readonly string[], where: string): string[
 }
 
 /** The operator of an edge in an open network is not responsible for the sites of other edges. */
-async function privateRegistry({ settings, copies }: Contents): Promise<Registry | undefined> {
+async function privateRegistry({
+  settings,
+  copies,
+}: Pick<Contents, 'settings' | 'copies'>): Promise<Registry | undefined> {
   const addresses =
     settings['chain.addresses'] === '' ? undefined : await readAddresses(settings['chain.addresses'])
   const bytes = addresses?.builtIn && (await readBytes(join(copies, 'registry.bin'), fileLimits.large))

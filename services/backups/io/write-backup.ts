@@ -1,7 +1,8 @@
 // Writes everything that an edge needs on another machine into one archive. The edge may run, in another process.
 //
 // Blocks and volumes go straight into the archive. The other files change, and are first copied beside it. The blocks
-// are read before and after that copy, so that it names no block that the archive lacks.
+// are read before and after that copy, so that it names no block that the archive lacks. In a private network, blocks
+// that nothing refers to are left out.
 
 import { existsSync, type Stats } from 'node:fs'
 import * as fs from 'node:fs/promises'
@@ -36,7 +37,7 @@ import {
   type WritePart,
   writeArchive,
 } from './archive.ts'
-import { type MissingParts, missingParts } from './missing-parts.ts'
+import { type MissingParts, missingParts, referencedBlocks } from './missing-parts.ts'
 import { openScratchFolder } from './scratch-folder.ts'
 import { addVolumes } from './volume-parts.ts'
 
@@ -187,10 +188,13 @@ async function addAll(
     await fs.cp(source.dropIns, join(copies, 'service'), { recursive: true, dereference: true })
   const blocks = new Set<string>()
   const damaged = new Set<string>()
-  if (hasContent) await addBlocks(add, data, blocks, damaged)
+  const addBlocksOf = async (...states: string[]): Promise<void> =>
+    addBlocks(add, data, blocks, damaged, await referencedBlocks(source, states))
+  if (hasContent) await addBlocksOf(data)
   const createdAt = new Date().toISOString()
   await copyData(data, join(copies, 'data'), '', room)
-  if (hasContent) await addBlocks(add, data, blocks, damaged)
+  // The copy of a database may name an object that was added after the copy of its list.
+  if (hasContent) await addBlocksOf(join(copies, 'data'), data)
   const volumes = lacksRoot ? [] : await addVolumes(add, data)
   const missing = await missingParts({
     ...source,
@@ -224,6 +228,7 @@ async function addBlocks(
   data: string,
   added: Set<string>,
   damaged: Set<string>,
+  only: ReadonlySet<string> | undefined,
 ): Promise<void> {
   // The edge may have replaced or deleted a damaged block since the first pass.
   damaged.clear()
@@ -232,7 +237,7 @@ async function addBlocks(
     const folder = join(data, shards, shard)
     if (!(await followed(folder)).isDirectory()) continue
     for (const entry of await fs.readdir(folder, { withFileTypes: true })) {
-      if (!entry.isFile() || added.has(entry.name)) continue
+      if (!entry.isFile() || added.has(entry.name) || only?.has(entry.name) === false) continue
       await using file = await fs.open(join(folder, entry.name)).catch(unlessMissing)
       if (file === undefined) continue
       const { size, mode, mtime } = await file.stat()
@@ -329,19 +334,24 @@ async function followed(path: string): Promise<Stats> {
   })
 }
 
-async function copyNamedFiles(settings: Settings, data: string, target: string): Promise<void> {
-  for (const [name, path] of pathSettings(settings)) {
-    if (name === 'log.file') continue
+/** Returns what the settings name outside the data folder, with its name below `files/` in an archive. */
+export function namedFiles(settings: Settings, data: string) {
+  return pathSettings(settings).flatMap(([setting, paths]) =>
     // A list may have several entries, of which some are URLs.
-    for (const [i, entry] of path.split(',').entries()) {
-      if (/^\w+:\/\//.test(entry) || isInside(data, resolve(entry))) continue
-      // The edge creates this folder at the first handshake.
-      if (name === 'certificates.localFolder' && !existsSync(entry)) continue
-      await fs.mkdir(target, { recursive: true })
-      const copy = join(target, i === 0 ? name : `${name}.${i}`)
-      await fs.cp(entry, copy, { recursive: true, dereference: true }).catch(cause => {
-        throw isDiskFull(cause) ? cause : unreadable(`${name}: ${entry}`, cause)
-      })
-    }
+    paths.split(',').flatMap((path, i) => {
+      if (setting === 'log.file' || /^\w+:\/\//.test(path) || isInside(data, resolve(path))) return []
+      return { setting, path, name: i === 0 ? setting : `${setting}.${i}` }
+    }),
+  )
+}
+
+async function copyNamedFiles(settings: Settings, data: string, target: string): Promise<void> {
+  for (const { setting, path, name } of namedFiles(settings, data)) {
+    // The edge creates this folder at the first handshake.
+    if (setting === 'certificates.localFolder' && !existsSync(path)) continue
+    await fs.mkdir(target, { recursive: true })
+    await fs.cp(path, join(target, name), { recursive: true, dereference: true }).catch(cause => {
+      throw isDiskFull(cause) ? cause : unreadable(`${setting}: ${path}`, cause)
+    })
   }
 }

@@ -274,6 +274,7 @@ async function openAuthority(
       switchedHosts,
       rules,
       manager,
+      authority: settings['certificates.authority'],
       caaNames,
     }),
     find: awaitZone(

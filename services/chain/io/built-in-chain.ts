@@ -56,6 +56,7 @@ import { needsPlainCalls } from '../../access/plain-calls.ts'
 import type { StorageContext } from '../../edge-context.ts'
 import type { Problems } from '../../health/problems.ts'
 import { answerRead, type ReadParts } from '../client-reads.ts'
+import { keepHeadAnswers } from '../head-answers.ts'
 import { operatorKey } from '../operator-key.ts'
 import { PossibleEdges } from '../possible-edges.ts'
 import { chainFile, checkChainFiles, refuseOlderChain, watchChainFiles } from './damaged-chain.ts'
@@ -99,6 +100,7 @@ export class BuiltIn implements Rpc {
   readonly #waiting = new FairShare(waitingMax)
   readonly #workMs = new RateLimiter(workMs)
   readonly #turns = createKeyedMutex()
+  readonly #query: Rpc['request']
   #problems: Problems | undefined
   #checkDomain: ((domain: string) => void) | undefined
   #checkContent: ((content: NewContent) => Promise<void>) | undefined
@@ -106,6 +108,11 @@ export class BuiltIn implements Rpc {
   private constructor(parts: Parts) {
     this.#parts = parts
     this.#self = peerKeyOf(parts.key)
+    const { ledger, copy } = parts
+    this.#query = keepHeadAnswers(
+      (method, params) => ledger.query(method, params, copy.confirmed.number),
+      () => `${copy.tip.hash} ${copy.confirmed.number}`,
+    )
   }
 
   /** A first start downloads the chain. Faults: chain/unreachable, state/*, config/unreadable, input/invalid. */
@@ -185,8 +192,7 @@ export class BuiltIn implements Rpc {
   }
 
   request(method: string, params: readonly unknown[]): Promise<RpcAnswer> {
-    const { ledger, copy } = this.#parts
-    return ledger.query(method, params, copy.confirmed.number)
+    return this.#query(method, params)
   }
 
   async call(method: string, params: readonly unknown[]): Promise<unknown> {
@@ -334,7 +340,7 @@ export class BuiltIn implements Rpc {
   }
 
   async #isTipInFuture(): Promise<boolean> {
-    const block = await this.call('eth_getBlockByNumber', ['latest']).catch(withoutFault)
+    const block = await this.call('eth_getBlockByNumber', ['latest', false]).catch(withoutFault)
     return (
       1000 * Number((block as { timestamp: string } | undefined)?.timestamp) > Date.now() + clockToleranceMs
     )

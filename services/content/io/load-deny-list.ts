@@ -14,13 +14,7 @@ import { readTextFile, writeWhole } from '../../../base/io/file.ts'
 import { isLost } from '../../../base/io/file-inventory.ts'
 import { watchFiles } from '../../../base/io/file-watcher.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
-import {
-  appliedDenyFile,
-  DenyList,
-  type DenySources,
-  ownDenyFile,
-  sourceDigest,
-} from '../../../content/deny/deny-list.ts'
+import { appliedDenyFile, DenyList, ownDenyFile } from '../../../content/deny/deny-list.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 
 const bytesMax = 64 * 1024 * 1024
@@ -48,7 +42,7 @@ export async function loadDenyList(
     reportDenyCopies,
   }: Pick<EdgeContext, 'settings' | 'folder' | 'log' | 'stack' | 'onReload' | 'reportDenyCopies'>,
   apply: (list: DenyList) => Promise<void>,
-): Promise<() => DenySources> {
+): Promise<void> {
   const copies = join(folder, 'deny-lists')
   const own = join(folder, ownDenyFile)
   const applied = join(folder, appliedDenyFile)
@@ -57,7 +51,6 @@ export async function loadDenyList(
   const serialise = createKeyedMutex()
   let downloads: ListDownloads | undefined
   let sources: readonly string[] | undefined
-  let inEffect: DenySources
   let hasOwn = existsSync(own)
   let isOwnLost = false
   let watcher: Disposable | undefined
@@ -111,8 +104,6 @@ export async function loadDenyList(
     // The rules must also apply on a full disk.
     await keepCopies(copies, texts).catch(withoutFault)
     reportDenyCopies?.(unusable)
-    const others = wanted.map(source => [source, texts.get(copyOf(source))!].map(sourceDigest))
-    inEffect = { own: texts.get(applied) ?? '', others }
     await apply(list)
     if (all.length > 0) log.info({ rules: list.size }, 'the deny list is in effect')
   }
@@ -123,7 +114,6 @@ export async function loadDenyList(
   }
   await serialise('', load)
   onReload(reload)
-  return () => inEffect
 }
 
 /** Takes the texts by the paths of their copies, and deletes all other copies. */

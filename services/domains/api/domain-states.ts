@@ -6,6 +6,9 @@ import { about, hex, type Infer } from '../../../base/schema.ts'
 
 export const statesPerRequestMax = 500
 
+/** The problem in the status of an edge by which `inxt doctor` recognises such a domain. */
+export const unloadedDomain = 'is not served, because its records do not fit: give this edge more memory'
+
 const domainState = v.object({
   domain: v.string(),
   owner: hex(20),

@@ -1,6 +1,7 @@
 // The routes for the records of a domain: its signed changes, and what the edge finds at its parent zone.
 
 import * as v from 'valibot'
+import { hasOutdatedPartner } from '../../../base/api/edge.ts'
 import { defineRoutes, type ResponseOf } from '../../../base/api/route.ts'
 import { about, hex, type Infer, wholeNumber } from '../../../base/schema.ts'
 
@@ -63,6 +64,9 @@ export const domainApi = defineRoutes({
       changes: about(v.array(signedChange), 'The changes that the caller lacks.'),
       next: v.optional(about(wholeNumber, 'The sequence with which the next page begins.')),
       bytesMax: v.optional(bytesMax),
+      room: v.optional(
+        about(wholeNumber, 'The size up to which they can grow beside those of other domains.'),
+      ),
       unheard: v.optional(unheard),
     }),
   },
@@ -128,7 +132,10 @@ export const domainApi = defineRoutes({
       ),
       isBrief: v.optional(about(v.boolean(), 'Limits `ids` to the changes of this request.')),
     }),
-    response: v.object({ ids: about(v.array(v.string()), 'The ids of all changes that the edge has now.') }),
+    response: v.object({
+      ids: about(v.array(v.string()), 'The ids of all changes that the edge has now.'),
+      hasOutdatedPartner,
+    }),
   },
   prepare: {
     method: 'POST',

@@ -7,6 +7,7 @@
 // follow it (consistent hashing, Karger et al. 1997), and deals them out to its two names.
 
 import { hash } from 'node:crypto'
+import { isListed, type ListableEdge } from '../../../base/edge-list.ts'
 
 export const pairLabels: readonly string[] = ['a', 'b']
 export const tokenPattern = /^[0-9a-f]{32}$/
@@ -29,9 +30,7 @@ export function pairHosts(suffix: string, token?: string): string[] {
 /** Whether `host` is a name of the pair, with or without a token, or that of a single edge. */
 export const isServerOfSuffix = (host: string, suffix: string): boolean => host.endsWith(`.ns.${suffix}`)
 
-export interface RingMember {
-  /** IPv4 address. */
-  readonly address: string
+export interface RingMember extends ListableEdge {
   readonly hasIpv6: boolean
   readonly dnsPort: number
 }
@@ -47,9 +46,9 @@ export class ServerRing<Member extends RingMember> {
       .sort((a, b) => (a.position < b.position ? -1 : 1))
   }
 
-  /** Returns the edges behind each name. With `admitted`, only edges at those IPv4 addresses count. */
+  /** Returns the edges behind each name. With `admitted`, only the edges of that list count. */
   pair(token?: string, admitted?: readonly string[]): [Member[], Member[]] {
-    const ring = admitted ? this.#ring.filter(({ member }) => admitted.includes(member.address)) : this.#ring
+    const ring = admitted ? this.#ring.filter(({ member }) => isListed(admitted, member)) : this.#ring
     const start = token === undefined ? -1 : ring.findIndex(({ position }) => position >= token)
     const length = Math.min(ring.length, token === undefined ? sharedCountMax : countPerTokenMax)
     const chosen = Array.from({ length }, (_, i) => ring[(Math.max(start, 0) + i) % ring.length]!.member)

@@ -10,7 +10,7 @@
 // The seal has the length and the CRC-32 of the confirmed part, and is updated after each flush. It tells such a torn
 // line from a file that was cut off or changed.
 
-import { open, readdir } from 'node:fs/promises'
+import { open, readdir, stat } from 'node:fs/promises'
 import { join } from 'node:path'
 import { crc32 } from 'node:zlib'
 import * as v from 'valibot'
@@ -23,6 +23,7 @@ import { type Infer, parseJson, wholeNumber } from '../../../base/schema.ts'
 import type { Work } from '../../../base/work-in-steps.ts'
 import { type Change, idOfSigned, readChangeInSteps } from '../../../resolver/changes/change.ts'
 import { ChangeLog } from '../../../resolver/changes/change-log.ts'
+import { memoryOfChanges } from '../../../resolver/changes/memory-of-change.ts'
 import { changeBytesMax, type SignedChange, signedChange } from '../api/domains.ts'
 
 const head = v.object({
@@ -64,13 +65,16 @@ export async function domainOfLogFile(path: string): Promise<string | undefined>
   return /"domain":"([\w./-]+)"/.exec(bytes?.toString('latin1', 0, 512) ?? '')?.[1]
 }
 
-/** Fault config/unreadable. */
+/** Returns the smallest files first. Fault config/unreadable. */
 export async function logFilesIn(folder: string): Promise<string[]> {
   const names = await readdir(folder).catch((cause: NodeJS.ErrnoException) => {
     if (cause.code === 'ENOENT') return []
     throw unreadable(folder, cause)
   })
-  return names.filter(name => name.endsWith('.json')).map(name => join(folder, name))
+  const files = names.filter(name => name.endsWith('.json')).map(name => join(folder, name))
+  const sizes = new Map<string, number>()
+  for (const file of files) sizes.set(file, (await stat(file).catch(() => undefined))?.size ?? 0)
+  return files.sort((a, b) => sizes.get(a)! - sizes.get(b)!)
 }
 
 /** Calls must not overlap. */
@@ -87,7 +91,12 @@ export class LogFile {
 
   /** Signatures were verified before the file was written. Faults: config/unreadable, state/broken, bytes/*. */
   async read(network: string): Promise<ChangeLog> {
-    return runInSlices(this.#parse(await readWholeFile(this.#path, fileLimits.large), network))
+    return (await this.readWithin(network, Number.POSITIVE_INFINITY))!
+  }
+
+  /** Works like `read`, but returns undefined for a log that would take more than `memoryBytes`. */
+  async readWithin(network: string, memoryBytes: number): Promise<ChangeLog | undefined> {
+    return runInSlices(this.#parse(await readWholeFile(this.#path, fileLimits.large), network, memoryBytes))
   }
 
   /** Writes `log` again if the file is damaged or has no seal. Returns whether it was damaged. Faults as `write`. */
@@ -167,7 +176,7 @@ export class LogFile {
     return size
   }
 
-  *#parse(bytes: Buffer, network: string): Work<ChangeLog> {
+  *#parse(bytes: Buffer, network: string, memoryBytes: number): Work<ChangeLog | undefined> {
     const isSealed = checkSeal(bytes)
     let at = bytes.indexOf('\n') + 1
     // Release 0.3.0 wrote a single line.
@@ -188,6 +197,7 @@ export class LogFile {
       count++
     }
     if (count < lines) throw new Fault('state/broken', `${this.#path} has ${count} of its ${lines} lines`)
+    if (memoryOfChanges(kept.values()) > memoryBytes) return undefined
     const read: Change[] = []
     for (const signed of kept.values()) read.push(yield* readChangeInSteps(signed))
     const log = yield* new ChangeLog({ network, domain, owner }).withVerified(read)

@@ -226,7 +226,7 @@ async function whenListening(
   const late = awaitLimit(pid, startCpuMs, done.signal)
   const failed = (what: string): Fault => new Fault('function/failed', what)
   const exited = ended.then(output => {
-    if (output === '') return failed(endText(child))
+    if (output === '') return endFault(child)
     if (/heap out of memory/.test(output)) return failed('it used too much memory at startup')
     return publicFault ?? failed(output.slice(0, 1000))
   })
@@ -240,10 +240,15 @@ async function whenListening(
 }
 
 /** bubblewrap reports a signal as 128 plus its number. */
-function endText({ exitCode, signalCode }: ChildProcess): string {
-  return signalCode === 'SIGSYS' || exitCode === 128 + constants.signals.SIGSYS
-    ? 'the runtime was killed for a forbidden system call (SIGSYS): check the SystemCallFilter of the service'
-    : `the runtime exited immediately with ${signalCode ?? `exit code ${exitCode}`}`
+function endFault({ exitCode, signalCode }: ChildProcess): Fault {
+  const what =
+    signalCode === 'SIGSYS' || exitCode === 128 + constants.signals.SIGSYS
+      ? 'the runtime was killed for a forbidden system call (SIGSYS): check the SystemCallFilter of the service'
+      : `the runtime exited immediately with ${signalCode ?? `exit code ${exitCode}`}`
+  return new Fault('function/failed', what, {
+    meaning: 'The runtime of functions does not start on this edge.',
+    hint: 'If other edges run the function, the operator must repair this one.',
+  })
 }
 
 /** Resolves with the reason when a start takes too long. */

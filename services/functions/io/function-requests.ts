@@ -16,6 +16,7 @@ import { discard } from '../../../edge/semantics/body.ts'
 import { memoized } from '../../../edge/semantics/memoized.ts'
 import { type Field, fieldValue, withChanges } from '../../../edge/semantics/message.ts'
 import type { Host } from '../../host.ts'
+import { isStorageFailure, storageFailure } from '../../key-value/api/storage-failure.ts'
 import type { Lease } from '../process-supervisor.ts'
 import { requestProperties } from '../request-properties.ts'
 import type { RouteTable } from '../route-table.ts'
@@ -192,7 +193,8 @@ function withoutError(
   const text = answer.status === 500 ? fieldValue(answer.fields, errorField) : undefined
   if (text === undefined) return answer
   discard(answer.body)
-  if (showsErrors) {
+  const isOfStorage = isStorageFailure(text)
+  if (showsErrors && !isOfStorage) {
     throw new Fault('function/failed', `the function threw ${decodeURIComponent(text)}`, {
       hint: 'The log shows the line of the code.',
     })
@@ -201,6 +203,12 @@ function withoutError(
     throw new Fault('function/limited', `a function of ${label} failed while this server was out of memory`, {
       meaning: 'A database or store could not start. Stored data is not affected.',
       hint: `Try again later. The site's owner can find the error in the log: inxt logs ${label}`,
+    })
+  }
+  if (isOfStorage) {
+    throw new Fault('function/limited', `${storageFailure} of ${label}`, {
+      meaning: 'Its store, database or bucket does not answer. The function is not at fault.',
+      hint: `Try again later. The site's owner can find the cause: inxt doctor ${label}`,
     })
   }
   throw new Fault('function/failed', `a function of ${label} threw an error`, {

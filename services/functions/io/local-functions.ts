@@ -40,6 +40,11 @@ export async function openLocalFunctions(
   getBlock: (cid: CID) => Promise<Uint8Array | undefined>,
 ): Promise<FunctionService> {
   const { settings, log, stack } = context
+  const warned = new Set<string>()
+  const warnOnce = (what: string): void => {
+    if (!warned.has(what)) log.warn({ what }, 'a file of secrets may be misread')
+    warned.add(what)
+  }
   const siteBytesMax = settings['functions.storeBytesMax']
   const file = { path: ':memory:', bytesMax: 2 * siteBytesMax, onBroken() {} }
   const store = await openSqliteStore({ ...file, siteBytesMax, now: Date.now })
@@ -72,7 +77,7 @@ export async function openLocalFunctions(
     objectsOf: openLocalObjects(context, values),
     refusesCall: () => 'this server has one site only; a devnet can have several',
     keysOf: label => keysOf(values, label),
-    secrets: cacheSecrets(() => readLocalSecrets([context.folder, '.']), realClock.now, secretsMs),
+    secrets: cacheSecrets(() => readLocalSecrets([context.folder, '.'], warnOnce), realClock.now, secretsMs),
     async codeKeyOf() {
       throw new Fault('function/failed', 'the code of this folder is encrypted: serve the project instead')
     },

@@ -32,7 +32,7 @@ export async function openObjects(
   keysOf: KeyValueService['internalKeysOf'],
 ): Promise<(space: string) => ObjectSpace> {
   const { settings, peers, log } = host
-  const { objects } = host.content
+  const { objects, referenceHolders } = host.content
   const edgesOf = createSiteEdges(host)
   const spaces = new Map<string, ObjectCopies>()
   const onBug = (err: unknown): void => log.error({ err }, 'copying objects failed because of a bug')
@@ -100,7 +100,12 @@ export async function openObjects(
     spaces.set(space, copies)
     return copies
   }
-  objects.spaces().forEach(copiesOf)
+  const restored = objects.spaces()
+  restored.forEach(copiesOf)
+  // Nobody reads the index of an ended space.
+  const awaitsIndex = (space: string): boolean =>
+    spaces.get(space)?.awaitsIndex === true && keptMsOf(host, space) === undefined
+  referenceHolders.add({ isLoaded: () => !restored.some(awaitsIndex) })
   objects.findUnsharedBy(() => [...spaces].flatMap(([space, copies]) => (copies.isUnshared ? space : [])))
   host.every(tickMs, 'copying objects', async () => {
     for (const copies of spaces.values()) {
@@ -112,25 +117,27 @@ export async function openObjects(
   return copiesOf
 }
 
+/** Returns undefined unless the space has ended. */
+function keptMsOf({ tenures, sites }: Host, space: string): number | undefined {
+  if (isFormerSpace(tenures, space)) return keptMs.sold
+  return sites.ownerOf(labelOfSpace(space)) === undefined ? keptMs.expired : undefined
+}
+
 async function removeEnded(host: Host, onRemoved: (space: string) => void): Promise<void> {
-  const { tenures, sites, date } = host
+  const { date } = host
   const { objects } = host.content
   const file = await host.openStateFile('former-objects.json', {
     parse: json => (v.is(endedFile, json) ? json.since : undefined),
     text: () => JSON.stringify({ version: 1, since: [...since] }),
   })
   let since: ReadonlyMap<string, number> = new Map(file.restored)
-  const keptMsOf = (space: string): number | undefined => {
-    if (isFormerSpace(tenures, space)) return keptMs.sold
-    return sites.ownerOf(labelOfSpace(space)) === undefined ? keptMs.expired : undefined
-  }
   host.every(3_600_000, 'deleting the objects of expired names', async () => {
-    const ended = objects.spaces().filter(keptMsOf)
+    const ended = objects.spaces().filter(space => keptMsOf(host, space))
     if (host.damage.has('tenures.json') || ended.length + since.size === 0) return
     since = new Map(ended.map(space => [space, since.get(space) ?? date()]))
     file.write()
     for (const [space, at] of since) {
-      if (!host.clockHistory.hasAge(at, keptMsOf(space) ?? Infinity)) continue
+      if (!host.clockHistory.hasAge(at, keptMsOf(host, space) ?? Infinity)) continue
       onRemoved(space)
       await objects.remove(space)
     }

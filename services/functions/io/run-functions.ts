@@ -193,14 +193,18 @@ export class FunctionRunner {
   }
 
   /** Returns the databases of a version that have migrations. Faults: function/*, and those of `readOptions`. */
-  async migrationsOf({ label, root }: FunctionVersion): Promise<DatabaseOptions[]> {
-    const { files, tenureOf } = this.sources
-    let options = await readOptions(files, root)
-    if (options?.private !== undefined) {
-      const version = { tenure: tenureOf(label), root, keyId: options.private.keyId }
-      options = await readOptions(this.privateVersions.codeOf(version), root)
-    }
+  async migrationsOf(version: FunctionVersion): Promise<DatabaseOptions[]> {
+    const options = await this.declaredBy(version)
     return Object.values(options?.databases ?? {}).filter(({ migrations }) => migrations !== undefined)
+  }
+
+  /** Like `optionsOf`, but loads no code, and returns undefined without functions. Faults as `migrationsOf`. */
+  async declaredBy({ label, root }: FunctionVersion): Promise<Program['options'] | undefined> {
+    const { files, tenureOf } = this.sources
+    const options = await readOptions(files, root)
+    if (options?.private === undefined) return options
+    const version = { tenure: tenureOf(label), root, keyId: options.private.keyId }
+    return readOptions(this.privateVersions.codeOf(version), root)
   }
 
   request(...request: Parameters<FunctionRequests['answer']>): Promise<OriginAnswer> {

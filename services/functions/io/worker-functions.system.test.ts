@@ -78,7 +78,7 @@ function startEdge(t: TestContext) {
     const functions = await openWorkerFunctions({
       ...host,
       link,
-      threadCount: 2,
+      threadCount: () => 2,
       onReport: send => (report = send),
     })
     functions.connect(() => bytesResponse(200, [], utf8(name)))

@@ -64,7 +64,7 @@ export async function openWorkerFunctions(
     request(site, route, request) {
       if (Math.random() >= sampledShare || realClock.now() < nextSampleAt || !isComparable(request))
         return requests.answer(site, route, request)
-      nextSampleAt = realClock.now() + sampleIntervalMs * host.threadCount
+      nextSampleAt = realClock.now() + sampleIntervalMs * host.threadCount()
       const sample = {
         label: site.label,
         root: site.root,

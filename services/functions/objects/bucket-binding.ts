@@ -8,6 +8,7 @@ import { Fault, isFault } from '../../../base/fault.ts'
 import { type Infer, parseJson } from '../../../base/schema.ts'
 import { chunksOf, exactly, withFirstChunk } from '../../../edge/semantics/body.ts'
 import { type Field, fieldValue } from '../../../edge/semantics/message.ts'
+import { exceptionText } from '../../key-value/api/storage-failure.ts'
 import { objectMetadata } from '../api/objects.ts'
 import type { Binding, BindingResponse } from '../binding-messages.ts'
 import type { Bucket, Content } from './bucket.ts'
@@ -66,7 +67,7 @@ export function bucketBinding(bucket: Bucket): Binding {
       if (!isFault(error)) throw error
       return error instanceof BucketFault
         ? failure(400, error.number, error.message)
-        : failure(500, 10001, error.message)
+        : failure(500, 10001, exceptionText(error))
     })
   }
 }

@@ -186,6 +186,11 @@ test('an edge that has lost its list of parts pins them again', async () => {
   for (const cid of store.keys().map(parseCid)) await restarted.put({ cid, bytes: (await store.get(cid))! })
   network.state.live.delete('b')
   await network.join('a', { store: restarted, roots: [] })
+  network.state.hasIndex = false
+  await network.pass(1)
+  assert.ok(network.at('a').copies.awaitsIndex)
+  network.state.hasIndex = true
   await network.pass(1)
   assert.deepEqual(network.at('a').disk.roots, [parts[0]!.root])
+  assert.ok(!network.at('a').copies.awaitsIndex)
 })

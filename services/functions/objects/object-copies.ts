@@ -91,6 +91,8 @@ export class ObjectCopies implements ObjectSpace {
   #wantedAt = never
   #isShared = false
   #isBusy = false
+  /** An empty list may have been lost. Only the index can tell. */
+  #mayLackList: boolean
   /** Edge to ask first for blocks. */
   #source: string | undefined
 
@@ -108,6 +110,7 @@ export class ObjectCopies implements ObjectSpace {
       now: this.now,
       clockHistory,
     })
+    this.#mayLackList = this.#keeper.isEmpty
     pins.connect({
       download: (cid, signal) => this.#download(cid, signal),
       onLost: () => {
@@ -128,6 +131,14 @@ export class ObjectCopies implements ObjectSpace {
   /** Whether objects could be lost with this edge. */
   get isUnshared(): boolean {
     return !this.#keeper.isEmpty && !(this.#isShared && this.#replicas === `${this.#replicasNow()}`)
+  }
+
+  /** Whether stored parts may still lack their pins. */
+  get awaitsIndex(): boolean {
+    if (!this.#mayLackList) return false
+    // An only edge with a full disk is no replica.
+    const replicas = this.#replicasNow()
+    return replicas.length === 0 || replicas.includes(this.#options.edges.self)
   }
 
   async write({ size, chunks }: Content): Promise<Part> {
@@ -202,6 +213,7 @@ export class ObjectCopies implements ObjectSpace {
     this.#reviewAt = never
     this.#reviewedAt = startedAt
     const outcome = await this.#keeper.review().catch(withoutFault)
+    if (outcome !== undefined) this.#mayLackList = false
     if (outcome?.isComplete) this.#completeAt = startedAt
     else if (outcome !== undefined) this.#options.onIncomplete()
     const restMs = outcome?.hasUnnamed ? graceMs + 1 : this.#keeper.isEmpty ? never : reviewMsMax

@@ -17,6 +17,8 @@ export interface ProbedServer {
   readonly address: string
   /** Used unless the check has one. */
   readonly port: number
+  /** Unix socket that replaces address and port, unless the check has a port. */
+  readonly socketPath?: string | undefined
   /** Host and server name, unless the check has one. The default is the address. */
   readonly host?: string | undefined
   /**
@@ -34,17 +36,18 @@ const timeoutsS = { tcp: 1, udp: 1, http: 2, https: 4 }
 export const probeServer: ProbeServer = async (server, check) => {
   const { address, mayAskAddress } = server
   const port = check.port ?? server.port
+  const path = check.port === undefined ? server.socketPath : undefined
   if (check.protocol === 'udp') return probeUdp(address, port, check.timeoutS ?? timeoutsS.udp)
-  if (!isHttp(check)) return withSocket({ address, port, host: address }, check, async () => healthy)
+  if (!isHttp(check)) return withSocket({ address, port, path, host: address }, check, async () => healthy)
   const host = check.host ?? server.host ?? address
-  const result = await probeHttp({ address, port, host }, check)
+  const result = await probeHttp({ address, port, path, host }, check)
   if (!result.mayBeOtherHost || !mayAskAddress || host === address) return result
   const second = await probeHttp({ address, port, host: address }, check)
   const reason = `it passes only with its address as Host: ${result.reason}`
   return second.state === 'healthy' ? { ...second, reason } : result
 }
 
-type Server = Readonly<{ address: string; port: number; host: string }>
+type Server = Readonly<{ address: string; port: number; host: string; path?: string | undefined }>
 
 async function probeHttp(server: Server, check: Check): Promise<CheckResult> {
   const { protocol, path = '/' } = check
@@ -71,7 +74,8 @@ async function probeHttp(server: Server, check: Check): Promise<CheckResult> {
   if (protocol === 'https') return { ...result, usedTls: true }
   if (server.port === 443 && result.state === 'failing')
     return { ...result, reason: `${result.reason}. For HTTPS, begin the check with https` }
-  if (redirect === undefined) return result
+  // A socket has no second port for HTTPS.
+  if (redirect === undefined || server.path !== undefined) return result
   const secure = { ...check, protocol: 'https' } as const
   const second = await probeHttp({ ...server, port: Number(redirect.port || 443) }, secure)
   return second.state === 'healthy'
@@ -81,12 +85,12 @@ async function probeHttp(server: Server, check: Check): Promise<CheckResult> {
 
 /** The timeout covers the connection and `use`. */
 async function withSocket(
-  { address, port, host }: Server,
+  { address, port, host, path }: Server,
   check: Check,
   use: (socket: Socket) => Promise<CheckResult>,
 ): Promise<CheckResult> {
   const { protocol, verify, timeoutS = timeoutsS[protocol] } = check
-  const to = { host: address, port }
+  const to = path === undefined ? { host: address, port } : { path }
   // The edge cannot know which authorities the visitors of a server trust.
   const secure =
     protocol === 'https'

@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import fc from 'fast-check'
 import { Fault } from '../../../base/fault.ts'
 import { readCompose } from './compose-file.ts'
+import { Interpolation } from './compose-variables.ts'
 
 const beside = (files: Readonly<Record<string, string>>) => ({ readText: (path: string) => files[path] })
 
@@ -207,6 +209,28 @@ test('variables come from the shell, from .env and from env_file, in all forms',
   )
   assert.deepEqual(notes, ['the variable UNSET is not set, so it is empty'])
   assert.equal(readCompose(text, { COMPOSE_PROFILES: 'by-hand' }, beside(files)).services.length, 2)
+})
+
+test('text after a closing quote in .env stops no deployment, and is named', () => {
+  const { notes } = readCompose(
+    'services: { a: { image: x, ports: [80] } }',
+    {},
+    beside({ '.env': 'A="1" # a\nB="2";' }),
+  )
+  assert.deepEqual(notes, ['.env, line 2: the text after the closing quote is left out'])
+})
+
+test('every word of .env is in a value, or a line is named', () => {
+  const slip = fc.constantFrom('', '', '', ...'"\'`=:,; \t\u00a0“\\')
+  const property = fc.property(slip, slip, slip, slip, (a, b, c, d) => {
+    const problems: string[] = []
+    const reader = new Interpolation(problem => problems.push(problem))
+    const values = reader.readFile(`${a}A=${b}x${c}y${d}\r\nB="z"`, '.env', new Map())
+    const [named] = [...problems, ...reader.cut]
+    if (named) assert.match(named, /^\.env, line [12]/)
+    else assert.match([...values].join(), /A,.*x.*y.*,B,z$/)
+  })
+  fc.assert(property, { seed: 1, numRuns: 2000 })
 })
 
 test('a wrong line of .env is named without its content, and variables cannot multiply', () => {

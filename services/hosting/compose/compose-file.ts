@@ -80,6 +80,8 @@ export function readCompose(
   if (ignored.length > 0) notes.push(`these keys have no effect here: ${ignored.join(', ')}`)
   for (const name of project.interpolation.unset)
     notes.push(`the variable ${name} is not set, so it is empty`)
+  for (const place of project.interpolation.cut)
+    notes.push(`${place}: the text after the closing quote is left out`)
   return {
     count,
     ...(mostCount !== undefined && { countMax: mostCount }),

@@ -17,6 +17,8 @@ export class Interpolation {
   readonly unset = new Set<string>()
   /** Substituted values, which may be passwords. */
   readonly inserted = new Set<string>()
+  /** Lines with text after a closing quote, which is left out. */
+  readonly cut = new Set<string>()
   readonly #report: (problem: string) => void
   #insertedCharacters = 0
 
@@ -40,7 +42,8 @@ export class Interpolation {
     const lookUp: LookUp = name => outer.get(name) ?? own.get(name)
     const source = text.replace(/^\ufeff/, '').replace(/\r\n?/g, '\n')
     const head = /[ \t]*(?:#.*|(?:export[ \t]+)?([\w.[\]-]+)[ \t]*(?:([=:])[ \t]*)?)?/y
-    const value = isRaw ? /()()(.*)/y : /"((?:\\[\s\S]|[^"\\])*)".*|'((?:\\'|[^'])*)'.*|(?!["'])(.*)/y
+    const value = isRaw ? /()()(.*)/y : /(?:"((?:\\[\s\S]|[^"\\])*)"|'((?:\\'|[^'])*)'|(?!["'])(.*))(.*)/y
+    const placeOf = (at: number) => `${fileName}, line ${source.slice(0, at).split('\n').length}`
     for (let at = 0; at < source.length; at++) {
       head.lastIndex = at
       const [, name, sign] = head.exec(source)!
@@ -49,9 +52,10 @@ export class Interpolation {
       if (found) at = value.lastIndex
       if (at < source.length && source[at] !== '\n') {
         // The line may hold a password, so the message has only its number.
-        this.#report(`${fileName}, line ${source.slice(0, at).split('\n').length}: it must be NAME=VALUE`)
+        this.#report(`${placeOf(at)}: it must be NAME=VALUE`)
         break
       }
+      if (!/^\s*(#|$)/.test(found?.[4] ?? '')) this.cut.add(placeOf(at))
       const result = found ? (isRaw ? found[3] : this.#unquoted(found, lookUp)) : name && lookUp(name)
       if (name !== undefined && result !== undefined) own.set(name, result)
     }

@@ -60,7 +60,7 @@ async function inWorker(t: TestContext, rule: ApplicationRule, sources: Sources)
   const open = await openWorkerApplications({
     ...sources,
     link,
-    threadCount: 1,
+    threadCount: () => 1,
     onReport: send => (report = send),
   })
   return { ...open(rule), report }

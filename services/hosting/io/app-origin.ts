@@ -25,7 +25,7 @@ export interface AppOriginOptions {
   /** Called when a machine has refused a connection. */
   readonly onDown: (name: string, machine: string) => void
   /** Threads among which the limit on waiting requests is divided. */
-  readonly threadCount?: number
+  readonly threadCount?: () => number
 }
 
 /** A failed update of an application with volumes stops and starts it twice. */
@@ -42,7 +42,7 @@ const keyOf = ({ peer, socket, isHeld }: AppMachine): string => (isHeld ? `held 
  */
 export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions): OriginClient {
   const { name } = splitTarget(rule.target)
-  const { findRoute, threadCount = 1 } = options
+  const { findRoute, threadCount = () => 1 } = options
   const clients = new Map<string, OriginClient>()
   /** Clients of earlier versions and machines, which finish their requests. */
   const closing = new Set<OriginClient>()
@@ -97,7 +97,7 @@ export function createAppOrigin(rule: ApplicationRule, options: AppOriginOptions
           return { failure: 'busy', what: `${rule.target} was stopped by its owner`, isStopped: true }
         // A machine that has just stopped the application reports why at the next poll.
         const isComing = (isAt('running') && tries === 0) || isAt('starting')
-        if (!isComing || held >= heldMax / threadCount || performance.now() > endsAt) break
+        if (!isComing || held >= heldMax / threadCount() || performance.now() > endsAt) break
         held++
         await delay(pollMs, request.signal)
         held--

@@ -14,6 +14,8 @@ const schema = v.object({
   version: v.literal(1),
   /** Format of the folder at the first start of a release after 0.5.0; 0 for a new folder. */
   format: v.number(),
+  /** Whether a release after 0.7.0 has created the folder. */
+  isNew: v.optional(v.boolean()),
   /** Labels and CIDs of the versions that release 0.4.0 or an earlier one served. */
   sites: v.array(v.string()),
   roots: v.array(v.string()),
@@ -39,9 +41,9 @@ export function readEarlierRelease(folder: string): EarlierRelease | undefined {
 /** Faults: store/full, state/unwritten. */
 export async function writeEarlierRelease(
   folder: string,
-  { format, sites, roots }: EarlierRelease,
+  { format, isNew, sites, roots }: EarlierRelease,
 ): Promise<void> {
-  const json = { version: 1, format, sites: [...new Set(sites)], roots: [...new Set(roots)] }
+  const json = { version: 1, format, isNew, sites: [...new Set(sites)], roots: [...new Set(roots)] }
   for (const file of copiesIn(folder)) await writeWhole(file, withChecksum(`${JSON.stringify(json)}\n`))
 }
 
@@ -59,7 +61,7 @@ export function earlierVersionsIn(folder: string): IsEarlierVersion {
 
 /** Faults: store/full, state/unwritten. */
 export async function addEarlierVersion(folder: string, label: string, root: string): Promise<void> {
-  const { format = 2, sites = [], roots = [] } = readEarlierRelease(folder) ?? {}
+  const { format = 2, isNew = false, sites = [], roots = [] } = readEarlierRelease(folder) ?? {}
   if (sites.includes(label) && roots.includes(root)) return
-  await writeEarlierRelease(folder, { format, sites: [...sites, label], roots: [...roots, root] })
+  await writeEarlierRelease(folder, { format, isNew, sites: [...sites, label], roots: [...roots, root] })
 }

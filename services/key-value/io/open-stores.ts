@@ -26,7 +26,8 @@ import type { ReplicatedValues } from '../replicated-values.ts'
 import { createSiteEdges } from '../site-edges.ts'
 import { createSiteKeys, type KeyValues } from '../site-keys.ts'
 import { StoreAccounts } from '../store-accounts.ts'
-import { describeSpace, internalKinds, labelOfSpace, spaceOf } from '../value-spaces.ts'
+import type { CheckedStores } from '../store-check.ts'
+import { describeSpace, internalKinds, isInternalSpace, labelOfSpace, spaceOf } from '../value-spaces.ts'
 import { DatabaseEngines } from './database-engines.ts'
 import { openEngines } from './open-engines.ts'
 import { readOwnServers } from './own-servers.ts'
@@ -36,6 +37,7 @@ import { openExchange } from './store-exchange.ts'
 
 export interface Stores {
   readonly routes: Routes
+  readonly checked: CheckedStores
   readonly keysOf: (space: string) => KeyValues
   readonly internalKeysOf: (space: string) => InternalKeys
   readonly attach: ConnectionOptions['attach']
@@ -100,15 +102,20 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   peers.onChange(onPeers)
   onPeers()
   followZones(host, context, stores)
+  const ownServerOf = (space: string) =>
+    isInternalSpace(space) ? undefined : servers.get(labelOfSpace(space))
+  const run: SiteStores['run'] = (space, request) =>
+    ownServerOf(space)?.run(request) ?? stores.run(space, request)
+  const checked: CheckedStores = {
+    isAdmitted: space => context.edgesOf(space).admitted.includes(peers.self),
+    exists: async space => ownServerOf(space) !== undefined || stores.isKnown(space),
+    keysOf: createInternalKeys(run, clock.now),
+    blockingDisks: async space => (ownServerOf(space) ? undefined : stores.blockingDisks(space)),
+  }
   return {
     routes: recoveryRoute(host, stores),
-    keysOf: createSiteKeys(
-      withLargeValues(
-        (space, request) => servers.get(labelOfSpace(space))?.run(request) ?? stores.run(space, request),
-        host.memory,
-      ),
-      clock.now,
-    ),
+    checked,
+    keysOf: createSiteKeys(withLargeValues(run, host.memory), clock.now),
     internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),
     async attach(space, client, first) {
       const server = servers.get(labelOfSpace(space))

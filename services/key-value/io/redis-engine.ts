@@ -47,6 +47,7 @@ const readBuffer = Buffer.allocUnsafe(64 * 1024)
 export class RedisEngine implements Engine {
   readonly #parts: Parts
   readonly #limit: EngineLimit
+  #copy: ReplicationStream | undefined
   readonly #hasClockChanged: () => boolean
 
   private constructor(parts: Parts, limit: EngineLimit, hasClockChanged: () => boolean) {
@@ -136,13 +137,14 @@ export class RedisEngine implements Engine {
       copy = new ReplicationStream(socket, process.password, { version })
       return copy.offset
     })
-    const parts = copy.snapshot.finally(() => copy.close())
-    parts.catch(() => {})
+    this.#copy = copy
+    const parts = Promise.resolve(copy.snapshot.once('close', () => copy.close()))
     return { changes: await this.#changesUpTo(offset), parts }
   }
 
-  /** The connections end with the process. */
+  /** The connections end with the process, except one that waits for its reader. */
   close(): void {
+    this.#copy?.close()
     this.#parts.process.kill()
   }
 
@@ -189,10 +191,10 @@ async function takeOver(
   await control.send(['CLIENT', 'PAUSE', `${startMsMax}`, 'WRITE'])
   await control.send(['REPLICAOF', 'NO', 'ONE'])
   const stream = new ReplicationStream(socket, process.password, { onChange })
-  const [head] = await stream.snapshot
+  const head = Buffer.concat(await stream.snapshot.toArray())
   await control.send(['CLIENT', 'UNPAUSE'])
   for (const name of await readdir(data)) await rm(join(data, name), { recursive: true, force: true })
-  const format = Number(/^[A-Z]+(\d{3,4})/.exec(`${head?.subarray(0, 9)}`)?.[1])
+  const format = Number(/^[A-Z]+(\d{3,4})/.exec(`${head.subarray(0, 9)}`)?.[1])
   if (!(format > 0)) throw new Error('its snapshot has an unknown format')
   await control.send(['CLIENT', 'NO-EVICT', 'on'])
   const hidden = new HiddenKeys(control, gaps)

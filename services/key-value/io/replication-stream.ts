@@ -4,10 +4,12 @@
 //   +FULLRESYNC id offset | $EOF:mark | RDB file | mark | commands
 
 import { connect, type Socket } from 'node:net'
+import { Readable } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import { bytesOf } from '../redis-protocol.ts'
 
 const markBytes = 40
+const unreadBytesMax = 512 * 1024
 /** The engine sends commands only after an acknowledgement that arrives when it has noticed the snapshot's end. */
 const acknowledgeMs = 20
 
@@ -21,10 +23,10 @@ interface StreamOptions {
 export class ReplicationStream {
   /** Resolves with the offset at which the snapshot was taken. */
   readonly offset: Promise<number>
-  readonly snapshot: Promise<Buffer[]>
+  /** Arrives only as fast as it is read, because a second copy of a store may not fit into memory. */
+  readonly snapshot = new Readable({ highWaterMark: unreadBytesMax, read: () => void this.#socket.resume() })
   readonly #socket: Socket
   readonly #offset = Promise.withResolvers<number>()
-  readonly #snapshot = Promise.withResolvers<Buffer[]>()
   #take = this.#readHead
   #parts: Buffer[] = []
   #mark = Buffer.alloc(0)
@@ -39,8 +41,8 @@ export class ReplicationStream {
 
   constructor(path: string, password: string, { onChange, version }: StreamOptions) {
     this.offset = this.#offset.promise
-    this.snapshot = this.#snapshot.promise
-    for (const promise of [this.offset, this.snapshot]) promise.catch(() => {})
+    this.offset.catch(() => {})
+    this.snapshot.on('error', () => {})
     this.#onChange = onChange ?? (() => {})
     const only = onChange === undefined ? ['rdb-only', '1'] : ['rdb-filter-only', 'functions']
     this.#socket = connect(path)
@@ -99,11 +101,16 @@ export class ReplicationStream {
 
   #readSnapshot(chunk: Buffer): void {
     // The mark may begin in the last chunk.
-    const last = chunk.length < markBytes ? Buffer.concat([...this.#parts.splice(-1), chunk]) : chunk
-    const isEnd = last.subarray(-markBytes).equals(this.#mark)
-    this.#parts.push(isEnd ? last.subarray(0, -markBytes) : last)
-    if (!isEnd) return
-    this.#snapshot.resolve(this.#parts.splice(0))
+    const unsent = Buffer.concat([...this.#parts.splice(0), chunk])
+    const tail = unsent.subarray(-markBytes)
+    const isFull = unsent.length > markBytes && !this.snapshot.push(unsent.subarray(0, -markBytes))
+    if (!tail.equals(this.#mark)) {
+      this.#parts = [tail]
+      if (isFull) this.#socket.pause()
+      return
+    }
+    this.snapshot.push(null)
+    this.#socket.resume()
     this.#take = this.#readChanges
     this.acknowledge()
     this.#timer = setInterval(() => this.#wanted && this.acknowledge(), acknowledgeMs)
@@ -125,6 +132,7 @@ export class ReplicationStream {
     this.#failure ??= new Fault('net/unreachable', what)
     clearInterval(this.#timer)
     this.#socket.destroy()
-    for (const waiting of [this.#offset, this.#snapshot, this.#wanted]) waiting?.reject(this.#failure)
+    for (const waiting of [this.#offset, this.#wanted]) waiting?.reject(this.#failure)
+    if (this.#take !== this.#readChanges) this.snapshot.destroy(this.#failure)
   }
 }

@@ -190,10 +190,18 @@ export class SiteStores {
     return this.locate(space)
   }
 
-  /** Whether any edge that answers has heard of the store. */
-  async isKnown(space: string): Promise<boolean> {
-    const { pointers, damagedEdges } = await this.#survey(space, true)
-    return pointers.length > 0 || damagedEdges !== undefined
+  /** Whether any edge that answers has heard of the store. Undefined if none has, but too few answer. */
+  async isKnown(space: string): Promise<boolean | undefined> {
+    const survey = await this.#survey(space, true)
+    if (survey.pointers.length > 0 || survey.damagedEdges !== undefined) return true
+    return survey.hasMajority(this.#context.edgesOf(space).admitted) ? false : undefined
+  }
+
+  /** Names the edges whose disks keep the store from accepting writes. It writes nothing. */
+  async blockingDisks(space: string): Promise<string | undefined> {
+    const { self, edgesOf } = this.#context
+    const edges = [self, ...edgesOf(space).live.slice(0, witnessesMax)]
+    return (await Survey.take(this.#context, space, edges, () => false)).blockingDisks
   }
 
   /** The connection to a dead edge can look open, and a write that was sent into it must not be repeated. */

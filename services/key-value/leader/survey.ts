@@ -140,6 +140,20 @@ export class Survey {
     return failures.join('; ') || undefined
   }
 
+  /** Names the members whose disks refuse writes, if the others that answer are no majority. */
+  get blockingDisks(): string | undefined {
+    const { hasFullDisk, nameOf } = this.#context
+    const members = this.newest?.members ?? []
+    const answering = members.filter(peer => this.replies.has(peer))
+    const refusing = answering.filter(peer => {
+      const { diskError, isFull } = this.replies.get(peer)!
+      // After a repair, `isFull` lasts until the next write.
+      return diskError !== undefined || (isFull && hasFullDisk(peer))
+    })
+    if (2 * (answering.length - refusing.length) > members.length) return undefined
+    return refusing.map(nameOf).join(' and ') || undefined
+  }
+
   /** Names the missing engine, if every member that could win an election now lacks it. */
   get missingEngine(): MissingEngine | undefined {
     const members = this.newest?.members ?? []

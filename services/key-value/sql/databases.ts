@@ -16,6 +16,7 @@ import {
 } from '../api/database-limits.ts'
 import type { MigrationState, Order, Outcome, ProcessAction } from '../api/database-operations.ts'
 import { fullDiskError, type SqlRequest, type SqlResult } from '../api/database-requests.ts'
+import { exceptionText } from '../api/storage-failure.ts'
 import { refusalOfUndone } from '../api/undone-migrations.ts'
 import { jsonBytes } from '../leader/store-log.ts'
 import { LogMoved } from './log-view.ts'
@@ -102,7 +103,7 @@ export class Databases {
       cancel?.()
       if (!isRefused)
         await this.#run(request).then(resolve, error =>
-          isFault(error) ? resolve({ error: error.message }) : reject(error),
+          isFault(error) ? resolve({ error: exceptionText(error) }) : reject(error),
         )
       // After a failed checkpoint, the copy is brought up to date from the store.
       await this.#checkpoint().catch(() => this.#sqlite?.end())

@@ -26,7 +26,7 @@ import type { ChainPart } from '../../chain/chain-part.ts'
 import type { ContentPart } from '../../content/content-part.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import { Problems } from '../../health/problems.ts'
-import { type LiveEdge, withPeer } from '../../live-edges.ts'
+import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
 import { endpointProblem, leavesDns, stalledProblem } from '../../names/standing-text.ts'
 import { monitoringApi, withdrawnMax } from '../api.ts'
@@ -198,8 +198,7 @@ export class Health {
     const { network, chain } = this.#parts
     const isOther = ({ peer }: LiveEdge): boolean => peer !== network.overlay.peer
     const members = network.members().filter(isOther)
-    const voters =
-      members.length > 0 ? members : network.follower.registry.edges().map(withPeer).filter(isOther)
+    const voters = members.length > 0 ? members : network.registered().filter(isOther)
     const jumpCount = realClockHistory.jumpCount()
     const wasSet = this.#wasClockSet()
     this.#isClockInDoubt = false

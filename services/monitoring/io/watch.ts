@@ -31,6 +31,7 @@ export type CheckSuffix = (
   suffix: string,
   edges: readonly Pick<RegisteredEdge, 'peerKey' | 'addresses' | 'dnsPort'>[],
   roots: readonly string[],
+  own: { readonly isPrivate: boolean; readonly address: string },
 ) => Promise<readonly Finding[] | undefined>
 
 export interface WatchSources {
@@ -67,6 +68,8 @@ export class Watch {
   #awaySince = new Map<string, number>()
   #suffix: readonly Finding[] = []
   #suffixAt = 0
+  /** Addresses of the serving edges at the last check of the suffix. */
+  #serving: readonly string[] = []
   #domains: readonly Finding[] = []
   #ends: NonNullable<EdgeStatus['ends']> = { certificates: [], signatures: [] }
   #disk: EdgeStatus['disk']
@@ -109,11 +112,11 @@ export class Watch {
       problems.has('certificate') || problems.has('signature') ? renewalLookMs : slowLookMs
     every(endsMs, async () => this.#checkEnds())
     every(limitLookMs, async () => this.#checkAccount())
+    every(slowLookMs, () => this.#checkSuffix())
     if (!isPrivate) return
     every(lookMs, async () => this.#checkEdges())
     every(targetLookMs, async () => this.#checkTargets())
     every(slowLookMs, () => this.#checkDomains(wrongDomains()))
-    every(slowLookMs, () => this.#checkSuffix())
   }
 
   async #checkSpace(): Promise<void> {
@@ -227,10 +230,15 @@ export class Watch {
 
   async #checkSuffix(): Promise<void> {
     const { settings } = this.#context
-    const { checkSuffix, network, problems } = this.#sources
-    if (checkSuffix === undefined || realClock.now() < this.#suffixAt) return
+    const { checkSuffix, network, problems, isPrivate } = this.#sources
+    const serving = new Set(network.readyEdges().map(({ address }) => address))
+    // An edge of an open network may go for good without notice, and may have been a name server.
+    const hasLostEdge = !isPrivate && this.#serving.some(address => !serving.has(address))
+    if (checkSuffix === undefined || (realClock.now() < this.#suffixAt && !hasLostEdge)) return
+    this.#serving = [...serving]
     const edges = network.registered().map(edge => ({ ...edge, ...withAddresses(edge) }))
-    const found = await checkSuffix(settings['edge.suffix'], edges, settings['domains.roots'].split(','))
+    const own = { isPrivate, address: settings['edge.address'] }
+    const found = await checkSuffix(settings['edge.suffix'], edges, settings['domains.roots'].split(','), own)
     this.#suffix = found ?? this.#suffix
     this.#suffixAt = realClock.now() + (found?.length === 0 ? suffixMs.right : suffixMs.wrong) - slowLookMs
     problems.setAll('delegation', [...this.#suffix, ...this.#domains])

@@ -31,6 +31,24 @@ test('a block needs two thirds of all attesters, and never only one', async () =
       }
 })
 
+test('silent attesters are named if they prevent a quorum', async () => {
+  const edges = edgesOf(4).map(edge => ({ ...edge, address: `192.0.2.${edge.peer}` }))
+  const told: (string | undefined)[] = []
+  for (const alive of [2, 3]) {
+    const ask = async ({ peer }: { peer: string }) =>
+      Number(peer) < alive ? { ...view, hash: '0x' } : undefined
+    await createAttestation(
+      () => edges,
+      ask,
+      text => told.push(text),
+    )('name/inxt/a', block)
+  }
+  assert.deepEqual(told, [
+    'too few edges can attest a block (3 are needed, and 192.0.2.2, 192.0.2.3 do not answer)',
+    undefined,
+  ])
+})
+
 test('edges that registered after the draw are not attesters', () => {
   const drawn = drawAttesters({ seed: 'seed', entrants: new Set(['3', '4', '5']) }, edgesOf(100))
   assert.deepEqual(drawn.map(({ peer }) => peer).sort(), ['3', '4', '5'])

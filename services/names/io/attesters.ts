@@ -1,6 +1,7 @@
 // Asks edges for signed statements on the chain, and lets two thirds of those in the daily draw attest a block.
 //
 // The draw is among registered edges, alive or not, so cutting a node off from honest edges does not lower the quorum.
+// Only abandoned entries are left out (chain/follow-renewals.ts).
 
 import { randomBytes } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
@@ -8,6 +9,7 @@ import { utf8 } from '../../../base/bytes.ts'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
+import { listed } from '../../../base/text/counted.ts'
 import { type Draw, drawOrder } from '../../../overlay/daily-draw.ts'
 import { type PeerId, publicKeyOf } from '../../../overlay/peer-id.ts'
 import { createVerify } from '../../../overlay/signature.ts'
@@ -69,7 +71,24 @@ export type Attest = (key: string, block: BlockRef) => Promise<boolean>
 export const attestersNeeded = (attesters: number): number =>
   Math.max(attestersMin, Math.ceil((2 * attesters) / 3))
 
-export function createAttestation(attesters: () => readonly Attester[], ask: AskAttester): Attest {
+/** Returns undefined unless the attesters that do not answer prevent a quorum. */
+export function tooFewAttesters(
+  attesters: readonly Attester[],
+  answers: (edge: Attester) => boolean,
+): string | undefined {
+  const silent = attesters.flatMap(edge => (answers(edge) ? [] : edge.address)).sort()
+  const needed = attestersNeeded(attesters.length)
+  if (silent.length === 0 || attesters.length - silent.length >= needed) return undefined
+  const names = `${listed(silent)} ${silent.length === 1 ? 'does' : 'do'} not answer`
+  return `too few edges can attest a block (${needed} are needed, and ${names})`
+}
+
+/** `onVoted` gets the result of `tooFewAttesters` after each vote, before a failed one is reported. */
+export function createAttestation(
+  attesters: () => readonly Attester[],
+  ask: AskAttester,
+  onVoted?: (tooFew: string | undefined) => void,
+): Attest {
   const attested = new LRUCache<string, true>({ max: 1024, ttl: attestedMs })
   const running = createSingleFlight<boolean>()
   const vote: Attest = (key, { number, hash }) =>
@@ -77,9 +96,14 @@ export function createAttestation(attesters: () => readonly Attester[], ask: Ask
       const edges = attesters()
       let missing = attestersNeeded(edges.length)
       const votes = edges.map(async edge => {
-        if ((await ask(edge, { key, block: number }))?.hash === hash && --missing === 0) resolve(true)
+        const view = await ask(edge, { key, block: number })
+        if (view?.hash === hash && --missing === 0) resolve(true)
+        return view && edge
       })
-      Promise.all(votes).then(() => resolve(false), reject)
+      Promise.all(votes).then(answered => {
+        onVoted?.(tooFewAttesters(edges, edge => answered.includes(edge)))
+        resolve(false)
+      }, reject)
     })
   return async (key, block) => {
     // The depth of a key tells whether its block must be final (`nameKeys`).

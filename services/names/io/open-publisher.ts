@@ -39,6 +39,8 @@ export function openPublisher(
     nameKeys(settings['edge.suffix'], label)[finality === 'final' ? 0 : 1]
   const stopped = new AbortController()
   stack.defer(() => stopped.abort())
+  let stopChanges: (() => void) | undefined
+  stack.defer(() => stopChanges?.())
   const publisher = new NamePublisher({
     registry: chain.follower.registry,
     rankOf(label) {
@@ -72,13 +74,21 @@ export function openPublisher(
     now: realClock.now,
     date: Date.now,
     log,
+    onChange() {
+      if (!stopped.signal.aborted) stopChanges ??= startInterval(workMs.changes, workOnChanges, onBug)
+    },
   })
   const onBug = (err: unknown): void => log.error({ err }, 'publishing names failed because of a bug')
   network.onChain(({ labels }) => publisher.changed(labels))
-  for (const queue of ['changes', 'renewals'] as const) {
-    const work = async (): Promise<void> => (chain.standing.isCurrent ? publisher.work(queue) : undefined)
-    stack.defer(startInterval(workMs[queue], work, onBug))
+  const work = async (queue: keyof typeof workMs): Promise<void> =>
+    chain.standing.isCurrent ? publisher.work(queue) : undefined
+  const workOnChanges = async (): Promise<void> => {
+    await work('changes')
+    if (publisher.hasChanges) return
+    stopChanges?.()
+    stopChanges = undefined
   }
+  stack.defer(startInterval(workMs.renewals, () => work('renewals'), onBug))
   // Records expire by the system clock, which also runs while the machine is suspended.
   let sweptAt = 0
   const sweep = async (): Promise<void> => {

@@ -37,6 +37,8 @@ export interface PublisherOptions {
   readonly now: () => number
   readonly date: () => number
   readonly log: Log
+  /** Called when a change is queued. */
+  readonly onChange?: () => void
 }
 
 interface Task {
@@ -66,6 +68,10 @@ export class NamePublisher {
 
   constructor(options: PublisherOptions) {
     this.#options = options
+  }
+
+  get hasChanges(): boolean {
+    return this.#queues.changes.size > 0
   }
 
   changed(labels: readonly string[]): void {
@@ -119,6 +125,7 @@ export class NamePublisher {
     if (rank < 0 || tasks.size >= tasksMax) return
     const dueAt = Math.min(this.#options.now() + rank * rankMs[queue], tasks.get(label)?.dueAt ?? Infinity)
     tasks.set(label, { dueAt, rank, failures: 0 })
+    if (queue === 'changes') this.#options.onChange?.()
   }
 
   /** Returns the names whose proof waits for its block to become final. */

@@ -15,9 +15,12 @@ export const labelText = ({ number, createdAt, bytes, sha256 }: Facts): string =
 export const newestFirst = (a: BackupLabel, b: BackupLabel): number =>
   b.number - a.number || b.createdAt - a.createdAt
 
-export function labelFor(key: PartnerKey, facts: Facts): BackupLabel {
-  return { ...facts, mac: key.mac(`backup ${labelText(facts)}`) }
+export function labelFor(key: PartnerKey, facts: Facts, kind: 'backup' | 'state' = 'backup'): BackupLabel {
+  return { ...facts, mac: key.mac(`${kind} ${labelText(facts)}`) }
 }
+
+export const genuineState = (key: PartnerKey, label: BackupLabel | undefined): BackupLabel | undefined =>
+  label && labelFor(key, label, 'state').mac === label.mac ? label : undefined
 
 /** Returns the labels of a host's answer that the owner of the key has written, the newest first. */
 export async function genuineLabels(

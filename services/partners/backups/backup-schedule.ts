@@ -7,7 +7,7 @@ import { type BackupLabel, type Partner, type PartnerEdge, partnerApi } from '..
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
 import type { Owned, Partnerships } from '../partnerships.ts'
-import { genuineLabels, lastBackupItem, newestFirst } from './backup-label.ts'
+import { genuineLabels, genuineState, lastBackupItem, newestFirst } from './backup-label.ts'
 import { formerHoldersItem, holdersItem } from './recovery-key.ts'
 
 /** Makes a backup, and stores it at the host of a partnership. Returns why that has failed. */
@@ -21,6 +21,15 @@ export interface ScheduleOptions {
   readonly isReady: () => boolean
 }
 
+/** What an edge of the host has said. */
+export interface Listing {
+  readonly askedAt: number
+  /** The newest first. */
+  readonly backups: BackupLabel[]
+  readonly state: BackupLabel | undefined
+  readonly keepsState: boolean
+}
+
 const hourMs = 3_600_000
 const periodMs = 24 * hourMs
 const graceMs = 2 * hourMs
@@ -32,6 +41,8 @@ export class BackupSchedule {
   readonly #stopped = new AbortController()
   /** Backups of each edge that answered, the newest first. */
   #stored: BackupLabel[][] = []
+  /** The last answer of each edge, by its key. */
+  readonly listings = new Map<string, Listing>()
   /** Why an edge that answered has listed nothing. */
   #refusal: Fault | undefined
   readonly #startedAt: number
@@ -39,7 +50,6 @@ export class BackupSchedule {
   #askAt = 0
   #retryAt = 0
   #pauseMs = pauseMs.min
-  #isRunning = false
   #failure: string | undefined
 
   constructor(options: ScheduleOptions) {
@@ -52,10 +62,16 @@ export class BackupSchedule {
     const { host, wire } = this.#options
     const key = new PartnerKey(seed)
     this.#askAt = host.clock.now() + askEveryMs
+    const askedAt = host.clock.now()
+    const list = async (edge: PartnerEdge): Promise<BackupLabel[]> => {
+      const answer = callPartner(wire, edge, partnerApi.backups, { key })
+      const backups = await genuineLabels(key, answer)
+      const { state, keepsState = false } = await answer
+      this.listings.set(edge.peerKey, { askedAt, backups, state: genuineState(key, state), keepsState })
+      return backups
+    }
     const ask = (edge: PartnerEdge) =>
-      genuineLabels(key, callPartner(wire, edge, partnerApi.backups, { key })).catch(error =>
-        isFault(error) ? error : Promise.reject(error),
-      )
+      list(edge).catch(error => (isFault(error) ? error : Promise.reject(error)))
     const question = ++this.#questions.asked
     const answers = await Promise.all(edges.map(ask))
     if (question < this.#questions.answered) return
@@ -76,11 +92,9 @@ export class BackupSchedule {
     await this.storeNumber(owned).catch(withoutFault)
     if (partnerships.list(owned.id, formerHoldersItem).length > 0) return
     if (!this.#isOlderThan(periodMs) || this.#retryAt > host.clock.now()) return
-    this.#isRunning = true
     const startedAt = host.date()
     const failure = await backUp(owned.id, this.#stopped.signal)
     await this.refresh(owned)
-    this.#isRunning = false
     // If the clock was set meanwhile, the backup has a wrong date, and the next round makes another.
     if (Math.abs(host.date() - startedAt) > periodMs) return
     this.#retryAt = host.clock.now() + this.#pauseMs
@@ -132,8 +146,7 @@ export class BackupSchedule {
         `\`sudo inxt edge backup --partner ${name}\` resumes them, and may replace those`
       )
     if (this.#failure !== undefined) return `the backup at ${name} failed: ${printableText(this.#failure)}`
-    const isLate = this.#isOlderThan(periodMs + graceMs) && !this.#isRunning
-    return isLate ? `${name} has no backup of the last day` : undefined
+    return this.#isOlderThan(periodMs + graceMs) ? `${name} has no backup of the last day` : undefined
   }
 
   /** A date in the future comes from a wrong clock, and must not stop the backups. */

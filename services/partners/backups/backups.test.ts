@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { logWith } from '../../../resolver/changes/testing-changes.ts'
+import { openSeries, type StateSource } from '../../backups/state-changes.ts'
 import { partnerApi, partnerLimits } from '../api.ts'
 import { backupsFolder, StoredBackups } from '../io/stored-backups.ts'
 import { uploadBackup } from '../io/upload-backup.ts'
@@ -12,9 +13,9 @@ import { PartnerKey, parseInvitation } from '../partner-key.ts'
 import { callPartner } from '../partner-wire.ts'
 import { Partnerships } from '../partnerships.ts'
 import { World } from '../testing-teams.ts'
-import { openAccessList } from './access-list.ts'
-import { genuineLabels, labelFor } from './backup-label.ts'
-import { recoveryKeyOf, seedIn } from './recovery-key.ts'
+import { genuineLabels, genuineState, labelFor } from './backup-label.ts'
+import { recoveryKeyOf, seedsIn } from './recovery-key.ts'
+import { StateSender } from './state-sender.ts'
 
 const dayMs = 86_400_000
 const newSeed = () => randomBytes(32).toString('hex')
@@ -26,12 +27,12 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
   const world = new World()
   const [owner, host] = [await world.add(), await world.add()]
   const second = hostEdges > 1 ? await world.add(host) : undefined
-  const made = { count: 0, bytes: 1000, restores: [] as (() => void)[] }
+  const made = { count: 0, bytes: 1000, hangs: false, restores: [] as (() => void)[] }
   const showKey = async (replace = false, discard = false) =>
-    seedIn(
+    seedsIn(
       (await owner.call(partnerApi.recoveryKey, { body: { partner: host.suffix, replace, discard } }))
         .recoveryKey,
-    )
+    )[0]!
   const upload = async (lastNumber = 0): Promise<void> => {
     await fs.writeFile(join(folder, 'archive'), randomBytes(made.bytes))
     await uploadBackup(
@@ -43,6 +44,7 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
   }
   const backUp = () => {
     made.count++
+    if (made.hangs) return new Promise<undefined>(() => {})
     made.restores.push(owner.network.snapshotOfFiles())
     return world.standStillFor(upload()).then(
       () => undefined,
@@ -51,10 +53,21 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
   }
   class Stored extends StoredBackups {
     override list = () => world.standStillFor(super.list())
+    override state = () => world.standStillFor(super.state())
     override remove = () => world.standStillFor(super.remove())
   }
+  const files = new Map<string, string>([['identity.pem', 'the key']])
+  const state: StateSource = {
+    stamps: async () => new Map(files),
+    read: async name => Buffer.from(files.get(name)!),
+  }
+  // Encrypting and writing take real time.
+  const round = StateSender.prototype.round
+  t.mock.method(StateSender.prototype, 'round', function (this: StateSender) {
+    return world.standStillFor(round.call(this))
+  })
   for (const team of world.teams) {
-    team.backups = { storedFor: id => new Stored(join(folder, team.address), id), backUp, newSeed }
+    team.backups = { storedFor: id => new Stored(join(folder, team.address), id), backUp, state, newSeed }
     await team.stop()
     await team.start()
   }
@@ -76,7 +89,26 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
     const key = new PartnerKey(seed)
     return genuineLabels(key, callPartner(owner.wire, edges[0]!, partnerApi.backups, { key }))
   }
+  const stateAt = async (seed: string, edge = edges[0]!) => {
+    const key = new PartnerKey(seed)
+    const label = genuineState(key, (await callPartner(owner.wire, edge, partnerApi.backups, { key })).state)
+    if (label === undefined) return undefined
+    const { part } = await callPartner(owner.wire, edge, partnerApi.readState, { key, body: { offset: 0 } })
+    const series = Buffer.from(part, 'base64').subarray(0, label.bytes)
+    assert.equal(hash('sha256', series), label.sha256)
+    const opened = await openSeries(series, recoveryKeyOf(seed))
+    return { label, files: new Map([...opened].map(([name, content]) => [name, `${content}`])) }
+  }
+  /** Returns what commands tell the owner, and what a restore learns from the host. */
+  const isOutdated = async (seed: string) => {
+    const key = new PartnerKey(seed)
+    const { sendsState } = await callPartner(owner.wire, edges[0]!, partnerApi.backups, { key })
+    return [owner.partners.hasOutdatedPartner, !sendsState]
+  }
   return {
+    isOutdated,
+    files,
+    stateAt,
     opened,
     listWith,
     world,
@@ -96,9 +128,10 @@ async function partners(t: TestContext, { diskBytes = 10_000_000, hostEdges = 1 
 test('a recovery key is found in any text, and a typing error is not quoted', () => {
   const seed = '5a'.repeat(32)
   const key = recoveryKeyOf(seed)
-  assert.equal(seedIn(`# our key\n  ${key.toLowerCase()}\n`), seed)
+  const other = 'ab'.repeat(32)
+  assert.deepEqual(seedsIn(`# our keys\n  ${key.toLowerCase()}\n${recoveryKeyOf(other)}\n`), [seed, other])
   for (const wrong of ['', key.slice(0, -1), key.replace(/1./, '1Q')])
-    assert.throws(() => seedIn(wrong), { message: 'the recovery key is incomplete or mistyped' })
+    assert.throws(() => seedsIn(wrong), { message: 'the recovery key is incomplete or mistyped' })
 })
 
 test('backups begin when the key was shown, and the last seven days are kept', async t => {
@@ -121,59 +154,119 @@ test('backups begin when the key was shown, and the last seven days are kept', a
   assert.ok(!host.received.join().includes(seed))
 })
 
-test('the host keeps a current list of all sites and their access rules, which it cannot read', async t => {
-  const { world, owner, host, edge, showKey } = await partners(t)
+test('the host keeps the list that an owner of release 0.7.0 needs for a restore', async t => {
+  const { owner, edge, showKey } = await partners(t)
   const key = new PartnerKey(await showKey())
-  const sealed = async () => (await callPartner(owner.wire, edge, partnerApi.backups, { key })).accessList
-  for (const site of ['shop', 'next-prices']) await owner.publish(site, { 'index.html': 'a page' })
-  await world.pass(2)
-  assert.deepEqual([...openAccessList(key, await sealed())!.sites.keys()], ['shop', 'next-prices'])
-  owner.withRules.add('next-prices')
-  await world.pass(2)
-  assert.deepEqual(openAccessList(key, await sealed())!.sites.get('next-prices')!.closing, ['unknown'])
-  owner.roots.delete('next-prices')
-  owner.store.denied.add('shop')
-  owner.rules.push(
-    { id: 'password', rule: { action: 'password', secret: 'PASSWORD' } },
-    { id: 'office', rule: { action: 'block', unless: { addresses: ['192.0.2.0/24'] } } },
-    { id: 'ban', rule: { action: 'block', when: { addresses: ['192.0.2.7'] } } },
-    { id: 'restore', rule: { action: 'block', note: 'added by a restore: it was on the deny list' } },
-    { id: 'limit', rule: { action: 'limit', count: 10, periodS: 1 } },
-    { id: 'health', rule: { action: 'allow', when: { paths: ['/health'] } } },
-  )
-  await world.pass(2)
-  await owner.stop()
-  await host.stop()
-  await host.start()
-  const shop = {
-    state: 'denied',
-    root: owner.roots.get('shop'),
-    closing: ['password', 'office', 'ban', 'restore'],
-    restoreBlocks: [{ id: 'restore', reason: 'it was on the deny list' }],
-    versions: [],
-    allowing: ['health'],
+  for (const accessList of ['sealed', '']) {
+    const offer = { edges: [edge], zones: [], sites: [], accessList }
+    await callPartner(owner.wire, edge, partnerApi.sync, { key, body: { offer } })
+    assert.equal((await callPartner(owner.wire, edge, partnerApi.backups, { key })).accessList, 'sealed')
   }
-  const { edges, ...list } = openAccessList(key, await sealed())!
-  assert.equal(edges.map(({ address }) => address).join(), '192.0.2.1')
-  assert.deepEqual(list, {
-    sites: new Map([['shop', shop]]),
-    deny: { own: 'shop', others: [] },
-    rights: { height: 0, grants: [], members: [], requiresKeys: false, generations: [], recordsVersion: '' },
-    dnsRevocations: {},
-    statements: [],
-  })
-  assert.equal(openAccessList(key, `AAAA${await sealed()}`), undefined)
+})
+
+test('the host has each change of the state within a minute, and an idle owner sends nothing', async t => {
+  const { world, owner, host, files, stored, showKey, stateAt, pass } = await partners(t)
+  const write = t.mock.method(StoredBackups.prototype, 'writeState')
+  files
+    .set('zone', `next-prices ${randomBytes(100_000).toString('hex')}`)
+    .set('rule', 'a rule')
+    .set('empty', '')
+  await pass(60)
+  assert.equal(write.mock.callCount(), 0)
+  const seed = await showKey()
+  await pass(20)
+  const first = (await stateAt(seed))!
+  assert.deepEqual(first.files, files)
+  files.set('domains.json', 'checked again')
+  await world.pass(120)
+  assert.equal(write.mock.callCount(), 1)
+  files.set('zone', `${files.get('zone')} a record`).delete('rule')
+  await world.pass(20)
+  const second = (await stateAt(seed))!
+  assert.deepEqual(second.files, files)
+  assert.ok(second.label.bytes - first.label.bytes < 2000)
+  assert.partialDeepStrictEqual(await owner.listed('owner'), { backup: { stateAt: second.label.createdAt } })
   assert.doesNotMatch(host.received.join(), /next-prices/)
-  const [before, { rights }] = [await sealed(), owner]
-  owner.rights = undefined
-  await owner.start()
-  await world.pass(10)
-  assert.equal(await sealed(), before)
-  owner.rights = rights
-  // A list that is too long must not leave an outdated one in its place.
-  owner.store.denied.add('a'.repeat(300_000))
-  await world.pass(10)
-  assert.equal(await sealed(), undefined)
+  for (let i = 0; i < 12; i++) {
+    files.set('zone', randomBytes(100_000 - i).toString('hex'))
+    await world.pass(20)
+    const { label, files: kept } = (await stateAt(seed))!
+    assert.deepEqual(kept, files)
+    assert.ok(label.bytes < 400_000)
+  }
+  assert.equal((await fs.readdir(`${stored}.state`)).length, 1)
+})
+
+test('the owner sends the changes that the host has missed, and replaces a state that it has lost', async t => {
+  const { world, host, files, stored, showKey, stateAt, pass } = await partners(t)
+  const seed = await showKey()
+  await pass(20)
+  await host.stop()
+  await world.pass(30)
+  files.set('rule', 'a rule')
+  await world.pass(60)
+  await host.start()
+  await world.pass(20)
+  assert.deepEqual((await stateAt(seed))!.files, files)
+  await fs.rm(`${stored}.state`, { recursive: true })
+  await world.pass(80)
+  assert.deepEqual((await stateAt(seed))!.files, files)
+  await fs.writeFile(join(`${stored}.state`, (await fs.readdir(`${stored}.state`))[0]!), 'x', { flag: 'r+' })
+  files.set('rule', 'another rule')
+  await world.pass(20)
+  assert.deepEqual((await stateAt(seed))!.files, files)
+})
+
+test('a cut, altered or oversized state leaves the last one whole', async t => {
+  const { owner, edge, files, showKey, stateAt, isOutdated, pass } = await partners(t, { diskBytes: 100_000 })
+  const seed = await showKey()
+  await pass(20)
+  const before = (await stateAt(seed))!
+  const key = new PartnerKey(seed)
+  const write = (offset: number, appends: boolean, bytes = offset + 2) => {
+    const label = labelFor(key, { ...before.label, bytes }, 'state')
+    return callPartner(owner.wire, edge, partnerApi.writeState, {
+      key,
+      body: { label, offset, part: btoa('ab'), appends },
+    })
+  }
+  await write(0, false, 4)
+  await assert.rejects(write(before.label.bytes, true), /does not match its hash/)
+  await assert.rejects(write(1, true), /does not continue/)
+  await assert.rejects(write(0, false), /does not match its hash/)
+  assert.deepEqual(await stateAt(seed), before)
+  assert.deepEqual(await isOutdated(seed), [false, false])
+  files.set('zone', randomBytes(100_000).toString('hex'))
+  assert.match((await pass(30)).problem!, /lacks the latest changes: .*the quota has room for/)
+  assert.deepEqual(await isOutdated(seed), [true, true])
+  assert.deepEqual(await stateAt(seed), before)
+})
+
+test('a test restore sends no state, and a new recovery key gets a state of its own', async t => {
+  const { world, owner, files, showKey, stateAt, pass } = await partners(t)
+  const seed = await showKey()
+  await pass(20)
+  const before = await stateAt(seed)
+  owner.isReady = false
+  files.set('rule', 'a rule')
+  await world.pass(40)
+  assert.deepEqual(await stateAt(seed), before)
+  owner.isReady = true
+  const next = await showKey(true)
+  await pass(30)
+  assert.deepEqual((await stateAt(next))!.files, files)
+})
+
+test('a backup that hangs is late', async t => {
+  const { world, made, showKey, pass } = await partners(t)
+  await showKey()
+  await pass(70)
+  made.hangs = true
+  world.skip(dayMs)
+  assert.equal((await pass(10)).problem, undefined)
+  world.skip(dayMs / 8)
+  assert.match((await pass(10)).problem!, /has no backup of the last day/)
+  assert.equal(made.count, 2)
 })
 
 test('a backup during which the clock is set is no failure, and is made again at once', async t => {
@@ -366,7 +459,7 @@ test('an edge of the host that has no backups gets a number above those of its s
 })
 
 test('backups pause only when a person who got the key is removed or gets a lower role', async t => {
-  const { world, owner, made, showKey, pass } = await partners(t)
+  const { world, owner, host, made, showKey, isOutdated, pass } = await partners(t)
   const setRole = (account: string, role: 'administrator' | 'viewer') =>
     owner.members.apply({
       kind: 'changed',
@@ -384,17 +477,25 @@ test('backups pause only when a person who got the key is removed or gets a lowe
   }
   for (const account of ['eve', 'server']) remove(account)
   assert.deepEqual((await owner.listed('owner'))!.problems, [])
+  owner.administrator = 'ada'
+  const seed = await showKey()
+  assert.deepEqual(await isOutdated(seed), [false, false])
   remove('ada')
   setRole('bob', 'viewer')
   await pass(50)
+  assert.deepEqual(await isOutdated(seed), [true, true])
   for (const problems of [owner.problems, (await owner.listed('owner'))!.problems])
     assert.match(`${problems}`, /ada(,| and) bob got the recovery key/)
   world.skip(dayMs)
   assert.deepEqual([(await pass(70)).count, made.count], [1, 1])
   owner.administrator = 'server'
-  await showKey(true)
+  const next = await showKey(true)
   assert.deepEqual([(await pass(10)).count, made.count], [1, 2])
   assert.doesNotMatch(`${owner.problems}`, /recovery key/)
+  await pass(10)
+  await host.stop()
+  await host.start()
+  assert.equal((await isOutdated(next))[1], false)
 })
 
 test('a replaced key is valid until the new one has a backup', async t => {

@@ -16,12 +16,15 @@ export function recoveryKeyOf(seed: string): string {
   return bech32.encode(prefix, bech32.toWords(Buffer.from(seed, 'hex'))).toUpperCase()
 }
 
-/** Finds the key in a text, and returns its seed. Fault input/invalid, which does not quote the text. */
-export function seedIn(text: string): string {
-  const [key = ''] = text.toLowerCase().match(`${prefix}1[a-z0-9]{58}`) ?? []
-  const decoded = bech32.decodeUnsafe(key)
-  const bytes = decoded && bech32.fromWordsUnsafe(decoded.words)
-  if (bytes) return Buffer.from(bytes).toString('hex')
+/** Finds the keys in a text, and returns their seeds. Fault input/invalid, which does not quote the text. */
+export function seedsIn(text: string): string[] {
+  const keys = new Set(text.toLowerCase().match(new RegExp(`${prefix}1[a-z0-9]{58}`, 'g')))
+  const seeds = [...keys].flatMap(key => {
+    const decoded = bech32.decodeUnsafe(key)
+    const bytes = decoded && bech32.fromWordsUnsafe(decoded.words)
+    return bytes ? Buffer.from(bytes).toString('hex') : []
+  })
+  if (seeds.length > 0) return seeds
   throw new Fault('input/invalid', 'the recovery key is incomplete or mistyped', {
     hint: 'It begins with AGE-SECRET-KEY-1, and has 74 characters.',
   })

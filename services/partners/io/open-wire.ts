@@ -12,6 +12,8 @@ import { headerOf, visitPage } from '../../../base/pages/visit-page.ts'
 import { publicPorts } from '../../../config/public-ports.ts'
 import { checkUserAgent } from '../../health/api/check-http.ts'
 import type { BaseHost } from '../../host.ts'
+import { readEpochState } from '../epochs/epoch-file.ts'
+import { epochField } from '../epochs/epochs.ts'
 import type { PartnerWire } from '../partner-wire.ts'
 import { partnerAddresses } from './partner-addresses.ts'
 
@@ -21,7 +23,7 @@ const visitMs = 5000
 /** More than any part that is requested, so that error pages fit. */
 const pageBytesMax = 1024 * 1024
 
-export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWire {
+export function openWire(host: Pick<BaseHost, 'settings' | 'folder' | 'stack'>): PartnerWire {
   const { settings } = host
   const permits = partnerAddresses(host)
   const client = createHttpClient({ connectionsMax: 16, idleConnectionMs: 10_000 })
@@ -38,10 +40,12 @@ export function openWire(host: Pick<BaseHost, 'settings' | 'stack'>): PartnerWir
     async request(edge, { method, target, json, key, bytesMax, timeoutMs }) {
       requirePermitted(edge.address)
       const endpoint = { ...edge, ownKey: key?.privateKey, isFromOutside: true }
+      const epoch = key && { [epochField]: `${(await readEpochState(host.folder)).team ?? 0}` }
       const { status, body } = await client
         .request(edgeOrigin(edge) + target, {
           method,
-          ...(json !== undefined && { body: json, headers: { 'content-type': 'application/json' } }),
+          headers: { ...epoch, ...(json !== undefined && { 'content-type': 'application/json' }) },
+          ...(json !== undefined && { body: json }),
           // Without a last resort, there is no way back to plain HTTP.
           connect: async () => (await dialEdge(endpoint, AbortSignal.timeout(dialMs)))!,
           pool: `${edge.peerKey} ${key?.peer}`,

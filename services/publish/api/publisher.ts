@@ -17,6 +17,8 @@ const lastBlockBytes = 2 * 1024 * 1024
 
 /** Versions retained per name, including the live one. */
 export const keptVersionsMax = 10
+/** Earlier lists of kept versions per name. */
+export const pastListsMax = 10
 
 const line = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax), v.regex(/^\P{Cc}+$/u))
 
@@ -209,8 +211,12 @@ export const publisherApi = defineRoutes({
     caller: 'anybody',
     isForTeam: true,
     rate: { perS: 50, burst: 200 },
+    query: v.object({
+      past: about(v.optional(v.picklist(['true', 'false'])), 'Also returns earlier lists of kept versions.'),
+    }),
     response: v.object({
       notes: v.pipe(v.array(versionNote), v.maxLength(100)),
+      past: v.optional(v.pipe(v.array(versionNote), v.maxLength(pastListsMax))),
       listedAt: v.optional(
         about(wholeNumber, 'The next list of kept versions needs a later time than this.'),
       ),

@@ -15,6 +15,7 @@ export const usageUnits = {
     requests: 'responses of the site, errors included',
     bytes: 'bytes of bodies that were sent to visitors',
     'cache-hits': 'responses that needed no other edge and no origin, except blocked ones',
+    'uncached-assets': 'pictures, styles, scripts and fonts that came from an origin without a lifetime',
     functions: 'responses that functions of the site made',
     blocked: 'requests that a rule or a limit refused',
     errors: 'responses with status 400 to 599, except blocked ones',

@@ -150,6 +150,12 @@ export const events: Readonly<Record<string, (trial: Trial) => Promise<void>>> =
       assert.match(text, /only 1 of 2 edges/)
       succeeds(await trial.publish(['--copies', '1'], 1))
       await trial.untilNamed(2, 'stale', /no edge delivers/)
+      const cause = RegExp(`DNS does not list ${trial.lab.bed.address(1)}: .*(gossip|cannot reach)`)
+      await until(
+        '`inxt doctor` names the edge that is cut off',
+        deadlineMs,
+        async () => cause.exec((await trial.lab.doctorFromOutside()).text) ?? undefined,
+      )
     }),
 
   'partition, publication by somebody who reaches both sides': trial =>

@@ -164,6 +164,11 @@ export class Lab {
     )
   }
 
+  /** Runs at the hub, which reaches every machine. */
+  doctorFromOutside(): Promise<Outcome> {
+    return this.#run([process.execPath, inxtPath, 'doctor', '--network', this.plan.networkFile], undefined)
+  }
+
   /** Runs a command of the publisher, by default at the hub, which reaches every machine. */
   inxt(words: readonly string[], machine?: number): Promise<Outcome> {
     const account = ['--network', this.plan.networkFile, '--wallet', this.file('wallet.json')]

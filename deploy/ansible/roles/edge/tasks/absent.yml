@@ -5,6 +5,15 @@
     argv: ["{{ inxt_home }}/inxt-edge", stop]
     removes: "{{ inxt_home }}/inxt-edge"
 
+- name: Remove the schedule of backups
+  ansible.builtin.shell: # noqa: command-instead-of-module
+    cmd: |
+      set -e
+      systemctl disable --now inxt-backup.timer
+      rm -f /etc/systemd/system/inxt-backup.timer /etc/systemd/system/inxt-backup.service
+      systemctl daemon-reload
+    removes: /etc/systemd/system/inxt-backup.timer
+
 - name: Remove the units
   ansible.builtin.shell: # noqa: command-instead-of-module
     cmd: |

@@ -1,7 +1,7 @@
 ---
 # The format is read after the stop, because the edge may convert the data until then. A data folder without a mark, and
 # a release that names no format, have format 1.
-- name: Stop the new release, and start the earlier one if it can open the data # noqa: risky-shell-pipe
+- name: Stop the new release, and start the earlier one if it can open the data # noqa: risky-shell-pipe no-handler
   ansible.builtin.shell: |
     set -e
     control() { {{ 'systemctl "$1" inxt-edge' if inxt_service == 'systemd' else './inxt-edge "$1"' }}; }

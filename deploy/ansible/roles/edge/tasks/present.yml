@@ -62,7 +62,7 @@
     - name: Wait until the edge serves
       ansible.builtin.include_tasks: ready.yml
       when: not ansible_check_mode
-    - name: Record that the release has served
+    - name: Record that the release has served # noqa: deprecated-command-syntax no-handler
       ansible.builtin.command:
         argv: [ln, -sfn, ., "{{ inxt_unpacked }}/installed"]
       changed_when: true

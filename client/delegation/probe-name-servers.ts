@@ -1,0 +1,104 @@
+// Finds out by DNS queries which edges work as name servers of the suffix.
+
+import { edgeApi } from '../../base/api/edge.ts'
+import { withoutFault } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
+import { addressText } from '../../base/ip-address.ts'
+import { oldestDistinct } from '../../registry-contract/payments/choose-edges.ts'
+import { queryDns } from '../../resolver/io/dns-client.ts'
+import { rcodes, types } from '../../resolver/wire/codes.ts'
+import { flagBits } from '../../resolver/wire/header.ts'
+import { type Message, rcodeOf } from '../../resolver/wire/message.ts'
+import { hostOf, serversMax } from '../checks/delegation.ts'
+import { byAge, type Candidate, serversWanted } from './choose-name-servers.ts'
+
+export interface ProbedZone {
+  readonly suffix: string
+  /** RDATA of the parent's DS set. */
+  readonly ds: readonly Uint8Array[]
+}
+
+const timeoutMs = 3000
+/** Edges probed at once. Newer ones are probed only if too few of these answer. */
+const batchSize = 200
+const peerCount = 3
+
+async function ask(
+  server: string,
+  name: string,
+  type: number,
+  dnssecOk = false,
+): Promise<Message | undefined> {
+  const answer = await queryDns({ server, port: 53, name, type, timeoutMs, dnssecOk }).catch(withoutFault)
+  return answer !== undefined && (answer.flags & flagBits.AA) !== 0 ? answer : undefined
+}
+
+/** Whether a validating resolver would get answers for the suffix from this address. */
+export async function answersFor({ suffix, ds }: ProbedZone, address: string): Promise<boolean> {
+  const isSigned = ds.length > 0
+  const [apex, missing, keys] = await Promise.all([
+    ask(address, suffix, types.A, isSigned),
+    // The next tenant of an address may run a parking server, which answers for every name.
+    ask(address, `missing.ns.${suffix}`, types.A),
+    isSigned ? ask(address, suffix, types.DNSKEY, true) : undefined,
+  ])
+  if (apex === undefined || rcodeOf(apex) !== rcodes.NOERROR || missing?.answers.length !== 0) return false
+  if (!isSigned) return true
+  const { checkSignatures } = await import('../checks/dnssec.ts')
+  return keys !== undefined && checkSignatures(suffix, ds, [keys, apex], Date.now() / 1000).state !== 'failed'
+}
+
+export interface Probes {
+  answers(edge: Candidate): Promise<boolean>
+  provesKey(edge: Candidate): Promise<boolean>
+  /** Whether the edge at `server` has `edge` among its live name servers. */
+  lists(server: string, edge: Candidate): Promise<boolean>
+}
+
+export function probesOf(zone: ProbedZone): Probes {
+  return {
+    answers: edge => answersFor(zone, edge.address),
+    provesKey: async edge => !!(await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault)),
+    async lists(server, edge) {
+      const { answers = [] } = (await ask(server, hostOf(zone.suffix, edge), types.A)) ?? {}
+      return answers.some(({ data }) => data.kind === 'address' && addressText(data.bytes) === edge.address)
+    },
+  }
+}
+
+/**
+ * Returns the candidates that answer, and that one of the oldest others lists as live. One is enough, and new entries
+ * do not judge long-serving ones, so that they cannot push these out.
+ */
+export async function workingEdges(
+  { answers, provesKey, lists }: Probes,
+  candidates: readonly Candidate[],
+  isDelegated: (edge: Candidate) => boolean,
+): Promise<Candidate[]> {
+  const queue = candidates.toSorted((a, b) => Number(isDelegated(b)) - Number(isDelegated(a)) || byAge(a, b))
+  // Whoever rents the address of an abandoned entry must not inherit its age.
+  const isPresent = async (edge: Candidate): Promise<boolean> =>
+    (await answers(edge)) && (!edge.isLapsed || (await provesKey(edge)))
+  const answering: Candidate[] = []
+  while (queue.length > 0 && answering.length < serversWanted)
+    answering.push(...(await filter(queue.splice(0, batchSize), isPresent)))
+  answering.sort(byAge)
+  const isListedBy = async (peers: readonly Candidate[], edge: Candidate): Promise<boolean> =>
+    (await filter(peers, peer => lists(peer.address, edge))).length > 0
+  const listed = await filter(answering, async edge => {
+    const peers = answering.filter(
+      peer => peer.address !== edge.address && (peer.isLongServing || !edge.isLongServing),
+    )
+    const oldest = peers.length > 0 ? peers.slice(0, peerCount) : [edge]
+    if (await isListedBy(oldest, edge)) return true
+    // The oldest few may belong to one stranger, who denies all others.
+    const further = oldestDistinct(peers, serversMax).filter(peer => !oldest.includes(peer))
+    return await isListedBy(further, edge)
+  })
+  return listed.length > 0 ? listed : filter(answering, edge => lists(edge.address, edge))
+}
+
+export async function filter<T>(items: readonly T[], test: (item: T) => Promise<boolean>): Promise<T[]> {
+  const passes = await Promise.all(items.map(test))
+  return items.filter((_, i) => passes[i])
+}

@@ -1,0 +1,66 @@
+// Earlier lists of kept versions, so that a site's history has the messages and commits of versions that are offline.
+//
+// An edge copies every tenth list with its publisher's signature. These lists keep no version online.
+
+import { Fault, unlessFault } from '../../base/fault.ts'
+import { isPlausibleTime } from '../../base/ordered-time.ts'
+import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
+import type { StatementKind, Statements } from '../statement-table.ts'
+import { keptVersionsMax, pastListsMax, type VersionNote } from './api/publisher.ts'
+import {
+  counts,
+  type NoteRules,
+  newestFirst,
+  noteSchema,
+  type StoredNote,
+  unsigned,
+} from './note-statements.ts'
+
+export interface PastLists {
+  /** Call it for each new note. */
+  keep(label: string, added: StoredNote): void
+  /** Returns the newest first. */
+  of(label: string): VersionNote[]
+}
+
+export async function openPastLists(
+  rules: NoteRules,
+  table: { open(kind: StatementKind<StoredNote>): Promise<Statements<StoredNote>> },
+): Promise<PastLists> {
+  const listsOf = (label: string): StoredNote[] =>
+    lists
+      .of(label)
+      .filter(stored => counts(rules, label, stored))
+      .sort(newestFirst)
+  const lists: Statements<StoredNote> = await table.open({
+    name: 'past-versions',
+    schema: noteSchema,
+    subjectOf: ({ owner, note }) => `${owner} ${note.at}`,
+    judge(label, stored, known) {
+      const { by, note } = stored
+      if (note.isPreview || !counts(rules, label, stored) || !isPlausibleTime(note.at, rules.now()))
+        throw new Fault('publish/refused', `this is no list of the versions of ${label}`)
+      if (known !== undefined && known.note.signature >= note.signature) return 'old'
+      if (note.at < (listsOf(label)[pastListsMax - 1]?.note.at ?? 0)) return 'old'
+      if (signerOfNote(rules.network, label, note) !== by) throw unsigned(label)
+      if (rules.mayPublish(by, label)) return 'new'
+      if (rules.hasEverActed(by, label)) return 'unproven'
+      throw unsigned(label)
+    },
+    isNeeded: (label, { owner }) => (rules.nameOf(label)?.owner ?? owner) === owner,
+    onAdded(label) {
+      const staying = listsOf(label).slice(0, pastListsMax)
+      for (const one of lists.of(label)) if (!staying.includes(one)) lists.delete(label, one)
+    },
+  })
+  return {
+    keep(label, added) {
+      const last = added.note.versions[keptVersionsMax - 1]
+      if (added.note.isPreview || !(last?.commit ?? last?.message)) return
+      const copied = listsOf(label).flatMap(({ note }) => note.versions.map(one => JSON.stringify(one)))
+      // A full or damaged table costs messages, and must not stop the publication.
+      if (!copied.includes(JSON.stringify(last))) unlessFault(() => lists.add(label, added, true))
+    },
+    of: label => listsOf(label).map(({ note }) => note),
+  }
+}

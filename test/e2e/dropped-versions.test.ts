@@ -1,0 +1,91 @@
+// A private edge deletes the files of versions that it no longer keeps, and no others.
+
+import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
+import { existsSync, mkdirSync, statfsSync } from 'node:fs'
+import { join } from 'node:path'
+import { test } from 'node:test'
+import { utf8 } from '../../base/bytes.ts'
+import { writeWhole } from '../../base/io/file.ts'
+import { cidOf, formatCid, rawCodec } from '../../content/dag/cid.ts'
+import { blockPathOf } from '../../content/io/block-files.ts'
+import { isDiskFull } from '../../content/io/disk-space.ts'
+import { type Place, reservePlace } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
+import { startTeamNetwork } from './team-network.ts'
+
+const pageOf = (name: string): string => `the page of ${name}\n`.repeat(100)
+const blockOf = (name: string): string => formatCid(cidOf(rawCodec, utf8(pageOf(name))))
+const spared = ['offline', 'kept', 'live', 'preview']
+
+async function startEdges(count: number, stack: AsyncDisposableStack, place?: Place) {
+  const settings = ['content.unreferencedTtlMs=1s', 'content.uploadTtlMs=10s', 'content.replicas=2']
+  const network = await startTeamNetwork(count, stack, Array(count).fill(settings), place)
+  const inxt = (line: string) => network.json('ada', line)
+  const publish = async (name: string, site: string, options = ''): Promise<void> => {
+    await writeWhole(join(network.folder, name, 'index.html'), pageOf(name))
+    await inxt(`publish ${name} ${site} --yes${options}`)
+  }
+  const copiesOf = (name: string): number =>
+    network.edges.filter(({ data }) => existsSync(blockPathOf(join(data, 'blocks'), blockOf(name)))).length
+  const untilDeleted = () =>
+    until('the dropped version is deleted', 120_000, async () => copiesOf('dropped') === 0 || undefined)
+  await inxt(`network join ${network.invitation} --as ada`)
+  return { network, inxt, publish, copiesOf, untilDeleted }
+}
+
+/** Publishes the `spared` versions and a dropped one, and waits until no edge has the dropped one. */
+async function dropVersion(count: number, stack: AsyncDisposableStack) {
+  const { network, inxt, publish, copiesOf, untilDeleted } = await startEdges(count, stack)
+  await publish('offline', 'blog')
+  await inxt('unpublish blog --yes')
+  await publish('dropped', 'shop')
+  await publish('kept', 'shop', ' --drop-earlier')
+  await publish('live', 'shop')
+  await publish('preview', 'shop', ' --preview')
+  await untilDeleted()
+  return { network, inxt, copiesOf }
+}
+
+test('a dropped version is deleted and in no backup, but an offline site stays', async () => {
+  await using stack = new AsyncDisposableStack()
+  const { network, inxt } = await dropVersion(1, stack)
+  await inxt(`edge backup all.tar.gz --data ${network.edges[0]!.data}`)
+  const listed = execFileSync('tar', ['-tzf', join(network.folder, 'all.tar.gz')], { encoding: 'utf8' })
+  assert.deepEqual(
+    ['dropped', ...spared].filter(name => listed.includes(blockOf(name))),
+    spared,
+  )
+  await inxt('rollback blog')
+})
+
+test('three edges delete a dropped version, and keep two copies of every other', async () => {
+  await using stack = new AsyncDisposableStack()
+  const { inxt, copiesOf } = await dropVersion(3, stack)
+  assert.deepEqual(
+    spared.filter(name => copiesOf(name) >= 2),
+    spared,
+  )
+  await inxt('rollback blog')
+  await inxt('rollback shop')
+})
+
+const skip = process.getuid?.() !== 0 && 'mounting a disk needs root'
+
+test('dropping a version frees a full disk', { skip }, async () => {
+  await using stack = new AsyncDisposableStack()
+  const place = stack.use(await reservePlace())
+  const disk = join(place.folder, 'edge1')
+  mkdirSync(disk)
+  execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=400m,mode=700', 'tmpfs', disk])
+  stack.defer(() => void execFileSync('umount', ['--lazy', disk]))
+  const keptPlace = { ...place, [Symbol.asyncDispose]: async () => {} }
+  const { inxt, publish, copiesOf, untilDeleted } = await startEdges(1, stack, keptPlace)
+  await publish('live', 'shop')
+  await publish('dropped', 'shop')
+  const { bsize, bavail } = statfsSync(disk)
+  execFileSync('fallocate', ['--length', `${bsize * bavail - 6 * 2 ** 20}`, join(disk, 'filler')])
+  await inxt('rollback shop --drop-earlier --yes')
+  await untilDeleted()
+  assert.deepEqual([isDiskFull(disk), copiesOf('live')], [true, 1])
+})

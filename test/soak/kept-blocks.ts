@@ -1,0 +1,63 @@
+// Rule 38: no kept version, preview or object loses a block. Edges delete unreferenced blocks throughout a run.
+//
+// No visitor asks for most kept versions, so their blocks are looked up on the disks.
+
+import { existsSync } from 'node:fs'
+import { join } from 'node:path'
+import { formatCid, inlineBytes, parseCid } from '../../content/dag/cid.ts'
+import { blockPathOf } from '../../content/io/block-files.ts'
+import { blocksBelow } from '../../content/io/stored-references.ts'
+import { keptRoots } from '../../services/backups/io/missing-parts.ts'
+import { until } from '../harness/processes.ts'
+import type { Host } from './host.ts'
+import { Violation } from './model.ts'
+import { requireServed } from './served.ts'
+import type { Team } from './team.ts'
+
+const dataOf = (edge: Host): string => join(edge.mountPoint, 'inxt')
+
+export class KeptBlocks {
+  /** The kept versions that were whole at the previous check, and the addresses of the edges then. */
+  #whole: ReadonlySet<string> = new Set()
+  #addresses: readonly string[] = []
+
+  /** Call it while no fault is in force. */
+  async require(edges: readonly Host[], team: Team): Promise<void> {
+    // A restore after a fire lacks what was published after the backup (rule 35).
+    const before = edges.some(({ address }) => this.#addresses.includes(address))
+      ? this.#whole
+      : new Set<string>()
+    this.#whole = await until('all kept versions are whole', 60_000, async () => {
+      const whole = new Set<string>()
+      for (const [root, name] of await keptVersions(edges, team)) {
+        const found = await Promise.all(edges.map(edge => isWhole(join(dataOf(edge), 'blocks'), root)))
+        if (found.includes(true)) whole.add(root)
+        else if (before.has(root)) throw new Error(`no edge has all blocks of ${name} any more`)
+      }
+      return whole
+    }).catch(({ message }: Error) => Promise.reject(new Violation(38, message)))
+    this.#addresses = edges.map(({ address }) => address)
+    const facts = [...team.facts.values()].filter(({ name }) => /^the (preview|object) /.test(name))
+    await requireServed(edges, facts, 38)
+  }
+}
+
+/** Returns the names of the versions that every edge lists, by root. A list counts only with the live version. */
+async function keptVersions(edges: readonly Host[], team: Team): Promise<Map<string, string>> {
+  const lists = await Promise.all(edges.map(async edge => new Set(await keptRoots(dataOf(edge)))))
+  const kept = team.sitesOf('files', 'app').flatMap(({ name, live, versions }) => {
+    const listed = versions
+      .map(({ version, root }) => ({ version, root: formatCid(parseCid(root)) }))
+      .filter(({ root }) => lists.every(list => list.has(root)))
+    if (!listed.some(({ version }) => version === live.value)) return []
+    return listed.map(({ version, root }) => [root, `${version} of ${name}`] as const)
+  })
+  return new Map(kept)
+}
+
+async function isWhole(folder: string, root: string): Promise<boolean> {
+  const blocks = await blocksBelow(folder, [root])
+  const isStored = (key: string): boolean =>
+    inlineBytes(parseCid(key)) !== undefined || existsSync(blockPathOf(folder, key))
+  return blocks !== undefined && [...blocks].every(isStored)
+}

@@ -1,0 +1,173 @@
+// `npm run test:long -- year`: an open network with the production contracts outlives its founder.
+//
+// After the first day, the founder only runs the timer of the delegation, and the publisher is offline. In a year of
+// chain time, all edges are replaced twice, half of them without `edge leave`, and one moves.
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { fileURLToPath } from 'node:url'
+import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { delegationIn } from '../e2e/domain-lab.ts'
+import { stopProcess, until } from '../harness/processes.ts'
+import { searchPath } from '../tools.ts'
+import { addressOf, Operator } from './operator.ts'
+import { chainAddress, chainId, chainUrl, parentAddress, suffix, World, yearDays } from './world.ts'
+
+process.env['PATH'] = searchPath
+
+type Event = readonly ['joins' | 'leaves' | 'vanishes' | 'moves', operator: number]
+
+/** One event every four weeks. The last entry to be abandoned has time to lapse. */
+const events: readonly Event[] = [
+  ['joins', 4],
+  ['vanishes', 1],
+  ['leaves', 2],
+  ['joins', 5],
+  ['joins', 6],
+  ['vanishes', 3],
+  ['moves', 4],
+  ['joins', 7],
+  ['vanishes', 5],
+  ['leaves', 4],
+  ['joins', 8],
+  ['joins', 9],
+  ['leaves', 6],
+]
+const stepDays = 14
+const newcomer = 10
+const movedAddress = addressOf(11)
+const relayProgram = fileURLToPath(new URL('../bed/chain-relay.ts', import.meta.url))
+const relayPort = 8546
+const profile = `${chainId}-network.json`
+const hosts = [`mysite.${suffix}`, 'example.com']
+
+describe('a year of an open network', () => {
+  const stack = new AsyncDisposableStack()
+  const running = new Map<number, Operator>()
+  let world: World
+
+  async function join(number: number, network: string, settings?: readonly string[]): Promise<Operator> {
+    const operator = stack.use(new Operator(world, number, settings))
+    await operator.join(network)
+    running.set(number, operator)
+    return operator
+  }
+
+  async function publish(machine: string, name: string, text: string): Promise<string> {
+    await world.lab.type(`mkdir -p ${name} && echo ${text} >${name}/index.html`)
+    return world.type(machine, `publish ${name} ${name} --network open --yes`)
+  }
+
+  /** Returns the seconds until a visitor had the page from every host. */
+  async function visitorIsServed(text = 'first', visited = hosts, deadlineMs = 60_000): Promise<number> {
+    const beganAt = performance.now()
+    const shows = async (host: string) => (await world.visit(host)) === `${text}\n` || undefined
+    await Promise.all(visited.map(host => until(`a visitor reaches ${host}`, deadlineMs, () => shows(host))))
+    const tookMs = performance.now() - beganAt
+    assert.ok(tookMs <= deadlineMs, `the visitor waited ${Math.round(tookMs)} ms`)
+    return Math.round(tookMs / 1000)
+  }
+
+  async function runTimer(): Promise<void> {
+    await world.type(
+      'timer',
+      `network delegation --update ${parentAddress} --tsig-file timer.key --network ${profile}`,
+    )
+  }
+
+  async function assertDelegationWorks(): Promise<void> {
+    const delegated = await world.delegatedAddresses()
+    const live = [...running.values()].map(({ address }) => address)
+    assert.ok(delegated.length >= 2, `the parent names only ${delegated}`)
+    assert.deepEqual(
+      delegated.filter(address => !live.includes(address)),
+      [],
+    )
+  }
+
+  async function lapsedAddresses(): Promise<string[]> {
+    const [operator] = running.values()
+    const edges: RegisteredEdge[] = JSON.parse(await operator!.request('/inxt/edges')).edges
+    return edges.flatMap(({ addresses, isLapsed }) => (isLapsed ? addresses : [])).sort()
+  }
+
+  /** The running edges get the time to renew their entries, which a jump of the chain leaves out. */
+  async function passStep(): Promise<void> {
+    const block = await world.passDays(stepDays)
+    await until('the running edges renew their entries', 60_000, async () =>
+      (await world.countEdgeEvents(block)) >= running.size ? true : undefined,
+    )
+    await runTimer()
+    await visitorIsServed()
+  }
+
+  async function happen([kind, number]: Event): Promise<void> {
+    if (kind === 'joins') return void (await join(number, suffix))
+    const operator = running.get(number)!
+    if (kind === 'moves') return operator.move(movedAddress)
+    running.delete(number)
+    if (kind === 'leaves') await operator.leave()
+    await operator.switchOff()
+  }
+
+  before(async () => {
+    const addresses = Array.from({ length: 11 }, (_, i) => addressOf(i + 1))
+    world = await World.open(stack, addresses)
+  })
+  after(() => stack.disposeAsync())
+
+  test('on the first day, the founder sets everything up, and somebody publishes', async () => {
+    const founder = await world.newWallet('founder')
+    const accounts = ['holder', 'governor', 'treasury'].map(role => `--${role} ${founder}`).join(' ')
+    const terms = `--preset production --suffix ${suffix} --supply 1000000 ${accounts}`
+    await world.type('founder', `network deploy --rpc ${chainUrl} ${terms} --out . --yes`)
+    await world.type('founder', `shop --price 0.0001 --add 100000 --network ${profile} --yes`)
+    await Promise.all([1, 2, 3].map(number => join(number, profile)))
+    await runTimer()
+    await assertDelegationWorks()
+
+    await world.newWallet('publisher')
+    await world.type('publisher', `network add ${suffix} --name open`)
+    await world.type('publisher', 'name register mysite --years 2 --network open --yes')
+    await publish('publisher', 'mysite', 'first')
+    const claimed = await world.type('publisher', 'domain claim example.com mysite --network open --yes')
+    await world.delegateDomain(delegationIn(claimed))
+    await visitorIsServed('first', hosts, 180_000)
+  })
+
+  for (const [i, event] of events.entries()) {
+    test(`in week ${4 * i + 2}, operator ${event[1]} ${event[0]}, and visitors are served`, async t => {
+      await passStep()
+      await happen(event)
+      t.diagnostic(`served after ${await visitorIsServed()} s, before the timer ran`)
+      await passStep()
+      await assertDelegationWorks()
+    })
+  }
+
+  test('after a year, only the abandoned entries have lapsed', async () => {
+    assert.equal(world.day, yearDays)
+    assert.deepEqual(await lapsedAddresses(), [1, 3, 5].map(addressOf))
+    for (const operator of running.values()) assert.deepEqual((await operator.status()).problems, [])
+  })
+
+  test('a stranger joins, another publishes, and an edge without an endpoint gets the new name', async () => {
+    const relayWords = [relayProgram, chainAddress, `${relayPort}`, chainAddress, '8545']
+    const relay = await world.lab.namespace.start('relay', process.execPath, relayWords)
+    const edge = await join(newcomer, suffix, [`chain.rpc=http://${chainAddress}:${relayPort}`])
+    await stopProcess(relay)
+
+    await world.newWallet('stranger')
+    await world.type('stranger', `network add ${suffix} --name open`)
+    const output = await publish('stranger', 'fresh', 'second')
+    assert.match(output, /Live/)
+    for (const number of [1, 3, 5]) assert.ok(!output.includes(addressOf(number)), output)
+    const host = `fresh.${suffix}`
+    await visitorIsServed('second', [host])
+    await until('the edge without an endpoint serves the name', 60_000, async () =>
+      (await edge.request('/', host)) === 'second\n' ? true : undefined,
+    )
+    assert.equal((await edge.status()).chain.namesFrom, 'records')
+    await visitorIsServed()
+  })
+})

@@ -1,0 +1,87 @@
+// An operator of an open network, who has a server and some ETH, and knows nobody.
+
+import { join } from 'node:path'
+import type { EdgeStatus } from '../../base/api/edge.ts'
+import { authorityUrl } from '../e2e/https-lab.ts'
+import { startInxt } from '../harness/launcher.ts'
+import { outputOf, type Started, stopProcess } from '../harness/processes.ts'
+import type { World } from './world.ts'
+
+/** Each operator has a network of its own, as payments and the delegation expect. */
+export const addressOf = (number: number): string => `${60 + number}.1.1.1`
+
+export class Operator implements AsyncDisposable {
+  readonly name: string
+  address: string
+  readonly #world: World
+  readonly #settings: readonly string[]
+  #edge: Started | undefined
+
+  constructor(world: World, number: number, settings: readonly string[] = []) {
+    this.name = `operator-${number}`
+    this.address = addressOf(number)
+    this.#world = world
+    // All servers share one loopback interface, and 96 blocks of this chain would take minutes.
+    this.#settings = [
+      `admin.port=${9480 + number}`,
+      'chain.finalBlocks=2',
+      `certificates.authority=${authorityUrl}`,
+      ...settings,
+    ]
+  }
+
+  /** The two commands of the manual: `edge join`, and a transfer of ETH to the wallet that it prints. */
+  async join(network: string): Promise<void> {
+    const edge = this.#start([network, '--yes', '--buy-limit', '0.5'])
+    await this.#world.giveEth((await edge.printed(/wallet of this edge is (0x\w{40})/))[1]!)
+    await edge.printed(/This server is an edge of/)
+  }
+
+  /** The old server is lost at once, and its data folder starts at another address. */
+  async move(address: string): Promise<void> {
+    await this.switchOff()
+    this.address = address
+    await this.#start([]).printed(/This server is an edge of/)
+  }
+
+  /** The edge leaves the registry, and runs on until `switchOff`. */
+  async leave(): Promise<void> {
+    await this.#world.type(
+      this.name,
+      `edge leave --data ${this.#data} --config ${this.#data}/edge.json --yes`,
+    )
+  }
+
+  async switchOff(): Promise<void> {
+    if (this.#edge === undefined) return
+    await stopProcess(this.#edge.child, 'SIGKILL')
+  }
+
+  async status(): Promise<EdgeStatus> {
+    return JSON.parse(await this.request('/inxt/status'))
+  }
+
+  async request(path: string, host = this.address): Promise<string> {
+    const words = ['-fsS', '--noproxy', '*', '--max-time', '20', '--connect-to', `::${this.address}:`]
+    const url = `${host === this.address ? 'http' : 'https'}://${host}${path}`
+    return outputOf(
+      await this.#world.lab.namespace.run('curl', [...words, '--cacert', 'roots.pem', url]),
+      url,
+    )
+  }
+
+  [Symbol.asyncDispose](): Promise<void> {
+    return this.switchOff()
+  }
+
+  get #data(): string {
+    return join(this.#world.lab.namespace.folder, this.name, 'data')
+  }
+
+  #start(args: readonly string[]): Started {
+    const place = ['--address', this.address, '--listen', this.address, '--data', this.#data, '--foreground']
+    const launch = { ...this.#world.machine(this.name), set: this.#settings }
+    this.#edge = startInxt(['edge', 'join', ...args, ...place], launch)
+    return this.#edge
+  }
+}
