@@ -3,6 +3,7 @@
 // Visits are real traffic, which edges count and bill. So they are made only while a page is open, or while the network
 // reacts to an exit or a start.
 
+import { Fault } from '../../base/fault.ts'
 import { dateOf, delay, realClock } from '../../base/io/clock.ts'
 import type { Network } from '../../client/network/network-profile.ts'
 import { localUrls } from '../../client/publish/site-urls.ts'
@@ -75,6 +76,12 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
     this.#processes.start(edge).catch(() => {})
   }
 
+  async begin(): Promise<void> {
+    throw new Fault('input/invalid', 'this devnet has no experiments')
+  }
+
+  async undo(): Promise<void> {}
+
   async overview(): Promise<DevnetOverview> {
     this.#watchedUntil = realClock.now() + watchedMs
     const { views } = await this.#wake()
@@ -82,6 +89,7 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
       host: this.#host,
       url: localUrls([`http://${this.#host}/`], this.#network)[0],
       edges: views.map(view => this.#describe(view, views)),
+      experiments: [],
       visits: this.#visits,
       events: this.#events,
     }
@@ -98,6 +106,9 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
       gossip: (['dead', 'suspect', 'alive'] as const).find(standing => standings.includes(standing)),
       isInDns: views.some(view => listsInDns(view, address)),
       holdsSite: status?.content.holds.some(root => root === this.#root) ?? false,
+      path: status?.grid.path,
+      rttMs: undefined,
+      score: undefined,
     }
   }
 

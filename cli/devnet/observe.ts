@@ -18,6 +18,7 @@ export interface EdgeView {
   readonly status:
     | {
         readonly members: readonly Pick<EdgeStatus['members'][number], 'host' | 'standing'>[]
+        readonly grid: { readonly path: string }
         readonly serving: readonly string[]
         readonly content: { readonly holds: readonly string[] }
       }

@@ -16,6 +16,7 @@ function view(
   const healthy = [addressOf(1), addressOf(2)]
   const status = {
     members: [{ host: third.address, standing }],
+    grid: { path: '' },
     serving: serves ? [...healthy, third.address] : healthy,
     content: { holds: [] },
   }

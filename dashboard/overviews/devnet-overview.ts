@@ -1,4 +1,4 @@
-// What the page Network shows of a devnet: its processes, and what a visitor of its first site gets.
+// What the page Network shows of a devnet: its processes, its experiments, and what a visitor of its first site gets.
 
 /** Label of the site that every devnet publishes. */
 export const devnetSite = 'welcome'
@@ -14,6 +14,29 @@ export interface DevnetEdge {
   /** Whether any edge names this one in DNS answers, which rotate. */
   readonly isInDns: boolean
   readonly holdsSite: boolean
+  /** Path in the P-Grid, as its status gives it; undefined if the edge does not answer. */
+  readonly path: string | undefined
+  /** Median of the round trips to this edge that the coordinates of the other edges predict. */
+  readonly rttMs: number | undefined
+  /** Lowest reputation that another edge gives it, from 0 to 1. */
+  readonly score: number | undefined
+}
+
+/** The experiment `gossip` is to kill an edge, which has its own routes and works on several edges at once. */
+export const experimentNames = ['coordinates', 'reputation', 'holder', 'names'] as const
+export type ExperimentName = (typeof experimentNames)[number]
+
+/** An experiment applies to one edge at a time, until it is undone. */
+export interface DevnetExperiment {
+  readonly name: ExperimentName
+  /** Edge to which it applies now. */
+  readonly edge: number | undefined
+  /** Edges on which it can begin now, the most suitable one first. */
+  readonly candidates: readonly number[]
+  /** Why it cannot begin now, or empty. Empty while it applies to an edge. */
+  readonly obstacle: string
+  /** Result of the latest beginning or undoing: whether all that was expected has been observed in time. */
+  readonly outcome: 'waiting' | 'shown' | 'missed' | undefined
 }
 
 /** One DNS lookup and one request for the start page. */
@@ -32,8 +55,10 @@ export interface Visit {
 export interface DevnetEvent {
   /** In ms since the epoch. */
   readonly at: number
-  /** Time since the exit or start that caused the event. */
+  /** Time since the exit, start or action that caused the event. */
   readonly afterMs?: number
+  /** Absent if the event concerns the whole devnet, as when the site is down. */
+  readonly experiment?: ExperimentName | 'gossip'
   readonly text: string
   readonly tone: 'good' | 'warning' | 'bad' | 'plain'
 }
@@ -43,6 +68,7 @@ export interface DevnetOverview {
   /** URL of the site for a browser on this machine. */
   readonly url: string | undefined
   readonly edges: readonly DevnetEdge[]
+  readonly experiments: readonly DevnetExperiment[]
   /** The latest visits and events, oldest first. */
   readonly visits: readonly Visit[]
   readonly events: readonly DevnetEvent[]
