@@ -36,6 +36,7 @@ import {
   type DevnetPlan,
   endpointsOf,
   onOneAddress,
+  pgridSettingsOf,
   planDevnet,
   publisherAccount,
 } from '../devnet/plan.ts'
@@ -263,6 +264,7 @@ function settingsOf(plan: DevnetPlan, address: string): object {
     http: { port: plan.httpPort, tlsPort: plan.httpsPort },
     certificates: { authority: 'local', localFolder: resolve(plan.authorityFolder) },
     overlay: { port: plan.overlayPort, bootstrap: `${first!.address}:${plan.overlayPort}` },
+    ...pgridSettingsOf(plan),
     chain: { rpc: plan.rpc, addresses: plan.addressesFile },
     ...(!thisPlatform.hasSandbox && { functions: { sandbox: 'optional' } }),
     // High prices, so that one visit of a small page costs a visible amount.

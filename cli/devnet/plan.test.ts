@@ -3,7 +3,7 @@ import { once } from 'node:events'
 import { type AddressInfo, createServer } from 'node:net'
 import { test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
-import { endpointsOf, planDevnet } from './plan.ts'
+import { endpointsOf, pgridSettingsOf, planDevnet } from './plan.ts'
 import { requireFree } from './ports.ts'
 
 const defaults = {
@@ -24,6 +24,14 @@ test('five edges on 127.0.1.1 to 127.0.1.5', () => {
     [1, 2, 3, 4, 5].map(k => `127.0.1.${k}`),
   )
   assert.equal(endpointsOf(plan).length, 1 + 5 * 6)
+})
+
+test('the P-Grid may split from five edges on, and never has a single replica', () => {
+  const settings = (replicas: number) => ({ pgrid: { replicas, partitionRecordsMax: 16 } })
+  assert.deepEqual(
+    [1, 4, 5, 7, 50].map(edges => pgridSettingsOf({ edges })),
+    [{}, {}, settings(2), settings(3), settings(5)],
+  )
 })
 
 test('all errors are reported at once', () => {

@@ -103,6 +103,15 @@ export function onOneAddress(plan: DevnetPlan): DevnetPlan {
   return { ...plan, edges: 1, members, httpPort, dnsPort, resolverAddress: address }
 }
 
+/**
+ * Returns the settings that let the P-Grid of a small devnet split. A partition splits if it has more edges than two
+ * sets of replicas, and too many records. Each record stays on at least two edges, so that one may be killed.
+ */
+export function pgridSettingsOf({ edges }: Pick<DevnetPlan, 'edges'>): object {
+  const replicas = Math.min(5, Math.floor((edges - 1) / 2))
+  return replicas < 2 ? {} : { pgrid: { replicas, partitionRecordsMax: 16 } }
+}
+
 /** Lists all addresses and ports that the devnet will use. */
 export function endpointsOf(plan: DevnetPlan): Endpoint[] {
   const chain = { address: '127.0.0.1', port: plan.chainPort, flag: '--chain-port', udp: false }

@@ -25,7 +25,10 @@ const warmUpMs = 60_000
 const bytesSent = (): number => Number(/lo:\s*(\d+)/.exec(readFileSync('/proc/net/dev', 'utf8'))![1])
 const perMonth = (bytesPerDay: number): string => `${((30 * bytesPerDay) / 1e9).toFixed(2)} GB a month`
 
-await onDevnet(['--chain-port', `${chainPort}`, '--no-examples'], async ({ folder, edges }) => {
+/** One partition, so that every edge receives every record. */
+const flags = ['--chain-port', `${chainPort}`, '--no-examples', '--set', 'pgrid.replicas=5']
+
+await onDevnet(flags, async ({ folder, edges }) => {
   const statuses = () => Promise.all(edges.map(edge => callEdge(edge, edgeApi.status)))
   const total = async (name: string) =>
     (await statuses()).reduce((sum, { counts }) => sum + (counts[name] ?? 0), 0)

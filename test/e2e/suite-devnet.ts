@@ -71,6 +71,8 @@ async function start(): Promise<{ place: Place; devnet: Devnet }> {
   const place = await reservePlace(edgeCount)
   const { address, port } = outsideIpfs
   const settings = {
+    // The suites stop several edges at once, which could be all edges of a partition.
+    'pgrid.replicas': edgeCount,
     'ipfs.gateways': `http://${address}:${port},http://${address}:${port + 1}`,
     'ipfs.routers': '',
     'ipfs.dnsServers': `${address}:${port}`,
