@@ -283,16 +283,20 @@ describe('a browser', { skip: missing }, () => {
     await resolver.printed(/^ready/m)
     const [, authority] = /\.inxt: .* browsers must trust (.*)/.exec(resolver.output())!
 
-    // Only this browser sees another /etc/resolv.conf.
+    const question = [`@${dns}`, '+tries=1', '+time=60', 'welcome.inxt', 'HTTPS']
+    assert.match(outputOf(await ran('dig', question)), /\sIN\s+HTTPS\s+1 \. alpn=/)
+
+    // Only this browser sees another /etc/resolv.conf. By default, Chromium waits 3 s for an answer, and then asks the
+    // C library, which knows no HTTPS records.
     const configuration = join(shared.folder, 'resolv.conf')
-    await writeFile(configuration, `nameserver ${dns}\n`)
+    await writeFile(configuration, `nameserver ${dns}\noptions timeout:5 attempts:5\n`)
     const program = join(shared.folder, 'chromium')
     const mount = `mount --bind '${configuration}' /etc/resolv.conf && exec /usr/bin/chromium "$@"`
     await writeFile(program, `#!/bin/sh\nexec unshare -m sh -c '${mount.replaceAll("'", `'\\''`)}' sh "$@"\n`)
     await chmod(program, 0o755)
     const env = { ...process.env, HOME: await trusting(join(shared.folder, 'reader'), authority!) }
     // Once Chromium has an address, it would wait at most 50 ms for the HTTPS record.
-    const waits = ['Min', 'Max'].map(bound => `UseDnsHttpsSvcbInsecureExtraTime${bound}/10s`).join('/')
+    const waits = ['Min', 'Max'].map(bound => `UseDnsHttpsSvcbInsecureExtraTime${bound}/30s`).join('/')
     const args = ['--no-sandbox', `--enable-features=UseDnsHttpsSvcb:${waits}`]
     const own = await chromium.launch({ executablePath: program, env, args })
     t.after(() => own.close())
@@ -301,7 +305,7 @@ describe('a browser', { skip: missing }, () => {
       const response = await page.goto(url, { waitUntil: 'load' })
       assert.equal(response?.status(), 200, url)
       // The HTTPS record of the name makes the browser use TLS for both (RFC 9460 §9.5).
-      assert.equal(page.url(), 'https://welcome.inxt/')
+      assert.equal(page.url(), 'https://welcome.inxt/', resolver.output())
       await page.getByRole('heading', { level: 1 }).waitFor()
     }
 
