@@ -9,8 +9,13 @@ import { commandChunks } from './command-chunks.ts'
 // Test inputs: cli/main.ts client/inxt.ts
 const root = join(import.meta.dirname, '..')
 const inCheckout = (path: string): string => relative(root, path).replaceAll(sep, '/')
-/** The command, the library and the dashboard share most of their code. */
-const clientEntries = ['cli/main.ts', 'client/inxt.ts', 'dashboard/server/team-main.ts']
+/** The command, the library and the dashboard share most of their code. A devnet's faults change that of an edge. */
+const clientEntries = [
+  'cli/main.ts',
+  'client/inxt.ts',
+  'dashboard/server/team-main.ts',
+  'cli/devnet/faults/preload.js',
+]
 /** Threads and child processes share no module with their parent, so each gets a bundle with only what it uses. */
 const workerEntries = [
   'content/io/block-writer-thread.ts',
@@ -95,7 +100,7 @@ async function bundle(
 ): Promise<(OutputChunk | OutputAsset)[]> {
   const { output } = await build({
     cwd: root,
-    input: Object.fromEntries(entries.map(path => [path.replace(/\.ts$/, ''), path])),
+    input: Object.fromEntries(entries.map(path => [path.replace(/\.[jt]s$/, ''), path])),
     external,
     plugins,
     preserveEntrySignatures: 'allow-extension',

@@ -228,7 +228,11 @@ class DevnetStart {
     const hosting = { run: (await containerProblem()) === undefined ? 'on' : 'off' }
     const processes = this.#stack.use(
       new EdgeProcesses(plan.members, (member, stopping) =>
-        startEdge(member, { set: plan.set, signal: AbortSignal.any([stopping, this.#signal]) }),
+        startEdge(member, {
+          acceptsFaults: true,
+          set: plan.set,
+          signal: AbortSignal.any([stopping, this.#signal]),
+        }),
       ),
     )
     await this.#terminal.bar(`${plan.edges} edges`, plan.edges, async advance => {

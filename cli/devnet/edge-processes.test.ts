@@ -20,7 +20,7 @@ function open(whenReady: (signal: AbortSignal) => Promise<unknown> = async () =>
       resolve('SIGKILL')
       await ended
     }
-    return { plan, pid, ended, stop: end, kill: end }
+    return { plan, pid, ended, stop: end, kill: end, send() {}, onAttestation() {} }
   })
   return { processes, alive }
 }

@@ -4,6 +4,7 @@ import { EventEmitter } from 'node:events'
 import { Fault } from '../../base/fault.ts'
 import type { DevnetEdge } from '../../dashboard/server/devnet-api.ts'
 import type { RunningEdge } from './edges.ts'
+import type { Attestation, Order } from './ipc-message.ts'
 import type { EdgePlan } from './plan.ts'
 
 interface ProcessEvents {
@@ -11,6 +12,7 @@ interface ProcessEvents {
   ready: [edge: EdgePlan, pid: number]
   failed: [edge: EdgePlan, error: unknown]
   exited: [edge: EdgePlan, reason: string]
+  attested: [edge: EdgePlan, attestation: Attestation]
 }
 
 interface Slot {
@@ -56,6 +58,11 @@ export class EdgeProcesses extends EventEmitter<ProcessEvents> implements AsyncD
     if (state === 'running') await process!.kill()
   }
 
+  send(number: number, order: Order): void {
+    const { state, process } = this.#slot(number)
+    if (state === 'running') process!.send(order)
+  }
+
   async #run(slot: Slot): Promise<void> {
     const { plan } = slot
     slot.state = 'starting'
@@ -70,6 +77,7 @@ export class EdgeProcesses extends EventEmitter<ProcessEvents> implements AsyncD
       throw error
     }
     slot.state = 'running'
+    slot.process.onAttestation(attestation => this.emit('attested', plan, attestation))
     this.emit('ready', plan, slot.process.pid)
     void slot.process.ended.then(reason => {
       slot.state = 'stopped'

@@ -1,7 +1,7 @@
 // Starts and stops the edges of a devnet, each as a child process `inxt edge` with its own folder.
 //
-// The IPC channel carries one message: ready, or the fault that prevented it. An edge stops by itself when the channel
-// closes because its parent ended.
+// The first message on the IPC channel is ready, or the fault that prevented it. An edge stops by itself when the
+// channel closes because its parent ended.
 
 import { type ChildProcess, spawn } from 'node:child_process'
 import { addAbortListener, once } from 'node:events'
@@ -14,7 +14,7 @@ import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
 import { lockName } from '../../services/hosting/privileged/places.ts'
-import type { IpcMessage } from './ipc-message.ts'
+import type { Attestation, IpcMessage, Order } from './ipc-message.ts'
 import type { EdgePlan } from './plan.ts'
 
 export interface RunningEdge {
@@ -24,9 +24,13 @@ export interface RunningEdge {
   readonly ended: Promise<string>
   stop(): Promise<void>
   kill(): Promise<void>
+  /** Has an effect only with `acceptsFaults`. */
+  send(order: Order): void
+  onAttestation(action: (attestation: Attestation) => void): void
 }
 
 const entryPoint = join(import.meta.dirname, '..', 'inxt.mjs')
+const faultFlag = `--import=${new URL('./faults/preload.js', import.meta.url)}`
 /**
  * V8's young generation grows to three spaces of 16 MiB, which an idle edge never releases. With spaces of 4 MiB, an
  * edge needs a quarter less memory (`npm run bench -- loadtests/edge`) and 6 % more CPU time per request; with 2 MiB it
@@ -67,6 +71,8 @@ export interface StartOptions {
   readonly inside?: readonly string[]
   /** Overrides the default flags, which suit mostly idle edges. */
   readonly nodeFlags?: readonly string[] | undefined
+  /** Lets the experiments of a devnet inject faults. */
+  readonly acceptsFaults?: boolean
   /** Kills an edge that is not ready yet. */
   readonly signal?: AbortSignal
 }
@@ -78,7 +84,8 @@ export async function startEdge(plan: EdgePlan, options: StartOptions = {}): Pro
   const log = await open(plan.logFile, 'a')
   const edge = ['edge', '--preset', preset, '--data', plan.folder, '--config', plan.configFile]
   const settings = options.set?.flatMap(assignment => ['--set', assignment]) ?? []
-  const [program, ...words] = [...inside, process.execPath, ...nodeFlags, script, ...edge, ...settings]
+  const flags = options.acceptsFaults ? [...nodeFlags, faultFlag] : nodeFlags
+  const [program, ...words] = [...inside, process.execPath, ...flags, script, ...edge, ...settings]
   const child = spawn(program!, words, {
     stdio: ['ignore', log.fd, log.fd, 'ipc'],
     detached: thisPlatform.hasSignals,
@@ -98,7 +105,17 @@ export async function startEdge(plan: EdgePlan, options: StartOptions = {}): Pro
     await kill()
     throw error
   }
-  return { plan, pid: child.pid!, ended, kill, stop: () => stop(child, ended).then(() => awaitRuntime(plan)) }
+  return {
+    plan,
+    pid: child.pid!,
+    ended,
+    kill,
+    stop: () => stop(child, ended).then(() => awaitRuntime(plan)),
+    // The process may have ended, and its fault with it.
+    send: order => void child.send(order, () => {}),
+    onAttestation: action =>
+      void child.on('message', message => 'attester' in Object(message) && action(message as Attestation)),
+  }
 }
 
 async function awaitReady(child: ChildProcess, plan: EdgePlan, ended: Promise<string>): Promise<void> {

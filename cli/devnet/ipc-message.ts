@@ -1,7 +1,24 @@
-// The message that an edge sends to the devnet on its IPC channel: ready, or the fault that prevented it.
+// The messages on the IPC channel between a devnet and one of its edges.
 
 import type { FaultCode } from '../../base/fault.ts'
 
+/** The first message of an edge: ready, or the fault that prevented it. */
 export type IpcMessage =
   | { readonly ready: true }
   | { readonly fault: { code: FaultCode; what: string; hint: string } }
+
+export type InjectedFault =
+  /** Delays the gossip to all edges but the one at the address `except`. */
+  | { readonly kind: 'delay'; readonly delayMs: number; readonly port: number; readonly except?: string }
+  | { readonly kind: 'wrong-blocks' }
+  | { readonly kind: 'no-chain'; readonly rpc: string }
+
+/** What the devnet sends to faults/preload.js. An edge has one injected fault at most. */
+export type Order = { readonly inject: InjectedFault | null } | { readonly pardon: string }
+
+/** Sent by an edge without the chain: the edge at the address `attester` has named the hash of a block. */
+export interface Attestation {
+  readonly attester: string
+  readonly key: string
+  readonly block: number
+}

@@ -1,9 +1,9 @@
 // Follows a running devnet for its page and its terminal.
 //
 // Visits are real traffic, which edges count and bill. So they are made only while a page is open, or while the network
-// reacts to an exit or a start.
+// reacts to an exit, a start or an experiment.
 
-import { Fault } from '../../base/fault.ts'
+import { EventEmitter, once } from 'node:events'
 import { dateOf, delay, realClock } from '../../base/io/clock.ts'
 import type { Network } from '../../client/network/network-profile.ts'
 import { localUrls } from '../../client/publish/site-urls.ts'
@@ -13,15 +13,30 @@ import {
   type DevnetEvent,
   type DevnetOverview,
   devnetSite,
+  type ExperimentName,
+  experimentNames,
   type Visit,
 } from '../../dashboard/server/devnet-api.ts'
 import { faultLines } from '../terminal.ts'
 import type { EdgeProcesses } from './edge-processes.ts'
-import { type EdgeView, listsInDns, type Observation, observe, standingIn } from './observe.ts'
+import { coordinates } from './experiments/coordinates.ts'
+import { Experiments } from './experiments/experiments.ts'
+import { holder } from './experiments/holder.ts'
+import { names } from './experiments/names.ts'
+import { reputation } from './experiments/reputation.ts'
+import {
+  type EdgeView,
+  listsInDns,
+  type Observation,
+  observe,
+  roundTripTo,
+  scoreOf,
+  standingIn,
+} from './observe.ts'
 import { Timeline } from './timeline.ts'
 
 /** Pause between observations, which limits the precision of the times in events. */
-const pauseMs = { reacting: 100, watched: 500 }
+const pauseMs = { reacting: 100, experimenting: 250, watched: 500 }
 /** How long a page counts as open after its last request. */
 const watchedMs = 3000
 const visitsKept = 40
@@ -32,6 +47,8 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
   readonly #processes: EdgeProcesses
   readonly #host: string
   readonly #timeline: Timeline
+  readonly #experiments: Experiments
+  readonly #observations = new EventEmitter<{ views: [readonly EdgeView[]] }>().setMaxListeners(0)
   readonly #stopping = new AbortController()
   #events: readonly DevnetEvent[] = []
   #visits: readonly Visit[] = []
@@ -52,10 +69,14 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
       onEvent(dated)
     }
     this.#timeline = new Timeline(this.#host, report)
+    const nextViews = async (signal: AbortSignal): Promise<readonly EdgeView[]> =>
+      (await once(this.#observations, 'views', { signal }))[0]
+    const all = { coordinates, reputation, holder, names }
+    this.#experiments = new Experiments(all, { network, processes, nextViews }, report)
     processes.on('starting', edge => this.#timeline.starting(edge, realClock.now()))
     processes.on('failed', (_, error) => {
       const [what, , hint] = faultLines(error)
-      report({ at: realClock.now(), text: `${what}. ${hint}`, tone: 'bad' })
+      report({ at: realClock.now(), experiment: 'gossip', text: `${what}. ${hint}`, tone: 'bad' })
     })
     processes.on('ready', (edge, pid) => {
       this.#timeline.ready(edge, pid, realClock.now())
@@ -63,6 +84,7 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
     })
     processes.on('exited', (edge, reason) => {
       this.#timeline.exited(edge, reason, realClock.now())
+      this.#experiments.exited(edge.number)
       void this.#wake()
     })
   }
@@ -76,11 +98,16 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
     this.#processes.start(edge).catch(() => {})
   }
 
-  async begin(): Promise<void> {
-    throw new Fault('input/invalid', 'this devnet has no experiments')
+  async begin(experiment: ExperimentName, edge: number | undefined): Promise<void> {
+    this.#watchedUntil = realClock.now() + watchedMs
+    this.#experiments.begin(experiment, edge, (await this.#wake()).views)
+    void this.#wake()
   }
 
-  async undo(): Promise<void> {}
+  undo(experiment: ExperimentName): void {
+    this.#experiments.undo(experiment)
+    void this.#wake()
+  }
 
   async overview(): Promise<DevnetOverview> {
     this.#watchedUntil = realClock.now() + watchedMs
@@ -89,26 +116,27 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
       host: this.#host,
       url: localUrls([`http://${this.#host}/`], this.#network)[0],
       edges: views.map(view => this.#describe(view, views)),
-      experiments: [],
+      experiments: experimentNames.map(name => this.#experiments.describe(name, views)),
       visits: this.#visits,
       events: this.#events,
     }
   }
 
   #describe(own: EdgeView, views: readonly EdgeView[]): DevnetEdge {
-    const { number, address, status } = own
-    const standings = views.filter(view => view !== own).map(view => standingIn(view, address))
+    const { number, address, status, holdsSite } = own
+    const others = views.filter(view => view !== own)
+    const standings = others.map(view => standingIn(view, address))
     return {
       number,
       address,
       process: this.#processes.stateOf(number),
       isAnswering: status !== undefined,
       gossip: (['dead', 'suspect', 'alive'] as const).find(standing => standings.includes(standing)),
-      isInDns: views.some(view => listsInDns(view, address)),
-      holdsSite: status?.content.holds.some(root => root === this.#root) ?? false,
+      isInDns: (others.some(view => view.status) ? others : views).some(view => listsInDns(view, address)),
+      holdsSite,
       path: status?.grid.path,
-      rttMs: undefined,
-      score: undefined,
+      rttMs: roundTripTo(others, address, 'predicted'),
+      score: scoreOf(others, address),
     }
   }
 
@@ -124,23 +152,35 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
   async #keepObserving(): Promise<void> {
     const { signal } = this.#stopping
     await this.#latest
-    while (this.#timeline.isWaiting || realClock.now() < this.#watchedUntil) {
-      await delay(this.#timeline.isWaiting ? pauseMs.reacting : pauseMs.watched, signal)
+    for (let state = this.#state(); state !== undefined; state = this.#state()) {
+      await delay(pauseMs[state], signal)
       if (signal.aborted) return
       this.#latest = Promise.resolve(await this.#observe())
     }
     this.#latest = undefined
   }
 
+  #state(): keyof typeof pauseMs | undefined {
+    if (this.#timeline.isWaiting) return 'reacting'
+    if (this.#experiments.isWaiting) return 'experimenting'
+    return realClock.now() < this.#watchedUntil ? 'watched' : undefined
+  }
+
   async #observe(): Promise<Observation> {
-    const observation = await observe(this.#network.edges, this.#host, this.#turn++)
-    this.#root = observation.root ?? this.#root
+    const asksWhy = this.#experiments.isWaiting || realClock.now() < this.#watchedUntil
+    const question = { host: this.#host, turn: this.#turn++, asksWhy, root: this.#root }
+    const observation = await observe(this.#network.edges, question)
+    this.#root = observation.root
     this.#visits = [...this.#visits, observation.visit].slice(-visitsKept)
     this.#timeline.observed(observation, edge => this.#processes.stateOf(edge) === 'running')
+    this.#observations.emit('views', observation.views)
     return observation
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    const ended = this.#experiments[Symbol.asyncDispose]()
+    if (this.#experiments.isWaiting) void this.#wake()
+    await ended
     this.#stopping.abort()
     await this.#observing
   }

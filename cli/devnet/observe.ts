@@ -1,8 +1,9 @@
 // Looks at a devnet from outside: the status and DNS answer of every edge, and one visit of a site.
 
-import type { EdgeStatus } from '../../base/api/edge.ts'
+import { type EdgeStatus, edgeApi, type WhyResponse } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient } from '../../base/io/http-client.ts'
 import { addressText } from '../../base/ip-address.ts'
 import { edgeReports } from '../../client/edges/status.ts'
@@ -11,20 +12,27 @@ import type { DevnetEdge, Visit } from '../../dashboard/server/devnet-api.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 
+type Candidate = WhyResponse['candidates'][number]
+
 /** What one edge says. A field is undefined if the edge gave no answer. */
 export interface EdgeView {
   readonly number: number
   readonly address: string
   readonly status:
     | {
-        readonly members: readonly Pick<EdgeStatus['members'][number], 'host' | 'standing'>[]
+        readonly peer: string
+        readonly members: readonly Pick<EdgeStatus['members'][number], 'host' | 'standing' | 'rttMs'>[]
+        readonly chain: Pick<EdgeStatus['chain'], 'height' | 'healthy' | 'namesFrom'>
         readonly grid: { readonly path: string }
         readonly serving: readonly string[]
-        readonly content: { readonly holds: readonly string[] }
       }
     | undefined
+  /** Whether it stores the version of the site that was visited last. */
+  readonly holdsSite: boolean
   /** Addresses in its DNS answer for the site. */
   readonly named: readonly string[] | undefined
+  /** Why it names each edge or not. Also undefined if it was not asked. */
+  readonly candidates?: readonly Candidate[] | undefined
 }
 
 export interface Observation {
@@ -33,31 +41,41 @@ export interface Observation {
   readonly at: number
   readonly views: readonly EdgeView[]
   readonly visit: Visit
-  /** CID of the version that the visit received. */
+  /** CID of the version that the last successful visit received. */
   readonly root?: string | undefined
 }
 
 const dnsTimeoutMs = 3000
+const whyTimeoutMs = 3000
 const pageTimeoutMs = 5000
 const pageBytesMax = 16 * 1024 * 1024
 
-/** `turn` selects the name server whose answer the visit uses, because resolvers spread their queries too. */
-export async function observe(
-  edges: readonly NetworkEdge[],
-  host: string,
-  turn: number,
-): Promise<Observation> {
+interface Question {
+  readonly host: string
+  /** Selects the name server whose answer the visit uses, because resolvers spread their queries too. */
+  readonly turn: number
+  readonly asksWhy: boolean
+  /** `root` of the observation before. */
+  readonly root: string | undefined
+}
+
+export async function observe(edges: readonly NetworkEdge[], question: Question): Promise<Observation> {
+  const { host, turn, asksWhy } = question
   const startedAt = realClock.now()
-  const [reports, answers] = await Promise.all([
+  const why = { query: { name: host }, timeoutMs: whyTimeoutMs }
+  const [reports, answers, explanations] = await Promise.all([
     edgeReports({ edges }),
     Promise.all(edges.map(edge => lookUp(edge, host))),
+    Promise.all(asksWhy ? edges.map(edge => callEdge(edge, edgeApi.why, why).catch(withoutFault)) : []),
   ])
   const at = realClock.now()
-  const views = reports.map(({ edge: { number, address }, status }, i) => {
-    return { number, address, status, named: answers[i] }
-  })
   const given = answers.filter(named => named !== undefined)
-  return { startedAt, at, views, ...(await visitSite(edges, host, given[turn % given.length])) }
+  const { visit, root = question.root } = await visitSite(edges, host, given[turn % given.length])
+  const views = reports.map(({ edge: { number, address }, status }, i) => {
+    const holdsSite = status?.content.holds.some(held => held === root) ?? false
+    return { number, address, status, holdsSite, named: answers[i], candidates: explanations[i]?.candidates }
+  })
+  return { startedAt, at, views, visit, root }
 }
 
 async function lookUp({ address, dnsPort }: NetworkEdge, name: string): Promise<string[] | undefined> {
@@ -79,7 +97,7 @@ async function visitSite(
   }
   const targets = named.flatMap(address => edges.find(edge => edge.address === address) ?? [])
   for (const [skipped, edge] of targets.entries()) {
-    const response = await requestStartPage(edge, host)
+    const response = await requestPath(edge, host, '/')
     if (response === undefined) continue
     if (response.status >= 400)
       return { visit: visit(skipped, undefined, `edge ${edge.number} sends status ${response.status}`) }
@@ -95,11 +113,16 @@ async function visitSite(
   return { visit: visit(targets.length, undefined, problem) }
 }
 
-async function requestStartPage({ address, httpPort }: NetworkEdge, host: string) {
+/** Returns undefined if the edge gives no response. */
+export async function requestPath({ address, httpPort }: NetworkEdge, host: string, path: string) {
   const client = createHttpClient({ connectionsMax: 1 })
   const headers = { host: `${host}:${httpPort}`, 'user-agent': 'inxt-devnet' }
   return client
-    .request(`http://${address}:${httpPort}/`, { headers, bytesMax: pageBytesMax, totalMs: pageTimeoutMs })
+    .request(`http://${address}:${httpPort}${path}`, {
+      headers,
+      bytesMax: pageBytesMax,
+      totalMs: pageTimeoutMs,
+    })
     .catch(() => undefined)
     .finally(() => client.close())
 }
@@ -114,4 +137,26 @@ export function standingIn({ status }: Pick<EdgeView, 'status'>, address: string
 /** One answer has only some of the edges, so an edge that is missing there may still be in the next one. */
 export function listsInDns({ status, named }: EdgeView, address: string): boolean {
   return (named?.includes(address) || status?.serving.includes(address)) ?? false
+}
+
+export function candidateIn({ candidates }: EdgeView, address: string): Candidate | undefined {
+  return candidates?.find(candidate => candidate.address === address)
+}
+
+/** Returns the lowest reputation that one of `views` gives an edge. */
+export function scoreOf(views: readonly EdgeView[], address: string): number | undefined {
+  const scores = views.flatMap(view => candidateIn(view, address)?.reputation.score ?? [])
+  return scores.length === 0 ? undefined : Math.min(...scores)
+}
+
+/** Returns the median of the round trips from `views` to an edge. */
+export function roundTripTo(
+  views: readonly EdgeView[],
+  address: string,
+  kind: 'measured' | 'predicted',
+): number | undefined {
+  const times = views
+    .flatMap(({ status }) => status?.members.find(({ host }) => host === address)?.rttMs[kind] ?? [])
+    .sort((a, b) => a - b)
+  return times[Math.floor((times.length - 1) / 2)]
 }

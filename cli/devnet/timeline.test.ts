@@ -15,16 +15,23 @@ function view(
 ): EdgeView {
   const healthy = [addressOf(1), addressOf(2)]
   const status = {
-    members: [{ host: third.address, standing }],
+    peer: '',
+    members: [{ host: third.address, standing, rttMs: { predicted: null, measured: null } }],
+    chain: { height: 0, healthy: true },
     grid: { path: '' },
     serving: serves ? [...healthy, third.address] : healthy,
-    content: { holds: [] },
   }
-  return { number, address: addressOf(number), status, named: names ? [third.address] : healthy }
+  return {
+    number,
+    address: addressOf(number),
+    holdsSite: false,
+    status,
+    named: names ? [third.address] : healthy,
+  }
 }
 
 const silent = (number: number): EdgeView => {
-  return { number, address: addressOf(number), status: undefined, named: undefined }
+  return { number, address: addressOf(number), holdsSite: false, status: undefined, named: undefined }
 }
 
 function open(running = [1, 2]) {

@@ -76,6 +76,8 @@ function afterStart({ number, address }: Edge): Milestone[] {
 export class Timeline {
   readonly #host: string
   readonly #report: Report
+  /** For events that any experiment may have caused. */
+  readonly #reportSite: Report
   /** By the number of the edge. */
   readonly #reactions = new Map<number, Reaction>()
   readonly #startedAt = new Map<number, number>()
@@ -83,7 +85,8 @@ export class Timeline {
 
   constructor(host: string, report: Report) {
     this.#host = host
-    this.#report = report
+    this.#reportSite = report
+    this.#report = event => report({ ...event, experiment: 'gossip' })
   }
 
   /** Whether further observations are needed. */
@@ -116,8 +119,8 @@ export class Timeline {
     const { at, visit } = observation
     const isDown = visit.edge === undefined
     if (isDown && !this.#isSiteDown)
-      this.#report({ at, text: `${this.#host} is down: ${visit.problem}`, tone: 'bad' })
-    if (!isDown && this.#isSiteDown) this.#report({ at, text: `${this.#host} is up again`, tone: 'good' })
+      this.#reportSite({ at, text: `${this.#host} is down: ${visit.problem}`, tone: 'bad' })
+    if (!isDown && this.#isSiteDown) this.#reportSite({ at, text: `${this.#host} is up again`, tone: 'good' })
     this.#isSiteDown = isDown
     for (const [number, reaction] of this.#reactions) {
       if (observation.startedAt < reaction.observedFrom) continue

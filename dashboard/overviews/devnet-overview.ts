@@ -11,7 +11,7 @@ export interface DevnetEdge {
   readonly isAnswering: boolean
   /** Worst opinion of the other edges; undefined if none of them answers. */
   readonly gossip: 'alive' | 'suspect' | 'dead' | undefined
-  /** Whether any edge names this one in DNS answers, which rotate. */
+  /** Whether any other edge names this one in DNS answers, which rotate. The last edge counts itself. */
   readonly isInDns: boolean
   readonly holdsSite: boolean
   /** Path in the P-Grid, as its status gives it; undefined if the edge does not answer. */

@@ -12,6 +12,7 @@ import { fieldValue, type IngressRequest, type IngressResponse } from '../../edg
 import {
   type DevnetEdge,
   type DevnetEvent,
+  type DevnetExperiment,
   type DevnetOverview,
   devnetSite,
   type ExperimentName,
@@ -19,7 +20,16 @@ import {
   type Visit,
 } from '../overviews/devnet-overview.ts'
 
-export { type DevnetEdge, type DevnetEvent, type DevnetOverview, devnetSite, type Visit }
+export {
+  type DevnetEdge,
+  type DevnetEvent,
+  type DevnetExperiment,
+  type DevnetOverview,
+  devnetSite,
+  type ExperimentName,
+  experimentNames,
+  type Visit,
+}
 
 /** A repeated action is ignored. An unknown edge, or an experiment with an obstacle, is a Fault input/invalid. */
 export interface DevnetControls {
@@ -27,7 +37,7 @@ export interface DevnetControls {
   kill(edge: number): Promise<void>
   start(edge: number): void
   begin(experiment: ExperimentName, edge: number | undefined): Promise<void>
-  undo(experiment: ExperimentName): Promise<void>
+  undo(experiment: ExperimentName): void
 }
 
 /** Returns undefined for other routes. The caller has refused foreign hosts and origins. */
@@ -41,10 +51,10 @@ export async function answerForDevnet(
   if (method !== 'POST' || action === undefined) return undefined
   // Without a sign-in, only this field shows who sent the request.
   if (fieldValue(fields, 'origin') === undefined)
-    throw new Fault('access/denied', 'only the dashboard page may kill and start edges')
+    throw new Fault('access/denied', 'only the dashboard page may act on the edges of a devnet')
   const edge = Number(searchParams.get('edge'))
   if (action === 'kill' || action === 'start') await devnet[action](edge)
-  else if (action === 'undo') await devnet.undo(experimentIn(searchParams))
+  else if (action === 'undo') devnet.undo(experimentIn(searchParams))
   else await devnet.begin(experimentIn(searchParams), searchParams.has('edge') ? edge : undefined)
   return json(200, null)
 }

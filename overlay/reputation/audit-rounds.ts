@@ -19,7 +19,7 @@ const revealMs = 16_000
 /** Time after which a new commitment opens another round. */
 export const roundMs = 32_000
 
-const auditorsMax = 7
+export const auditorsMax = 7
 
 export interface AuditReport extends Pick<PeerReport, 'audit'> {
   readonly publisher: PeerId

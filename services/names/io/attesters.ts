@@ -28,7 +28,7 @@ export interface Question {
 /** Resolves to undefined unless the edge answers with a valid signature. */
 export type AskAttester = (edge: Attester, question?: Question) => Promise<ChainView | undefined>
 
-const attestersMax = 15
+export const attestersMax = 15
 const attestersMin = 2
 export const attesterTimeoutMs = 2000
 /** Shorter than the 21 days after which an attester can have withdrawn its stake. */

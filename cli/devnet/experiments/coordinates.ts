@@ -1,0 +1,67 @@
+// Moves an edge far away. The others measure it, the coordinates follow, and DNS prefers the edges that are near.
+
+import { candidateIn, type EdgeView, roundTripTo } from '../observe.ts'
+import type { Experiment, Trial } from './trial.ts'
+
+/** As across the Atlantic, and below the 120 ms after which the gossip of a devnet doubts an edge. */
+export const farMs = 80
+
+export const isFar = (rttMs: number | undefined): boolean => rttMs !== undefined && rttMs >= farMs / 2
+const isNear = (rttMs: number | undefined): boolean => rttMs !== undefined && rttMs < farMs / 4
+
+export const coordinates: Experiment = {
+  edgesMin: () => 3,
+  needs: 'DNS needs a near edge and a far one to choose from',
+
+  async begin(trial) {
+    const { name, edge } = trial
+    trial.order({ inject: { kind: 'delay', delayMs: farMs, port: edge.overlayPort } })
+    trial.announce(`${name} moves far away: its gossip takes ${farMs} ms longer`, 'warning')
+    await expectRoundTrip(trial, 'measured', isFar)
+    await Promise.all([
+      expectRoundTrip(trial, 'predicted', isFar),
+      trial.expect(
+        `DNS still prefers ${name} as much as the near edges`,
+        ({ others }) =>
+          others.every(view => isPassedOver(view, edge.address)) &&
+          `DNS at every other edge prefers the near edges to ${name}`,
+        'good',
+      ),
+    ])
+  },
+
+  async undo(trial) {
+    const { name, edge } = trial
+    trial.announce(`${name} moves back`, 'plain')
+    await expectRoundTrip(trial, 'measured', isNear)
+    await Promise.all([
+      expectRoundTrip(trial, 'predicted', isNear),
+      trial.expect(
+        `DNS still prefers other edges to ${name}`,
+        ({ others }) =>
+          others.some(({ named }) => named?.[0] === edge.address) &&
+          `DNS names ${name} first again, in its turn`,
+        'good',
+      ),
+    ])
+  },
+}
+
+function expectRoundTrip(
+  trial: Trial,
+  kind: 'measured' | 'predicted',
+  isWanted: typeof isFar,
+): Promise<void> {
+  const { name, edge } = trial
+  const subject = kind === 'measured' ? 'the other edges measure' : 'their coordinates predict'
+  return trial.expect(`${subject} no change of the round trip to ${name}`, ({ others }) => {
+    const rttMs = roundTripTo(others, edge.address, kind)
+    return isWanted(rttMs) && `${subject} a round trip of ${Math.ceil(rttMs!)} ms to ${name}`
+  })
+}
+
+/** A far edge still fills an answer for which there are too few near ones. */
+function isPassedOver(view: EdgeView, address: string): boolean {
+  const { reason = '' } = candidateIn(view, address) ?? {}
+  return ['farther', 'fallback'].includes(reason) && view.named !== undefined && view.named[0] !== address
+}
