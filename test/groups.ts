@@ -32,6 +32,7 @@ const sharing = [
 /** The longest files start first, so that no long file runs alone at the end. */
 const longest = [
   'main-path',
+  'devnet-experiments',
   'private-network',
   'soak',
   'sick-edge',

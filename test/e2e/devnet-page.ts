@@ -19,8 +19,8 @@ export async function killAndStart(page: Page, shared: SharedDevnet, number: num
   const edge = network.edges[number - 1]!
   const other = network.edges[number % network.edges.length]!
   const currentPid = async (): Promise<number> => (await devnet.network()).edges[number - 1]!.pid
-  const button = (title: string) => page.getByRole('button', { name: `${title} edge ${number}` })
-  const row = page.getByRole('row').filter({ has: button('Start') })
+  const row = page.getByRole('row').filter({ has: page.getByRole('button', { name: `edge ${number}` }) })
+  const button = (title: string) => row.getByRole('button', { name: `${title} edge ${number}` })
   const reported = async (text: string, round: number): Promise<void> => {
     await page.getByRole('log').getByText(text).nth(round).waitFor()
     assert.equal(devnet.output().split(text).length, round + 2, `${text} in\n${devnet.output()}`)

@@ -1,46 +1,55 @@
-// The failover of a devnet: buttons that kill and start its edges, and what gossip, DNS and a visitor make of it.
+// The page Network of a devnet: one experiment for each mechanism, the state of the edges, and what a visitor gets.
 
+import type { ComponentChildren } from 'preact'
 import { useState } from 'preact/hooks'
-import type { DevnetEdge, DevnetEvent, DevnetOverview, Visit } from '../../overviews/devnet-overview.ts'
+import type { DevnetOverview, Visit } from '../../overviews/devnet-overview.ts'
 import { send } from '../api.ts'
-import { Card, SiteLink, Table } from '../controls/layout.tsx'
-import { Badge, Loading, Message, Problem, type Tone } from '../controls/states.tsx'
+import { Card, Choice, SiteLink } from '../controls/layout.tsx'
+import { Badge, Loading, Problem, type Tone } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
-import { clockText, msText } from '../format-text.ts'
+import { msText } from '../format-text.ts'
 import { useAnswer, useRound } from '../use-polling.tsx'
+import { DevnetEdges } from './devnet-edges.tsx'
+import { Experiment } from './devnet-experiment.tsx'
+import { experimentTexts, type Mechanism } from './experiment-texts.ts'
 
 const repeatMs = 400
-const heads = ['Edge', 'Process', 'Gossip', 'DNS', 'Site', 'Actions']
 
-export function DevnetPanel() {
+export function DevnetPanel({ map }: { readonly map: ComponentChildren }) {
   const [round, reload] = useRound()
   const { answer: devnet, problem } = useAnswer<DevnetOverview>('/devnet', '', round, repeatMs)
+  const [mechanism, setMechanism] = useState<Mechanism>('gossip')
   const [refusal, setRefusal] = useState('')
   // The top of the page already says that the devnet has exited, and its last state would be untrue.
   if (problem !== '') return null
   if (devnet === undefined) return <Loading />
-  const act = (action: 'kill' | 'start', edge: number): void => {
+  const act = (route: string): void => {
     setRefusal('')
-    send(`/devnet/${action}?edge=${edge}`).then(reload, (error: Error) => setRefusal(error.message))
+    send(`/devnet/${route}`).then(reload, (error: Error) => setRefusal(error.message))
   }
+  const choices = [{ name: 'gossip' as const }, ...devnet.experiments].map(
+    ({ name }) => [name, experimentTexts[name].title] as const,
+  )
   return (
     <>
-      <Visitor {...devnet} />
       <Card
-        class="devnet"
-        title="Kill an edge"
-        note="Each edge is a process on this machine. Kill sends it SIGKILL."
+        class="wide devnet experiments"
+        title="Experiments"
+        tools={<Choice label="Mechanism" choices={choices} value={mechanism} choose={setMechanism} />}
       >
         <Problem text={refusal} />
-        <Table heads={heads}>
-          {devnet.edges.map(edge => (
-            <EdgeRow key={edge.number} edge={edge} act={act} />
-          ))}
-        </Table>
+        <Experiment mechanism={mechanism} devnet={devnet} act={act} />
       </Card>
-      <Card title="What happens" note="Times are measured from the exit or the start of an edge.">
-        <Events events={devnet.events} />
-      </Card>
+      <div class="wide grid devnet edges">
+        <Card
+          title="Edges"
+          note="Each edge is a process on this machine. Its path is its part of the P-Grid."
+        >
+          <DevnetEdges devnet={devnet} watched={experimentTexts[mechanism].columns} act={act} />
+        </Card>
+        {map}
+      </div>
+      <Visitor {...devnet} />
     </>
   )
 }
@@ -90,74 +99,4 @@ function Visitor({ host, url, edges, visits }: DevnetOverview) {
 
 function toneOf({ edge, skipped }: Visit): Tone {
   return edge === undefined ? 'bad' : skipped > 0 ? 'warning' : 'good'
-}
-
-interface EdgeRowProps {
-  readonly edge: DevnetEdge
-  readonly act: (action: 'kill' | 'start', edge: number) => void
-}
-
-const gossipTones = { alive: 'good', suspect: 'warning', dead: 'bad' } as const
-
-function EdgeRow({ edge, act }: EdgeRowProps) {
-  const { number, address, process, isAnswering, gossip, isInDns, holdsSite } = edge
-  const [state, tone] = processState(edge)
-  const [action, title] = process === 'running' ? (['kill', 'Kill'] as const) : (['start', 'Start'] as const)
-  return (
-    <tr>
-      <td class="day">
-        <a href={`#network/${address}`}>
-          <b>{number}</b> <span class="optional">{address}</span>
-        </a>
-      </td>
-      <td>
-        <Badge tone={tone}>{state}</Badge>
-      </td>
-      <td>{gossip && <Badge tone={gossipTones[gossip]}>{gossip}</Badge>}</td>
-      <td>
-        <Badge tone={isInDns ? 'good' : 'bad'}>{isInDns ? 'listed' : 'dropped'}</Badge>
-      </td>
-      <td>{isAnswering && (holdsSite ? 'stored' : 'not yet')}</td>
-      <td class="actions">
-        <button
-          type="button"
-          class={action === 'kill' ? 'danger' : 'main'}
-          aria-label={`${title} edge ${number}`}
-          // A disabled button would lose the focus.
-          aria-disabled={process === 'starting'}
-          // The second click of a double click would undo the first one.
-          onClick={({ detail }) => detail <= 1 && act(action, number)}
-        >
-          {title}
-        </button>
-      </td>
-    </tr>
-  )
-}
-
-function processState({ process, isAnswering }: DevnetEdge): [text: string, tone: Tone] {
-  if (process === 'starting') return ['starting', 'info']
-  if (process === 'running') return isAnswering ? ['running', 'good'] : ['silent', 'warning']
-  return isAnswering ? ['external', 'info'] : ['exited', 'bad']
-}
-
-function Events({ events }: { readonly events: readonly DevnetEvent[] }) {
-  return (
-    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard scrolls only what has the focus.
-    <div class="events" role="log" aria-label="Events" tabIndex={0}>
-      {events.length === 0 && <p class="none">Nothing yet. Kill an edge, or several.</p>}
-      <ol>
-        {events.map(({ at, afterMs, text, tone }) => (
-          <li key={`${at} ${text}`} class={afterMs === undefined ? 'cause' : ''}>
-            <span class="number soft">
-              {afterMs === undefined ? clockText(at) : `+${(afterMs / 1000).toFixed(1)} s`}
-            </span>{' '}
-            <span class={tone}>
-              <Message text={text} />
-            </span>
-          </li>
-        ))}
-      </ol>
-    </div>
-  )
 }

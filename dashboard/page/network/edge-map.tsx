@@ -4,7 +4,7 @@ import { useRef } from 'preact/hooks'
 import type { WhyResponse } from '../../../base/api/edge.ts'
 import { type EdgeOverview, isUp } from '../../overviews/edge-summaries.ts'
 import { msText } from '../format-text.ts'
-import { layOut, type Point } from './map-layout.ts'
+import { layOut, type Point, spreadOver } from './map-layout.ts'
 import type { Rates } from './request-rates.ts'
 
 interface EdgeMapProps {
@@ -13,24 +13,26 @@ interface EdgeMapProps {
   readonly selected: string | undefined
   readonly select: (address: string | undefined) => void
   readonly answer: WhyResponse | undefined
+  /** In the units of the drawing, which is scaled to its card. */
+  readonly width: number
 }
 
-const width = 600
-const height = 300
-const margin = 40
+const heightMin = 240
+const margin = 30
+/** Between the centres of two circles, so that their numbers can be read. */
+const gap = 34
 /** With more edges, lines between all of them would hide the circles. */
 const linkedMax = 16
 
-export function EdgeMap({ edges, rates, selected, select, answer }: EdgeMapProps) {
+export function EdgeMap({ edges, rates, selected, select, answer, width }: EdgeMapProps) {
+  const height = Math.max(heightMin, width / 2)
   const points = useRef<readonly Point[]>([])
   const rttOf = (from: number, to: number): number | undefined =>
     edges[from]?.report?.rttMs[edges[to]!.address]
   if (edges.length === 0) return <p class="none">No edge is known yet.</p>
   points.current = layOut(edges.length, rttOf, points.current)
-  const at = (edges.length === 1 ? [[0.5, 0.5] as const] : points.current).map(([x, y]) => ({
-    x: margin + x * (width - 2 * margin),
-    y: margin + y * (height - 2 * margin),
-  }))
+  const size = [width - 2 * margin, height - 2 * margin] as const
+  const at = spreadOver(size, points.current, gap).map(([x, y]) => ({ x: margin + x, y: margin + y }))
   const chosen = new Set(answer?.addresses)
   const from = edges.findIndex(({ address }) => address === selected)
   const links = edges.flatMap((_, i) =>
@@ -80,9 +82,9 @@ export function EdgeMap({ edges, rates, selected, select, answer }: EdgeMapProps
         })}
       </svg>
       <p class="legend">
-        <span class="dot good">listed in the answer</span>
-        <span class="dot accent">answers</span>
-        <span class="dot bad">does not answer</span>
+        <span class="dot good">named by DNS</span>
+        <span class="dot accent">not named</span>
+        <span class="dot bad">down</span>
         <span class="soft">Select an edge to see its round trips.</span>
       </p>
     </>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
-import { layOut, type Point } from './map-layout.ts'
+import { layOut, type Point, spreadOver } from './map-layout.ts'
 
 const distance = ([x, y]: Point, [otherX, otherY]: Point): number => Math.hypot(x - otherX, y - otherY)
 
@@ -46,4 +46,16 @@ test('a dead edge keeps its place, and the others fill the map despite one slow 
     return Math.max(...values) - Math.min(...values)
   })
   assert.ok(Math.max(...extents) > 0.99, `${extents}`)
+})
+
+test('four neighbours do not cover each other beside a distant edge', () => {
+  for (const far of [0, 1, 2, 3, 4]) {
+    const laidOut = layOut(5, (i, k) => (i === far || k === far ? 200 : 0.3))
+    const points = spreadOver([320, 130], laidOut, 34)
+    for (const [i, point] of points.entries()) {
+      assert.ok(point[0] >= 0 && point[0] <= 320 && point[1] >= 0 && point[1] <= 130)
+      for (const [k, other] of points.entries())
+        if (i !== k) assert.ok(distance(point, other) > (i === far ? 60 : 30), `${far}: ${i}, ${k}`)
+    }
+  }
 })

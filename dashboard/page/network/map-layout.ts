@@ -32,6 +32,27 @@ export function layOut(
   return points.map((point, i) => (isLinked[i] ? fit(point) : point))
 }
 
+/**
+ * Scales points from the unit square to a rectangle, and moves those apart that are nearer than `gap`. One distant edge
+ * would otherwise make all others cover each other.
+ */
+export function spreadOver([width, height]: Point, points: readonly Point[], gap: number): Point[] {
+  const spread = points.map(([x, y]): Point => [x * width, y * height])
+  const within = (value: number, max: number): number => Math.min(max, Math.max(0, value))
+  for (let round = 0; round < rounds; round++)
+    for (let i = 0; i < spread.length; i++)
+      for (const [k, [otherX, otherY]] of spread.entries()) {
+        const [x, y] = spread[i]!
+        const overlap = gap - Math.hypot(x - otherX, y - otherY)
+        if (i === k || overlap <= 0) continue
+        // The slight turn frees points that are pressed against a border.
+        const angle = Math.atan2(y - otherY, x - otherX) + 0.1
+        const step = overlap / 2
+        spread[i] = [within(x + step * Math.cos(angle), width), within(y + step * Math.sin(angle), height)]
+      }
+  return spread
+}
+
 function circle(i: number, size: number): Point {
   const angle = (2 * Math.PI * i) / size
   return [0.5 + 0.5 * Math.cos(angle), 0.5 + 0.5 * Math.sin(angle)]

@@ -1,0 +1,133 @@
+// Chromium runs the five experiments of a devnet's page, and undoes them.
+//
+// The devnet is not the shared one: its P-Grid splits, and its edges become slow and dishonest.
+
+import assert from 'node:assert/strict'
+import { after, before, describe, test } from 'node:test'
+import { chromium, type Locator, type Page } from 'playwright-core'
+import { trialMsMax } from '../../cli/devnet/experiments/trial.ts'
+import { type Devnet, startDevnet } from '../harness/launcher.ts'
+import { reservePlace } from '../harness/place.ts'
+import { until } from '../harness/processes.ts'
+import { toolsMissing } from '../tools.ts'
+import { inspectWithPhone } from './owner-pages.ts'
+import { allServe } from './suite-devnet.ts'
+
+const deadlineMs = trialMsMax + 30_000
+
+describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () => {
+  const stack = new AsyncDisposableStack()
+  const errors: string[] = []
+  let devnet: Devnet
+  let page: Page
+  let card: Locator
+
+  before(async () => {
+    devnet = stack.use(await startDevnet(stack.use(await reservePlace(5))))
+    const browser = stack.use(
+      await chromium.launch({ executablePath: '/usr/bin/chromium', args: ['--no-sandbox'] }),
+    )
+    page = await browser.newPage({ viewport: { width: 1280, height: 720 } })
+    page.setDefaultTimeout(deadlineMs)
+    page.on('pageerror', ({ message }) => errors.push(message))
+    await page.goto((await devnet.printed(/http:\S+#network/))[0])
+    card = page.locator('.experiments')
+  })
+  after(() => stack.disposeAsync())
+
+  const button = (name: string | RegExp) => card.getByRole('button', { name, exact: true })
+  const timeline = () => card.getByRole('log').innerText()
+
+  async function columnOf(title: string): Promise<string[]> {
+    const table = page.locator('.edges table')
+    const index = (await table.locator('th').allTextContents()).indexOf(title)
+    return table.locator(`td:nth-child(${index + 1})`).allTextContents()
+  }
+
+  const expectCell = (title: string, edge: number, isWanted: (text: string) => boolean) =>
+    until(`${title} of edge ${edge}`, deadlineMs, async () => {
+      return isWanted((await columnOf(title))[edge - 1]!) || undefined
+    })
+
+  /** Returns the number of the edge. */
+  async function begin(title: string, label: RegExp): Promise<number> {
+    await allServe(await devnet.network())
+    await button(title).click()
+    // The devnet refuses if an edge has left DNS since the page was drawn, as happens on a busy machine.
+    return until(`${title} begins`, deadlineMs, async () => {
+      const [response] = await Promise.all([page.waitForResponse(/\/devnet\/\w+\?\w/), button(label).click()])
+      return response.ok() ? Number(new URL(response.url()).searchParams.get('edge')) : undefined
+    })
+  }
+
+  /** The label of the button changes together with the outcome, so the previous outcome cannot be mistaken for it. */
+  async function expectObserved(nextLabel: string | RegExp, ...events: RegExp[]): Promise<void> {
+    await button(nextLabel).waitFor()
+    await card
+      .getByText('observed', { exact: true })
+      .waitFor()
+      .catch(async () => assert.fail(await timeline()))
+    for (const event of events) assert.match(await timeline(), event)
+  }
+
+  async function undo(label: string, nextLabel: RegExp, event: RegExp): Promise<void> {
+    await button(label).click()
+    await expectObserved(nextLabel, event)
+    assert.deepEqual(errors, [])
+  }
+
+  test('the P-Grid has split, and the page shows the paths', async () => {
+    await until('both partitions have two edges or more', deadlineMs, async () => {
+      return /^00[01]11$/.test((await columnOf('Path')).sort().join('')) || undefined
+    })
+  })
+
+  test('coordinates: DNS prefers the others to an edge that has moved far away', async () => {
+    const label = /^Move .* far away$/
+    const edge = await begin('Coordinates', label)
+    const back = `Move edge ${edge} back`
+    await expectObserved(back, /coordinates predict a round trip of \d+ ms/, /prefers the near edges/)
+    await expectCell('Round trip', edge, text => Number.parseFloat(text) >= 40)
+    await inspectWithPhone(page, 'experiment-coordinates')
+    await undo(back, label, /first again/)
+  })
+
+  test('nearest holder: an edge fetches a site from the nearest edge that has it', async () => {
+    const label = /^Ask .* for a new site$/
+    const back = `Move edge ${await begin('Nearest holder', label)} back`
+    await expectObserved(back, /fetches it from edge \d/, /from the nearest holder/)
+    await inspectWithPhone(page, 'experiment-holder')
+    await undo(back, label, /short round trips again/)
+  })
+
+  test('names: an edge without the chain serves a new version', async () => {
+    const label = /^Cut .* off the chain$/
+    const back = `Reconnect edge ${await begin('Names', label)}`
+    await expectObserved(back, /partition of edges? \d/, /attest block \d+/, /serves the new version/)
+    await inspectWithPhone(page, 'experiment-names')
+    await undo(back, label, /reads names from the chain again/)
+  })
+
+  test('reputation: DNS drops an edge that sends wrong bytes', async () => {
+    const label = /^Make .* lie$/
+    const edge = await begin('Reputation', label)
+    const back = `Make edge ${edge} honest`
+    await expectObserved(back, /its hash is wrong/, /reputation of edge \d falls/, /drops edge \d/)
+    await expectCell('Reputation', edge, text => Number.parseFloat(text) < 0.5)
+    await expectCell('Process', edge, text => text === 'lying')
+    await expectCell('DNS', edge, text => text === 'dropped')
+    await inspectWithPhone(page, 'experiment-reputation')
+    await undo(back, label, /DNS names edge \d again/)
+  })
+
+  test('gossip: DNS drops a killed edge, and names it again after its start', async () => {
+    const edge = await begin('Gossip', /^Kill edge/)
+    for (const event of [`gossip declares edge ${edge} dead`, `DNS no longer names edge ${edge}`])
+      await card.getByText(event).waitFor()
+    await expectCell('Gossip', edge, text => text === 'dead')
+    await inspectWithPhone(page, 'experiment-gossip')
+    await button(`Start edge ${edge}`).click()
+    await card.getByText(`DNS names edge ${edge} again`).waitFor()
+    assert.deepEqual(errors, [])
+  })
+})
