@@ -1,11 +1,11 @@
-// Lets test/mission.ts switch a mechanism off in running edges. Node.js loads this file before the build of an edge.
+// Lets the suite `mission` switch a mechanism off in running edges. Node.js loads this file before the build of an edge.
 //
 // While the folder INXT_SWITCHES has a file with the name of a mechanism, one function of the edge is replaced.
 
 import { registerHooks } from 'node:module'
 import { join } from 'node:path'
 
-/** Source file, function, and its replacement, which may call `real`. */
+/** Source file, function or method, and its replacement, which may call `real`. */
 const replacements = {
   names: ['services/names/fetch-names.ts', 'fetchNames', 'async () => new Map()'],
   coordinates: ['resolver/selection/distance-bands.ts', 'bandOf', '() => 0'],
@@ -15,6 +15,11 @@ const replacements = {
     'edge => real(edge, 100 * Math.random())',
   ],
   reputation: ['services/reputation/edge-scores.ts', 'shareOf', '() => 1'],
+  exclusion: [
+    'overlay/reputation/own-experience.ts',
+    'LocalEvidence.prototype.hasSentWrongData',
+    '() => false',
+  ],
   gossip: ['services/live-edges.ts', 'liveEdges', 'registered => registered.map(withPeer)'],
 } as const
 
@@ -25,10 +30,14 @@ function switchesFor(bundle: string, folder: string): string[] {
     const start = bundle.lastIndexOf(`\n// ${file}\n`)
     if (start < 0) return []
     // The bundler numbers functions of the same name.
-    const bundled = new RegExp(`function (${name}\\d*)\\(`).exec(bundle.slice(start))?.[1]
+    const bundled = name.includes('.')
+      ? name
+      : new RegExp(`function (${name}\\d*)\\(`).exec(bundle.slice(start))?.[1]
     if (bundled === undefined) throw new Error(`${file} no longer has the function ${name}`)
     const isOff = `process.getBuiltinModule('node:fs').existsSync(${JSON.stringify(join(folder, mechanism))})`
-    return `${bundled} = (real => (...input) => (${isOff} ? ${replacement} : real)(...input))(${bundled});`
+    return `${bundled} = (real => function (...input) {
+      return (${isOff} ? ${replacement} : real).apply(this, input)
+    })(${bundled});`
   })
 }
 

@@ -2,6 +2,7 @@
 // coordinates and reputation, and fetch content from the nearest holder, with fallback on gossip-detected failure.
 //
 // The test of each clause runs twice. It must fail when its mechanism is switched off (mission-switches.ts).
+// So must each experiment of the devnet (mission-experiments.ts).
 
 import assert from 'node:assert/strict'
 import { randomBytes } from 'node:crypto'
@@ -21,6 +22,7 @@ import { addPublisher, type Publisher, type Site } from './chaos/operators/publi
 import { visitAt } from './chaos/operators/visit.ts'
 import { until } from './harness/processes.ts'
 import { Browser, fetchSite, lookUp } from './harness/visitor.ts'
+import { describeExperiments } from './mission-experiments.ts'
 import type { Mechanism } from './mission-switches.ts'
 import { enterPrivateNetwork } from './private-network.ts'
 import { searchPath } from './tools.ts'
@@ -204,3 +206,5 @@ describe('seven edges in two regions', { skip: openNetworkMissing() }, () => {
     },
   )
 })
+
+describeExperiments()

@@ -11,8 +11,14 @@ const members = [1, 2, 3].map(number => {
 function status(serving: number[], alive = serving): EdgeView['status'] {
   return {
     serving: serving.map(number => `127.0.1.${number}`),
-    members: alive.map(number => ({ host: `127.0.1.${number}`, standing: 'alive' })),
-    content: { holds: [] },
+    members: alive.map(number => ({
+      host: `127.0.1.${number}`,
+      standing: 'alive',
+      rttMs: { predicted: null, measured: null },
+    })),
+    peer: '',
+    chain: { height: 0, healthy: true },
+    grid: { path: '' },
   }
 }
 

@@ -95,7 +95,7 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
   test('nearest holder: an edge fetches a site from the nearest edge that has it', async () => {
     const label = /^Ask .* for a new site$/
     const back = `Move edge ${await begin('Nearest holder', label)} back`
-    await expectObserved(back, /fetches it from edge \d/, /from the nearest holder/)
+    await expectObserved(back, /comes from edge \d/, /from the nearest holder/)
     await inspectWithPhone(page, 'experiment-holder')
     await undo(back, label, /short round trips again/)
   })

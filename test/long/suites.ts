@@ -183,10 +183,11 @@ export const suites: Readonly<Record<string, Suite>> = {
     covers: [...everyEdge, 'overlay', 'resolver'],
   },
   mission: {
-    summary: 'seven edges use the P-Grid, coordinates, reputation and gossip, each also switched off',
+    summary:
+      'seven edges and a devnet use the P-Grid, coordinates, reputation and gossip, each also switched off',
     command: 'test/mission.ts',
-    usualS: 850,
-    covers: ['content', 'overlay', 'registry-contract'],
+    usualS: 1150,
+    covers: ['cli/devnet', 'content', 'overlay', 'registry-contract'],
   },
   dashboard: {
     summary: 'owners, operators and colleagues use the dashboard in Chromium, on one server and on three',

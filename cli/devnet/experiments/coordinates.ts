@@ -7,7 +7,6 @@ import type { Experiment, Trial } from './trial.ts'
 export const farMs = 80
 
 export const isFar = (rttMs: number | undefined): boolean => rttMs !== undefined && rttMs >= farMs / 2
-const isNear = (rttMs: number | undefined): boolean => rttMs !== undefined && rttMs < farMs / 4
 
 export const coordinates: Experiment = {
   edgesMin: () => 3,
@@ -17,7 +16,7 @@ export const coordinates: Experiment = {
     const { name, edge } = trial
     trial.order({ inject: { kind: 'delay', delayMs: farMs, port: edge.overlayPort } })
     trial.announce(`${name} moves far away: its gossip takes ${farMs} ms longer`, 'warning')
-    await expectRoundTrip(trial, 'measured', isFar)
+    await expectRoundTrip(trial, 'measured', rttMs => rttMs >= farMs)
     await Promise.all([
       expectRoundTrip(trial, 'predicted', isFar),
       trial.expect(
@@ -33,9 +32,9 @@ export const coordinates: Experiment = {
   async undo(trial) {
     const { name, edge } = trial
     trial.announce(`${name} moves back`, 'plain')
-    await expectRoundTrip(trial, 'measured', isNear)
+    await expectRoundTrip(trial, 'measured', rttMs => rttMs < farMs / 4)
     await Promise.all([
-      expectRoundTrip(trial, 'predicted', isNear),
+      expectRoundTrip(trial, 'predicted', rttMs => !isFar(rttMs)),
       trial.expect(
         `DNS still prefers other edges to ${name}`,
         ({ others }) =>
@@ -50,13 +49,15 @@ export const coordinates: Experiment = {
 function expectRoundTrip(
   trial: Trial,
   kind: 'measured' | 'predicted',
-  isWanted: typeof isFar,
+  isWanted: (rttMs: number) => boolean,
 ): Promise<void> {
   const { name, edge } = trial
   const subject = kind === 'measured' ? 'the other edges measure' : 'their coordinates predict'
   return trial.expect(`${subject} no change of the round trip to ${name}`, ({ others }) => {
     const rttMs = roundTripTo(others, edge.address, kind)
-    return isWanted(rttMs) && `${subject} a round trip of ${Math.ceil(rttMs!)} ms to ${name}`
+    return (
+      rttMs !== undefined && isWanted(rttMs) && `${subject} a round trip of ${Math.ceil(rttMs)} ms to ${name}`
+    )
   })
 }
 

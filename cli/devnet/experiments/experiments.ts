@@ -49,7 +49,7 @@ export class Experiments implements AsyncDisposable {
 
   /** Whether further observations are needed. */
   get isWaiting(): boolean {
-    return this.#runs.values().some(({ ended }) => ended !== undefined)
+    return [...this.#runs.values()].some(({ ended }) => ended !== undefined)
   }
 
   describe(name: ExperimentName, views: readonly EdgeView[]): DevnetExperiment {
@@ -109,7 +109,7 @@ export class Experiments implements AsyncDisposable {
     if (serving.length < needed)
       return refused(`${needs}, so ${needed} edges must be in DNS, not ${serving.length}`)
     // The others still know of the last experiment on an edge, and may be slower to react to another one.
-    const wasUsed = (edge: number): number => Number(this.#runs.values().some(run => run.edge === edge))
+    const wasUsed = (edge: number): number => Number([...this.#runs.values()].some(run => run.edge === edge))
     const candidates = serving
       .filter(view => !isInUse(view.number) && isSuitable(view))
       .map(({ number }) => number)

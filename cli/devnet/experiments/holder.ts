@@ -69,29 +69,37 @@ async function visitNewVersion(trial: Trial, version: number, neighbour: number)
   const serving = others.filter(
     other => other.status && others.every(view => listsInDns(view, other.address)),
   )
-  if (serving.length < copies) trial.fail(`only ${serving.length} other edges are left to store the site`)
+  // An edge without the chain refuses uploads, and its copy would go to the next edge.
+  const storing = serving.filter(({ status }) => status!.chain.healthy)
+  if (storing.length < copies)
+    trial.fail(
+      `only ${storing.length} other edges can store the site; undo other experiments, and start all edges`,
+    )
   const peers = [peer, ...serving.map(({ status }) => status!.peer)]
+  const isStoring = (id: string): boolean => storing.some(({ status }) => status!.peer === id)
   const { host, path, bytes, holders } = await publishVersion(trial, {
     label,
-    through: serving.toSorted((a, b) => Number(b.number === neighbour) - Number(a.number === neighbour)),
+    through: storing.toSorted((a, b) => Number(b.number === neighbour) - Number(a.number === neighbour)),
     copies,
-    isWanted: root => !rendezvous(root, peers, copies).includes(peer),
+    isWanted: root => rendezvous(root, peers, copies).every(isStoring),
   })
   const holding = others.filter(({ address }) => holders.includes(address))
   let isNearest = false
   const check = async ({ own }: Sight) => {
+    if (own.status === undefined || own.candidates === undefined) return false
     const response = await requestPath(edge, host, path)
     if (!response?.body?.equals(bytes)) return false
     const subject = `version ${version} is at ${edgesText(holding)}`
-    const source = others.find(
-      ({ status }) => status && `${response.headers['cache-status']}`.includes(status.peer),
-    )
+    const supplier = own.candidates.find(({ peer }) => `${response.headers['cache-status']}`.includes(peer))
+    const source = others.find(({ address }) => address === supplier?.address)
     if (source === undefined) return `${subject}, but ${name} had it before the visit`
-    const rttMsOf = ({ address }: EdgeView): number => roundTripTo([own], address, 'measured') ?? Number.NaN
-    const [nearest, farthest] = [Math.min(...holding.map(rttMsOf)), Math.max(...holding.map(rttMsOf))]
-    isNearest = !isFar(rttMsOf(source) - nearest)
-    const distances = `${Math.ceil(rttMsOf(source))} ms away; the farthest is ${Math.ceil(farthest)} ms`
-    return `${subject}; ${name} fetches it from edge ${source.number} (${distances})`
+    const sourceMs = roundTripTo([own], source.address, 'measured')
+    if (sourceMs === undefined) return `${subject}; it comes from edge ${source.number}`
+    const rttsMs = holding.map(({ address }) => roundTripTo([own], address, 'measured') ?? sourceMs)
+    isNearest = !isFar(sourceMs - Math.min(...rttsMs))
+    const otherMs = isNearest ? Math.max(...rttsMs) : Math.min(...rttsMs)
+    const distances = `${Math.ceil(sourceMs)} ms away, not ${Math.ceil(otherMs)} ms`
+    return `${subject}; it comes from edge ${source.number} (${distances})`
   }
   await trial.expect(`${name} does not serve version ${version} of ${host}`, check)
   return isNearest

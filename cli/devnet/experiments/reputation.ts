@@ -76,7 +76,7 @@ function pardon(trial: Trial): Promise<void> {
     for (const other of others) trial.order({ pardon: peer }, other)
     return (
       others.every(hasForgotten) &&
-      `the devnet has made the others forget; a real network would exclude ${name} for ten minutes`
+      `the devnet has made the others forget; in a real network, that takes ten minutes`
     )
   })
 }
