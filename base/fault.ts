@@ -155,7 +155,10 @@ export const faultCodes = {
     'Another wallet with the same key cancelled or replaced the transaction.',
     'Check the recent transactions of the account. If this one is still missing, run the same command again.',
   ],
-  'input/invalid': ['The command cannot be run as given.', 'Add --help to the command to see its options.'],
+  'input/invalid': [
+    'The cause is in the arguments, or in what they name.',
+    'Add --help to the command to see its options.',
+  ],
   'input/declined': ['The action was not confirmed.', 'Answer y, or run the command with --yes.'],
   'access/denied': [
     'The edge did not accept the permission for this request.',

@@ -2,9 +2,10 @@ import assert from 'node:assert/strict'
 import { PassThrough } from 'node:stream'
 import { test } from 'node:test'
 import { startProgress } from './brief-progress.ts'
+import { printFailedSteps } from './failed-steps.ts'
 import { statusText } from './status-line.ts'
 
-test('a log gets notes, each failed step once, and no other step', async () => {
+test('a log gets notes, and each failed step once if the command fails', async () => {
   const stream = new PassThrough({ encoding: 'utf8' })
   using terminal = startProgress('Publishing shop', { json: false }, stream as unknown as NodeJS.WriteStream)
   await terminal.step('hashed', async () => {})
@@ -12,7 +13,9 @@ test('a log gets notes, each failed step once, and no other step', async () => {
   await terminal.step('tested', async rename => rename('note: not tested'))
   for (let attempt = 0; attempt < 2; attempt++)
     await assert.rejects(terminal.step('stored', () => Promise.reject(new Error())))
-  assert.equal(stream.read(), '  note a rule has no effect\n  note not tested\n  ✖ stored\n')
+  assert.equal(stream.read(), '  note a rule has no effect\n  note not tested\n')
+  printFailedSteps()
+  assert.equal(stream.read(), '  ✖ stored\n')
 })
 
 test('a narrow terminal keeps the percentage', () => {

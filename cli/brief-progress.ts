@@ -1,7 +1,9 @@
-// Shows the steps of a command on one line that disappears. Only notes and failed steps stay on the screen.
+// Shows the steps of a command on one line that disappears. Only notes stay on the screen, and the failed steps of a
+// command that fails.
 
 import { printableText } from '../base/text/printable-text.ts'
 import { createSteps, noteIn, type OnProgress } from '../client/operations/progress.ts'
+import { reportIfCommandFails } from './failed-steps.ts'
 import { canRedraw, type Status, showStatus, statusText } from './status-line.ts'
 import { createTerminal, printNote, quiet, type Terminal } from './terminal.ts'
 
@@ -25,17 +27,13 @@ export function startProgress(
   if (canRedraw(stream)) stack.use(showStatus(stream, status))
   else stack.use(setInterval(() => terminal.line(`  ${statusText(status, logColumns)}`), logIntervalMs))
   const running = new Map<number, Status>()
-  const failed = new Set<string>()
   const onProgress: OnProgress = ({ step, state, share, activity, ...event }) => {
     const title = printableText(event.title)
     const note = noteIn(title)
     if (state === 'running' && activity !== undefined) running.set(step, { title: activity, share })
     else running.delete(step)
     if (state === 'done' && note !== undefined) printNote(terminal, note)
-    if (state === 'failed' && !failed.has(title)) {
-      failed.add(title)
-      terminal.line(`  ${terminal.paint('red', '✖')} ${title}`)
-    }
+    if (state === 'failed') reportIfCommandFails(title, terminal)
     const newest = [...running.values()].at(-1)
     status.title = newest === undefined ? heading : `${heading}: ${newest.title}`
     status.share = newest?.share

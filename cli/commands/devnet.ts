@@ -13,6 +13,7 @@ import { lockFolder } from '../../base/io/folder-lock.ts'
 import { installPackage } from '../../base/io/optional-packages.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
 import { edgeReports } from '../../client/edges/status.ts'
+import { devnetHostingHint } from '../../client/hosting/devnet-hosting-hint.ts'
 import { devnetFolder } from '../../client/io/find-network.ts'
 import { rememberDevnet } from '../../client/io/network-list.ts'
 import { type Network, writeNetwork } from '../../client/network/network-profile.ts'
@@ -22,6 +23,7 @@ import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { compileContracts } from '../../registry-contract/io/deployment/compile.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { privateKeyOf } from '../../registry-contract/io/wallet/private-key.ts'
+import { testSuffix } from '../../services/domains/test-domains.ts'
 import { containerProblem } from '../../services/hosting/privileged/container-podman.ts'
 import { type Chain, startChain } from '../devnet/chain.ts'
 import { deployRegistry, replacementLine } from '../devnet/contracts.ts'
@@ -124,7 +126,7 @@ class DevnetStart {
       line(`  functions will not run: ${message}`),
     )
     const { addressesFile } = plan
-    await createAuthority(plan)
+    await createAuthority(plan, this.#terminal)
     const chain = await this.#openChain()
     const processes = await this.#startEdges()
     const { dnsPort, httpPort, httpsPort, overlayPort } = plan
@@ -133,7 +135,12 @@ class DevnetStart {
         return { number, address, dnsPort, httpPort, httpsPort, overlayPort, pid: processes.pidOf(number) }
       })
     const local = await serveOnLocalhost(plan.localhostPort, suffix, currentEdges())
-    if (local !== undefined) this.#stack.use(local)
+    this.#stack.use(local)
+    if (local.port !== plan.localhostPort)
+      printNote(
+        this.#terminal,
+        `port ${plan.localhostPort} is taken, so sites are at localhost:${local.port}`,
+      )
     const network: Network = {
       version: 1,
       suffix,
@@ -144,7 +151,7 @@ class DevnetStart {
       walletFile: resolve(plan.data, 'wallet.json'),
       edges: currentEdges(),
       chainPid: chain.pid(),
-      ...(local && { localhostPort: local.port }),
+      localhostPort: local.port,
     }
     await this.#terminal.step('every edge knows all others', () =>
       awaitMembership({
@@ -176,7 +183,7 @@ class DevnetStart {
       rename(
         resolver
           ? `local resolver at ${resolver.listeners.addresses[0]}`
-          : 'no local resolver: its port is taken',
+          : 'note: no local resolver, because its port is taken',
       )
     })
     return { network, dashboard: await this.#openDashboard(network, monitor) }
@@ -225,7 +232,9 @@ class DevnetStart {
 
   async #startEdges(): Promise<EdgeProcesses> {
     const plan = this.#plan
-    const hosting = { run: (await containerProblem()) === undefined ? 'on' : 'off' }
+    const problem = await containerProblem()
+    if (problem !== undefined) printNote(this.#terminal, `no applications: ${problem}. ${devnetHostingHint}`)
+    const hosting = { run: problem === undefined ? 'on' : 'off' }
     const processes = this.#stack.use(
       new EdgeProcesses(plan.members, (member, stopping) =>
         startEdge(member, {
@@ -255,9 +264,22 @@ class DevnetStart {
 }
 
 /** All edges share one certificate authority, so that there is only one root certificate to trust. */
-async function createAuthority({ authorityFolder: folder }: DevnetPlan): Promise<void> {
+async function createAuthority({ authorityFolder: folder }: DevnetPlan, terminal: Terminal): Promise<void> {
   const ownNames = ['localhost'] as const
-  await openLocalAuthority({ folder, suffixes: [suffix], ownNames, clock: realClock, serves: () => false })
+  const suffixes = [suffix, testSuffix]
+  const authority = await openLocalAuthority({
+    folder,
+    suffixes,
+    ownNames,
+    clock: realClock,
+    serves: () => false,
+  })
+  // Browsers may trust this root already, so only the user replaces it.
+  if (!authority.permits(testSuffix))
+    printNote(
+      terminal,
+      `for HTTPS on .${testSuffix} domains, delete the older authority in ${folder}, and start again`,
+    )
 }
 
 function settingsOf(plan: DevnetPlan, address: string): object {

@@ -16,7 +16,7 @@ import {
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { fundAccounts } from '../../registry-contract/io/wallet/mint-tokens.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { type DevnetPlan, publisherAccount } from './plan.ts'
 
 const one = 10n ** 18n

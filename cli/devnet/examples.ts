@@ -32,7 +32,7 @@ export async function createStarter(folder: string): Promise<void> {
 /** Faults of a publication. */
 export async function publishExamples(network: Network, terminal: Terminal, all: boolean): Promise<void> {
   const publish = (name: string): Promise<unknown> =>
-    terminal.step(`${name}.${network.suffix} is published`, () =>
+    terminal.step(`http://${name}.localhost:${network.localhostPort}/ is published`, () =>
       publishFolder({
         folder: join(sitesFolder, name),
         name,

@@ -17,7 +17,7 @@ test('shows the sites of a devnet below localhost, also when an edge is dead', a
   t.after(() => edge.close())
   const { port } = edge.address() as AddressInfo
   // Nothing listens on port 1.
-  const sites = (await serveOnLocalhost(0, 'inxt', [edgeAt(1), edgeAt(port)]))!
+  const sites = await serveOnLocalhost(port, 'inxt', [edgeAt(1), edgeAt(port)])
   t.after(() => sites[Symbol.asyncDispose]())
   const read = async (host: string): Promise<string> => {
     const headers = { host: `${host}:${sites.port}`, connection: 'close' }
@@ -29,5 +29,5 @@ test('shows the sites of a devnet below localhost, also when an edge is dead', a
   assert.equal(await read('bafy.ipfs.localhost'), `200 bafy.ipfs.inxt:${port} /a?b`)
   assert.match(await read('localhost'), /^404 .*NAME\.localhost/)
   assert.match(await read('mysite.example.org'), /^404/)
-  assert.equal(await serveOnLocalhost(port, 'inxt', []), undefined, 'the port is taken')
+  assert.notEqual(sites.port, port, 'the wanted port is taken')
 })

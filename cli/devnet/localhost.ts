@@ -19,17 +19,17 @@ export interface LocalSites extends AsyncDisposable {
 
 const hostPattern = /^((?:[a-z0-9-]+\.)+)localhost(?::\d+)?$/i
 
-/** Returns undefined if another program uses the port. */
+/** Takes a free port if another program uses `port`. */
 export async function serveOnLocalhost(
   port: number,
   suffix: string,
   edges: readonly NetworkEdge[],
-): Promise<LocalSites | undefined> {
+): Promise<LocalSites> {
   const server = http.createServer({ maxHeaderSize: relayedHeadBytesMax }, (incoming, response) => {
     const site = hostPattern.exec(incoming.headers.host ?? '')?.[1]
     if (site !== undefined) return forward(incoming, response, `${site}${suffix}`, edges)
     response.writeHead(404, { 'content-type': 'text/plain; charset=utf-8' })
-    response.end(`Sites of this devnet are at http://NAME.localhost:${port}/\n`)
+    response.end(`Sites of this devnet are at http://NAME.localhost:${incoming.socket.localPort}/\n`)
   })
   const upgraded = new Set<Duplex>()
   server.on('upgrade', (incoming, socket, head) => {
@@ -39,12 +39,8 @@ export async function serveOnLocalhost(
     const site = hostPattern.exec(incoming.headers.host ?? '')?.[1]
     tunnel(incoming, socket, `${site}${suffix}`, site === undefined ? [] : edges)
   })
-  try {
-    server.listen(port, '127.0.0.1')
-    await once(server, 'listening')
-  } catch {
-    return undefined
-  }
+  const listen = (at: number) => once(server.listen(at, '127.0.0.1'), 'listening')
+  await listen(port).catch(() => listen(0))
   return {
     port: (server.address() as { port: number }).port,
     async [Symbol.asyncDispose]() {

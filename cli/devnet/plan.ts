@@ -5,7 +5,7 @@
 
 import { join } from 'node:path'
 import { Fault } from '../../base/fault.ts'
-import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import type { Endpoint } from './ports.ts'
 
 export interface DevnetOptions {

@@ -11,7 +11,7 @@ import { readAddresses } from '../../registry-contract/io/deployment/read-contra
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { createEdgeTransactions } from '../../registry-contract/io/wallet/edge-transactions.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import type { DevnetPlan } from './plan.ts'
 
 /** An edge updates its entry itself, and tries again what the chain refuses here. */

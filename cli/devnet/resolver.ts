@@ -10,6 +10,7 @@ import type { Network } from '../../client/network/network-profile.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import { LocalResolver } from '../../local-resolver/io/local-resolver.ts'
 import { rootAnchors } from '../../local-resolver/recursive/trust-chain.ts'
+import { testSuffix } from '../../services/domains/test-domains.ts'
 import { resolverNetwork } from '../commands/resolver/network-options.ts'
 import { pageOf } from '../commands/resolver/resolver-page.ts'
 import type { DevnetPlan } from './plan.ts'
@@ -26,8 +27,9 @@ export async function startDevnetResolver(
   const log = createLog({ name: 'resolver', level: 'error' })
   try {
     const [listen, page] = [resolverPort, pagePort].map(port => listenAddressText({ address, port }))
+    const forward = network.edges.map(edge => `${testSuffix}=udp://${edge.address}:${edge.dnsPort}`)
     const running = await LocalResolver.start({
-      given: { listen: [listen!], page: page!, cacheMb },
+      given: { listen: [listen!], page: page!, cacheMb, forward },
       configurationFile: join(data, 'resolver', 'resolver.yaml'),
       roots: settingDefinitions['domains.roots'].default.split(','),
       serverPort: 53,

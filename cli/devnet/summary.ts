@@ -35,11 +35,15 @@ export function printGuide(
     ]),
   )
   if (dashboard !== undefined) {
-    line(`\n  Open the network, kill an edge, and watch the site stay up:`)
+    line(`\n  Open the network, kill an edge, and try the other experiments:`)
     line(`\n      ${paint(['bold', 'cyan'], `${dashboard}#network`)}`)
   }
   line('\n  In a second terminal, in this folder, you can publish a site, list the edges, and kill one:\n')
   for (const command of firstCommands(plan, network)) line(`      ${paint('cyan', command)}`)
+  if (commandName() !== 'inxt' && thisPlatform.hasSignals) {
+    line('\n  Hints and the manual call the program `inxt`. Give it that name there:\n')
+    line(`      ${paint('cyan', `alias inxt=${typedLine([typedLine(['node', process.argv[1]!])])}`)}`)
+  }
   line(`\n  Ctrl-C stops everything. The next start continues with the state in ${plan.data}.\n`)
 }
 
@@ -55,12 +59,16 @@ function firstCommands({ data, starterFolder }: DevnetPlan, { edges }: Network):
   ]
 }
 
-/** npm extends the PATH only for the programs that it starts, so a second terminal needs npx. */
+/** npm extends the PATH only for the programs that it starts, so a second terminal lacks those folders. */
+function isInstalled(): boolean {
+  const folders = (process.env['PATH'] ?? '').split(delimiter)
+  return folders.some(folder => !folder.includes('node_modules') && existsSync(join(folder, 'inxt')))
+}
+
+/** Never `npx inxt`, which outside the checkout would run whatever package has that name in the public registry. */
 function commandName(): string {
-  const { npm_lifecycle_event: script, PATH = '' } = process.env
-  if (script === 'start' || script === 'npx') return 'npx inxt'
-  const isInstalled = PATH.split(delimiter).some(folder => existsSync(join(folder, 'inxt')))
-  return isInstalled ? 'inxt' : `node ${pathArgument(process.argv[1]!)}`
+  const isOfCheckout = process.env['npm_lifecycle_event'] === 'start'
+  return isInstalled() && !isOfCheckout ? 'inxt' : `node ${pathArgument(process.argv[1]!)}`
 }
 
 function pathArgument(path: string): string {

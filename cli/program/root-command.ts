@@ -27,6 +27,10 @@ function throwUsageError(text: string, typed: readonly string[]): never {
       meaning: 'It is the earlier name of `inxt network deploy`, which needs --rpc and sets up contracts.',
       hint: 'To deploy a site, run `inxt publish FOLDER NAME`. For containers, run `inxt app deploy`.',
     })
+  if (typed[0] === 'start')
+    throw new Fault('input/invalid', "unknown command 'start'", {
+      hint: '`inxt devnet` starts a network on this machine, as `npm start` does.',
+    })
   throw new Fault('input/invalid', withoutKeys(what))
 }
 

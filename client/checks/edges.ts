@@ -25,7 +25,8 @@ const siteKinds = ['pages', 'errors']
 export const doctorHint = (address: string): string => `Run \`sudo inxt doctor\` on ${address}.`
 
 export function startHint(address: string, isDevnet: boolean): string {
-  if (isDevnet) return '`inxt devnet` starts its edges again.'
+  if (isDevnet)
+    return 'Press "Start" beside the edge on the page of the devnet. If the devnet has ended, run `inxt devnet`.'
   return (
     `Run \`sudo systemctl start inxt-edge\` on ${address}. If it runs, \`sudo inxt doctor\` there finds the cause. ` +
     'If it does not start, `journalctl -u inxt-edge` shows why.'

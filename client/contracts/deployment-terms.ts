@@ -11,7 +11,7 @@ import {
   type TokenSource,
 } from '../../registry-contract/deployment/parameters.ts'
 import { parseSale } from '../../registry-contract/deployment/sale-file.ts'
-import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 
 type Roles = { readonly [K in keyof Receivers]?: string }

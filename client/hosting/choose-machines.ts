@@ -3,7 +3,8 @@
 import { Fault } from '../../base/fault.ts'
 import { type Application, needsOf, sparesMax, volumesOf } from '../../services/hosting/application.ts'
 import { type Machine, misfit, type Needs } from '../../services/hosting/placement.ts'
-import type { Network } from '../network/network-profile.ts'
+import { isDevnet, type Network } from '../network/network-profile.ts'
+import { devnetHostingHint } from './devnet-hosting-hint.ts'
 import { readMachines } from './machines.ts'
 import type { Published } from './read-application.ts'
 
@@ -22,6 +23,11 @@ export async function findMachines(
   const all =
     found.length > 0 ? found : await readMachines(network, { processors: 0, memoryBytes: 0 }, near, true)
   if (all.length > 0) return all
+  if (isDevnet(network))
+    throw new Fault('app/failed', 'This devnet runs no applications.', {
+      meaning: 'It has printed the reason at its start.',
+      hint: devnetHostingHint,
+    })
   throw new Fault('app/failed', 'No server of this network runs applications.', {
     meaning: 'A server runs them only after its operator has turned that on.',
     hint: isPrivateNetwork

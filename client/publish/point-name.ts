@@ -21,7 +21,7 @@ import {
   registrationGas,
 } from '../../registry-contract/io/wallet/name-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { keyExpiry } from '../../registry-contract/names/key-expiry.ts'
 import type { Action } from '../../registry-contract/names/rights.ts'
 import { isPinSource } from '../../registry-contract/signed/pinning-key.ts'

@@ -39,6 +39,13 @@ export function localUrls(urls: readonly string[], { suffix, localhostPort }: Ne
   return [...new Set(local)]
 }
 
+/** Returns the form of an address that this machine can open. Only a devnet's own sites have another one. */
+export function openableAddress(address: string, network: Network): string {
+  const url = URL.parse(address)
+  const isOfSite = url?.protocol.startsWith('http') && url.hostname.endsWith(`.${network.suffix}`)
+  return (isOfSite && localUrls([address], network)[0]) || address
+}
+
 /** Returns the URL that a browser of this machine can open. */
 export function browserUrl(urls: readonly string[], network: Network): string | undefined {
   return localUrls(urls, network)[0] ?? bestUrl(safestUrls(urls))

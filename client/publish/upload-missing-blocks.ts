@@ -63,8 +63,8 @@ class Upload {
       try {
         return await this.#uploadExcept(earlier.blocks)
       } catch (error) {
-        // The edge has removed the earlier version meanwhile, or does not know the new name yet.
-        if (!isFault(error, 'content/missing') && !isFault(error, 'name/invalid')) throw error
+        // The edge has removed the earlier version meanwhile.
+        if (!isFault(error, 'content/missing')) throw error
       }
     }
     return this.#uploadExcept(new Set())
@@ -85,8 +85,12 @@ class Upload {
         ? 'nothing to upload: the edge has all blocks'
         : `uploaded ${missing.size} block${missing.size === 1 ? '' : 's'}`
     await this.#steps.bar({ title, activity: 'uploading' }, bytes, async advance => {
-      const isComplete = await sendBlocks(this.#edge, this.#call, this.#imported, missing, advance)
-      if (!isComplete) await callEdge(this.#edge, publisherApi.complete, this.#call)
+      const send = async (): Promise<void> => {
+        const isComplete = await sendBlocks(this.#edge, this.#call, this.#imported, missing, advance)
+        if (!isComplete) await callEdge(this.#edge, publisherApi.complete, this.#call)
+      }
+      // No question has shown yet that the edge knows the name.
+      await (isSmallChange ? this.#whenRegistered(send) : send())
     })
     return missing.size
   }

@@ -1,5 +1,6 @@
 // The hosts that an edge answers for: names, domains, their zones and their certificates, and who may see them.
 
+import { servesTestDomains } from '../../services/domains/test-domains.ts'
 import { serverHost } from '../../base/text/server-host.ts'
 import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
@@ -114,6 +115,7 @@ export async function openNaming(
   chain.builtIn?.checkDomains(domain => partners?.hosting.requireFree(domain))
   const certificates = await openCertificates(context, network, {
     isPrivate,
+    servesTestDomains: servesTestDomains(host),
     partners,
     mayBeTestRestore: host.mayBeTestRestore,
     challenges,

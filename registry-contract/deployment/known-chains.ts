@@ -32,6 +32,9 @@ const chains: ReadonlyMap<number, KnownChain> = new Map([
   [421_614, { ...arbitrum, name: 'arbitrum-sepolia', publicRpc: 'https://sepolia-rollup.arbitrum.io/rpc' }],
 ])
 
+/** The chain id of anvil and other development chains. */
+export const devnetChainId = 31_337
+
 export const publicChains: readonly (readonly [chainId: number, chain: KnownChain])[] = [...chains]
 
 /** Another chain is treated like Ethereum without the tag `finalized`. */

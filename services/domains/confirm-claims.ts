@@ -83,6 +83,12 @@ export function assumedDelegation(claim: ClaimEntry, { serversOf }: Confirmation
   return { kind: 'delegated', hosts, ttlS: serversTtlS, ds: undefined, owner: claim.owner, pending }
 }
 
+/** Returns what a parent zone says after the claimant has entered the name servers. */
+export function enteredDelegation(claim: ClaimEntry, { serversOf }: Confirmation): LookupResult {
+  const hosts = serversOf(claim).map(({ host, addresses }) => ({ name: parseName(host), addresses }))
+  return { kind: 'delegated', hosts, ttlS: serversTtlS, ds: [] }
+}
+
 /** A domain that is served already stays with its claim, so that a change to the pair never takes it offline. */
 function claimOfPair(
   { claims, served }: ClaimedDomain,

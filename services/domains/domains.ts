@@ -41,13 +41,20 @@ import type { DomainState } from './api/domain-states.ts'
 import { ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 import { ChangeRights } from './change-rights.ts'
 import { leadsToEdges } from './claimed-domains.ts'
-import { assumedDelegation, type ClaimedDomain, type Confirmation, confirmClaims } from './confirm-claims.ts'
+import {
+  assumedDelegation,
+  type ClaimedDomain,
+  type Confirmation,
+  confirmClaims,
+  enteredDelegation,
+} from './confirm-claims.ts'
 import { domainLimits } from './domain-limits.ts'
 import { DomainServers } from './domain-servers.ts'
 import { delegationStateOf, isOutdatedBy } from './domain-states.ts'
 import type { DomainSockets } from './io/domain-sockets.ts'
 import { readParentZone } from './parent-zone.ts'
 import { createServedDomains, type ServedDomains } from './served-domains.ts'
+import { isTestDomain, servesTestDomains } from './test-domains.ts'
 
 export interface Domains
   extends Omit<
@@ -147,11 +154,16 @@ export async function openDomains(
     const records = readParentZone({ zone, log: log?.hasZone ? log : undefined }, domain)
     return records && { ...records, claim, isDelegated: delegation.pending === undefined }
   }
+  const askParent = async (domain: string): Promise<LookupResult> => {
+    if (!isTestDomain(domain) || !servesTestDomains(host)) return lookup.find(domain)
+    const [claim] = claimsTo(registry.claims(), domain)
+    return claim === undefined ? { kind: 'undelegated' } : enteredDelegation(claim, confirmation)
+  }
   /** The parents of these domains name the edges. An unclear look-up changes nothing. */
   const atEdges = new Set<string>()
   const find = async (domain: string): Promise<Finding> => {
     const parent = parentOf(domain)
-    const found = parent?.isDelegated ? parent.finding : await lookup.find(domain)
+    const found = parent?.isDelegated ? parent.finding : await askParent(domain)
     if (parent?.isDelegated || leadsToEdges(found, suffix, confirmation.isEdge)) atEdges.add(domain)
     else if (found.kind !== 'unclear') atEdges.delete(domain)
     const claims = claimsTo(registry.claims(), domain)
@@ -225,7 +237,7 @@ export async function openDomains(
       running.queried(domain)
       const parent = isOfSuffix(domain) ? undefined : parentOf(domain)
       if (!parent?.isDelegated) {
-        const found = await lookup.find(domain)
+        const found = await askParent(domain)
         // The owner learns of the change now, and must not see the old state in the next command.
         if (isOutdatedBy(served.confirmedOf(domain)?.delegation, found)) running.hurry([domain])
         return found

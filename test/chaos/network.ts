@@ -28,7 +28,7 @@ import { devnetMnemonic, startAnvil } from '../../registry-contract/io/deploymen
 import { compileContracts } from '../../registry-contract/io/deployment/compile.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { writeWallet } from '../bed/network.ts'
 import { EdgeProcess } from '../harness/launcher.ts'

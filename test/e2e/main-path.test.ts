@@ -47,7 +47,7 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.equal(edges.length, 5)
     for (const edge of edges) assert(output.includes(edge.address), edge.address)
     assert.match(output.match(/https?:\S+(?=\n)/g)!.join(), /^http:[\d./]+:5390\/#network$/)
-    const commands = output.match(/(?<=^ {6})(?!http).*/gm)!
+    const commands = output.match(/(?<=^ {6})(?!http|alias ).*/gm)!
     assert.equal(commands.length, 3, output)
     assert.equal(commands[2], `kill -9 ${edges[4]!.pid}`)
   })

@@ -9,7 +9,7 @@ import type { OperationName } from '../../dashboard/server/operations/all-operat
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { devnetChainId } from '../../registry-contract/io/wallet/wallet-file.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { until } from '../harness/processes.ts'
 import { installWallet } from './browser-wallet.ts'
 import type { SharedDevnet } from './suite-devnet.ts'

@@ -14,6 +14,7 @@ import {
   setServiceState,
 } from '../../../client/discovery/registered-services.ts'
 import { addressOf, type OfferRequest } from '../../../client/discovery/registration-steps.ts'
+import { openableAddress } from '../../../client/publish/site-urls.ts'
 import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
 import type { Network } from '../../../client/network/network-profile.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
@@ -98,7 +99,10 @@ async function forward(
     onEdge: address => line(`  The edge ${address} forwards the requests for ${request.name} until Ctrl-C`),
     onOpen(service) {
       if (options.json) printJson(service)
-      for (const url of [service.secureUrl, service.url]) if (url) line(`  ${paint('cyan', url)}`)
+      const urls = [service.secureUrl, service.url].flatMap(url =>
+        url ? openableAddress(url, request.network) : [],
+      )
+      for (const url of new Set(urls)) line(`  ${paint('cyan', url)}`)
     },
   })
 }
@@ -147,7 +151,9 @@ function printServices(terminal: Terminal, services: readonly ServiceEntry[], ne
     services.map(service => [
       service.name,
       service.type,
-      addressOf(service, network),
+      isTunnelCheck(service.check)
+        ? openableAddress(addressOf(service, network), network)
+        : addressOf(service, network),
       machineText(service),
       terminal.paint(colours[service.state] ?? 'dim', service.state),
       timeText(service.expiresAt),

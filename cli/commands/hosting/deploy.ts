@@ -9,7 +9,9 @@ import {
 } from '../../../client/hosting/deploy-application.ts'
 import { readProject } from '../../../client/hosting/project.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
+import type { Network } from '../../../client/network/network-profile.ts'
 import { labelOf } from '../../../client/operations/signed-request.ts'
+import { openableAddress } from '../../../client/publish/site-urls.ts'
 import { createTerminal, printJson, printNote, printWarning, quiet, type Terminal } from '../../terminal.ts'
 import { exceptionsOf } from '../publish/gate-options.ts'
 import { type PublishingOptions, sessionOptions } from '../publish/publication-options.ts'
@@ -37,16 +39,18 @@ export async function appDeploy(file: string, name: string, options: DeployOptio
     onRemark: (kind, text) => (kind === 'warning' ? printWarning(text) : printNote(terminal, text)),
   })
   if (options.json) return printJson(deployed)
-  printRunning(terminal, deployed)
+  printRunning(terminal, deployed, network)
 }
 
 export function printRunning(
   terminal: Terminal,
   { name, url, machines, entrances }: RunningApplication & Partial<DeployedApplication>,
+  network: Network,
 ): void {
+  const link = (address: string): string => terminal.paint('cyan', openableAddress(address, network))
   terminal.line(`\n  ${name} runs on ${machines.join(', ')}`)
-  if (entrances === undefined) terminal.line(`  ${terminal.paint('cyan', url)}`)
+  if (entrances === undefined) terminal.line(`  ${link(url)}`)
   for (const { url, service, port } of entrances ?? [])
-    terminal.line(`  ${terminal.paint('cyan', url)}  ${service ? `${service}:` : 'port '}${port}`)
+    terminal.line(`  ${link(url)}  ${service ? `${service}:` : 'port '}${port}`)
   terminal.line(`  A site forwards requests to it with a line in _redirects: /api/* app:${name}\n`)
 }

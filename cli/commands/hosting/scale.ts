@@ -12,5 +12,5 @@ export async function appScale(name: string, count: number, options: PublishingO
   const terminal = options.json ? quiet : createTerminal()
   const running = await scaleApplication({ ...sessionOptions(options, network, terminal), site: name, count })
   if (options.json) printJson(running)
-  else printRunning(terminal, running)
+  else printRunning(terminal, running, network)
 }

@@ -7,6 +7,7 @@ import { printableText } from '../../../base/text/printable-text.ts'
 import { readApplication, urlOf } from '../../../client/hosting/read-application.ts'
 import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
+import { openableAddress } from '../../../client/publish/site-urls.ts'
 import type { ApplicationResponse } from '../../../services/hosting/api.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 
@@ -31,7 +32,7 @@ export async function appStatus(name: string, options: NetworkOptions & { json: 
     terminal.line(`\n  It would not survive the loss of its machine: ${printableText(takeover.why)}.`)
   const hint = lostMachinesHint(name, application)
   if (hint !== undefined) terminal.line(`\n  ${hint.join('\n  ')}`)
-  terminal.line(`\n  ${terminal.paint('cyan', urlOf(network, name))}\n`)
+  terminal.line(`\n  ${terminal.paint('cyan', openableAddress(urlOf(network, name), network))}\n`)
 }
 
 export function summaryOf({

@@ -52,9 +52,9 @@ export function sessionOptions(
 }
 
 export function printAddresses(terminal: Terminal, urls: readonly string[], network: Network): void {
-  for (const url of localUrls(urls, network))
-    terminal.line(`  ${terminal.paint('cyan', url)}  in a browser of this machine`)
-  for (const url of safestUrls(urls)) terminal.line(`  ${terminal.paint('cyan', url)}`)
+  const local = localUrls(urls, network)
+  for (const url of local.length > 0 ? local : safestUrls(urls))
+    terminal.line(`  ${terminal.paint('cyan', url)}`)
 }
 
 /** Formats a time in the local time zone. */

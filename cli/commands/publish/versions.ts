@@ -183,15 +183,17 @@ export async function history(
         i === 0 ? 'live' : `${i}`,
         timeText(at),
         `${block}`,
-        cid ?? follows ?? 'no site',
-        byName,
+        cid?.slice(-8) ?? follows ?? 'no site',
+        byName.replace(/^(0x\w{4})\w{32}(\w{4})$/, '$1…$2'),
         address(url),
         bytes === null ? '' : sizeText(bytes),
         isRollback ? `restored ${texts[i]}`.trim() : texts[i]!,
       ]),
     )
     if (versions.slice(1).some(({ cid }) => cid))
-      terminal.line(`\n  \`inxt rollback ${name}\` goes back one version, or to a number or a CID`)
+      terminal.line(
+        `\n  \`inxt rollback ${name}\` goes back one version, or to the number or version that you add`,
+      )
   }
   if (previews.length > 0) {
     terminal.line()

@@ -28,6 +28,7 @@ import {
 import { rootAnchors } from '../../../local-resolver/recursive/trust-chain.ts'
 import { settingsIn } from '../../../local-resolver/resolver-settings.ts'
 import { nameText, rootName } from '../../../resolver/wire/name.ts'
+import { portsBesideDevnet } from './beside-devnet.ts'
 import { listTextWithoutKey } from './list-text.ts'
 import { pageOf } from './resolver-page.ts'
 
@@ -74,19 +75,21 @@ export async function resolver(options: ResolverOptions): Promise<void> {
   const network = await networkFor(options, log, stack)
   const { rootHints, trustAnchor, serverPort } = options
   const configurationFile = resolve(options.config ?? join(settingsFolder(), 'resolver.yaml'))
-  const running = stack.use(
-    await LocalResolver.start({
+  const roots =
+    rootHints === undefined
+      ? settingDefinitions['domains.roots'].default.split(',')
+      : await readForSetting('--root-hints', () => readRootHints(rootHints))
+  const anchors =
+    trustAnchor === undefined
+      ? rootAnchors
+      : await readForSetting('--trust-anchor', () => readTrustAnchors(trustAnchor))
+  const startWith = (options: ResolverOptions) =>
+    LocalResolver.start({
       given: settingsIn(options),
       configurationFile,
-      roots:
-        rootHints === undefined
-          ? settingDefinitions['domains.roots'].default.split(',')
-          : await readForSetting('--root-hints', () => readRootHints(rootHints)),
+      roots,
       serverPort,
-      anchors:
-        trustAnchor === undefined
-          ? rootAnchors
-          : await readForSetting('--trust-anchor', () => readTrustAnchors(trustAnchor)),
+      anchors,
       network,
       gateway: gatewayAddress(options),
       folder: resolverFolder(options),
@@ -94,8 +97,12 @@ export async function resolver(options: ResolverOptions): Promise<void> {
       pageOf,
       secretFolder: cacheFolder(),
       log,
-    }).catch(withHint),
-  )
+    })
+  const startBesideDevnet = async (error: unknown) => {
+    const ports = await portsBesideDevnet(error, { network, given: settingsIn(options), configurationFile })
+    return startWith({ ...options, ...ports })
+  }
+  const running = stack.use(await startWith(options).catch(startBesideDevnet).catch(withHint))
   const { listeners, settings } = running
   const forwards = forwardRules(settings.forward)
   if (network !== undefined) {
@@ -137,11 +144,10 @@ export async function resolver(options: ResolverOptions): Promise<void> {
   await stopped
 }
 
-/** A devnet has a resolver of its own at the default address. */
 function withHint(error: unknown): never {
   if (!isFault(error, 'net/port-taken')) throw error
   throw new Fault('net/port-taken', error.message, {
-    hint: 'A resolver may already be running, for example that of `inxt devnet`. Choose another address with --listen.',
+    hint: 'A resolver may already be running. Choose another address with --listen.',
     cause: error,
   })
 }

@@ -17,9 +17,11 @@ interface WhyOptions extends NetworkOptions {
 type Candidate = WhyResponse['candidates'][number]
 
 /** Faults: input/invalid for the name or the client, net/unreachable if no edge answers. */
-export async function why(name: string, options: WhyOptions): Promise<void> {
+export async function why(typed: string, options: WhyOptions): Promise<void> {
   const { client, json } = options
-  const { edges } = await findEdges(options)
+  const { edges, suffix } = await findEdges(options)
+  const host = typed.includes('://') ? (URL.parse(typed)?.hostname ?? typed) : typed
+  const name = host.replace(/\.localhost$/, `.${suffix}`)
   const asked = options.edge === undefined ? edges : [edgeByOption(edges, options.edge)]
   const { edge, answer } = await explainAnswer({ network: { edges: asked }, name, client })
   if (json) return printJson({ edge: edge.address, ...answer })

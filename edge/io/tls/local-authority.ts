@@ -39,6 +39,8 @@ export interface LocalAuthorityOptions {
 export interface LocalAuthority extends Certificates {
   /** PEM of the root. */
   readonly root: string
+  /** Whether the name constraints of the root have this suffix. A root from an earlier start may lack it. */
+  permits(suffix: string): boolean
 }
 
 const dayMs = 24 * 60 * 60 * 1000
@@ -50,6 +52,7 @@ const renewDays = 60
 const leavesMax = 256
 /** Allows for clocks that differ. */
 const backdateMs = 60 * 60 * 1000
+const nameConstraintsId = '2.5.29.30'
 
 interface Root {
   readonly certificate: x509.X509Certificate
@@ -79,6 +82,10 @@ export async function openLocalAuthority(options: LocalAuthorityOptions): Promis
     suffixes.some(suffix => isWithinDomain(name, suffix)) || ownNames.includes(name)
   return {
     root: pemOf(root),
+    permits(suffix) {
+      const constraints = root.certificate.getExtension(nameConstraintsId)
+      return constraints === null || Buffer.from(constraints.value).includes(dnsName(suffix))
+    },
     find(serverName) {
       if (serverName === undefined) return certificateFor(ownNames)
       return isAllowed(serverName) && serves(serverName) ? certificateFor([serverName]) : undefined
@@ -131,7 +138,7 @@ async function createRoot(suffixes: readonly string[], now: number): Promise<Roo
     extensions: [
       new x509.BasicConstraintsExtension(true, 0, true),
       new x509.KeyUsagesExtension(x509.KeyUsageFlags.keyCertSign | x509.KeyUsageFlags.cRLSign, true),
-      new x509.Extension('2.5.29.30', true, nameConstraints([...suffixes, 'localhost'])),
+      new x509.Extension(nameConstraintsId, true, nameConstraints([...suffixes, 'localhost'])),
       await x509.SubjectKeyIdentifierExtension.create(keys.publicKey),
     ],
   })
@@ -168,16 +175,18 @@ async function createLeaf(
   return { chain: certificate.toString('pem'), key: await keyPem(keys) }
 }
 
+function wrap(tag: number, content: Buffer): Buffer {
+  const { length } = content
+  // X.690 §8.1.3: a length above 127 follows the number of its octets.
+  const octets = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length]
+  return Buffer.concat([Buffer.from([tag, ...octets]), content])
+}
+
+const dnsName = (name: string): Buffer => wrap(0x82, Buffer.from(name, 'latin1'))
+
 /** `permittedSubtrees` of these names and of 127.0.0.0/8, in DER. */
 function nameConstraints(names: readonly string[]): Uint8Array<ArrayBuffer> {
-  const wrap = (tag: number, content: Buffer): Buffer => {
-    const { length } = content
-    // X.690 §8.1.3: a length above 127 follows the number of its octets.
-    const octets = length < 0x80 ? [length] : length < 0x100 ? [0x81, length] : [0x82, length >> 8, length]
-    return Buffer.concat([Buffer.from([tag, ...octets]), content])
-  }
-  const dns = names.map(name => wrap(0x82, Buffer.from(name, 'latin1')))
   const loopback = wrap(0x87, Buffer.from([127, 0, 0, 0, 255, 0, 0, 0]))
-  const subtrees = [...dns, loopback].map(base => wrap(0x30, base))
+  const subtrees = [...names.map(dnsName), loopback].map(base => wrap(0x30, base))
   return Uint8Array.from(wrap(0x30, wrap(0xa0, Buffer.concat(subtrees))))
 }

@@ -9,7 +9,7 @@ import { id } from 'ethers/hash'
 import { childNode } from '../../names/label.ts'
 import { createRpc } from '../json-rpc.ts'
 import { createWallet, type Wallet } from '../wallet/wallet.ts'
-import { devnetChainId } from '../wallet/wallet-file.ts'
+import { devnetChainId } from '../../deployment/known-chains.ts'
 import { devnetMnemonic, startAnvil } from './anvil.ts'
 
 interface Artifact {

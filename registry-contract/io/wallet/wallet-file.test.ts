@@ -5,7 +5,8 @@ import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isFault } from '../../../base/fault.ts'
 import { createKeystore } from './keystore.ts'
-import { devnetChainId, readWalletAddress, readWalletKey } from './wallet-file.ts'
+import { devnetChainId } from '../../deployment/known-chains.ts'
+import { readWalletAddress, readWalletKey } from './wallet-file.ts'
 
 const privateKey = `0x${'11'.repeat(32)}`
 const noPrompt = (): Promise<string> => assert.fail('no passphrase is needed')

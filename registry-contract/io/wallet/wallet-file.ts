@@ -8,13 +8,10 @@ import { join } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { fromEnvironment, keyVariable, settingsFolder } from '../../../base/io/environment-variables.ts'
 import { fileLimits, readTextFile } from '../../../base/io/file.ts'
-import { isPrivateNetwork } from '../../deployment/known-chains.ts'
+import { devnetChainId, isPrivateNetwork } from '../../deployment/known-chains.ts'
 import type { KeyToken } from '../../signed/key-token.ts'
 import { openKeystore, parseKeystore } from './keystore.ts'
 import type { WalletKey } from './wallet.ts'
-
-/** The chain id of anvil and other development chains. */
-export const devnetChainId = 31_337
 
 const hint = 'Specify a wallet with --wallet, or create one with `inxt wallet new`.'
 

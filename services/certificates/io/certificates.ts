@@ -21,6 +21,7 @@ import type { Certificates } from '../../../edge/tls/certificate-source.ts'
 import type { Zone } from '../../../resolver/zone/zone.ts'
 import type { Domains } from '../../domains/domains.ts'
 import type { Proposal, SwitchedHost } from '../../domains/switched-hosts.ts'
+import { isTestDomain, testSuffix } from '../../domains/test-domains.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import type { End } from '../../health/warnings.ts'
 import type { LiveEdge } from '../../live-edges.ts'
@@ -43,6 +44,7 @@ import { openCertificateOffers } from './open-certificate-offers.ts'
 
 export interface CertificateSources {
   readonly isPrivate: boolean
+  readonly servesTestDomains?: boolean
   readonly mayBeTestRestore: () => boolean
   readonly challenges: ChallengeTable
   readonly partners?: PartnerOrders | undefined
@@ -86,8 +88,10 @@ export async function openCertificates(
     case 'local':
       return openLocal(
         context,
+        sources.servesTestDomains ? [suffix, testSuffix] : [suffix],
         host =>
           host === suffix ||
+          (sources.servesTestDomains && isTestDomain(host) && domains.labelOf(host) !== undefined) ||
           carriersOf(host).length > 0 ||
           // Visitors of a site that is offline get a page that says so.
           network.name(labelBelow(suffix, host) ?? '') !== undefined ||
@@ -114,6 +118,7 @@ export async function openCertificates(
 /** The local authority is created for the first handshake, because its library takes memory. */
 function openLocal(
   { settings, folder, log }: EdgeContext,
+  suffixes: readonly string[],
   serves: (host: string) => boolean,
 ): CertificatePart {
   const rootFolder = settings['certificates.localFolder'] || join(folder, 'authority')
@@ -125,7 +130,7 @@ function openLocal(
     return openLocalAuthority({
       folder: rootFolder,
       log,
-      suffixes: [settings['edge.suffix']],
+      suffixes,
       ownNames: [settings['edge.address']],
       clock: realClock,
       clockHistory: realClockHistory,
