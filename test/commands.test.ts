@@ -134,7 +134,7 @@ const mentions = tracked
 
 test('the program accepts every inxt command in the documentation', () => {
   const commands = mentions.flatMap(one => {
-    const words = /^(?:\$ )?(?:npx )?inxt ([a-z].*?)(?: \| (?:jq .*|[a-z]+))?$/.exec(one.text)?.[1]
+    const words = /^(?:\$ )?inxt ([a-z].*?)(?: \| (?:jq .*|[a-z]+))?$/.exec(one.text)?.[1]
     return words === undefined || words.includes('${')
       ? []
       : [{ ...one, words: words.match(/"[^"]*"|'[^']*'|\S+/g)! }]
@@ -190,7 +190,7 @@ function messagesIn(path: string): string[] {
 /** Finds commands in backquotes, after a colon or `sudo`, and in lines that are indented or have an option. */
 function commandsIn(message: string): string[][] {
   const found = message.matchAll(
-    /(?:`|: +|sudo |npx |\| |&& |^ +|^(?=.* --))inxt ([a-z].*?)(?=`|[.,;:](?: |$)| [|<#&] | &&| \(|\)| {2}|$)/gm,
+    /(?:`|: +|sudo |\| |&& |^ +|^(?=.* --))inxt ([a-z].*?)(?=`|[.,;:](?: |$)| [|<#&] | &&| \(|\)| {2}|$)/gm,
   )
   return Array.from(
     found,

@@ -6,6 +6,7 @@
 
 import { isFault } from '../../base/fault.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { deploymentPresets } from '../../registry-contract/deployment/parameters.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import type { Artifacts } from '../../registry-contract/io/deployment/compile.ts'
@@ -16,7 +17,6 @@ import {
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { fundAccounts } from '../../registry-contract/io/wallet/mint-tokens.ts'
 import { createWallet, type Wallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { type DevnetPlan, publisherAccount } from './plan.ts'
 
 const one = 10n ** 18n

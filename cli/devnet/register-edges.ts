@@ -6,12 +6,12 @@ import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
 import { isFault } from '../../base/fault.ts'
 import { openIdentity } from '../../overlay/io/identity.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { devnetMnemonic } from '../../registry-contract/io/deployment/anvil.ts'
 import { readAddresses } from '../../registry-contract/io/deployment/read-contract-addresses.ts'
 import { createRpc } from '../../registry-contract/io/json-rpc.ts'
 import { createEdgeTransactions } from '../../registry-contract/io/wallet/edge-transactions.ts'
 import { createWallet } from '../../registry-contract/io/wallet/wallet.ts'
-import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import type { DevnetPlan } from './plan.ts'
 
 /** An edge updates its entry itself, and tries again what the chain refuses here. */

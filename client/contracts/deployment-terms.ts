@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { readJson } from '../../base/io/file.ts'
+import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import {
   deploymentPresets,
   type Parameters,
@@ -11,7 +12,6 @@ import {
   type TokenSource,
 } from '../../registry-contract/deployment/parameters.ts'
 import { parseSale } from '../../registry-contract/deployment/sale-file.ts'
-import { devnetChainId } from '../../registry-contract/deployment/known-chains.ts'
 import { requireAddress } from '../wallet/parse-address.ts'
 
 type Roles = { readonly [K in keyof Receivers]?: string }

@@ -1,6 +1,5 @@
 // The hosts that an edge answers for: names, domains, their zones and their certificates, and who may see them.
 
-import { servesTestDomains } from '../../services/domains/test-domains.ts'
 import { serverHost } from '../../base/text/server-host.ts'
 import { siteOfVersionHost } from '../../edge/sites/version-hosts.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
@@ -13,6 +12,7 @@ import { type CertificatePart, openCertificates } from '../../services/certifica
 import { DomainZones } from '../../services/domains/domain-zones.ts'
 import { type Domains, openDomains } from '../../services/domains/domains.ts'
 import { openDomainSockets } from '../../services/domains/io/domain-sockets.ts'
+import { servesTestDomains } from '../../services/domains/test-domains.ts'
 import type { ServiceContext } from '../../services/edge-context.ts'
 import type { Partners } from '../../services/partners/partners.ts'
 import type { TeamPrivacy } from '../../services/privacy/team-privacy.ts'

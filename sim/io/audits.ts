@@ -4,11 +4,11 @@
 
 import { simulateAudit } from '../trust/audits.ts'
 import { flag, readOptions, whole } from './options.ts'
-import { printJson } from './output.ts'
+import { printConclusion, printJson } from './output.ts'
 
 export const usage = 'npm run sim -- audits [--seeds <count>] [--json]'
 
-const lazyShares = [0, 0.3, 0.6]
+const lazyShares = [0, 0.3, 0.6] as const
 
 export function run(args: readonly string[]): void {
   const { seeds: count, json } = readOptions(args, { seeds: whole(100, 1, 10_000), json: flag })
@@ -31,6 +31,19 @@ export function run(args: readonly string[]): void {
   )
   const head = 'accused edge  auditors copy  commitments  excluded   after  records  bytes'
   process.stdout.write(`means of ${count} seeds\n${head}\n${lines.join('\n')}\n`)
+  const excluded = (lazyShare: number, hasCommitments: boolean): string => {
+    const [honest, lying] = rows.filter(
+      row => row.lazyShare === lazyShare && row.hasCommitments === hasCommitments,
+    )
+    const [ofLying, ofHonest] = [lying!, honest!].map(row => row.excludedPercent.toFixed(0))
+    return `${ofLying} % of the lying edges and ${ofHonest} % of the honest ones`
+  }
+  const [, minority, majority] = lazyShares
+  printConclusion(
+    `If a minority of the auditors copies results, audits with commitments exclude ${excluded(minority, true)}. ` +
+      `Without commitments, they exclude ${excluded(minority, false)}. If a majority copies, even audits with ` +
+      `commitments exclude ${excluded(majority, true)}.`,
+  )
 }
 
 function rowOf(scenario: Parameters<typeof simulateAudit>[0], count: number) {

@@ -4,11 +4,11 @@
 // measured them.
 
 import { Fault } from '../../base/fault.ts'
-import { type Choice, chooseFor, methods } from '../coordinates/clients.ts'
+import { type Choice, chooseFor, type Method, methods } from '../coordinates/clients.ts'
 import { meanOfEach } from '../scenario.ts'
 import { matrixOf } from './coordinates.ts'
 import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
-import { printJson } from './output.ts'
+import { printConclusion, printJson } from './output.ts'
 
 export const usage =
   'npm run sim -- clients [--matrix FILE] [--edges 16] [--liars 0] [--seed <first>] [--seeds <count>] [--json]'
@@ -42,6 +42,13 @@ export function run(args: readonly string[]): void {
   for (const { observers, methods } of figures)
     for (const { method, ...choice } of methods)
       process.stdout.write(`${`${observers} of ${edgeCount}, ${method}`.padEnd(28)}  ${rowOf(choice)}\n`)
+  const last = figures.at(-1)!
+  const good = (wanted: Method): string =>
+    `${(100 * last.methods.find(({ method }) => method === wanted)!.good).toFixed(0)} %`
+  printConclusion(
+    `After ${last.observers} edges have measured them, coordinates send ${good('fit')} of the clients to an edge ` +
+      `within 10 ms of the best one. The edge that they happened to ask is that near for ${good('queried edge')}.`,
+  )
 }
 
 function rowOf({ good, best, medianMs, p90Ms }: Choice): string {

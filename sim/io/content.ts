@@ -4,6 +4,7 @@
 import { readWithFaults } from '../content/chaos.ts'
 import { boundMs, coldStart, type Preparation } from '../content/cold-start.ts'
 import { readOptions, whole } from './options.ts'
+import { printConclusion } from './output.ts'
 
 export const usage = 'npm run sim -- content [--seeds <count>]'
 const variants: readonly (readonly [name: string, preparation: Preparation])[] = [
@@ -45,5 +46,9 @@ export async function run(args: readonly string[]): Promise<void> {
   console.log(
     `${seeds} reads with faults: no wrong byte, ${mismatches} false blocks, ` +
       `${perBlock} requests per block, ${longestMs} ms at most`,
+  )
+  printConclusion(
+    `An edge that lacks a large file sends its first byte after ${firstByteMs.toFixed(0)} ms if the nearest holder is ` +
+      `${large.rttMs} ms away. Hashes exposed ${mismatches} false blocks, and no wrong byte reached a reader.`,
   )
 }

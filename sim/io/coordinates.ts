@@ -18,7 +18,7 @@ import { type Matrix, parseMatrix, syntheticMatrix } from '../coordinates/matrix
 import { meanOfEach } from '../scenario.ts'
 import { matrixPath } from './measured-matrices.ts'
 import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
-import { printJson } from './output.ts'
+import { printConclusion, printJson } from './output.ts'
 
 export const usage =
   'npm run sim -- coordinates [--matrix FILE] [--seed <first>] [--seeds <count>] [--full] [--json]'
@@ -89,7 +89,10 @@ const reference: { readonly [name: string]: string } = {
 function print(matrix: Matrix, seeds: readonly number[], isFull: boolean): void {
   const small = isFull || matrix.size <= partMax ? matrix : matrix.part([...Array(partMax).keys()])
   const mean = (simulate: (seed: number) => Row): Row => meanOfEach(seeds.map(simulate))
-  process.stdout.write(`${matrix.name}: ${matrix.size} peers; means of seeds ${seeds.join(', ')}\n\n`)
+  process.stdout.write(`${matrix.name}: ${matrix.size} peers; means of seeds ${seeds.join(', ')}\n`)
+  console.log(
+    'Relative errors: median, 90th percentile, and median below 50 ms. hit20: picks the nearest of 20.',
+  )
   const rows = Object.entries(reference).map(([name, figures], i) => {
     const simulate = Object.values(systems)[i]!
     return [name, mean(seed => simulate(matrix, seed)), figures] as const
@@ -112,6 +115,13 @@ function print(matrix: Matrix, seeds: readonly number[], isFull: boolean): void 
       ['12 peers', mean(seed => smallNetwork(matrix, seed, 12)), '.15'],
     ])
   printSteadiness(small, seeds[0]!)
+  const [vivaldi, product] = [rows[0]![1], rows.at(-1)![1]]
+  const percent = (share: number): string => `${(100 * share).toFixed(0)} %`
+  printConclusion(
+    `INXT's coordinates predict round trips with a median error of ${percent(product.median)}, and pick the nearest ` +
+      `of 20 edges in ${percent(product.hit20)} of the cases. Vivaldi, the usual algorithm, has ` +
+      `${percent(vivaldi.median)} and ${percent(vivaldi.hit20)}.`,
+  )
 }
 
 function printSteadiness(matrix: Matrix, seed: number): void {
@@ -137,5 +147,5 @@ function section(title: string, rows: readonly (readonly [name: string, row: Row
     return `  ${name.padEnd(width)}  ${figures.join('  ')}  ${row.samples.toFixed(0).padStart(7)}  ${note}`
   })
   const head = `  ${''.padEnd(width)}  median   p90    <50ms  hit20  samples  reference`
-  process.stdout.write(`${title}\n${head}\n${lines.join('\n')}\n\n`)
+  process.stdout.write(`\n${title}\n${head}\n${lines.join('\n')}\n`)
 }

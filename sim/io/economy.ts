@@ -7,7 +7,7 @@ import { deploymentPresets } from '../../registry-contract/deployment/parameters
 import { startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
 import { Economy, type Outcome, styles, timings } from '../economy/attacks.ts'
 import { flag, readOptions, whole } from './options.ts'
-import { printJson } from './output.ts'
+import { aligned, printConclusion, printJson } from './output.ts'
 
 export const usage = 'npm run sim -- economy [--deposit <inxt>] [--seed <number>] [--json]'
 
@@ -36,16 +36,32 @@ export async function run(args: readonly string[]): Promise<void> {
     }
   const gainInxt = Math.max(...best.map(outcome => outcome.gainInxt))
   if (values.json) return void printJson({ gainInxt, best })
-  console.table(
-    best.map(({ takenInxt, capsInxt, costInxt, gainInxt, ...attack }) => {
-      const amounts = Object.entries({ capsInxt, takenInxt, costInxt, gainInxt })
-      return {
-        ...attack,
-        ...Object.fromEntries(amounts.map(([name, amount]) => [name, Number(amount.toFixed(1))])),
-      }
-    }),
+  const heads = [
+    'honest edges',
+    'attacker registers',
+    'edges',
+    'networks',
+    'allowed',
+    'bills',
+    'caps',
+    'taken',
+    'cost',
+    'gain',
+  ]
+  console.log(`The best attack in each situation; INXT in 30 days, from a deposit of ${values.deposit}`)
+  console.log(aligned([heads, ...best.map(cellsOf)]))
+  const fruitless = best.filter(({ takenInxt }) => takenInxt === 0).length
+  const isCapped = best.every(({ takenInxt, capsInxt }) => takenInxt <= capsInxt)
+  printConclusion(
+    `Traffic cannot be proved, so edges that the owner has allowed gain up to ${gainInxt.toFixed(1)} of ` +
+      `${values.deposit} INXT without serving anything. They took ${isCapped ? 'no more' : 'more'} than the caps ` +
+      `that the owner had set, and nothing in ${fruitless} of the ${best.length} situations.`,
   )
-  console.log(
-    `The best attack gains ${gainInxt.toFixed(1)} INXT in 30 days, from a deposit of ${values.deposit}.`,
-  )
+}
+
+function cellsOf(outcome: Outcome): string[] {
+  const { honestEdges, registered, edges, networks, allowedEdges, bills } = outcome
+  const amounts = [outcome.capsInxt, outcome.takenInxt, outcome.costInxt, outcome.gainInxt]
+  const attack = [honestEdges, registered, edges, networks, allowedEdges, bills]
+  return [...attack.map(String), ...amounts.map(amount => amount.toFixed(1))]
 }

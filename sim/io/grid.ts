@@ -7,7 +7,7 @@ import { Fault } from '../../base/fault.ts'
 import type { Headline, Section, Size } from '../grid/section.ts'
 import { sections } from '../grid/sections.ts'
 import { flag, readOptions, text, whole } from './options.ts'
-import { aligned, failWith, printJson } from './output.ts'
+import { aligned, failWith, printConclusion, printJson } from './output.ts'
 
 export const usage = 'npm run sim -- grid [--section <name>] [--seed <seed>] [--full] [--json]'
 
@@ -21,7 +21,12 @@ export function run(args: readonly string[]): void {
   const headline: Partial<Headline> = {}
   for (const section of chosen)
     Object.assign(headline, simulate(section, values.seed, values.full ? 'full' : 'default', values.json))
-  if (values.json) printJson(headline)
+  if (values.json) return void printJson(headline)
+  printConclusion(
+    process.exitCode
+      ? 'The P-Grid does not behave as its papers predict: the errors above name the figures that are out of range.'
+      : 'The P-Grid behaves as its papers predict, within the ranges that the tables allow.',
+  )
 }
 
 function simulate(section: Section, seed: number, size: Size, isQuiet: boolean): Partial<Headline> {
@@ -35,7 +40,7 @@ function simulate(section: Section, seed: number, size: Size, isQuiet: boolean):
       paper ?? '',
     ]),
   ]
-  if (!isQuiet) console.log(`${section.name}: ${section.description}\n${aligned(rows)}\n`)
+  if (!isQuiet) console.log(`\n${section.name}: ${section.description}\n${aligned(rows)}`)
   for (const { name, value, min, max } of figures)
     if (!(value >= min && value <= max))
       failWith([`${section.name}: ${name} is ${value}, not ${min} to ${max} (seed ${seed})`])

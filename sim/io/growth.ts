@@ -10,7 +10,7 @@ import { simulateAssignment } from '../growth/assignment.ts'
 import { simulateMembership } from '../growth/membership.ts'
 import { measuredRtts } from './latency.ts'
 import { flag, networkSizes, readOptions, whole } from './options.ts'
-import { printJson, rowUnder } from './output.ts'
+import { printConclusion, printJson, rowUnder } from './output.ts'
 
 export const usage =
   'npm run sim -- growth [--sizes 250,1000] [--names 100000] [--seconds 60] [--seed 1] [--json]'
@@ -30,7 +30,7 @@ export function run(args: readonly string[]): void {
   const { name, rttMs } = measuredRtts()
   const title = `Per edge, with 1 % lost and 2 % late frames; round trips: ${name}; ${names} names`
   if (!json) console.log(`${title}\n${rowUnder(heads)}`)
-  for (const size of sizes) {
+  const rows = sizes.map(size => {
     const gossip = simulateMembership({ ...options, size, seconds, seed, rttMs })
     const { assigned, changeMs } = simulateAssignment(
       size,
@@ -43,5 +43,12 @@ export function run(args: readonly string[]): void {
     const rates = [framesPerS.toFixed(2), bytesPerS.toFixed(0)]
     if (json) printJson({ edges: size, names, ...gossip, assigned, changeMs })
     else console.log(rowUnder(heads, [size, ...rates, suspected, lost, assigned, changeMs.toFixed(0)]))
-  }
+    return { size, bytesPerS, lost }
+  })
+  if (json) return
+  const costs = rows.map(
+    ({ size, bytesPerS }) => `${bytesPerS.toFixed(0)} bytes a second among ${size} edges`,
+  )
+  const lost = rows.reduce((sum, row) => sum + row.lost, 0)
+  printConclusion(`Gossip costs each edge ${costs.join(', ')}. It declared ${lost} healthy edges dead.`)
 }

@@ -18,7 +18,7 @@ import {
 } from '../lifeguard/table.ts'
 import { quantile } from '../scenario.ts'
 import { flag, readOptions, text, whole } from './options.ts'
-import { aligned, failWith, printJson } from './output.ts'
+import { aligned, failWith, printConclusion, printJson } from './output.ts'
 
 export const usage = 'npm run sim -- lifeguard [--seed <n>] [--json] [--full] [--scenario flap|scale]'
 /** 12 of 432 cells for two configurations each: about a minute on a slow core. */
@@ -65,10 +65,15 @@ function printFlapping(seed: number): void {
     )
     if (views.exact < views.observers || views.wronglyRemoved > 0) process.exitCode = 1
   }
+  printConclusion(
+    process.exitCode
+      ? 'Unreliable members have confused the views of healthy ones.'
+      : 'All healthy members end up avoiding exactly the unreliable ones, and none of them is ever removed.',
+  )
 }
 
 function printSizes(seed: number): void {
-  for (const size of [500, 1000, 5000]) {
+  const loads = [500, 1000, 5000].map(size => {
     const startedAt = performance.now()
     const { frames, bytes } = simulateScale(size, 20, seed)
     const tookS = ((performance.now() - startedAt) / 1000).toFixed(1)
@@ -76,7 +81,10 @@ function printSizes(seed: number): void {
       `${size} members, one in a hundred crashed, 20 periods: ${frames.toFixed(2)} frames and ` +
         `${bytes.toFixed(0)} bytes per member and period; ${tookS} s of wall time\n`,
     )
-  }
+    return bytes
+  })
+  const growth = (loads.at(-1)! / loads[0]!).toFixed(1)
+  printConclusion(`In a network of ten times the size, each member sends ${growth} times as many bytes.`)
 }
 
 function printTable(seed: number, isFull: boolean, isJson: boolean): void {
@@ -99,6 +107,12 @@ function printTable(seed: number, isFull: boolean, isJson: boolean): void {
   )
   console.log(table(rows, swim, share, seed))
   failWith(errorsOf(figures, fast))
+  const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
+  printConclusion(
+    `While some members are slow, INXT raises ${figures.fpPercent.toFixed(2)} % as many false alarms (FP) as plain ` +
+      `SWIM. It detects a real failure after ${seconds(figures.firstDetectMedianMs)} in the median, and SWIM after ` +
+      `${seconds(figures.swimFirstDetectMedianMs)}.`,
+  )
 }
 
 function table(

@@ -12,7 +12,7 @@ import { type LookupFigures, recordKeysOf, simulateLookups } from '../growth/loo
 import { RecordPositions } from '../growth/record-positions.ts'
 import { measuredRtts } from './latency.ts'
 import { flag, networkSizes, readOptions, whole } from './options.ts'
-import { printJson, rowUnder } from './output.ts'
+import { printConclusion, printJson, rowUnder } from './output.ts'
 
 export const usage =
   'npm run sim -- lookups [--sizes 250,1000] [--names 100000] [--without-copies] [--connecting] [--seed 1] [--json]'
@@ -43,14 +43,22 @@ export function run(args: readonly string[]): void {
   const options = { structure: structureTuning(settings), queries, isConnecting: values.connecting }
   const title = `Look-ups with all edges, then after a tenth has failed; round trips: ${name}; ${names} names`
   if (!values.json) console.log(`${title}\n${rowUnder(heads)}`)
-  for (const size of sizes) {
+  const rows = sizes.map(size => {
     const growth = simulateLookups({ ...options, size, seed, sites, records, rttMs })
     const { healthy, partitions, peersMax, peersMin, reduced } = growth
     if (!(healthy.hopsMean <= hopsMax && healthy.ms99 <= ms99Max)) process.exitCode = 1
     const shape = [size, partitions, `${peersMin} to ${peersMax}`]
     if (values.json) printJson({ edges: size, names, ...growth })
     else console.log(rowUnder(heads, [...shape, ...figuresOf(healthy), ...figuresOf(reduced)]))
-  }
+    return { size, healthy, reduced }
+  })
+  if (values.json) return
+  const { size, healthy, reduced } = rows.at(-1)!
+  printConclusion(
+    `Among ${size} edges, a look-up takes ${healthy.hopsMean.toFixed(2)} hops on average, and ` +
+      `${healthy.medianMs.toFixed(0)} ms in the median. After a tenth of the edges has failed, ` +
+      `${reduced.foundPercent.toFixed(2)} % of the look-ups find their record.`,
+  )
 }
 
 function figuresOf({ foundPercent, framesPerLookup, hopsMean, medianMs, ms99 }: LookupFigures): string[] {

@@ -11,6 +11,11 @@ export function rowUnder(heads: readonly string[], cells: readonly (string | num
   return cells.map((cell, i) => String(cell).padStart(heads[i]!.length + 2)).join('')
 }
 
+/** Ends a simulation with what its figures mean. Every claim in `text` must follow from the figures of this run. */
+export function printConclusion(text: string): void {
+  console.log(`\n${text.replaceAll(/(.{1,110})(?: |$)/g, '$1\n').trimEnd()}`)
+}
+
 export function printJson(value: unknown): void {
   console.log(JSON.stringify(value))
 }

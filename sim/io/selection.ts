@@ -15,7 +15,7 @@ import {
 } from '../selection/comparison.ts'
 import { matrixOf } from './coordinates.ts'
 import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
-import { printJson } from './output.ts'
+import { printConclusion, printJson } from './output.ts'
 
 export const usage = 'npm run sim -- selection [--matrix FILE] [--seeds <count>] [--json]'
 
@@ -94,6 +94,13 @@ function print(
     `clients within 1.2 times of their nearest edge after 10 observations: ${percent(near).toFixed(1)} %`,
   )
   process.stdout.write(`${lines.join('\n')}\n`)
+  const all = [...runs.values()].flat()
+  const meanMs = (method: 'ours' | 'optimum' | 'roundRobin'): string =>
+    `${mean(all.map(run => run[method].costMs)).toFixed(0)} ms`
+  printConclusion(
+    `Although each edge decides for itself, DNS sends clients to edges that are ${meanMs('ours')} away on average. ` +
+      `A central planner with the same limits on load achieves ${meanMs('optimum')}, and round robin ${meanMs('roundRobin')}.`,
+  )
 }
 
 function percent(share: number): number {

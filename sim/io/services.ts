@@ -3,6 +3,7 @@
 import { simulateBrowsing } from '../services/browsing.ts'
 import { simulateSpreading } from '../services/spreading.ts'
 import { readOptions, whole } from './options.ts'
+import { printConclusion } from './output.ts'
 
 export const usage = 'npm run sim -- services [--edges <count>] [--services <count>] [--seeds <count>]'
 
@@ -40,4 +41,8 @@ function printBrowsing(proxies: number, services: number): void {
   ]
   console.log(`\nBrowsing by one range query, ${services} services at ${proxies} discovery proxies`)
   for (const [what, value] of rows) console.log(`  ${what!.padEnd(42)} ${value}`)
+  printConclusion(
+    `Listing the services of one type among ${services} takes ${result.messages.toFixed(1)} messages and ` +
+      `${result.medianMs.toFixed(0)} ms. The list lacks ${percent(result.missed)} of those that are at least 2 s old.`,
+  )
 }

@@ -2,6 +2,7 @@
 
 import { simulateHistories } from '../services/store-histories.ts'
 import { readOptions, whole } from './options.ts'
+import { printConclusion } from './output.ts'
 
 export const usage = 'npm run sim -- stores [--seeds <count>] [--seconds <count>]'
 
@@ -15,6 +16,7 @@ export async function run(args: readonly string[]): Promise<void> {
       .map(word => word.padStart(12))
       .join(''),
   )
+  const total = { confirmed: 0, violations: 0, resumedMsMax: 0 }
   for (let seed = 1; seed <= seeds; seed++) {
     const edges = seed % 2 === 0 ? 3 : 5
     const { confirmed, failed, violations, resumedMs } = await simulateHistories({ seed, edges, seconds })
@@ -22,5 +24,12 @@ export async function run(args: readonly string[]): Promise<void> {
     console.log(row.map(value => value.toFixed(0).padStart(12)).join(''))
     for (const violation of violations) console.log(violation)
     if (violations.length > 0) process.exitCode = 1
+    total.confirmed += confirmed
+    total.violations += violations.length
+    total.resumedMsMax = Math.max(total.resumedMsMax, resumedMs)
   }
+  printConclusion(
+    `Under faults, the stores confirmed ${total.confirmed} operations, with ${total.violations} violations of ` +
+      `consistency. After the leader was killed, writes resumed within ${(total.resumedMsMax / 1000).toFixed(1)} s.`,
+  )
 }

@@ -8,7 +8,7 @@ import { Fault } from '../../base/fault.ts'
 import { errorsOf, errorsOfMeans, mean, type Outcome, type Scenario } from '../scenario.ts'
 import { scenarios } from '../scenarios.ts'
 import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
-import { aligned, failWith, printJson } from './output.ts'
+import { aligned, failWith, printConclusion, printJson } from './output.ts'
 
 export const usage = 'npm run sim -- swim [--scenario <name>] [--seed <first>] [--seeds <count>] [--json]'
 
@@ -18,7 +18,14 @@ export function run(args: readonly string[]): void {
   if (chosen.length === 0)
     throw new Fault('input/invalid', `scenarios: ${scenarios.map(s => s.name).join(', ')}`)
   const seeds = seedsFrom(values.seed, values.seeds)
-  failWith(chosen.flatMap(scenario => simulate(scenario, seeds, values.json)))
+  const errors = chosen.flatMap(scenario => simulate(scenario, seeds, values.json))
+  failWith(errors)
+  if (values.json) return
+  printConclusion(
+    errors.length > 0
+      ? 'Gossip does not behave as the SWIM paper predicts: the errors above name the checks that failed.'
+      : 'Gossip behaves as the SWIM paper predicts, within the ranges that the tables allow.',
+  )
 }
 
 function simulate(scenario: Scenario, seeds: readonly number[], isJson: boolean): string[] {
@@ -44,5 +51,5 @@ function table(scenario: Scenario, seeds: readonly number[], outcomes: readonly 
   const heads = seeds.length > 1 ? ['least', 'mean', 'most'] : ['measured']
   const lines = aligned([['', ...heads, 'allowed', 'paper'], ...rows])
   const hash = seeds.length === 1 ? `  seed ${seeds[0]}, transcript ${outcomes[0]?.hash.slice(0, 16)}\n` : ''
-  return `${scenario.name}: ${scenario.description}\n${lines}\n${hash}\n`
+  return `\n${scenario.name}: ${scenario.description}\n${lines}\n${hash}`
 }

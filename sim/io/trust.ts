@@ -11,7 +11,7 @@ import { type Attack, attacks } from '../trust/attacks.ts'
 import { type Comparison, compare, type Row } from '../trust/comparison.ts'
 import { type Graph, GraphReader, powerLawGraph } from '../trust/graph.ts'
 import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
-import { printJson } from './output.ts'
+import { printConclusion, printJson } from './output.ts'
 
 export const usage =
   `npm run sim -- trust [--graph FILE] [--attack ${attacks.join('|')}] [--share <percent>] [--size <peers>]\n` +
@@ -88,13 +88,22 @@ function print(
   process.stdout.write(
     `${graph.name}: ${graph.size} peers, ${graph.from.length} ratings; means of seeds ${seeds.join(', ')}\n`,
   )
+  const results = []
   for (const attack of chosen)
     for (const percent of percents) {
       const comparison = compare(graph, attack, percent / 100, seeds)
       const lines = Object.entries(comparison).map(([name, row]) => `  ${name.padEnd(10)}${cells(row)}`)
       const head = '            rounds  ranking error  malicious: share  top tenth  power nodes  success'
       process.stdout.write(`\n${percent} % malicious, ${attack}\n${head}\n${lines.join('\n')}\n`)
+      results.push({ attack, percent, ...comparison })
     }
+  const worst = results.reduce((a, b) => (b.ours.successPercent < a.ours.successPercent ? b : a))
+  const success = ({ successPercent }: Row): string => `${successPercent.toFixed(1)} %`
+  printConclusion(
+    `In the worst case for INXT's reputation ("ours"), which is ${worst.percent} % malicious peers with the attack ` +
+      `"${worst.attack}", ${success(worst.ours)} of the downloads succeed. Without reputation, ${success(worst.none)} ` +
+      `do, and with the published PowerTrust ${success(worst.powerTrust)}.`,
+  )
 }
 
 function cells(row: Row): string {

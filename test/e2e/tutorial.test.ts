@@ -1,47 +1,42 @@
-// Runs the commands of docs/tutorial.md word for word, and compares their output with the page. A network namespace
-// lets the devnet use its default ports.
+// Runs the commands of docs/tutorial.md and the quick steps of docs/white-paper.md word for word, and compares their
+// output with the pages.
 
 import assert from 'node:assert/strict'
-import { chmod } from 'node:fs/promises'
 import { test } from 'node:test'
-import { openNamespace } from '../conformance/namespace.ts'
 import { labMissing } from '../conformance/tools.ts'
-import { inxtPath, until } from '../harness/processes.ts'
+import { until } from '../harness/processes.ts'
+import { startDevnetShell } from '../manual/devnet-shell.ts'
 import { assertOutput, stepsIn } from '../manual/examples.ts'
+import { quickSections, runSections } from '../manual/white-paper-steps.ts'
 import { toolsMissing } from '../tools.ts'
 
-test('the tutorial works as written', { skip: labMissing() || toolsMissing('curl', 'dig') }, async () => {
+const skip = labMissing() || toolsMissing('curl', 'dig', 'redis-check-rdb')
+
+/** Stops the resolver when it is ready, or has ended. */
+const secondResolver = {
+  command: `inxt resolver >resolver.log 2>&1 &
+    until grep -qsE '^(ready|error)' resolver.log; do sleep 0.2; done; kill $!; wait; cat resolver.log`,
+  output: '127.0.0.1:5300 is taken…\n…\nready: 127.0.0.1:5310\n…',
+}
+
+test('the guides for a devnet work as written', { skip }, async t => {
   await using stack = new AsyncDisposableStack()
-  const namespace = await openNamespace([], '127.0.0.1', stack)
-  const { folder } = namespace
-  const program = `#!/bin/sh\nexec '${process.execPath}' '${inxtPath}' "$@"\n`
-  await chmod(await namespace.file('inxt', program), 0o755)
-  const variables = `PATH="$PWD:$PATH" NO_COLOR=1 XDG_CONFIG_HOME='${folder}/config'`
-  const shell = (command: string): string[] => ['-c', `export ${variables}; ${command}`]
-
   const [start, ...steps] = await stepsIn('tutorial.md')
-  await namespace.start('devnet', 'sh', shell(`exec ${start!.command}`))
-  const banner = await until('the devnet is up', 240_000, async () => {
-    const log = await namespace.logOf('devnet')
-    return log.includes('Ctrl-C') ? log : undefined
-  })
-  assertOutput(start!, banner)
+  const shell = await startDevnetShell(start!.command, stack)
+  assertOutput(start!, shell.banner)
+  const killing = steps.findIndex(({ command }) => command.startsWith('kill'))
 
-  const processId = /^ +5 +127\.0\.1\.5:.* (\d+)$/m.exec(banner)![1]!
-  let isEdgeKilled = false
-  for (const step of steps) {
-    const check = async (): Promise<true> => {
-      const { code, stdout } = await namespace.run(
-        'sh',
-        shell(`(${step.command.replace('PID', processId)}) 2>&1`),
-      )
-      assert.equal(code, 0, `$ ${step.command}\n${stdout}`)
-      assertOutput(step, stdout)
-      return true
-    }
+  await t.test('the tutorial publishes a site', async () => {
+    for (const step of steps.slice(0, killing)) await shell.run(step)
+  })
+  await t.test('the steps of the white paper', () => runSections(shell, quickSections))
+  await t.test('a second resolver needs no option', async () => void (await shell.run(secondResolver)))
+  await t.test('the tutorial kills an edge', async () => {
+    const [kill, ...later] = steps.slice(killing)
+    assert.match(kill!.command, /PID/)
+    const processId = /^ +5 +127\.0\.1\.5:.* (\d+)$/m.exec(shell.banner)![1]!
+    await shell.run({ ...kill, command: kill!.command.replace('PID', processId) })
     // The page tells the reader to wait until the other edges have noticed the failure.
-    await (isEdgeKilled ? until(step.command, 60_000, check) : check())
-    isEdgeKilled ||= step.command.startsWith('kill')
-  }
-  assert.ok(isEdgeKilled)
+    for (const step of later) await until(step.command, 60_000, () => shell.run(step))
+  })
 })

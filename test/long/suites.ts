@@ -45,7 +45,7 @@ function platform(check: string): Pick<Suite, 'command' | 'preparation'> {
 const networkTests = {
   faults: ['soak', 'sick-edge', 'neighbours', 'chaos', 'overlay'],
   answers: ['failing-sites'],
-  deployments: ['hosting', 'operating', 'container', 'home-edge', 'home-router'],
+  deployments: ['hosting', 'operating', 'container', 'home-edge', 'home-router', 'white-paper'],
 }
 
 const e2eFile = (name: string): string => `test/e2e/${name}.test.ts`
@@ -174,7 +174,15 @@ export const suites: Readonly<Record<string, Suite>> = {
   deployments: {
     summary: "the container image, applications, edges at home, and the operators' guides",
     ...e2eTests(networkTests.deployments),
-    covers: [...archive, ...hosting, 'cli', ...everyEdge, 'docs/operating', 'docs/open-networks'],
+    covers: [
+      ...archive,
+      ...hosting,
+      'cli',
+      ...everyEdge,
+      'docs/operating',
+      'docs/open-networks',
+      'docs/white-paper.md',
+    ],
   },
   verdicts: {
     summary: 'one of three edges has a broken front, a closed port, no gossip or origin, or an unpaid site',

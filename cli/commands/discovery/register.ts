@@ -14,11 +14,11 @@ import {
   setServiceState,
 } from '../../../client/discovery/registered-services.ts'
 import { addressOf, type OfferRequest } from '../../../client/discovery/registration-steps.ts'
-import { openableAddress } from '../../../client/publish/site-urls.ts'
 import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
 import type { Network } from '../../../client/network/network-profile.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
 import { omitEmpty } from '../../../client/operations/optional-lists.ts'
+import { openableAddress } from '../../../client/publish/site-urls.ts'
 import type { ServiceEntry } from '../../../services/discovery/api.ts'
 import { domainBelow, isTunnelCheck } from '../../../services/discovery/instance.ts'
 import { isEventful, printHealth } from '../../print-health.ts'

@@ -28,6 +28,17 @@ test('clients accept the root of an authority for many hosts', async t => {
   }
 })
 
+test('an earlier root is kept, and tells which suffixes it lacks', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-authority-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const open = (...suffixes: string[]) =>
+    openLocalAuthority({ folder, suffixes, ownNames: ['localhost'], clock: realClock, serves: () => true })
+  const earlier = await open('inxt', 'contest')
+  const later = await open('inxt', 'test')
+  assert.equal(later.root, earlier.root)
+  assert.deepEqual(['inxt', 'test'].filter(later.permits), ['inxt'])
+})
+
 test('a damaged file of the root is named, and not replaced', async t => {
   const folder = await mkdtemp(join(tmpdir(), 'inxt-authority-'))
   t.after(() => rm(folder, { recursive: true }))

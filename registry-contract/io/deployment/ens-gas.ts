@@ -6,10 +6,10 @@
 import { createRequire } from 'node:module'
 import { Interface, type InterfaceAbi } from 'ethers/abi'
 import { id } from 'ethers/hash'
+import { devnetChainId } from '../../deployment/known-chains.ts'
 import { childNode } from '../../names/label.ts'
 import { createRpc } from '../json-rpc.ts'
 import { createWallet, type Wallet } from '../wallet/wallet.ts'
-import { devnetChainId } from '../../deployment/known-chains.ts'
 import { devnetMnemonic, startAnvil } from './anvil.ts'
 
 interface Artifact {

@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isFault } from '../../../base/fault.ts'
-import { createKeystore } from './keystore.ts'
 import { devnetChainId } from '../../deployment/known-chains.ts'
+import { createKeystore } from './keystore.ts'
 import { readWalletAddress, readWalletKey } from './wallet-file.ts'
 
 const privateKey = `0x${'11'.repeat(32)}`
