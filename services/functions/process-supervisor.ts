@@ -27,7 +27,7 @@ export interface PooledProcess {
   probe(): Promise<BackgroundWork | undefined>
   /** Resolves when it has ended, to its last error. */
   readonly ended: Promise<string>
-  /** Resolves if it has lost a binding, so that new requests need another process. */
+  /** Resolves if it has lost a binding or keeps scarce memory, so that new requests need another process. */
   readonly impaired?: Promise<void>
   end(): void
 }

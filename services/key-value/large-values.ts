@@ -14,6 +14,10 @@ export const smallValueBytesMax = 1024 * 1024
 const earlierReadBytesMax = 8 * 1024 * 1024
 /** Copies of a value on its way: the message, the engine's reply, and the log. */
 const copies = 3
+/** Copies that a function makes of a value: the received parts, their text, and its response. */
+const readerCopies = 3
+/** Time after which those copies are part of the measured memory. */
+const readerMs = 1000
 
 export const isLargeRequest = (request: StoreRequest): boolean =>
   (request.kind === 'put' && request.value.length > smallValueBytesMax) ||
@@ -30,15 +34,33 @@ export function sizeOnly(request: KeyRequest & { kind: 'get' }, bytes: number): 
 }
 
 /** Adds Fault function/limited while memory is short. */
-export function withLargeValues(run: Run, memory: Pick<Host['memory'], 'admit'>): Run {
+export function withLargeValues(run: Run, { memory, clock }: Pick<Host, 'memory' | 'clock'>): Run {
   const inOrder = createKeyedMutex()
-  const inTurn = (space: string, request: KeyRequest, bytes: number): Promise<KeyResult> =>
-    inOrder(space, () => memory.admit(copies * bytes, () => run(space, request)))
+  const admitted = (space: string, request: KeyRequest, bytes: number): Promise<KeyResult> =>
+    memory.admit(copies * bytes, () => run(space, request))
+  const readLarge = (space: string, request: KeyRequest, bytes: number): Promise<KeyResult> => {
+    const read = Promise.withResolvers<KeyResult>()
+    inOrder(space, async () => {
+      const result = await admitted(space, request, bytes)
+      await memory.admit(readerCopies * bytes, async () => {
+        read.resolve(result)
+        // The next read would otherwise be given the memory that this reader is about to take.
+        if (memory.spareBytes < copies * bytes)
+          await new Promise<void>(resolve => clock.after(readerMs, resolve))
+      })
+    }).catch(read.reject)
+    return read.promise
+  }
   return async (space, request) => {
-    if (request.kind === 'put' && isLargeRequest(request)) return inTurn(space, request, request.value.length)
+    if (request.kind === 'put' && isLargeRequest(request))
+      return inOrder(space, () => admitted(space, request, request.value.length))
     if (request.kind !== 'get') return run(space, request)
     const result = await run(space, { ...request, bytesMax: smallValueBytesMax })
     if (result.largeBytes === undefined) return result
-    return inTurn(space, { ...request, bytesMax: valueBytesMax }, Math.min(valueBytesMax, result.largeBytes))
+    return readLarge(
+      space,
+      { ...request, bytesMax: valueBytesMax },
+      Math.min(valueBytesMax, result.largeBytes),
+    )
   }
 }

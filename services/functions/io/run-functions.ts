@@ -24,6 +24,7 @@ import { databaseBindings } from '../d1-binding.ts'
 import type { FunctionSite } from '../function-site.ts'
 import { openNamespaces } from '../key-namespaces.ts'
 import { keyValueBinding } from '../key-value-binding.ts'
+import { watchLargeReads } from '../large-reads.ts'
 import type { LiveMigrations } from '../live-migrations.ts'
 import { loadProgram, type Program, ProgramTable, withValues } from '../load-program.ts'
 import { runawayFactor } from '../memory-limit.ts'
@@ -362,7 +363,9 @@ export class FunctionRunner {
       text => onLog(tenure, { level: 'warn', text }),
     )
     const responses = spaceOf(tenure, isPreview ? 'preview-responses' : 'responses')
-    const keysFor = (name?: string): Binding => counted(keyValueBinding(namespaceOf(name), Date.now))
+    const impaired = Promise.withResolvers<void>()
+    const watched = watchLargeReads(impaired.resolve)
+    const keysFor = (name?: string): Binding => counted(keyValueBinding(watched(namespaceOf(name)), Date.now))
     const callTo = this.#calls.bindingsOf({ label, root, isPreview })
     const links = Object.entries(program.options.services ?? {}).map(
       ([name, to]) => [name, callTo(to)] as const,
@@ -374,7 +377,6 @@ export class FunctionRunner {
     const onFailure = (text: string): void =>
       onLog(tenure, { level: 'error', text: isPreview ? `[preview] ${text}` : text })
     const filesOf = { label, root, filesRoot, isPreview }
-    const impaired = Promise.withResolvers<void>()
     const notStarted = new Fault('function/failed', `the functions of ${label} failed at startup`, {
       hint: `The site's owner can find the error in the log: inxt logs ${label}`,
     })

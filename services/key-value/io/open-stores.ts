@@ -115,7 +115,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   return {
     routes: recoveryRoute(host, stores),
     checked,
-    keysOf: createSiteKeys(withLargeValues(run, host.memory), clock.now),
+    keysOf: createSiteKeys(withLargeValues(run, host), clock.now),
     internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),
     async attach(space, client, first) {
       const server = servers.get(labelOfSpace(space))
