@@ -4,14 +4,14 @@
 // on it is refused until another edge, a backup or the operator's consent resolves the mark.
 
 import { existsSync, linkSync, renameSync, rmSync } from 'node:fs'
-import { stat } from 'node:fs/promises'
 import { relative, resolve, sep } from 'node:path'
 import { Fault, withoutFault } from '../fault.ts'
 import { realClock } from './clock.ts'
 import { type Damage, markNameOf, marksIn, readMarks, removeMark, writeMark } from './damage-marks.ts'
-import { isSystemError, syncFolder, unwritten } from './file.ts'
+import { isSystemError, statIfPossible, syncFolder, unwritten } from './file.ts'
 import { isInInventory, removeFromInventory } from './file-inventory.ts'
 import type { Log } from './log.ts'
+import { createYield } from './yield.ts'
 
 /** A `mirrored` file is irreplaceable, small and unknown to other edges, so it is written twice. */
 export type FileClass = 'rebuildable' | 'irreplaceable' | 'mirrored'
@@ -212,9 +212,11 @@ export class DamagedFiles {
 
   /** Verifies the watched files that have changed or were deleted, and each of them daily. */
   async scrub(): Promise<void> {
+    const pause = createYield(1)
     for (const [path, watched] of this.#watched) {
-      const stats = await stat(resolve(this.#folder, path)).catch(() => undefined)
+      await pause()
       if (!this.#watched.has(path)) continue
+      const stats = statIfPossible(resolve(this.#folder, path))
       if (stats === undefined) {
         if (this.#isDeleted(path)) await watched.verify(true).catch(withoutFault)
         continue

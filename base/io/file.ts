@@ -7,7 +7,7 @@
 // one fixed temporary name per file, which leaves nothing behind but mixes the content of two processes (two
 // deployments, tests that share compiled contracts).
 
-import { constants } from 'node:fs'
+import { constants, type Stats, statSync } from 'node:fs'
 import { mkdir, open, readdir, rename, rm, unlink } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { getSystemErrorMessage } from 'node:util'
@@ -247,6 +247,15 @@ export function readBytes(path: string, bytesMax: number): Promise<Buffer | unde
     if (errorCodeOf(error) !== 'ENOENT') throw error
     return undefined
   })
+}
+
+/** For periodic checks, where the thread pool would cost two wake-ups, and a missing file a stack trace. */
+export function statIfPossible(path: string): Stats | undefined {
+  try {
+    return statSync(path, { throwIfNoEntry: false })
+  } catch {
+    return undefined
+  }
 }
 
 /** Returns the system's code, such as `EISDIR`, for a Fault of the functions that read. */

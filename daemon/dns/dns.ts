@@ -23,7 +23,6 @@ import { remoteChooser } from './thread/remote-chooser.ts'
 interface Parts extends DnsParts {
   readonly domains: Domains
   readonly domainZones: DomainZones
-  readonly isPrivateNetwork: boolean
 }
 
 export interface Dns {

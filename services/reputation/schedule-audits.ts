@@ -98,7 +98,7 @@ export function startAudits(
     const edge = edges.find(({ peer }) => peer === accused)
     if (edge !== undefined) return auditAccused(edge)
     nextAt = now + auditMs
-    await auditNext(edges)
+    if (edges.length > 0) await auditNext(edges)
   }
   const onError = (error: unknown): void => {
     if (!isFault(error) && !signal.aborted) log.error({ err: error }, 'an audit failed')

@@ -88,6 +88,8 @@ export function startLookups(context: EdgeContext, options: ClientSources, queue
     queue.setLocation(prefix, location && { ...location, prefix })
   }
   repeatUntilStopped(context, options, lookupIntervalMs, async () => {
+    // With one edge, a location changes no answer.
+    if (options.serving().length < 2) return
     const prefixes = await queue.takeUnknown(perInterval)
     await Promise.all(prefixes.map(lookUp))
   })

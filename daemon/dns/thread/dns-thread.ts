@@ -27,7 +27,7 @@ interface Running {
 
 /** Delay of the changes that have no event, such as distances and verdicts. */
 const pollMs = 200
-/** An only edge has no edges to choose between, and just shows that its main thread runs. */
+/** An only edge has no edges to choose between. */
 const onlyEdgePollMs = 1000
 const restartMs = 500
 const closeMsMax = 5000

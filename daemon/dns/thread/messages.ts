@@ -49,7 +49,7 @@ export interface Snapshot {
   readonly services: DnsScope
   readonly serial: number
   readonly isStale: boolean
-  /** Time of `realClock`, rounded down to a second. */
+  /** Time of `realClock`, rounded down to a second. Infinite if the snapshot cannot become outdated. */
   readonly takenAt: number
 }
 

@@ -15,6 +15,7 @@ import type { Snapshot } from './messages.ts'
 import type { PublishedState } from './publisher.ts'
 
 export interface DnsParts {
+  readonly isPrivateNetwork: boolean
   readonly network: Network
   readonly clients: EdgeSelector
   readonly admission: Admission
@@ -43,7 +44,8 @@ export function publishedState(settings: Settings, parts: DnsParts): PublishedSt
   }
 }
 
-function snapshotOf({ network, clients, admission, names, discovery }: DnsParts): () => Snapshot {
+function snapshotOf(parts: DnsParts): () => Snapshot {
+  const { network, clients, admission, names, discovery, isPrivateNetwork } = parts
   const edges = memoize(network.liveEdges, live => ({
     live,
     ready: network.readyEdges(),
@@ -60,6 +62,11 @@ function snapshotOf({ network, clients, admission, names, discovery }: DnsParts)
       Array.from(all, ([key, own]) => [key === unplaced ? undefined : key.prefix, own]),
   )
   const claimed = memoize(network.follower.registry.claims, claims => new Set(claims.map(({ name }) => name)))
+  // No name is registered without the only edge of a private network, so its snapshot does not age.
+  const isOnlySource = (): boolean =>
+    isPrivateNetwork &&
+    network.registered().length === 1 &&
+    network.registered()[0]!.peer === network.overlay.peer
   return () => ({
     edges: edges(),
     distances: distances(),
@@ -74,15 +81,16 @@ function snapshotOf({ network, clients, admission, names, discovery }: DnsParts)
     serial: names.serial(),
     isStale: names.isStale?.() === true,
     // The timer for a whole second may fire a millisecond early.
-    takenAt: 1000 * Math.floor((realClock.now() + 2) / 1000),
+    takenAt: isOnlySource() ? Infinity : 1000 * Math.floor((realClock.now() + 2) / 1000),
   })
 }
 
-/** Distances are read once a second, and less often in a large network. */
+/** Distances are read once a second, less often in a large network, and once by an only edge. */
 const distancesPerS = 200
 
 function distancesOf({ members, overlay }: Network): () => Snapshot['distances'] {
   const period = (): number => {
+    if (members().length === 1) return 0
     const periodMs = 1000 * Math.max(1, members().length / distancesPerS)
     return Math.floor(realClock.now() / periodMs)
   }

@@ -4,8 +4,13 @@ import { readdir } from 'node:fs/promises'
 import { join, posix } from 'node:path'
 import { Fault } from '../../../base/fault.ts'
 import { deletedText } from '../../../base/io/damaged-files.ts'
-import { isSystemError } from '../../../base/io/file.ts'
-import { addToInventory, readInventory, removeFromInventory } from '../../../base/io/file-inventory.ts'
+import { isSystemError, statIfPossible } from '../../../base/io/file.ts'
+import {
+  addToInventory,
+  inventoryFolder,
+  readInventory,
+  removeFromInventory,
+} from '../../../base/io/file-inventory.ts'
 import { mirrorOf } from '../../../base/io/state-file.ts'
 import { readOriginal } from '../../chain/restore-mark.ts'
 import type { StorageContext } from '../../edge-context.ts'
@@ -14,6 +19,9 @@ import { inventoriedFolders, isInventoried } from '../data-files.ts'
 type Context = Pick<StorageContext, 'folder' | 'damage'>
 
 export const identityFile = 'identity.pem'
+
+/** Some file systems store times in whole seconds, so two changes within this time may look like one. */
+const settleMs = 1000
 
 interface Comparison {
   readonly deleted: readonly string[]
@@ -56,6 +64,24 @@ export async function updateInventory(folder: string): Promise<readonly string[]
   // A full disk has its own problem, and the next call tries again.
   if (added.length > 0) await addToInventory(folder, added).catch(() => {})
   return deleted
+}
+
+/**
+ * Returns an `updateInventory` that reads the folders only if they may have changed. Each check of the disk changes the
+ * data folder, so an update that has failed is repeated.
+ */
+export function followInventory(folder: string): () => Promise<readonly string[]> {
+  let settled = ''
+  return async () => {
+    const changesAt = [inventoryFolder, ...inventoriedFolders].map(
+      name => statIfPossible(join(folder, name))?.ctimeMs ?? 0,
+    )
+    if (`${changesAt}` === settled) return []
+    const isOld = Date.now() - Math.max(...changesAt) > settleMs
+    const deleted = await updateInventory(folder)
+    settled = isOld && deleted.length === 0 ? `${changesAt}` : ''
+    return deleted
+  }
 }
 
 /**

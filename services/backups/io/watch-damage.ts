@@ -12,7 +12,7 @@ import { readState } from '../../../base/io/state-file.ts'
 import type { StorageContext } from '../../edge-context.ts'
 import type { Problems } from '../../health/problems.ts'
 import { classOfFile } from '../data-files.ts'
-import { identityFile, updateInventory } from './deleted-files.ts'
+import { followInventory, identityFile } from './deleted-files.ts'
 
 const reportMs = 2000
 const scrubMs = 10_000
@@ -53,6 +53,7 @@ export async function watchIdentity({
 }
 
 export function watchDamage({ folder, damage, stack, log }: StorageContext, problems: Problems): void {
+  const updateInventory = followInventory(folder)
   let deleted: readonly string[] = []
   const report = async (): Promise<void> => {
     if (damage.list().length > 0) damage.refresh()
@@ -71,7 +72,7 @@ export function watchDamage({ folder, damage, stack, log }: StorageContext, prob
         cause: `${file} was damaged${notes.has(file) ? `, so ${notes.get(file)}` : ' and has been rebuilt'}`,
       })),
     )
-    deleted = await updateInventory(folder)
+    deleted = await updateInventory()
   }
   const onError = (err: unknown): void => log.error({ err }, 'checking the data folder failed')
   for (const file of notes.keys()) {
