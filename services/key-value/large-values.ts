@@ -2,7 +2,7 @@
 // that many concurrent reads cannot fill the memory of an edge or the buffers of an engine.
 
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
-import { Fault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
 import { valueBytesMax } from './api/values.ts'
 import type { KeyRequest, KeyResult, StoreRequest } from './leader/store-messages.ts'
@@ -14,8 +14,8 @@ export const smallValueBytesMax = 1024 * 1024
 const earlierReadBytesMax = 8 * 1024 * 1024
 /** Copies of a value on its way: the message, the engine's reply, and the log. */
 const copies = 3
-/** Copies that a function makes of a value: the received parts, their text, and its response. */
-const readerCopies = 3
+/** A function makes three copies: the received parts, their text, and its response. The edge's own then goes. */
+const readerCopies = 2
 /** Time after which those copies are part of the measured memory. */
 const readerMs = 1000
 
@@ -36,12 +36,22 @@ export function sizeOnly(request: KeyRequest & { kind: 'get' }, bytes: number): 
 /** Adds Fault function/limited while memory is short. */
 export function withLargeValues(run: Run, { memory, clock }: Pick<Host, 'memory' | 'clock'>): Run {
   const inOrder = createKeyedMutex()
-  const admitted = (space: string, request: KeyRequest, bytes: number): Promise<KeyResult> =>
-    memory.admit(copies * bytes, () => run(space, request))
+  let refusal: { readonly bytes: number; readonly fault: Fault } | undefined
+  const inTurn = <T>(space: string, bytes: number, move: () => Promise<T>): Promise<T> => {
+    const before = refusal
+    return inOrder(space, async () => {
+      // Those that have waited behind a refused one would each wait as long again.
+      if (refusal !== undefined && refusal !== before && bytes >= refusal.bytes) throw refusal.fault
+      return move().catch(fault => {
+        if (isFault(fault, 'function/limited')) refusal = { bytes, fault }
+        throw fault
+      })
+    })
+  }
   const readLarge = (space: string, request: KeyRequest, bytes: number): Promise<KeyResult> => {
     const read = Promise.withResolvers<KeyResult>()
-    inOrder(space, async () => {
-      const result = await admitted(space, request, bytes)
+    inTurn(space, bytes, async () => {
+      const result = await memory.admit(copies * bytes, () => run(space, request))
       await memory.admit(readerCopies * bytes, async () => {
         read.resolve(result)
         // The next read would otherwise be given the memory that this reader is about to take.
@@ -52,8 +62,10 @@ export function withLargeValues(run: Run, { memory, clock }: Pick<Host, 'memory'
     return read.promise
   }
   return async (space, request) => {
-    if (request.kind === 'put' && isLargeRequest(request))
-      return inOrder(space, () => admitted(space, request, request.value.length))
+    if (request.kind === 'put' && isLargeRequest(request)) {
+      const bytes = request.value.length
+      return inTurn(space, bytes, () => memory.admit(copies * bytes, () => run(space, request)))
+    }
     if (request.kind !== 'get') return run(space, request)
     const result = await run(space, { ...request, bytesMax: smallValueBytesMax })
     if (result.largeBytes === undefined) return result

@@ -201,7 +201,8 @@ function withoutError(
   }
   if (lackedMemory) {
     throw new Fault('function/limited', `a function of ${label} failed while this server was out of memory`, {
-      meaning: 'A database or store could not start. Stored data is not affected.',
+      meaning:
+        'A database or store could not start, or a large value did not fit. Stored data is not affected.',
       hint: `Try again later. The site's owner can find the error in the log: inxt logs ${label}`,
     })
   }
