@@ -1,0 +1,64 @@
+// Reads of a large value on a server with 512 MiB, of which 67 MiB are never given to values.
+
+import assert from 'node:assert/strict'
+import { test } from 'node:test'
+import { ProcessMemory } from '../process-memory.ts'
+import { TestClock } from '../testing-clock.ts'
+import { smallValueBytesMax, withLargeValues } from './large-values.ts'
+
+const mib = 1024 * 1024
+const value = new Uint8Array(16 * mib)
+
+/** Reading the value takes `readMib` of the free memory. */
+function serverWith(freeMib: number, readMib = 0) {
+  const clock = new TestClock()
+  const memory = new ProcessMemory(clock, () => ({ totalBytes: 512 * mib, freeBytes: server.freeMib * mib }))
+  const run = withLargeValues(
+    async (_space, request) => {
+      if (request.kind === 'get' && request.bytesMax === smallValueBytesMax)
+        return { largeBytes: value.length }
+      server.freeMib -= readMib
+      return { found: { value, metadata: undefined } }
+    },
+    { memory, clock },
+  )
+  const outcomes: string[] = []
+  const read = (space = 'site'): void =>
+    void run(space, { kind: 'get', key: 'a' }).then(
+      () => outcomes.push('read'),
+      ({ message }: Error) => outcomes.push(message),
+    )
+  const server = { freeMib, clock, outcomes, read }
+  return server
+}
+
+const refused = "this server's 512 MB of memory are in use"
+
+test('a value that fits the edge, but not its reader, is refused until memory is free', async () => {
+  const server = serverWith(120, 48)
+  server.read()
+  await server.clock.pass(6000)
+  server.freeMib = 200
+  server.read()
+  await server.clock.pass(100)
+  assert.deepEqual(server.outcomes, [refused, 'read'])
+})
+
+test('memory that a reader is about to take is given to no other, and those that wait are refused together', async () => {
+  const server = serverWith(120)
+  server.read()
+  await server.clock.pass(100)
+  for (const space of ['site', 'site', 'site', 'other']) server.read(space)
+  await server.clock.pass(500)
+  assert.deepEqual(server.outcomes, ['read'])
+  server.freeMib -= 48
+  await server.clock.pass(6000)
+  assert.deepEqual(server.outcomes, ['read', refused, refused, refused, refused])
+})
+
+test('with enough memory, no read waits for a reader', async () => {
+  const server = serverWith(300)
+  for (let i = 0; i < 10; i++) server.read()
+  await server.clock.pass(100)
+  assert.deepEqual(server.outcomes, Array(10).fill('read'))
+})
