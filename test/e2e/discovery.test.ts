@@ -130,7 +130,8 @@ describe('services', { skip }, () => {
     assert.match((await office.run('curl', direct)).stdout, /503.*does not pass its health check/s)
     await elsewhere.start('web', 'python3', server.split(' '))
     await awaitAnswers(2)
-    const [url] = /https:\/\/home\S+\//.exec(await elsewhere.logOf('home'))!
+    assert.match(await elsewhere.logOf('home'), /http:\/\/home\.lab\.mysite\.localhost:\d+\//)
+    const url = `https://home.lab.mysite.inxt:${network.edges[0]!.httpsPort}/`
     const authority = join(data, 'authority', 'local-authority.pem')
     await until('the page by HTTPS', deadlineMs, async () => {
       const { stdout } = await office.run('curl', ['-sS', '-m', '10', '--cacert', authority, url])

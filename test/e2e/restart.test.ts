@@ -103,7 +103,7 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.deepEqual(await processesNaming(place.folder), [])
   })
 
-  /** Runs the three commands that the devnet prints. The last one kills an edge. */
+  /** Runs the commands that the devnet prints. One of them kills an edge. */
   async function pasteCommands(devnet: Devnet, page: string): Promise<void> {
     const commands = devnet.output().match(/(?<=^ {6})(?!http)\S.*/gm)!
     for (const command of commands) outputOf(await ran('sh', ['-c', command], { cwd: projectRoot }), command)
