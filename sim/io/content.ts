@@ -48,7 +48,7 @@ export async function run(args: readonly string[]): Promise<void> {
       `${perBlock} requests per block, ${longestMs} ms at most`,
   )
   printConclusion(
-    `An edge that lacks a large file sends its first byte after ${firstByteMs.toFixed(0)} ms if the nearest holder is ` +
-      `${large.rttMs} ms away. Hashes exposed ${mismatches} false blocks, and no wrong byte reached a reader.`,
+    `An edge that lacks a large file sends its first byte after ${firstByteMs.toFixed(0)} ms if the nearest ` +
+      `holder is ${large.rttMs} ms away. Hashes exposed ${mismatches} false blocks, and no wrong byte reached a reader.`,
   )
 }

@@ -99,7 +99,8 @@ function print(
     `${mean(all.map(run => run[method].costMs)).toFixed(0)} ms`
   printConclusion(
     `Although each edge decides for itself, DNS sends clients to edges that are ${meanMs('ours')} away on average. ` +
-      `A central planner with the same limits on load achieves ${meanMs('optimum')}, and round robin ${meanMs('roundRobin')}.`,
+      `A central planner with the same limits on load achieves ${meanMs('optimum')}, ` +
+      `and round robin ${meanMs('roundRobin')}.`,
   )
 }
 

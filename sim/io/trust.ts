@@ -101,8 +101,8 @@ function print(
   const success = ({ successPercent }: Row): string => `${successPercent.toFixed(1)} %`
   printConclusion(
     `In the worst case for INXT's reputation ("ours"), which is ${worst.percent} % malicious peers with the attack ` +
-      `"${worst.attack}", ${success(worst.ours)} of the downloads succeed. Without reputation, ${success(worst.none)} ` +
-      `do, and with the published PowerTrust ${success(worst.powerTrust)}.`,
+      `"${worst.attack}", ${success(worst.ours)} of the downloads succeed. ` +
+      `Without reputation, ${success(worst.none)} do, and with the published PowerTrust ${success(worst.powerTrust)}.`,
   )
 }
 
