@@ -49,6 +49,7 @@ export async function run(args: readonly string[]): Promise<void> {
   )
   printConclusion(
     `An edge that lacks a large file sends its first byte after ${firstByteMs.toFixed(0)} ms if the nearest ` +
-      `holder is ${large.rttMs} ms away. Hashes exposed ${mismatches} false blocks, and no wrong byte reached a reader.`,
+      `holder is ${large.rttMs} ms away. Hashes exposed ${mismatches} false blocks, ` +
+      'and no wrong byte reached a reader.',
   )
 }

@@ -11,7 +11,12 @@ const skip = labMissing() || toolsMissing(...containerTools, 'curl')
 
 test('the steps of the white paper with containers and payments work as written', { skip }, async () => {
   await using stack = new AsyncDisposableStack()
-  const shell = await startDevnetShell('inxt devnet', stack)
+  // `ip netns exec` hides the control groups, which Podman needs.
+  const shell = await startDevnetShell('inxt devnet', stack, [
+    'nsenter',
+    `--target=${process.pid}`,
+    '--mount',
+  ])
   // The namespace reaches no registry, so this machine's Busybox gets the name of the image.
   await writeImage(shell.folder)
   process.env['CONTAINERS_STORAGE_CONF'] = await writeStorage(shell.folder)

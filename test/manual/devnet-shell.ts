@@ -18,15 +18,25 @@ export interface DevnetShell {
 
 const stepMs = 600_000
 
-export async function startDevnetShell(command: string, stack: AsyncDisposableStack): Promise<DevnetShell> {
+/** `prefix` is a program that runs each command, the devnet's too. */
+export async function startDevnetShell(
+  command: string,
+  stack: AsyncDisposableStack,
+  prefix: readonly string[] = [],
+): Promise<DevnetShell> {
   const namespace = await openNamespace([], '127.0.0.1', stack)
   const { folder } = namespace
   const program = `#!/bin/sh\nexec '${process.execPath}' '${inxtPath}' "$@"\n`
   await chmod(await namespace.file('inxt', program), 0o755)
   await symlink(join(projectRoot, 'examples'), join(folder, 'examples'))
   const variables = `PATH="$PWD:$PATH" NO_COLOR=1 XDG_CONFIG_HOME="$PWD/config" XDG_CACHE_HOME="$PWD/cache"`
-  const shell = (line: string): string[] => ['-c', `export ${variables} no_proxy='*'; ${line}`]
-  await namespace.start('devnet', 'sh', shell(`exec ${command}`))
+  const shell = (line: string): string[] => [
+    ...prefix,
+    'sh',
+    '-c',
+    `cd '${folder}'; export ${variables} no_proxy='*'; ${line}`,
+  ]
+  await namespace.start('devnet', 'env', shell(`exec ${command}`))
   const banner = await until('the devnet is up', 240_000, async () => {
     const log = await namespace.logOf('devnet')
     return log.includes('Ctrl-C') ? log : undefined
@@ -35,7 +45,7 @@ export async function startDevnetShell(command: string, stack: AsyncDisposableSt
     folder,
     banner,
     async run(step) {
-      const { code, stdout } = await namespace.run('sh', shell(`(${step.command}) 2>&1`), stepMs)
+      const { code, stdout } = await namespace.run('env', shell(`(${step.command}) 2>&1`), stepMs)
       assert.equal(code, 0, `$ ${step.command}\n${stdout}`)
       assert.doesNotMatch(stdout, /✖/, step.command)
       assertOutput(step, stdout)
