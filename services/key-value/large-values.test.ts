@@ -44,7 +44,7 @@ test('a value that fits the edge, but not its reader, is refused until memory is
   assert.deepEqual(server.outcomes, [refused, 'read'])
 })
 
-test('memory that a reader is about to take is given to no other, and those that wait are refused together', async () => {
+test('no other read gets the memory of a reader, and those that wait are refused together', async () => {
   const server = serverWith(120)
   server.read()
   await server.clock.pass(100)
