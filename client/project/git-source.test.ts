@@ -39,7 +39,8 @@ test('an untracked folder has no commit, but an ignored output has', async () =>
   git('add', '.')
   git('-c', 'user.name=Ann', '-c', 'user.email=ann@example.com', 'commit', '--no-gpg-sign', '-m', 'Begin')
   const head = git('rev-parse', 'HEAD')
-  const commits = { '.': head, site: head, dist: head, flyer: undefined, 'downloads/flyer': undefined }
+  const untracked = { flyer: undefined, 'downloads/flyer': undefined, 'dist/.inxt/mysite': undefined }
+  const commits = { '.': head, site: head, dist: head, ...untracked }
   for (const [folder, commit] of Object.entries(commits)) {
     await add(folder, 'new.html')
     assert.equal((await gitSource(join(parent.path, folder))).commit, commit, folder)

@@ -1,9 +1,11 @@
 // The git commit and branch from which a version is published.
 
+import { basename, dirname, resolve } from 'node:path'
 import { withoutFault } from '../../base/fault.ts'
 import { messageLengthMax } from '../../services/publish/api/version-message.ts'
 import type { GitSource } from '../publish/version-notes.ts'
 import { currentBranch } from './git-checkout.ts'
+import { privateFolder } from './output-files.ts'
 import { git } from './run-git.ts'
 
 /** Build servers check out a commit without its branch, and name the branch in one of these. */
@@ -30,8 +32,9 @@ async function changesOf(folder: string, workingFolder: string): Promise<string 
   return git(folder, 'status', '--porcelain', '--untracked-files=no')
 }
 
-/** A folder that git ignores is not untracked: it is the output of the commit's build. */
+/** A folder that git ignores is the output of the commit's build, unless it is the starter site of a devnet. */
 async function isUntracked(folder: string): Promise<boolean> {
+  if (basename(dirname(resolve(folder))) === privateFolder) return true
   const options = ['--others', '--exclude-standard', '--directory', '--no-empty-directory']
   return (await git(folder, '-c', 'core.fsmonitor=false', 'ls-files', ...options)) === './'
 }
