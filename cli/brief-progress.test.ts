@@ -14,8 +14,18 @@ test('a log gets notes, and each failed step once if the command fails', async (
   for (let attempt = 0; attempt < 2; attempt++)
     await assert.rejects(terminal.step('stored', () => Promise.reject(new Error())))
   assert.equal(stream.read(), '  note a rule has no effect\n  note not tested\n')
-  printFailedSteps()
+  printFailedSteps(true)
   assert.equal(stream.read(), '  ✖ stored\n')
+})
+
+test('a command that succeeds shows no cross, also with all steps shown', async () => {
+  for (const verbose of [false, true]) {
+    const stream = new PassThrough({ encoding: 'utf8' })
+    using terminal = startProgress('', { json: false, verbose }, stream as unknown as NodeJS.WriteStream)
+    await assert.rejects(terminal.step('stored', () => Promise.reject(new Error())))
+    printFailedSteps(false)
+    assert.equal(stream.read(), verbose ? '  note an attempt at this step failed: stored\n' : null)
+  }
 })
 
 test('a narrow terminal keeps the percentage', () => {

@@ -3,7 +3,7 @@
 
 import { printableText } from '../base/text/printable-text.ts'
 import { createSteps, noteIn, type OnProgress } from '../client/operations/progress.ts'
-import { reportIfCommandFails } from './failed-steps.ts'
+import { holdFailedStep } from './failed-steps.ts'
 import { canRedraw, type Status, showStatus, statusText } from './status-line.ts'
 import { createTerminal, printNote, quiet, type Terminal } from './terminal.ts'
 
@@ -33,7 +33,10 @@ export function startProgress(
     if (state === 'running' && activity !== undefined) running.set(step, { title: activity, share })
     else running.delete(step)
     if (state === 'done' && note !== undefined) printNote(terminal, note)
-    if (state === 'failed') reportIfCommandFails(title, terminal)
+    if (state === 'failed')
+      holdFailedStep(title, hasCommandFailed => {
+        if (hasCommandFailed) terminal.line(`  ${terminal.paint('red', '✖')} ${title}`)
+      })
     const newest = [...running.values()].at(-1)
     status.title = newest === undefined ? heading : `${heading}: ${newest.title}`
     status.share = newest?.share

@@ -1,14 +1,14 @@
-// Holds back the failed steps of a command until it has failed too. Another attempt or another edge may still succeed.
+// Holds back the failed steps of a command until its outcome is known. Another attempt or edge may still succeed.
 
-import type { Terminal } from './terminal.ts'
+type PrintStep = (hasCommandFailed: boolean) => void
 
-const failed = new Map<string, Terminal>()
+const failed = new Map<string, PrintStep>()
 
-export function reportIfCommandFails(title: string, terminal: Terminal): void {
-  failed.set(title, terminal)
+export function holdFailedStep(title: string, print: PrintStep): void {
+  failed.set(title, print)
 }
 
-export function printFailedSteps(): void {
-  for (const [title, { line, paint }] of failed) line(`  ${paint('red', '✖')} ${title}`)
+export function printFailedSteps(hasCommandFailed: boolean): void {
+  for (const print of failed.values()) print(hasCommandFailed)
   failed.clear()
 }

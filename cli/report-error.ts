@@ -3,7 +3,6 @@
 import { Fault, type FaultCode, isFault, replacedExitCode } from '../base/fault.ts'
 import { takeProxyFailure } from '../base/io/proxy-warning.ts'
 import { UnsentTransactions } from '../registry-contract/io/wallet/unsent-transactions.ts'
-import { printFailedSteps } from './failed-steps.ts'
 import { printTransactions } from './print-transactions.ts'
 import { faultLines, printFault, printJson } from './terminal.ts'
 
@@ -33,7 +32,6 @@ export function reportError(thrown: unknown, args: readonly string[]): number {
     const [message, meaning, hint] = faultLines(error)
     printJson({ error: { code: isFault(error) ? error.code : 'bug', message, meaning, hint } })
   }
-  printFailedSteps()
   printFault(error)
   return (isFault(error) ? exitCodes[error.code] : undefined) ?? 1
 }

@@ -8,6 +8,7 @@ import { Fault } from '../base/fault.ts'
 import { printableJson, printableLines, printableText } from '../base/text/printable-text.ts'
 import { durationText } from '../client/operations/duration-text.ts'
 import { createSteps, noteIn, type OnProgress, type Steps } from '../client/operations/progress.ts'
+import { holdFailedStep, printFailedSteps } from './failed-steps.ts'
 import { clearStatusLine, type Status, showStatus } from './status-line.ts'
 
 type Style = Parameters<typeof styleText>[0]
@@ -64,10 +65,12 @@ function stepPrinter(stream: NodeJS.WriteStream, paint: Terminal['paint']): OnPr
     step.spinner[Symbol.dispose]()
     const mark = state === 'done' ? paint('green', '✔') : paint('red', '✖')
     const duration = paint('dim', durationText(performance.now() - step.startedAt))
-    const note = state === 'done' ? noteIn(step.status.title) : undefined
+    const note = noteIn(step.status.title)
+    const text = `  ${mark} ${pad(step.status.title, titleColumns)} ${duration}`
     clearStatusLine()
-    if (note !== undefined) stream.write(`${noteLine(paint, note)}\n`)
-    else stream.write(`  ${mark} ${pad(step.status.title, titleColumns)} ${duration}\n`)
+    if (state === 'done') return void stream.write(`${note === undefined ? text : noteLine(paint, note)}\n`)
+    const remark = noteLine(paint, `an attempt at this step failed: ${step.status.title}`)
+    holdFailedStep(title, hasCommandFailed => stream.write(`${hasCommandFailed ? text : remark}\n`))
   }
 }
 
@@ -130,6 +133,7 @@ export function printFault(error: unknown, stream: NodeJS.WriteStream = process.
   const [what, meaning, hint] = faultLines(error).map(printableLines)
   const paint = (style: Style, text: string): string => styleText(style, text, { stream })
   clearStatusLine()
+  printFailedSteps(true)
   stream.write(`${paint('red', 'error')}: ${what}\n${meaning}\n${paint('cyan', hint!)}\n`)
 }
 

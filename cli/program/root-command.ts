@@ -5,6 +5,7 @@ import { Fault } from '../../base/fault.ts'
 import { versionText } from '../../base/io/version.ts'
 import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import { respelled } from '../earlier-releases/spellings.ts'
+import { printFailedSteps } from '../failed-steps.ts'
 import { isRunnable, shortHelp } from './help.ts'
 import { groupItems } from './options.ts'
 
@@ -55,6 +56,7 @@ export function rootCommand(): Command {
       .version(versionText())
       .configureHelp({ groupItems, optionDescription })
       .configureOutput({ outputError: text => throwUsageError(text, program.typed) })
+      .hook('postAction', () => printFailedSteps(Boolean(process.exitCode)))
       // Options after a subcommand belong to the subcommand, even if its parent has an option of the same name.
       .enablePositionalOptions()
   )
