@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { chmod, symlink } from 'node:fs/promises'
 import { join } from 'node:path'
 import { openNamespace } from '../conformance/namespace.ts'
-import { inxtPath, projectRoot, until } from '../harness/processes.ts'
+import { inxtPath, processesNaming, projectRoot, stopProcess, until } from '../harness/processes.ts'
 import { assertOutput, type Step } from './examples.ts'
 
 export interface DevnetShell {
@@ -36,7 +36,14 @@ export async function startDevnetShell(
     '-c',
     `cd '${folder}'; export ${variables} no_proxy='*'; ${line}`,
   ]
-  await namespace.start('devnet', 'env', shell(`exec ${command}`))
+  const devnet = await namespace.start('devnet', 'env', shell(`exec ${command}`))
+  // The namespace would kill it before Podman has removed its containers and mounts.
+  stack.defer(async () => {
+    await stopProcess(devnet)
+    await until('all programs have ended', 120_000, async () => {
+      return (await processesNaming(folder)).length === 0 || undefined
+    })
+  })
   const banner = await until('the devnet is up', 240_000, async () => {
     const log = await namespace.logOf('devnet')
     return log.includes('Ctrl-C') ? log : undefined
