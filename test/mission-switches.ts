@@ -1,4 +1,4 @@
-// Lets the suite `mission` switch a mechanism off in running edges. Node.js loads this file before the build of an edge.
+// Lets the suite `mission` switch a mechanism off in running edges. Node.js loads this file before an edge's build.
 //
 // While the folder INXT_SWITCHES has a file with the name of a mechanism, one function of the edge is replaced.
 

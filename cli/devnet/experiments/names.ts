@@ -31,7 +31,11 @@ export const names: Experiment = {
     )
     const { others } = await trial.look()
     const through = others.filter(({ address }) => others.every(view => listsInDns(view, address)))
-    const { host, path, bytes } = await publishVersion(trial, { label, through, copies: 1 })
+    if (through.length === 0) trial.fail('no other edge is in DNS, so nothing can be published')
+    through.sort((a, b) => Number(devnet.isInUse(a.number)) - Number(devnet.isInUse(b.number)))
+    // The only copy could be at an edge that has just begun to send wrong bytes.
+    const copies = Math.min(2, through.length)
+    const { host, path, bytes } = await publishVersion(trial, { label, through, copies })
     trial.say(`a new version of ${host} is published on the chain`)
     await Promise.all([
       expectRecord(trial, host, keys[0]),
