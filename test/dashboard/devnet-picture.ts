@@ -1,4 +1,5 @@
-// `node test/dashboard/devnet-picture.ts` takes docs/images/devnet.png: the page of a devnet after one edge was killed.
+// `node test/dashboard/devnet-picture.ts` takes docs/images/devnet.png: the page of a devnet after one edge was moved
+// far away, and another one was killed.
 
 import assert from 'node:assert/strict'
 import { join } from 'node:path'
@@ -22,12 +23,15 @@ const browser = stack.use(
 const page = await browser.newPage({ viewport: { width: 1280, height: 720 }, colorScheme: 'light' })
 page.setDefaultTimeout(120_000)
 await page.goto((await devnet.printed(/http:\S+#network/))[0])
-await page.getByText('of the last 30 visits').waitFor()
+await page.getByRole('button', { name: 'Coordinates' }).click()
+await page.getByRole('button', { name: 'Move edge 5 far away' }).click()
+await page.getByText('observed', { exact: true }).waitFor()
+await page.getByRole('button', { name: 'Gossip' }).click()
 await page.getByRole('button', { name: 'Kill edge 3' }).click()
 await page.mouse.move(0, 0)
 await page.getByText('stayed up').waitFor()
 await page.getByText('4 of 5 edges').waitFor()
-const { y, height } = (await page.locator('.devnet').boundingBox())!
+const { y, height } = (await page.locator('.edges').boundingBox())!
 await page.screenshot({
   path: join(projectRoot, 'docs', 'images', 'devnet.png'),
   fullPage: true,

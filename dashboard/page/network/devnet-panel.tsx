@@ -43,7 +43,7 @@ export function DevnetPanel({ map }: { readonly map: ComponentChildren }) {
       <div class="wide grid devnet edges">
         <Card
           title="Edges"
-          note="Each edge is a process on this machine. Its path is its part of the P-Grid."
+          note="Each edge is a process on this machine. Its path names its part of a shared index, the P-Grid."
         >
           <DevnetEdges devnet={devnet} watched={experimentTexts[mechanism].columns} act={act} />
         </Card>

@@ -20,7 +20,7 @@ interface EdgeMapProps {
 const heightMin = 240
 const margin = 30
 /** Between the centres of two circles, so that their numbers can be read. */
-const gap = 34
+const gap = 38
 /** With more edges, lines between all of them would hide the circles. */
 const linkedMax = 16
 

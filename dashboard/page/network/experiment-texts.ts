@@ -50,7 +50,7 @@ export const experimentTexts: Readonly<Record<Mechanism, ExperimentText>> = {
     undo: edge => `Make ${edge} honest`,
     watch: 'Watch the others reject its wrong bytes, its reputation fall, and DNS drop it.',
     condition: 'lying',
-    columns: ['Process', 'DNS', 'Reputation'],
+    columns: ['DNS', 'Reputation'],
   },
   holder: {
     title: 'Nearest holder',
@@ -66,9 +66,9 @@ export const experimentTexts: Readonly<Record<Mechanism, ExperimentText>> = {
   names: {
     title: 'Names',
     explanation:
-      'The chain, a log of numbered blocks, records the version of each site. The P-Grid, an index spread over the ' +
-      'edges, keeps a copy with a proof wherever the path matches the start of its key. An edge without the chain ' +
-      'trusts the copy if most other edges attest that its block is real.',
+      'The chain, a log of numbered blocks, records the version of each site. The P-Grid keeps a copy of that record ' +
+      'at the edges whose path matches the first bits of its key. An edge without the chain trusts the copy if it ' +
+      'has a proof for a block that most other edges attest.',
     begin: edge => `Cut ${edge} off the chain`,
     undo: edge => `Reconnect ${edge}`,
     watch: 'A new version is then published. Watch it reach that edge through the P-Grid.',
