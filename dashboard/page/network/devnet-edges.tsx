@@ -10,7 +10,7 @@ import { type EdgeColumn, experimentTexts } from './experiment-texts.ts'
 
 interface DevnetEdgesProps {
   readonly devnet: DevnetOverview
-  /** These columns are emphasised, and a narrow screen shows no others. */
+  /** Emphasised columns. A narrow screen shows no others. */
   readonly watched: readonly EdgeColumn[]
   readonly act: (route: string) => void
 }
