@@ -19,11 +19,11 @@ const deadlineMs = 300_000
 const cases: readonly [ExperimentName, Mechanism, RegExp][] = [
   ['coordinates', 'coordinates', /DNS still prefers edge \d as much as the near edges/],
   ['reputation', 'exclusion', /DNS still names edge \d/],
-  ['holder', 'nearest holder', /fetched \d of \d versions from the nearest holder/],
+  ['holder', 'nearest holder', /fetched \d+ of \d+ versions from the nearest holder/],
   ['names', 'names', /does not serve the new version/],
 ]
 
-/** A blind choice among three holders passes one run in 22, and all of three runs in one case of 10,000. */
+/** A blind choice among three holders passes one run in 18, and all of three runs in one case of 6,000. */
 const runsOf = (experiment: ExperimentName): number => (experiment === 'holder' ? 3 : 1)
 
 export function describeExperiments(): void {

@@ -95,3 +95,18 @@ test('reports the fault of a publication, and can still be undone', async () => 
   const { edge, outcome } = experiments.describe('names', views)
   assert.deepEqual([edge, outcome], [1, 'missed'])
 })
+
+test('a trial looks again if one observation hides the edges that serve', async () => {
+  let serving: number[] = []
+  const { experiments, views } = open(3, {
+    async begin(trial) {
+      const slow = views.map(view => ({ ...view, status: undefined }))
+      const observations = [slow, views]
+      trial.devnet.nextViews = async () => observations.shift()!
+      serving = (await trial.serving(edges => edges.length > 0)).map(({ number }) => number)
+    },
+  })
+  experiments.begin('names', 1, views)
+  await nextTurn()
+  assert.deepEqual(serving, [2, 3])
+})

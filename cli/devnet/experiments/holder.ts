@@ -3,19 +3,22 @@
 // On one machine all holders are equally near, so the edge moves away from all others but one.
 
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
-import { type EdgeView, listsInDns, requestPath, roundTripTo } from '../observe.ts'
+import { type EdgeView, requestPath, roundTripTo } from '../observe.ts'
 import { farMs, isFar } from './coordinates.ts'
 import { type Experiment, edgesText, type Sight, type Trial } from './trial.ts'
 import { publishVersion } from './trial-site.ts'
+
+type Source = 'near' | 'far' | 'unclear'
 
 const label = 'experiment-holder'
 /** The default of `content.replicas`. */
 const copies = 3
 /**
- * An edge also asks a far holder when the near one hesitates, so one miss is allowed. A blind choice among three
- * holders would pass in one case of 22.
+ * An edge also asks a far holder when the near one hesitates. So the visits continue until the near holder or the far
+ * ones lead by this many. A blind choice among three holders would pass in one case of 18.
  */
-const visits = { nearMin: 4, farMax: 1 }
+const leads = { near: 4, far: 3 }
+const versionsMax = 15
 
 export const holder: Experiment = {
   edgesMin: () => copies + 1,
@@ -36,12 +39,14 @@ export const holder: Experiment = {
         `${name} has measured its new distances`,
     )
     let [near, far] = [0, 0]
-    while (near < visits.nearMin && far <= visits.farMax) {
-      if (await visitNewVersion(trial, near + far + 1, number)) near++
-      else far++
+    const isDecided = (): boolean => near - far >= leads.near || far - near >= leads.far
+    for (let version = 1; version <= versionsMax && !isDecided(); version++) {
+      const source = await visitNewVersion(trial, version, number)
+      if (source === 'near') near++
+      if (source === 'far') far++
     }
     const result = `${name} fetched ${near} of ${near + far} versions from the nearest holder`
-    if (near < visits.nearMin) trial.fail(result)
+    if (near - far < leads.near) trial.fail(result)
     trial.say(result, 'good')
   },
 
@@ -62,19 +67,20 @@ export const holder: Experiment = {
   },
 }
 
-/** Returns whether the blocks came from a holder that is as near as any. */
-async function visitNewVersion(trial: Trial, version: number, neighbour: number): Promise<boolean> {
+/** An edge without the chain refuses uploads, and its copy would go to the next edge. */
+const canStore = ({ status }: EdgeView): boolean => status!.chain.healthy
+
+/** Returns where the blocks came from. A visit is `unclear` if the edge had no choice, or its choice was not seen. */
+async function visitNewVersion(trial: Trial, version: number, neighbour: number): Promise<Source> {
   const { name, edge, peer } = trial
-  const { others } = await trial.look()
-  const serving = others.filter(
-    other => other.status && others.every(view => listsInDns(view, other.address)),
-  )
-  // An edge without the chain refuses uploads, and its copy would go to the next edge.
-  const storing = serving.filter(({ status }) => status!.chain.healthy)
-  if (storing.length < copies)
+  const isEnough = (edges: readonly EdgeView[]): boolean =>
+    edges.filter(canStore).length >= copies && edges.some(one => one.number === neighbour && canStore(one))
+  const serving = await trial.serving(isEnough)
+  if (!isEnough(serving))
     trial.fail(
-      `only ${storing.length} other edges can store the site; undo other experiments, and start all edges`,
+      `edge ${neighbour} and ${copies - 1} more must store the site; undo other experiments, and start all edges`,
     )
+  const storing = serving.filter(canStore)
   const peers = [peer, ...serving.map(({ status }) => status!.peer)]
   const isStoring = (id: string): boolean => storing.some(({ status }) => status!.peer === id)
   const { host, path, bytes, holders } = await publishVersion(trial, {
@@ -83,12 +89,12 @@ async function visitNewVersion(trial: Trial, version: number, neighbour: number)
     copies,
     isWanted: root => rendezvous(root, peers, copies).every(isStoring),
   })
-  const holding = others.filter(({ address }) => holders.includes(address))
-  let isNearest = false
-  const check = async ({ own }: Sight) => {
+  let seen: Source = 'unclear'
+  const check = async ({ own, others }: Sight) => {
     if (own.status === undefined || own.candidates === undefined) return false
     const response = await requestPath(edge, host, path)
     if (!response?.body?.equals(bytes)) return false
+    const holding = others.filter(({ address }) => holders.includes(address))
     const subject = `version ${version} is at ${edgesText(holding)}`
     const supplier = own.candidates.find(({ peer }) => `${response.headers['cache-status']}`.includes(peer))
     const source = others.find(({ address }) => address === supplier?.address)
@@ -96,11 +102,13 @@ async function visitNewVersion(trial: Trial, version: number, neighbour: number)
     const sourceMs = roundTripTo([own], source.address, 'measured')
     if (sourceMs === undefined) return `${subject}; it comes from edge ${source.number}`
     const rttsMs = holding.map(({ address }) => roundTripTo([own], address, 'measured') ?? sourceMs)
-    isNearest = !isFar(sourceMs - Math.min(...rttsMs))
-    const otherMs = isNearest ? Math.max(...rttsMs) : Math.min(...rttsMs)
-    const distances = `${Math.ceil(sourceMs)} ms away, not ${Math.ceil(otherMs)} ms`
+    const [nearMs, farthestMs] = [Math.min(...rttsMs), Math.max(...rttsMs)]
+    if (isFar(sourceMs - nearMs)) seen = 'far'
+    else if (isFar(farthestMs - sourceMs)) seen = 'near'
+    else return `${subject}; it comes from edge ${source.number}, and the others are as near`
+    const distances = `${Math.ceil(sourceMs)} ms away, not ${Math.ceil(seen === 'near' ? farthestMs : nearMs)} ms`
     return `${subject}; it comes from edge ${source.number} (${distances})`
   }
   await trial.expect(`${name} does not serve version ${version} of ${host}`, check)
-  return isNearest
+  return seen
 }

@@ -29,8 +29,7 @@ export const names: Experiment = {
       `${name} still reaches the chain`,
       ({ own }) => own.status?.chain.healthy === false && `${name} gets no answer from the chain`,
     )
-    const { others } = await trial.look()
-    const through = others.filter(({ address }) => others.every(view => listsInDns(view, address)))
+    const through = await trial.serving(edges => edges.length > 0)
     if (through.length === 0) trial.fail('no other edge is in DNS, so nothing can be published')
     through.sort((a, b) => Number(devnet.isInUse(a.number)) - Number(devnet.isInUse(b.number)))
     // The only copy could be at an edge that has just begun to send wrong bytes.

@@ -6,7 +6,7 @@ import type { Network, NetworkEdge } from '../../../client/network/network-profi
 import type { DevnetEvent } from '../../../dashboard/server/devnet-api.ts'
 import type { EdgeProcesses } from '../edge-processes.ts'
 import type { Order } from '../ipc-message.ts'
-import type { EdgeView } from '../observe.ts'
+import { type EdgeView, listsInDns } from '../observe.ts'
 
 export interface Experiment {
   /** Returns how many edges must serve in a devnet of this size. */
@@ -100,6 +100,18 @@ export class Trial {
     const isRunning = ({ number }: EdgeView): boolean => this.devnet.processes.stateOf(number) === 'running'
     const others = views.filter(view => view !== own && isRunning(view))
     return others.length > 0 ? { own, others } : this.fail('no other edge is running')
+  }
+
+  /** Returns the other edges that are in DNS. One slow answer hides some, so it waits a while for enough of them. */
+  async serving(isEnough: (edges: readonly EdgeView[]) => boolean): Promise<EdgeView[]> {
+    const endsAt = realClock.now() + patienceMs / 2
+    for (;;) {
+      const { others } = await this.look()
+      const serving = others.filter(
+        ({ address, status }) => status && others.every(view => listsInDns(view, address)),
+      )
+      if (isEnough(serving) || realClock.now() >= endsAt) return serving
+    }
   }
 
   /** Waits for an event and reports it, or reports `missed` if it takes too long. */
