@@ -28,6 +28,15 @@ test('a command that succeeds shows no cross, also with all steps shown', async 
   }
 })
 
+test('a failed attempt is reported before the step that follows it', async () => {
+  const stream = new PassThrough({ encoding: 'utf8' })
+  using terminal = startProgress('', { json: false, verbose: true }, stream as unknown as NodeJS.WriteStream)
+  await assert.rejects(terminal.step('stored', () => Promise.reject(new Error())))
+  await terminal.step('stored', async () => {})
+  printFailedSteps(true)
+  assert.match(stream.read(), /^ {2}note an attempt .*\n {2}✔ stored .*\n$/)
+})
+
 test('a narrow terminal keeps the percentage', () => {
   const status = { title: 'Publishing shop', share: 0.5 }
   assert.equal(statusText(status, 42), 'Publishing shop ██████████░░░░░░░░░░  50 %')

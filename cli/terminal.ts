@@ -68,7 +68,11 @@ function stepPrinter(stream: NodeJS.WriteStream, paint: Terminal['paint']): OnPr
     const note = noteIn(step.status.title)
     const text = `  ${mark} ${pad(step.status.title, titleColumns)} ${duration}`
     clearStatusLine()
-    if (state === 'done') return void stream.write(`${note === undefined ? text : noteLine(paint, note)}\n`)
+    if (state === 'done') {
+      // The command has continued, and may run for days.
+      printFailedSteps(false)
+      return void stream.write(`${note === undefined ? text : noteLine(paint, note)}\n`)
+    }
     const remark = noteLine(paint, `an attempt at this step failed: ${step.status.title}`)
     holdFailedStep(title, hasCommandFailed => stream.write(`${hasCommandFailed ? text : remark}\n`))
   }

@@ -9,7 +9,7 @@ import { commandChunks } from './command-chunks.ts'
 // Test inputs: cli/main.ts client/inxt.ts
 const root = join(import.meta.dirname, '..')
 const inCheckout = (path: string): string => relative(root, path).replaceAll(sep, '/')
-/** The command, the library and the dashboard share most of their code. A devnet's faults change that of an edge. */
+/** The command, the library and the dashboard share most of their code. A devnet's faults patch the edge's modules. */
 const clientEntries = [
   'cli/main.ts',
   'client/inxt.ts',

@@ -41,7 +41,7 @@ export function printGuide(
   line('\n  In a second terminal, in this folder, you can publish a site, list the edges, and kill one:\n')
   for (const command of firstCommands(plan, network)) line(`      ${paint('cyan', command)}`)
   if (commandName() !== 'inxt' && thisPlatform.hasSignals) {
-    line('\n  Hints and the manual call the program `inxt`. Give it that name there:\n')
+    line('\n  Hints and the manual call this program `inxt`. To use that name in the second terminal:\n')
     line(`      ${paint('cyan', `alias inxt=${typedLine([typedLine(['node', process.argv[1]!])])}`)}`)
   }
   line(`\n  Ctrl-C stops everything. The next start continues with the state in ${plan.data}.\n`)

@@ -25,7 +25,7 @@ export async function findMachines(
   if (all.length > 0) return all
   if (isDevnet(network))
     throw new Fault('app/failed', 'This devnet runs no applications.', {
-      meaning: 'It has printed the reason at its start.',
+      meaning: 'It printed the reason when it started.',
       hint: devnetHostingHint,
     })
   throw new Fault('app/failed', 'No server of this network runs applications.', {

@@ -89,7 +89,7 @@ class Upload {
         const isComplete = await sendBlocks(this.#edge, this.#call, this.#imported, missing, advance)
         if (!isComplete) await callEdge(this.#edge, publisherApi.complete, this.#call)
       }
-      // No question has shown yet that the edge knows the name.
+      // A small change is the first request, so the edge may not know the name yet.
       await (isSmallChange ? this.#whenRegistered(send) : send())
     })
     return missing.size

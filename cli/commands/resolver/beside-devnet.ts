@@ -26,7 +26,7 @@ export async function portsBesideDevnet(
   }
   if (listen.length > 0) throw error
   printLine(
-    `${defaultListen} is taken, as by the resolver of the devnet. Commands reach this one with --page ${page}`,
+    `${defaultListen} is taken, probably by the devnet. Commands reach this resolver with --page ${page}`,
   )
   return { ...otherPorts, page }
 }
