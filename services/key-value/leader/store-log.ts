@@ -115,7 +115,9 @@ export function inPieces(bytes: Uint8Array): Uint8Array[] {
 /** Yields the last snapshot of a complete log, and then the changes since, up to the entry `to`. */
 export function* contentOf(log: StoreLog, to?: number): Generator<Uint8Array> {
   const { at, from, index } = log.snapshot!
-  for (const { kind, bytes } of entriesOf(log, from, index)) if (kind === 'part') yield bytes
+  // A large transaction can lie between two parts. Reading it would block the thread, and fill the memory.
+  for (let next = from; next <= index; next++)
+    if (log.kindAt(next) === 'part') for (const { bytes } of entriesOf(log, next, next)) yield bytes
   yield* changesOf(log, at + 1, to ?? log.last.index)
 }
 

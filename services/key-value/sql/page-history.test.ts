@@ -175,3 +175,21 @@ test('a log of release 0.4.0 opens whole: its heads precede pages, and its recor
   assert.deepEqual(await extractDatabase(log, 'a', join(folder, 'a')), ['a'])
   assert.ok(Buffer.concat(pages).equals(await readFile(join(folder, 'a'))))
 })
+
+test('reading a snapshot skips the changes between its parts', async t => {
+  const { log, leading, write } = await openLog()
+  const at = log.last.index
+  async function* parts(): AsyncGenerator<Uint8Array> {
+    yield Buffer.from('first')
+    await write(Array.from({ length: 500 }, (_, i) => page('main', i + 1, 1)))
+    yield Buffer.from('second')
+  }
+  await appendSnapshot(leading, { at, format: 0 }, parts())
+  const read = t.mock.method(log, 'read')
+  assert.deepEqual(
+    Array.from(contentOf(log, at), part => `${Buffer.from(part)}`),
+    ['first', 'second'],
+  )
+  const kinds = read.mock.calls.flatMap(({ result = [] }) => result.map(({ kind }) => kind))
+  assert.deepEqual(kinds, ['part', 'part'])
+})
