@@ -41,7 +41,9 @@ export function withLargeValues(run: Run, { memory, clock }: Pick<Host, 'memory'
     const before = refusal
     return inOrder(space, async () => {
       // Those that have waited behind a refused one would each wait as long again.
-      if (refusal !== undefined && refusal !== before && bytes >= refusal.bytes) throw refusal.fault
+      const isStillShort = memory.spareBytes < copies * bytes
+      if (refusal !== undefined && refusal !== before && bytes >= refusal.bytes && isStillShort)
+        throw refusal.fault
       return move().catch(fault => {
         if (isFault(fault, 'function/limited')) refusal = { bytes, fault }
         throw fault
