@@ -80,8 +80,8 @@ describe('an upgrade under systemd', () => {
 
   test('goes back from a release that drops every TLS handshake', () =>
     isUndone(
-      `grep -rl 'http.tls.failed' node_modules/inxt/dist --include=*.*js |
-        xargs sed -i -E 's/new (\\w+)\\((\\w+), ?\\{ ?isServer/new \\1(\\2.destroy(), { isServer/'`,
+      `grep -rl 'await certificates.find(serverName)' node_modules/inxt/dist --include=*.*js |
+        xargs sed -i 's/await certificates.find(serverName)/void socket.destroy()/'`,
       /program\.cdn\.example\.org\/ does not answer: HTTPS fails/,
     ))
 
