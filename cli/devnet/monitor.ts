@@ -29,6 +29,7 @@ import {
   listsInDns,
   type Observation,
   observe,
+  prefersNearer,
   roundTripTo,
   scoreOf,
   standingIn,
@@ -126,6 +127,7 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
     const { number, address, status, holdsSite } = own
     const others = views.filter(view => view !== own)
     const standings = others.map(view => standingIn(view, address))
+    const explaining = others.filter(({ candidates }) => candidates !== undefined)
     return {
       number,
       address,
@@ -133,6 +135,7 @@ export class DevnetMonitor implements DevnetControls, AsyncDisposable {
       isAnswering: status !== undefined,
       gossip: (['dead', 'suspect', 'alive'] as const).find(standing => standings.includes(standing)),
       isInDns: (others.some(view => view.status) ? others : views).some(view => listsInDns(view, address)),
+      isAvoided: explaining.length > 0 && explaining.every(view => prefersNearer(view, address)),
       holdsSite,
       path: status?.grid.path,
       rttMs: roundTripTo(others, address, 'predicted'),

@@ -45,6 +45,11 @@ export interface Observation {
   readonly root?: string | undefined
 }
 
+/** As across the Atlantic, and below the 120 ms after which the gossip of a devnet doubts an edge. */
+export const farMs = 80
+
+export const isFar = (rttMs: number | undefined): boolean => rttMs !== undefined && rttMs >= farMs / 2
+
 const dnsTimeoutMs = 3000
 const whyTimeoutMs = 3000
 const pageTimeoutMs = 5000
@@ -69,13 +74,25 @@ export async function observe(edges: readonly NetworkEdge[], question: Question)
     Promise.all(asksWhy ? edges.map(edge => callEdge(edge, edgeApi.why, why).catch(withoutFault)) : []),
   ])
   const at = realClock.now()
-  const given = answers.filter(named => named !== undefined)
-  const { visit, root = question.root } = await visitSite(edges, host, given[turn % given.length])
-  const views = reports.map(({ edge: { number, address }, status }, i) => {
-    const holdsSite = status?.content.holds.some(held => held === root) ?? false
-    return { number, address, status, holdsSite, named: answers[i], candidates: explanations[i]?.candidates }
+  const seen = reports.map(({ edge: { number, address }, status }, i) => {
+    return { number, address, status, named: answers[i], candidates: explanations[i]?.candidates }
+  })
+  const { visit, root = question.root } = await visitSite(edges, host, answerForVisitor(seen, turn))
+  const views = seen.map(view => {
+    return { ...view, holdsSite: view.status?.content.holds.some(held => held === root) ?? false }
   })
   return { startedAt, at, views, visit, root }
+}
+
+/** Prefers near name servers, as resolvers do. A far edge would take the visitor for its neighbour, and name itself. */
+export function answerForVisitor(
+  views: readonly Pick<EdgeView, 'address' | 'status' | 'named'>[],
+  turn: number,
+): EdgeView['named'] {
+  const answering = views.filter(({ named }) => named !== undefined)
+  const near = answering.filter(({ address }) => !isFar(roundTripTo(views, address, 'measured')))
+  const asked = near.length > 0 ? near : answering
+  return asked[turn % asked.length]?.named
 }
 
 async function lookUp({ address, dnsPort }: NetworkEdge, name: string): Promise<string[] | undefined> {
@@ -143,6 +160,11 @@ export function candidateIn({ candidates }: EdgeView, address: string): Candidat
   return candidates?.find(candidate => candidate.address === address)
 }
 
+/** Whether an edge prefers nearer edges to another one, which may still fill an answer with too few of them. */
+export function prefersNearer(view: EdgeView, address: string): boolean {
+  return ['farther', 'fallback'].includes(candidateIn(view, address)?.reason ?? '')
+}
+
 /** Returns the lowest reputation that one of `views` gives an edge. */
 export function scoreOf(views: readonly EdgeView[], address: string): number | undefined {
   const scores = views.flatMap(view => candidateIn(view, address)?.reputation.score ?? [])
@@ -151,7 +173,7 @@ export function scoreOf(views: readonly EdgeView[], address: string): number | u
 
 /** Returns the median of the round trips from `views` to an edge. */
 export function roundTripTo(
-  views: readonly EdgeView[],
+  views: readonly Pick<EdgeView, 'status'>[],
   address: string,
   kind: 'measured' | 'predicted',
 ): number | undefined {

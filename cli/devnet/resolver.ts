@@ -10,7 +10,7 @@ import type { Network } from '../../client/network/network-profile.ts'
 import { settingDefinitions } from '../../config/all-settings.ts'
 import { LocalResolver } from '../../local-resolver/io/local-resolver.ts'
 import { rootAnchors } from '../../local-resolver/recursive/trust-chain.ts'
-import { testSuffix } from '../../services/domains/test-domains.ts'
+import { testForwarders } from '../commands/resolver/beside-devnet.ts'
 import { resolverNetwork } from '../commands/resolver/network-options.ts'
 import { pageOf } from '../commands/resolver/resolver-page.ts'
 import type { DevnetPlan } from './plan.ts'
@@ -27,7 +27,7 @@ export async function startDevnetResolver(
   const log = createLog({ name: 'resolver', level: 'error' })
   try {
     const [listen, page] = [resolverPort, pagePort].map(port => listenAddressText({ address, port }))
-    const forward = network.edges.map(edge => `${testSuffix}=udp://${edge.address}:${edge.dnsPort}`)
+    const forward = testForwarders(network.edges)
     const running = await LocalResolver.start({
       given: { listen: [listen!], page: page!, cacheMb, forward },
       configurationFile: join(data, 'resolver', 'resolver.yaml'),

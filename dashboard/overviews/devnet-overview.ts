@@ -13,6 +13,8 @@ export interface DevnetEdge {
   readonly gossip: 'alive' | 'suspect' | 'dead' | undefined
   /** Whether any other edge names this one in DNS answers, which rotate. The last edge counts itself. */
   readonly isInDns: boolean
+  /** Whether DNS at all other edges prefers nearer edges to this one. */
+  readonly isAvoided: boolean
   readonly holdsSite: boolean
   /** Path in the P-Grid, as its status gives it; undefined if the edge does not answer. */
   readonly path: string | undefined

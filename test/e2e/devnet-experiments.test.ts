@@ -103,7 +103,7 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
   test('names: an edge without the chain serves a new version', async () => {
     const label = /^Cut .* off the chain$/
     const back = `Reconnect edge ${await begin('Names', label)}`
-    await expectObserved(back, /partition of edges? \d/, /attest block \d+/, /serves the new version/)
+    await expectObserved(back, /partition of edges? \d/, /attest the state/, /serves the new version/)
     await inspectWithPhone(page, 'experiment-names')
     await undo(back, label, /reads names from the chain again/)
   })

@@ -12,11 +12,12 @@ import { toolsMissing } from '../tools.ts'
 
 const skip = labMissing() || toolsMissing('curl', 'dig', 'redis-check-rdb')
 
-/** Stops the resolver when it is ready, or has ended. */
+/** Asks for the domain of the white paper when the resolver is ready or has ended, and then stops it. */
 const secondResolver = {
   command: `inxt resolver >resolver.log 2>&1 &
-    until grep -qsE '^(ready|error)' resolver.log; do sleep 0.2; done; kill $!; wait; cat resolver.log`,
-  output: '127.0.0.1:5300 is taken…\n…\nready: 127.0.0.1:5310\n…',
+    until grep -qsE '^(ready|error)' resolver.log; do sleep 0.2; done
+    mail=$(dig @127.0.0.1 -p 5310 +short +time=60 example.test MX); kill $!; wait; cat resolver.log; echo "$mail"`,
+  output: '127.0.0.1:5300 is taken…\n…\nready: 127.0.0.1:5310\n…\n10 mail.example.test.',
 }
 
 test('the guides for a devnet work as written', { skip }, async t => {

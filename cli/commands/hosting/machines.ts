@@ -1,9 +1,10 @@
 // `inxt machines`: the machines that run applications for others, and which of them fit.
 
 import { sizeText } from '../../../base/bytes.ts'
+import { devnetHostingHint } from '../../../client/hosting/devnet-hosting-hint.ts'
 import { listMachines, type OfferedMachine } from '../../../client/hosting/machines.ts'
 import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
-import { addressesOf } from '../../../client/network/network-profile.ts'
+import { addressesOf, isDevnet } from '../../../client/network/network-profile.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
 import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
 import type { MeasuredMachine } from '../../../services/hosting/api.ts'
@@ -34,6 +35,11 @@ export async function machines(options: MachinesOptions): Promise<void> {
   const found = await listMachines({ network, ...needs, near: options.near })
   if (options.json) return printJson(found)
   const terminal = createTerminal()
+  if (found.length === 0 && isDevnet(network)) {
+    terminal.line('\n  This devnet offers no machine. If its start said "no applications":')
+    terminal.line(`  ${devnetHostingHint}\n`)
+    return
+  }
   if (found.length === 0) {
     terminal.line('\n  No machine of this network runs applications of others.')
     terminal.line('  Operators can offer theirs: docs/operating/hosting.md\n')

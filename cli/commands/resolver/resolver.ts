@@ -28,7 +28,7 @@ import {
 import { rootAnchors } from '../../../local-resolver/recursive/trust-chain.ts'
 import { settingsIn } from '../../../local-resolver/resolver-settings.ts'
 import { nameText, rootName } from '../../../resolver/wire/name.ts'
-import { portsBesideDevnet } from './beside-devnet.ts'
+import { optionsBesideDevnet } from './beside-devnet.ts'
 import { listTextWithoutKey } from './list-text.ts'
 import { pageOf } from './resolver-page.ts'
 
@@ -99,8 +99,12 @@ export async function resolver(options: ResolverOptions): Promise<void> {
       log,
     })
   const startBesideDevnet = async (error: unknown) => {
-    const ports = await portsBesideDevnet(error, { network, given: settingsIn(options), configurationFile })
-    return startWith({ ...options, ...ports })
+    const changed = await optionsBesideDevnet(error, {
+      network,
+      given: settingsIn(options),
+      configurationFile,
+    })
+    return startWith({ ...options, ...changed })
   }
   const running = stack.use(await startWith(options).catch(startBesideDevnet).catch(withHint))
   const { listeners, settings } = running

@@ -1,12 +1,7 @@
 // Moves an edge far away. The others measure it, the coordinates follow, and DNS prefers the edges that are near.
 
-import { candidateIn, type EdgeView, roundTripTo } from '../observe.ts'
+import { type EdgeView, farMs, isFar, prefersNearer, roundTripTo } from '../observe.ts'
 import type { Experiment, Trial } from './trial.ts'
-
-/** As across the Atlantic, and below the 120 ms after which the gossip of a devnet doubts an edge. */
-export const farMs = 80
-
-export const isFar = (rttMs: number | undefined): boolean => rttMs !== undefined && rttMs >= farMs / 2
 
 export const coordinates: Experiment = {
   edgesMin: () => 3,
@@ -61,8 +56,6 @@ function expectRoundTrip(
   })
 }
 
-/** A far edge still fills an answer for which there are too few near ones. */
 function isPassedOver(view: EdgeView, address: string): boolean {
-  const { reason = '' } = candidateIn(view, address) ?? {}
-  return ['farther', 'fallback'].includes(reason) && view.named !== undefined && view.named[0] !== address
+  return prefersNearer(view, address) && view.named !== undefined && view.named[0] !== address
 }

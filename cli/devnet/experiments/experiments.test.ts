@@ -59,6 +59,20 @@ test('says why too few edges are an obstacle', () => {
   }
 })
 
+test('reports a cause before its effect, even if the effect is observed first', async () => {
+  let looks = 0
+  const { experiments, views, log } = open(3, {
+    begin: trial =>
+      Promise.all([
+        trial.expect('no cause', () => ++looks > 3 && 'cause'),
+        trial.expect('no effect', () => 'effect'),
+      ]),
+  })
+  experiments.begin('names', 3, views)
+  await nextTurn()
+  assert.deepEqual(log, ['begin edge 3', 'cause', 'effect'])
+})
+
 test('ignores repeated actions, and gives each experiment an edge of its own', async () => {
   const { experiments, views, log } = open(3)
   for (const edge of [undefined, undefined, 3]) experiments.begin('names', edge, views)

@@ -3,8 +3,7 @@
 // On one machine all holders are equally near, so the edge moves away from all others but one.
 
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
-import { type EdgeView, requestPath, roundTripTo } from '../observe.ts'
-import { farMs, isFar } from './coordinates.ts'
+import { type EdgeView, farMs, isFar, requestPath, roundTripTo } from '../observe.ts'
 import { type Experiment, edgesText, type Sight, type Trial } from './trial.ts'
 import { publishVersion } from './trial-site.ts'
 

@@ -46,7 +46,7 @@ export const names: Experiment = {
         return (
           own.status?.chain.namesFrom === 'records' &&
           attesters.length >= names.edgesMin(devnet.network.edges.length) - 1 &&
-          `${edgesText(attesters)} attest block ${block}, which the record's proof cites`
+          `${edgesText(attesters)} attest the state of the chain that proves the record`
         )
       }),
       trial.expect(
@@ -54,7 +54,7 @@ export const names: Experiment = {
         async ({ own }) =>
           own.status &&
           (await requestPath(edge, host, path))?.body?.equals(bytes) &&
-          `${name} serves the new version, although its chain ends at block ${own.status.chain.height}`,
+          `${name} serves the new version, without the chain`,
         'good',
       ),
     ])
@@ -69,7 +69,7 @@ export const names: Experiment = {
         status?.chain.healthy &&
         status.chain.namesFrom === undefined &&
         others.every(view => listsInDns(view, edge.address)) &&
-        `${name} reads names from the chain again, at block ${status.chain.height}`,
+        `${name} reads names from the chain again`,
       'good',
     )
   },
@@ -102,7 +102,7 @@ function expectRecord(trial: Trial, host: string, key: string): Promise<void> {
     return (
       Boolean(found?.records.length) &&
       responsible.length > 0 &&
-      `the P-Grid has its record under the key ${gridKey.slice(0, 6)}…, in the partition of ${edgesText(responsible)}`
+      `the P-Grid has its record in the partition of ${edgesText(responsible)}`
     )
   })
 }

@@ -31,7 +31,7 @@ export const reputation: Experiment = {
       }),
       trial.expect(`the reputation of ${name} has not fallen`, ({ others }) => {
         const score = scoreOf(others, edge.address) ?? 1
-        return score < neutralScore / 2 && `the reputation of ${name} falls to ${score.toFixed(2)}`
+        return score < neutralScore / 2 && `the reputation of ${name} falls below ${neutralScore / 2}`
       }),
       trial.expect(
         `DNS still names ${name}`,

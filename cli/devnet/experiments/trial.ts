@@ -64,6 +64,8 @@ export class Trial {
   readonly signal: AbortSignal
   readonly #options: TrialOptions
   readonly #startedAt = realClock.now()
+  /** Resolves when all events expected so far have been reported, or are late. */
+  #earlierEvents: Promise<unknown> = Promise.resolve()
 
   constructor(options: TrialOptions) {
     this.#options = this.devnet = options
@@ -114,16 +116,35 @@ export class Trial {
     }
   }
 
-  /** Waits for an event and reports it, or reports `missed` if it takes too long. */
+  /**
+   * Waits for an event and reports it, or reports `missed` if it takes too long. Concurrent calls report in their
+   * order, because an effect may be observed before its cause.
+   */
   async expect(missed: string, check: Check, tone?: DevnetEvent['tone']): Promise<void> {
+    const causes = this.#earlierEvents
+    const { promise, resolve: release } = Promise.withResolvers<void>()
+    this.#earlierEvents = causes.then(() => promise)
+    try {
+      const text = await this.#waitFor(check, () => {
+        this.say(missed, 'bad')
+        this.#options.onLate()
+        release()
+      })
+      await causes
+      this.say(text, tone)
+    } finally {
+      release()
+    }
+  }
+
+  async #waitFor(check: Check, onLate: () => void): Promise<string> {
     const lateAt = Math.max(this.#startedAt + patienceMs, realClock.now() + patienceMs / 6)
     for (let isLate = false; ; ) {
       const text = await check(await this.look())
-      if (text) return this.say(text, tone)
+      if (text) return text
       if (!isLate && realClock.now() >= lateAt) {
         isLate = true
-        this.say(missed, 'bad')
-        this.#options.onLate()
+        onLate()
       }
       if (isLate && realClock.now() - this.#startedAt >= trialMsMax) throw new MissedResult()
     }

@@ -35,7 +35,7 @@ const labels: Readonly<Record<Outcome['status'] | 'replaced', readonly [Tone, st
 }
 
 export const claimedForText = (site: string): string =>
-  `New domains are claimed for your name ${site}, but do not show it. The claims end when it gets another owner.`
+  `New domains are claimed for your name ${site}. Keep that name: the claims end when it gets another owner.`
 
 function failedFirst(outcomes: readonly Outcome[]): Outcome[] {
   return [...outcomes.filter(({ error }) => error), ...outcomes.filter(({ error }) => !error)]

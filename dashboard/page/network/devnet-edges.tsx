@@ -26,7 +26,10 @@ const cells: Readonly<Record<EdgeColumn, Cell>> = {
     return <Badge tone={tone}>{state}</Badge>
   },
   Gossip: ({ gossip }) => gossip && <Badge tone={gossipTones[gossip]}>{gossip}</Badge>,
-  DNS: ({ isInDns }) => <Badge tone={isInDns ? 'good' : 'bad'}>{isInDns ? 'listed' : 'dropped'}</Badge>,
+  DNS: ({ isInDns, isAvoided }) => {
+    if (!isInDns) return <Badge tone="bad">dropped</Badge>
+    return isAvoided ? <Badge tone="warning">avoided</Badge> : <Badge tone="good">listed</Badge>
+  },
   'Round trip': ({ rttMs }) => rttMs !== undefined && msText(rttMs),
   Reputation: ({ score }) => score?.toFixed(2),
   Site: ({ isAnswering, holdsSite }) => isAnswering && (holdsSite ? 'stored' : 'not yet'),

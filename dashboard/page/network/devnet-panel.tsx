@@ -14,11 +14,22 @@ import { Experiment } from './devnet-experiment.tsx'
 import { experimentTexts, type Mechanism } from './experiment-texts.ts'
 
 const repeatMs = 400
+const mechanismItem = 'inxt-experiment'
+
+/** Keeps the chosen tab across a reload. */
+function useMechanism(): [Mechanism, (mechanism: Mechanism) => void] {
+  const [chosen, setChosen] = useState(() => sessionStorage.getItem(mechanismItem) ?? '')
+  const choose = (mechanism: Mechanism): void => {
+    sessionStorage.setItem(mechanismItem, mechanism)
+    setChosen(mechanism)
+  }
+  return [Object.hasOwn(experimentTexts, chosen) ? (chosen as Mechanism) : 'gossip', choose]
+}
 
 export function DevnetPanel({ map }: { readonly map: ComponentChildren }) {
   const [round, reload] = useRound()
   const { answer: devnet, problem } = useAnswer<DevnetOverview>('/devnet', '', round, repeatMs)
-  const [mechanism, setMechanism] = useState<Mechanism>('gossip')
+  const [mechanism, setMechanism] = useMechanism()
   const [refusal, setRefusal] = useState('')
   // The top of the page already says that the devnet has exited, and its last state would be untrue.
   if (problem !== '') return null
@@ -43,7 +54,10 @@ export function DevnetPanel({ map }: { readonly map: ComponentChildren }) {
       <div class="wide grid devnet edges">
         <Card
           title="Edges"
-          note="Each edge is a process on this machine. Its path names its part of a shared index, the P-Grid."
+          note={
+            'Each edge is a process on this machine. “Reputation” is its lowest rating by another edge, “Site” says ' +
+            `whether it stores ${devnet.host}, and “Path” names its part of a shared index, the P-Grid.`
+          }
         >
           <DevnetEdges devnet={devnet} watched={experimentTexts[mechanism].columns} act={act} />
         </Card>
@@ -60,7 +74,7 @@ function Visitor({ host, url, edges, visits }: DevnetOverview) {
   const numbers = edges.filter(({ address }) => named.includes(address)).map(({ number }) => number)
   const note = (
     <>
-      While this page is open, the devnet keeps asking DNS for{' '}
+      While this page is open, the devnet keeps asking the DNS of nearby edges for{' '}
       {url ? <SiteLink url={url}>{host}</SiteLink> : host} and loading its start page.
     </>
   )

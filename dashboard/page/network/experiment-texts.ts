@@ -39,7 +39,7 @@ export const experimentTexts: Readonly<Record<Mechanism, ExperimentText>> = {
     undo: edge => `Move ${edge} back`,
     watch: 'Watch the delayed edge move away on the map, and DNS prefer the others.',
     condition: 'far away',
-    columns: ['Process', 'Round trip'],
+    columns: ['Process', 'DNS', 'Round trip'],
   },
   reputation: {
     title: 'Reputation',
@@ -59,16 +59,17 @@ export const experimentTexts: Readonly<Record<Mechanism, ExperimentText>> = {
       'the nearest. The lookup uses the P-Grid, an index that is spread over all edges.',
     begin: edge => `Ask ${edge} for a new site`,
     undo: edge => `Move ${edge} back`,
-    watch: 'The edge is first moved away from all others but one. Watch where it gets the blocks.',
+    watch:
+      'The edge is first moved away from all others but one. To rule out luck, it is then asked for several new ' +
+      'versions of a test site. Watch where it gets each.',
     condition: 'moved',
     columns: ['Process', 'Round trip'],
   },
   names: {
     title: 'Names',
     explanation:
-      'The chain, a log of numbered blocks, records the version of each site. The P-Grid keeps a copy of that record ' +
-      'at the edges whose path matches the first bits of its key. An edge without the chain trusts the copy if it ' +
-      'has a proof for a block that most other edges attest.',
+      'A ledger, the chain, records the current version of each site. The edges keep copies of these records in the ' +
+      'P-Grid. An edge without the chain accepts a copy if most other edges confirm it.',
     begin: edge => `Cut ${edge} off the chain`,
     undo: edge => `Reconnect ${edge}`,
     watch: 'A new version is then published. Watch it reach that edge through the P-Grid.',

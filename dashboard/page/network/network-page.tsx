@@ -39,7 +39,14 @@ export function NetworkPage() {
       <div class="grid">
         {isDevnet ? <DevnetPanel map={map} /> : <EdgeHealth rates={rates} selected={selected} />}
         {!isDevnet && map}
-        <Card class={map && !isDevnet ? '' : 'wide'} title="Which edges does a client get?">
+        <Card
+          class={map && !isDevnet ? '' : 'wide'}
+          title="Which edges does a client get?"
+          note={
+            isDevnet &&
+            'The first running edge answers, with its own ratings. They can differ from the lowest ones above.'
+          }
+        >
           <Answer {...dns} />
         </Card>
       </div>
