@@ -33,6 +33,7 @@ import { openPublisher } from '../../services/names/io/open-publisher.ts'
 import { LagWatch, type Standing } from '../../services/names/lag-watch.ts'
 import { openMissedEvents } from '../../services/names/open-missed-events.ts'
 import { ProvedNames } from '../../services/names/proved-names.ts'
+import { UncitedBlocks } from '../../services/names/uncited-blocks.ts'
 import type { Draws } from '../../services/reputation/read-draw.ts'
 
 const edgeFields = [
@@ -80,7 +81,11 @@ export class NameCache {
     const { registry } = follower
     const { overlay } = network
     const digests = new NameDigests(registry, addresses.suffixNode)
-    events.on('chain', ({ labels }) => digests.changed(labels))
+    const uncited = new UncitedBlocks()
+    events.on('chain', ({ labels }) => {
+      digests.changed(labels)
+      uncited.changed(labels)
+    })
     const claims = memoize(registry.claims, claimsDigest)
     const edges = memoize(registry.edges, all =>
       digestOf(all.flatMap(edge => edgeFields.map(field => `${edge[field]}`))).slice(0, edgesDigestLength),
@@ -171,6 +176,6 @@ export class NameCache {
     )
     context.stack.defer(startInterval(1000, settle, onBug))
     context.stack.defer(startInterval(1000, () => missed.check(), onBug))
-    return attesterRoutes({ chain, overlay, digests, ownDigests, proofs, publisher })
+    return attesterRoutes({ chain, overlay, digests, ownDigests, proofs, publisher, uncited })
   }
 }

@@ -19,6 +19,7 @@ import type { NameDigests } from './io/name-digests.ts'
 import type { Proofs } from './io/name-proofs.ts'
 import type { NamePublisher } from './io/publish-names.ts'
 import { parseNameKey } from './name-records.ts'
+import type { UncitedBlocks } from './uncited-blocks.ts'
 
 interface Parts {
   readonly chain: ChainPart
@@ -27,12 +28,14 @@ interface Parts {
   readonly ownDigests: () => Promise<Pick<ChainView, 'names' | 'claims' | 'edges'>>
   readonly proofs: Proofs
   readonly publisher: NamePublisher
+  readonly uncited: UncitedBlocks
 }
 
 /** Minimum interval between two checks of one version that questions cause. */
 const recheckMs = 60_000
 
-export function attesterRoutes({ chain, overlay, digests, ownDigests, proofs, publisher }: Parts): Routes {
+export function attesterRoutes(parts: Parts): Routes {
+  const { chain, overlay, digests, ownDigests, proofs, publisher, uncited } = parts
   const { registry } = chain.follower
   const limits = createClientLimits(realClock.now)
   const checked = new LRUCache<string, number>({ ...entriesUpTo(10_000), ttl: recheckMs })
@@ -47,8 +50,11 @@ export function attesterRoutes({ chain, overlay, digests, ownDigests, proofs, pu
     if (block === undefined) return { sequence }
     // Questions on arbitrary blocks would use up the quota of the endpoint.
     const records = await limits.lookUp(client, key, () => overlay.records.get(key))
-    const isCited = records.some(({ value }) => readHeader(decodeProof(value).header).number === block)
-    return { sequence, hash: isCited ? await proofs.ownHash(block, name.isFinal) : undefined }
+    const cited = records.map(({ value }) => readHeader(decodeProof(value).header).number)
+    // A block above the head may not exist, and only the hashes of existing blocks are cached.
+    const couldBeCited = block > Math.max(0, ...cited) && block <= (registry.head()?.number ?? 0)
+    const isAllowed = cited.includes(block) || (couldBeCited && uncited.allow(name.label, block))
+    return { sequence, hash: isAllowed ? await proofs.ownHash(block, name.isFinal) : undefined }
   }
   return {
     ...serve(attesterApi.view, async ({ query, client }) => {

@@ -18,7 +18,10 @@ const chainView = v.object({
   claims: about(digest, 'Digest of all claims to domains.'),
   edges: about(v.optional(digest), 'Short digest of all edges, which the signature does not cover.'),
   sequence: about(v.optional(wholeNumber), 'Number of the last change of the name; 0 if it has none.'),
-  hash: about(v.optional(hex(32)), 'Hash of the block, if the record under the key cites it.'),
+  hash: about(
+    v.optional(hex(32)),
+    'Hash of the block, if the record under the key cites it or may be outdated.',
+  ),
 })
 export type ChainView = Infer<typeof chainView>
 
