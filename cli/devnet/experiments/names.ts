@@ -38,16 +38,19 @@ export const names: Experiment = {
     trial.say(`a new version of ${host} is published on the chain`)
     await Promise.all([
       expectRecord(trial, host, keys[0]),
-      trial.expect(`no edge has attested the change for ${name}`, ({ own, others }) => {
-        const block = Math.max(...attestations.map(({ block }) => block))
-        const attesters = others.filter(({ address }) =>
-          attestations.some(one => one.attester === address && one.block === block),
-        )
-        return (
-          own.status?.chain.namesFrom === 'records' &&
-          attesters.length >= names.edgesMin(devnet.network.edges.length) - 1 &&
-          `${edgesText(attesters)} attest the state of the chain that proves the record`
-        )
+      trial.expect(`no edge has attested the change for ${name}`, ({ own: { status }, others }) => {
+        if (status?.chain.namesFrom !== 'records') return false
+        const needed = names.edgesMin(devnet.network.edges.length) - 1
+        const attestersOf = (block: number) =>
+          others.filter(({ address }) =>
+            attestations.some(one => one.attester === address && one.block === block),
+          )
+        // Each publisher of the record may cite another block, and the edge needs a quorum for only one of them.
+        const attesters = attestations
+          .filter(({ block }) => block > status.chain.height)
+          .map(({ block }) => attestersOf(block))
+          .find(({ length }) => length >= needed)
+        return attesters && `${edgesText(attesters)} attest the state of the chain that proves the record`
       }),
       trial.expect(
         `${name} does not serve the new version`,
