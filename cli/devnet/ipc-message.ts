@@ -7,9 +7,17 @@ export type IpcMessage =
   | { readonly ready: true }
   | { readonly fault: { code: FaultCode; what: string; hint: string } }
 
+/** Delay of the gossip to all edges but the one at the address `except`. */
+export interface GossipDelay {
+  readonly delayMs: number
+  readonly port: number
+  readonly except?: string
+}
+
 export type InjectedFault =
-  /** Delays the gossip to all edges but the one at the address `except`. */
-  | { readonly kind: 'delay'; readonly delayMs: number; readonly port: number; readonly except?: string }
+  | ({ readonly kind: 'delay' } & GossipDelay)
+  /** The edge also compares holders by their distance alone. */
+  | ({ readonly kind: 'far-holders' } & GossipDelay)
   | { readonly kind: 'wrong-blocks' }
   | { readonly kind: 'no-chain'; readonly rpc: string }
 

@@ -1,6 +1,7 @@
 // Visits new versions of a site at an edge that does not store them, to see from which holder it fetches the blocks.
 //
-// On one machine all holders are equally near, so the edge moves away from all others but one.
+// On one machine all holders are equally near, so the edge moves away from all others but one. It also ignores
+// their load and speed meanwhile (faults/compare-distances.ts).
 
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
 import { type EdgeView, farMs, isFar, requestPath, roundTripTo } from '../observe.ts'
@@ -13,7 +14,7 @@ const label = 'experiment-holder'
 /** The default of `content.replicas`. */
 const copies = 3
 /**
- * An edge also asks a far holder when the near one hesitates. So the visits continue until the near holder or the far
+ * A lookup can miss the newest record of the near holder. So the visits continue until the near holder or the far
  * ones lead by this many. A blind choice among three holders would pass in one case of 18.
  */
 const leads = { near: 4, far: 3 }
@@ -29,7 +30,7 @@ export const holder: Experiment = {
     const { others } = await trial.look()
     const neighbour = others.find(({ number }) => !trial.devnet.isInUse(number)) ?? others[0]!
     const { address: except, number } = neighbour
-    trial.order({ inject: { kind: 'delay', delayMs: farMs, port: edge.overlayPort, except } })
+    trial.order({ inject: { kind: 'far-holders', delayMs: farMs, port: edge.overlayPort, except } })
     trial.say(`${name} moves ${farMs} ms away from all edges but edge ${number}`)
     await trial.expect(
       `${name} has not measured its new distances`,

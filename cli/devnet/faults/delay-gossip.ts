@@ -1,9 +1,9 @@
 // Holds back the gossip packets that this edge sends, which lengthens round trips in both directions.
 
 import { Socket } from 'node:dgram'
-import type { InjectedFault } from '../ipc-message.ts'
+import type { GossipDelay } from '../ipc-message.ts'
 
-export function delayGossip({ delayMs, port, except }: InjectedFault & { kind: 'delay' }): () => void {
+export function delayGossip({ delayMs, port, except }: GossipDelay): () => void {
   const { send } = Socket.prototype
   Socket.prototype.send = function (this: Socket, ...input: unknown[]): void {
     const [, toPort, toAddress] = input
