@@ -36,7 +36,9 @@ export async function machines(options: MachinesOptions): Promise<void> {
   if (options.json) return printJson(found)
   const terminal = createTerminal()
   if (found.length === 0 && isDevnet(network)) {
-    terminal.line('\n  This devnet offers no machine. If its start said "no applications":')
+    terminal.line(
+      '\n  This devnet offers no machine. If it printed "no applications" when it started, it needs Podman and root.',
+    )
     terminal.line(`  ${devnetHostingHint}\n`)
     return
   }
