@@ -92,7 +92,8 @@ function printSummary({ line }: Terminal, { domains, site }: AddedDomains, isDry
   }
   if (site !== undefined && (added > 0 || isDryRun))
     line(
-      `\n  New domains are claimed for your name ${site}. Keep that name: the claims end when it gets another owner.\n` +
+      `\n  New domains are claimed for your name ${site}. Keep that name:\n` +
+        '  the claims end when it gets another owner.\n' +
         '  A domain shows a site only where it has a SITE record.',
     )
   for (const { domain, file, recordCount, parent, steps, isRestored } of domains)

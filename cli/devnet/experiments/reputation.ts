@@ -29,17 +29,18 @@ export const reputation: Experiment = {
         const isMajority = 2 * finders.length > Math.min(others.length, auditorsMax)
         return isMajority && `${edgesText(finders)} have each received a wrong block of ${name}`
       }),
-      trial.expect(`the reputation of ${name} has not fallen`, ({ others }) => {
-        const score = scoreOf(others, edge.address) ?? 1
-        return score < neutralScore / 2 && `the reputation of ${name} falls below ${neutralScore / 2}`
-      }),
       trial.expect(
         `DNS still names ${name}`,
         ({ others }) =>
           others.every(view => isExcluded(view, edge.address) && !listsInDns(view, edge.address)) &&
-          `DNS at every other edge drops ${name} for its reputation`,
+          `DNS at every other edge drops ${name} for its wrong blocks`,
         'good',
       ),
+      // Wrong blocks exclude an edge at once. Its score follows with the next reports.
+      trial.expect(`the reputation of ${name} has not fallen`, ({ others }) => {
+        const score = scoreOf(others, edge.address) ?? 1
+        return score < neutralScore / 2 && `the reputation of ${name} falls below ${neutralScore / 2}`
+      }),
     ])
   },
 

@@ -48,7 +48,7 @@ export const experimentTexts: Readonly<Record<Mechanism, ExperimentText>> = {
       'by requesting blocks, and share the results as a reputation from 0 to 1.',
     begin: edge => `Make ${edge} lie`,
     undo: edge => `Make ${edge} honest`,
-    watch: 'Watch the others reject its wrong bytes, its reputation fall, and DNS drop it.',
+    watch: 'Watch the others reject its wrong bytes, DNS drop it, and its reputation fall.',
     condition: 'lying',
     columns: ['DNS', 'Reputation'],
   },
