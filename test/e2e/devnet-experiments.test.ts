@@ -36,7 +36,7 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
   after(() => stack.disposeAsync())
 
   const button = (name: string | RegExp) => card.getByRole('button', { name, exact: true })
-  const timeline = () => card.getByRole('log').innerText()
+  const timeline = async () => (await card.getByRole('log').textContent()) ?? ''
 
   async function columnOf(title: string): Promise<string[]> {
     const table = page.locator('.edges table')

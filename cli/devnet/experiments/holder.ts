@@ -4,6 +4,8 @@
 // their load and speed meanwhile (faults/compare-distances.ts).
 
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
+import { gridKeyOf } from '../../../overlay/pgrid/key.ts'
+import { covers } from '../../../overlay/pgrid/path.ts'
 import { type EdgeView, farMs, isFar, requestPath, roundTripTo } from '../observe.ts'
 import { type Experiment, edgesText, type Sight, type Trial } from './trial.ts'
 import { publishVersion } from './trial-site.ts'
@@ -28,7 +30,8 @@ export const holder: Experiment = {
     const { name, edge } = trial
     trial.announce(`${name} will be visited for a site that it does not store`, 'warning')
     const { others } = await trial.look()
-    const neighbour = others.find(({ number }) => !trial.devnet.isInUse(number)) ?? others[0]!
+    const free = others.filter(({ number }) => !trial.devnet.isInUse(number))
+    const neighbour = free.find(keepsHolderRecords) ?? free[0] ?? others[0]!
     const { address: except, number } = neighbour
     trial.order({ inject: { kind: 'far-holders', delayMs: farMs, port: edge.overlayPort, except } })
     trial.say(`${name} moves ${farMs} ms away from all edges but edge ${number}`)
@@ -66,6 +69,10 @@ export const holder: Experiment = {
     )
   },
 }
+
+/** The neighbour takes the uploads, and counts their copies. In another partition, it would cache the count for 10 s. */
+const keepsHolderRecords = ({ status }: EdgeView): boolean =>
+  status !== undefined && covers(status.grid.path, gridKeyOf('holder/'))
 
 /** An edge without the chain refuses uploads, and its copy would go to the next edge. */
 const canStore = ({ status }: EdgeView): boolean => status!.chain.healthy
