@@ -183,7 +183,7 @@ export const removeRule = lazy(rules, 'removeRule')
 const bans = () => import('./rules/bans.ts')
 export const listBans = lazy(bans, 'listBans')
 export const liftBans = lazy(bans, 'liftBans')
-export type { RuleConditions, SiteRule } from '../services/rules/api.ts'
+export type { RuleConditions, SiteRule } from '../edge/rules/site-rule.ts'
 export type { LiftBansRequest, ListedBan, SiteBans } from './rules/bans.ts'
 export type { AddRuleRequest, ChangedRule, ListedRule, RuleRequest, SiteRules } from './rules/site-rules.ts'
 

@@ -28,8 +28,9 @@ const sources = tracked
     }
   })
 
+const coreFolders = ['resolver', 'edge', 'content', 'overlay', 'registry-contract']
+const parts = ['base', 'config', ...coreFolders, 'services']
 /** The folders that each folder may import besides itself; `edge/sites` allows only that part of `edge`. */
-const parts = ['base', 'config', 'resolver', 'edge', 'content', 'overlay', 'registry-contract', 'services']
 const mayImport: Record<string, readonly string[]> = {
   base: [],
   config: ['base'],
@@ -51,6 +52,7 @@ const mayImport: Record<string, readonly string[]> = {
     'edge/rules/password-cookie.ts',
     'edge/rules/query-matcher.ts',
     'edge/rules/rule-mistake.ts',
+    'edge/rules/site-rule.ts',
     'edge/earlier-releases/encoded-rule.ts',
     'edge/sites',
     'overlay',
@@ -65,7 +67,7 @@ const mayImport: Record<string, readonly string[]> = {
   ],
   cli: [...parts, 'daemon', 'local-resolver', 'client', 'dashboard/server'],
   'dashboard/overviews': [...parts, 'client'],
-  'dashboard/page': ['base', 'client', 'dashboard/overviews'],
+  'dashboard/page': ['base', 'client', 'dashboard/overviews', 'edge/rules/site-rule.ts'],
   'dashboard/server': [...parts, 'daemon', 'client', 'dashboard/overviews'],
 }
 const sharedServices = ['access', 'chain', 'content', 'health', 'io']
@@ -85,7 +87,6 @@ const typeImports = /^import type \{[^}]*\} from '.*'$/gm
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
 /** The page imports types from the table of operations, and no code. */
 const operationTypes = /^import type \{[^}]*\} from '[./]+server\/operations\/all-operations\.ts'$/m
-const coreFolders = ['base', 'resolver', 'edge', 'content', 'overlay', 'registry-contract', 'services']
 
 /** Fails with all errors of a rule at once, as `file:line what`. */
 function expectNone(problems: string[]): void {
@@ -120,12 +121,17 @@ describe('rules of the source', () => {
     expectNone(findings)
   })
 
-  test('the API of a feature imports only base and other APIs', () => {
+  test('the API of a feature imports only base, other APIs, and core files that need only base', () => {
+    const definitions = sources
+      .filter(({ folder }) => coreFolders.includes(folder))
+      .filter(({ path, text }) => importsOf(path, text).every(other => other.startsWith('base/')))
+      .map(({ path }) => path)
+      .filter(path => !path.includes('/io/'))
     const findings = sources
       .filter(({ path, isTest }) => isApi(path) && !isTest)
       .flatMap(({ path, text }) =>
         importsOf(path, text)
-          .filter(other => !isApi(other) && !other.startsWith('base/'))
+          .filter(other => !isApi(other) && !other.startsWith('base/') && !definitions.includes(other))
           .map(other => `${path} imports ${other}`),
       )
     expectNone(findings)
@@ -148,7 +154,8 @@ describe('rules of the source', () => {
     const pure = sources.filter(
       ({ path, folder, isTest }) =>
         !isTest &&
-        (coreFolders.includes(folder) || /^local-resolver\/(api|filter|recursive)\//.test(path)) &&
+        (['base', ...coreFolders, 'services'].includes(folder) ||
+          /^local-resolver\/(api|filter|recursive)\//.test(path)) &&
         !/\/(io|privileged|earlier-releases)\//.test(path),
     )
     const clocks = 'Date\\.now|new Date\\(\\)|performance\\.now|setTimeout|setInterval|setImmediate'

@@ -3,7 +3,7 @@
 import { Fault } from '../../base/fault.ts'
 import { parseIpNetwork } from '../../base/ip-address.ts'
 import { csvNote, looksLikeCsv } from '../../base/text/csv.ts'
-import { ruleLimits } from '../../services/rules/api.ts'
+import { ruleLimits } from '../../edge/rules/site-rule.ts'
 
 /** `source` names the list in errors. Fault input/invalid. */
 export function parseAddressList(text: string, source: string): string[] {

@@ -1,8 +1,8 @@
 // A rule in words, for lists, questions and the history.
 
 import { counted, listed } from '../../base/text/counted.ts'
-import type { RuleConditions, SiteRule } from '../../services/rules/api.ts'
-import { conditionNames, conditionTraits, ruleLimits } from '../../services/rules/api.ts'
+import type { RuleConditions, SiteRule } from '../../edge/rules/site-rule.ts'
+import { conditionNames, conditionTraits, ruleLimits } from '../../edge/rules/site-rule.ts'
 
 export interface RuleTexts {
   /** What the rule does, such as "block". */

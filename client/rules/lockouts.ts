@@ -2,8 +2,8 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
+import { keepsOut, ruleTraits, type SiteRule } from '../../edge/rules/site-rule.ts'
 import { applicationIn } from '../../edge/sites/redirects.ts'
-import { keepsOut, ruleTraits, type SiteRule } from '../../services/rules/api.ts'
 import { hostsOfSite } from '../checks/choose-hosts.ts'
 import { hasCertificate, usesLocalAuthority } from '../checks/visit-host.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SiteRule } from '../../services/rules/api.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import { lostProtection, protectionOfFile } from './lost-protection.ts'
 
 const file = (json: object) => protectionOfFile(JSON.stringify(json))

@@ -1,9 +1,9 @@
 // Compares two sets of rules, and names the protection that the second one lacks. Unclear cases count as lost.
 
 import { addressText, isInNetworks, parseIpNetwork } from '../../base/ip-address.ts'
+import { isProtective, type RuleConditions, type SiteRule, skipsAction } from '../../edge/rules/site-rule.ts'
 import { type Pattern, parsePattern } from '../../edge/sites/path-pattern.ts'
 import { type AccessRule, parseProxyFile } from '../../edge/sites/proxy-file.ts'
-import { isProtective, type RuleConditions, type SiteRule, skipsAction } from '../../services/rules/api.ts'
 import { ruleSummary } from './describe-rule.ts'
 
 export interface Protection {

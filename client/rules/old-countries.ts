@@ -1,6 +1,6 @@
 // Warns the owner of a country rule if an edge decides it with an old database.
 
-import type { SiteRule } from '../../services/rules/api.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import { edgeReports } from '../edges/status.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { oldDatabaseWarning, oldestCountryDatabase } from '../usage/country-database.ts'

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SiteRule } from '../../services/rules/api.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import { isSameRule, requirePasswordExpires, secretFor } from './password-rules.ts'
 
 const at = (...paths: string[]): SiteRule => ({ action: 'password', secret: 'A', when: { paths } })

@@ -2,7 +2,8 @@
 
 import { hash } from 'node:crypto'
 import { Fault } from '../../base/fault.ts'
-import type { RuleChange, RuleConditions, SiteRule } from '../../services/rules/api.ts'
+import type { RuleConditions, SiteRule } from '../../edge/rules/site-rule.ts'
+import type { RuleChange } from '../../services/rules/api.ts'
 
 export const secretPrefix = 'RULE_PASSWORD_'
 

@@ -6,6 +6,7 @@ import { callEdge } from '../../base/io/edge-client.ts'
 import type { Infer } from '../../base/schema.ts'
 import { listed } from '../../base/text/counted.ts'
 import { decodeRule, encodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
+import { ruleLimits } from '../../edge/rules/site-rule.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
@@ -16,7 +17,7 @@ import {
   signInTestRoot,
   statisticsRoot,
 } from '../../registry-contract/signed/upload-grant.ts'
-import { type RuleChange, ruleApi, ruleLimits } from '../../services/rules/api.ts'
+import { type RuleChange, ruleApi } from '../../services/rules/api.ts'
 import { readRights, requireRight, type SiteRights } from '../access/rights.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'

@@ -3,7 +3,7 @@
 import { randomBytes } from 'node:crypto'
 import { Fault, isFault } from '../../base/fault.ts'
 import { cookieKeyOf, type PasswordRule } from '../../edge/rules/password-cookie.ts'
-import type { SiteRule } from '../../services/rules/api.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import { deleteSecret, listSecrets, setSecrets } from '../functions/site-secrets.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
 import { secretPrefix } from './password-rules.ts'

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
-import type { SiteRule } from '../../services/rules/api.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import type { SmokeTarget } from '../smoke-test/smoke-test.ts'
 import { addIfWorking, pageOfRule, removeIfWorking } from './rule-smoke-test.ts'
 import { judgeSignIn } from './sign-in-test.ts'

@@ -1,7 +1,7 @@
 // Applies the smoke test (client/smoke-test/) to the addition and the removal of a rule.
 
 import { Fault, isFault } from '../../base/fault.ts'
-import { isProtective, keepsOut, ruleTraits, type SiteRule } from '../../services/rules/api.ts'
+import { isProtective, keepsOut, ruleTraits, type SiteRule } from '../../edge/rules/site-rule.ts'
 import type { Page } from '../smoke-test/choose-pages.ts'
 import {
   type Change,

@@ -8,7 +8,7 @@ import {
   ruleTraits,
   type SiteRule,
   skipsAction,
-} from '../../services/rules/api.ts'
+} from '../../edge/rules/site-rule.ts'
 import { ruleSummary } from './describe-rule.ts'
 import { appliesToAllOf } from './lost-protection.ts'
 

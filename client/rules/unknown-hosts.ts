@@ -1,7 +1,7 @@
 // Warns of hosts that a rule names although the site does not have them. They may still be added later.
 
 import { withoutFault } from '../../base/fault.ts'
-import type { SiteRule } from '../../services/rules/api.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
 import { hostsOfSite } from '../checks/choose-hosts.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 

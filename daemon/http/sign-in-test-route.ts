@@ -8,13 +8,14 @@ import { forwardAuth } from '../../edge/pipeline/forward-auth.ts'
 import { type OriginPull, pullByName } from '../../edge/proxy/origin-pull.ts'
 import { contextOf } from '../../edge/request-context.ts'
 import { checkRule } from '../../edge/rules/check-rule.ts'
+import { ruleLimits } from '../../edge/rules/site-rule.ts'
 import { discard, noBody } from '../../edge/semantics/body.ts'
 import { validateHead } from '../../edge/semantics/host-and-port.ts'
 import { emptyResponse, type IngressRequest } from '../../edge/semantics/message.ts'
 import { parseTarget } from '../../edge/semantics/request-target.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { GrantCheck } from '../../services/access/check-grant.ts'
-import { ruleApi, ruleLimits } from '../../services/rules/api.ts'
+import { ruleApi } from '../../services/rules/api.ts'
 
 export interface SignInTestOptions {
   /** Undefined if this edge contacts no origins. */

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SiteRule } from '../../services/rules/api.ts'
 import { checkRule } from '../rules/check-rule.ts'
 import { RulePaths } from '../rules/rule-paths.ts'
+import type { SiteRule } from '../rules/site-rule.ts'
 import { decodeRule, encodeRule, requireEncodable } from './encoded-rule.ts'
 
 const queries = [{ name: 'do', value: 'lög*' }, { name: 'id' }]

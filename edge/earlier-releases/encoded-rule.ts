@@ -3,7 +3,7 @@
 
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
-import { hasQueries, keepsOut, ruleLimits, type SiteRule, siteRule } from '../../services/rules/api.ts'
+import { hasQueries, keepsOut, ruleLimits, type SiteRule, siteRule } from '../rules/site-rule.ts'
 
 const pathStart = '/.inxt/rule/'
 const partPattern = new RegExp(`.{1,${ruleLimits.pathLengthMax - pathStart.length}}`, 'g')

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { type TestContext, test } from 'node:test'
-import type { RuleConditions, SiteRule } from '../../services/rules/api.ts'
 import { type Sent, startEdge, startOrigin, type TestSite } from '../io/testing-proxy.ts'
+import type { RuleConditions, SiteRule } from '../rules/site-rule.ts'
 import { emptyResponse } from '../semantics/message.ts'
 
 const password = { action: 'password', secret: 'USERS' } as const

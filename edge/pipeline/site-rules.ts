@@ -3,7 +3,6 @@
 import { fromUtf8 } from '../../base/bytes.ts'
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { withoutFault } from '../../base/fault.ts'
-import { selectsVisitors } from '../../services/rules/api.ts'
 import type { Sites } from '../dependencies.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
 import type { AccessGuard, Next } from '../rules/access-guard.ts'
@@ -11,6 +10,7 @@ import { changeSession, isSessionPath, withSessions } from '../rules/password-se
 import { type RuleMatcher, Visit } from '../rules/rule-matcher.ts'
 import { closed } from '../rules/rule-responses.ts'
 import { type RuleSet, ruleSetOf } from '../rules/rule-set.ts'
+import { selectsVisitors } from '../rules/site-rule.ts'
 import { chunksOf, collect, discard } from '../semantics/body.ts'
 import {
   type Answer,

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import type { SiteRule } from '../../services/rules/api.ts'
 import { startEdge } from '../io/testing-proxy.ts'
 import { noBody } from '../semantics/body.ts'
 import { emptyTrace, fieldValue, type IngressRequest } from '../semantics/message.ts'
 import { allocateBans, BanTable } from './ban-table.ts'
 import { ClientLimits, type LimitRule } from './client-limits.ts'
+import type { SiteRule } from './site-rule.ts'
 
 const limit = { action: 'limit', count: 2, periodS: 60, banS: 600 } as const
 const pest = '192.0.2.7'

@@ -2,10 +2,10 @@
 
 import { Fault } from '../../base/fault.ts'
 import { parse } from '../../base/schema.ts'
-import { type SiteRule, siteRule } from '../../services/rules/api.ts'
 import { serviceProblems } from '../sites/auth-service.ts'
 import { parsePattern } from '../sites/path-pattern.ts'
 import { isCountryCode } from '../sites/proxy-file.ts'
+import { type SiteRule, siteRule } from './site-rule.ts'
 
 /** Fault input/invalid. */
 export function checkRule(json: unknown): SiteRule {

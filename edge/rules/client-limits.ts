@@ -7,12 +7,12 @@ import type { TableMemory } from '../../base/io/threads/row-table.ts'
 import { isInNetworks, networkOf, parseIpNetwork } from '../../base/ip-address.ts'
 import type { SharedRates } from '../../base/limits/concurrent-rate-limiter.ts'
 import { allocateKeyedRates, KeyedRates, type Rate } from '../../base/limits/keyed-rates.ts'
-import type { SiteRule } from '../../services/rules/api.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import type { IngressRequest, IngressResponse } from '../semantics/message.ts'
 import { allocateBans, type Ban, BanTable } from './ban-table.ts'
 import { mayBeCrossSite } from './cross-site.ts'
 import { banned, tooMany } from './rule-responses.ts'
+import type { SiteRule } from './site-rule.ts'
 
 export type LimitRule = Extract<SiteRule, { action: 'limit' }>
 

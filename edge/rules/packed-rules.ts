@@ -1,9 +1,9 @@
 // The common form of a site's rules and of the access rules in `_proxy.json`. It can be sent to a thread.
 
 import { parseIpNetwork } from '../../base/ip-address.ts'
-import { type RuleConditions, type RuleTraits, ruleTraits, type SiteRule } from '../../services/rules/api.ts'
 import type { AccessRule } from '../sites/proxy-file.ts'
 import { type AddressSet, addressSetOf, unionOf } from './address-set.ts'
+import { type RuleConditions, type RuleTraits, ruleTraits, type SiteRule } from './site-rule.ts'
 
 export type Conditions = Omit<RuleConditions, 'addresses'> & { readonly addresses?: AddressSet | undefined }
 

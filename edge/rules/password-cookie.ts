@@ -4,10 +4,10 @@
 // no guesses at the password.
 
 import { createHmac, hash, timingSafeEqual } from 'node:crypto'
-import { ruleLimits, type SiteRule } from '../../services/rules/api.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { memoized } from '../semantics/memoized.ts'
 import type { Field } from '../semantics/message.ts'
+import { ruleLimits, type SiteRule } from './site-rule.ts'
 
 export type PasswordRule = Extract<SiteRule, { action: 'password' }>
 export type Secrets = Readonly<Record<string, string>>

@@ -2,13 +2,13 @@
 // refused for them: edges go on applying the rules that they have.
 
 import { parseIpNetwork } from '../../base/ip-address.ts'
-import type { Condition, RuleConditions, SiteRule } from '../../services/rules/api.ts'
 import { pathMistake } from '../sites/path-mistake.ts'
 import { type Pattern, parsePattern } from '../sites/path-pattern.ts'
 import { addressSetOf, unionOf } from './address-set.ts'
 import { type NamedValue, valueTest } from './query-matcher.ts'
 import { hasHost, hasMethod } from './rule-matcher.ts'
 import { RulePaths, readingsOf } from './rule-paths.ts'
+import type { Condition, RuleConditions, SiteRule } from './site-rule.ts'
 
 /** `text` is the value that is wrong. */
 export function ruleMistake({

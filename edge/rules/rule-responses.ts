@@ -2,7 +2,6 @@
 
 import { utf8 } from '../../base/bytes.ts'
 import type { Rate } from '../../base/limits/keyed-rates.ts'
-import type { SiteRule } from '../../services/rules/api.ts'
 import { errorPage } from '../error-page.ts'
 import { type RequestContext, required } from '../request-context.ts'
 import { formatAuthority } from '../semantics/host-and-port.ts'
@@ -13,6 +12,7 @@ import {
   fieldValue,
   type IngressResponse,
 } from '../semantics/message.ts'
+import type { SiteRule } from './site-rule.ts'
 
 type Rule<Action> = Extract<SiteRule, { action: Action }>
 

@@ -3,12 +3,12 @@
 // Rules are grouped by one of their conditions. One quick test, such as a search in the union of all their addresses,
 // rules a whole group out for most requests. Nothing is remembered about requests, so visitors cannot fill any memory.
 
-import { ruleActions } from '../../services/rules/api.ts'
 import { required } from '../request-context.ts'
 import { hasAddress } from './address-set.ts'
 import { type PackedRule, type PackedRules, withBan } from './packed-rules.ts'
 import type { PasswordRule } from './password-cookie.ts'
 import { RuleMatcher, type Visit } from './rule-matcher.ts'
+import { ruleActions } from './site-rule.ts'
 
 interface Group {
   readonly rules: readonly RuleMatcher[]

@@ -1,6 +1,6 @@
 // The settings of a rule that asks another service whether a request may pass (pipeline/forward-auth.ts).
 
-import type { SiteRule } from '../../services/rules/api.ts'
+import type { SiteRule } from '../rules/site-rule.ts'
 import { originNameOf } from './proxy-file.ts'
 
 export type AuthService = Omit<Extract<SiteRule, { action: 'auth' }>, 'action'>

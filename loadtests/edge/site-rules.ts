@@ -1,6 +1,6 @@
 // The rules of the row `rules`: 100 with 10,000 addresses, none of which matches the load.
 
-import type { SiteRule } from '../../services/rules/api.ts'
+import type { SiteRule } from '../../edge/rules/site-rule.ts'
 
 const times = <T>(length: number, make: (i: number) => T): T[] => Array.from({ length }, (_, i) => make(i))
 const crawlers = ['GPTBot', 'CCBot', 'Bytespider', 'AhrefsBot', 'SemrushBot', 'MJ12bot', 'PetalBot', 'sqlmap']

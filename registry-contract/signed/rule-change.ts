@@ -3,18 +3,21 @@
 import { sha256 } from '@noble/hashes/sha2.js'
 import { toHex, utf8 } from '../../base/bytes.ts'
 import { textToSign } from '../../base/signed-texts.ts'
-import type { RuleChange } from '../../services/rules/api.ts'
+
+interface SignedFields {
+  readonly id: string
+  readonly at: number
+  readonly summary: string
+  /** Absent in a removal. */
+  readonly rule?: object | undefined
+  /** Date and signer of the removed rule. */
+  readonly added?: { readonly at: number; readonly by: string } | undefined
+}
 
 export function ruleChangeText(
   network: string,
   name: string,
-  {
-    id,
-    at,
-    summary,
-    rule,
-    added,
-  }: Omit<RuleChange, 'by' | 'signature' | 'rule'> & { readonly rule?: object | undefined },
+  { id, at, summary, rule, added }: SignedFields,
 ): string {
   return textToSign('INXT rule', {
     name,

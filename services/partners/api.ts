@@ -5,8 +5,14 @@ import { hasOutdatedPartner } from '../../base/api/edge.ts'
 import { defineRoutes } from '../../base/api/route.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { about, hex, type Infer, knownWord, wholeNumber } from '../../base/schema.ts'
+import {
+  conditionNames,
+  conditionTraits,
+  type SiteRule,
+  selectsVisitors,
+  siteRule,
+} from '../../edge/rules/site-rule.ts'
 import { webhookFormats } from '../notifications/api.ts'
-import { conditionNames, conditionTraits, type SiteRule, selectsVisitors, siteRule } from '../rules/api.ts'
 
 export const partnerLimits = {
   edgesMax: 8,

@@ -2,9 +2,10 @@
 
 import type { Routes } from '../../edge/dependencies.ts'
 import type { LimitRule, SiteBan } from '../../edge/rules/client-limits.ts'
+import { ruleLimits } from '../../edge/rules/site-rule.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { Host, Peer } from '../host.ts'
-import { isInForce, ruleApi, ruleLimits } from './api.ts'
+import { isInForce, ruleApi } from './api.ts'
 import { isUnderstood } from './later-rules.ts'
 import type { RuleStore } from './rules.ts'
 

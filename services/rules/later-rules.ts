@@ -4,7 +4,8 @@
 import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'
 import { problemsOf } from '../../edge/rules/check-rule.ts'
-import { type RuleChange, ruleChange, siteRule } from './api.ts'
+import { siteRule } from '../../edge/rules/site-rule.ts'
+import { type RuleChange, ruleChange } from './api.ts'
 
 /** Deep nesting would overflow the stack of `JSON.stringify`. */
 const depthMax = 16

@@ -1,6 +1,6 @@
 // The protective rules that other edges have, and for which this edge has no room. Their sites stay closed here.
 
-import { keepsOut, ruleLimits, type SiteRule } from './api.ts'
+import { keepsOut, ruleLimits, type SiteRule } from '../../edge/rules/site-rule.ts'
 import { isUnderstood, isUnknownProtection, type StoredChange } from './later-rules.ts'
 
 /** A ban of some addresses or bots hides nothing from the public, so it is not worth closing a site. */

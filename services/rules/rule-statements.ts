@@ -4,11 +4,12 @@
 
 import { Fault } from '../../base/fault.ts'
 import { decodeRule } from '../../edge/earlier-releases/encoded-rule.ts'
+import { conditionNames, conditionTraits, ruleLimits } from '../../edge/rules/site-rule.ts'
 import { ruleChangeText } from '../../registry-contract/signed/rule-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import type { BaseHost } from '../host.ts'
 import type { StatementKind } from '../statement-table.ts'
-import { conditionNames, conditionTraits, isInForce, ruleLimits } from './api.ts'
+import { isInForce } from './api.ts'
 import { type AnyChange, isUnderstood, type StoredChange, storedChange } from './later-rules.ts'
 
 interface RuleSources {

@@ -2,7 +2,7 @@
 
 import { useState } from 'preact/hooks'
 import type { RuleSuggestion } from '../../../client/request-log/suggest-rule.ts'
-import type { ConditionFlag, RuleAction } from '../../../services/rules/api.ts'
+import type { ConditionFlag, RuleAction } from '../../../edge/rules/site-rule.ts'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
 import { countText } from '../format-text.ts'

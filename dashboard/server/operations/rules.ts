@@ -7,8 +7,8 @@ import { suggestionFor, type TopKind } from '../../../client/request-log/suggest
 import { liftBans, listBans } from '../../../client/rules/bans.ts'
 import { addRule, listRules, removeRule } from '../../../client/rules/site-rules.ts'
 import { optionOf, typedRule } from '../../../client/rules/typed-rule.ts'
+import { conditionTraits, ruleLimits } from '../../../edge/rules/site-rule.ts'
 import { searchLimits } from '../../../services/request-log/api.ts'
-import { conditionTraits, ruleLimits } from '../../../services/rules/api.ts'
 import { flag, listOf, operation, site, text, whole } from './operation.ts'
 
 /** The operations check the exact limits, and name them. */
