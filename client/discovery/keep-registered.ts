@@ -2,11 +2,11 @@
 
 import { spawn } from 'node:child_process'
 import { withoutFault } from '../../base/fault.ts'
+import { isHttp, parseCheck } from '../../base/health-checks/check-definition.ts'
+import { CheckResults, type Thresholds } from '../../base/health-checks/check-results.ts'
 import { delay } from '../../base/io/clock.ts'
 import type { SignedRecord } from '../../overlay/records/record.ts'
 import { hasHeartbeat } from '../../services/discovery/instance-targets.ts'
-import { isHttp, parseCheck } from '../../services/health/api/check-definition.ts'
-import { CheckResults, type Thresholds } from '../../services/health/api/check-results.ts'
 import { type ProbedServer, probeServer } from '../../services/health/io/probe-server.ts'
 import type { ServiceRequest } from './registered-services.ts'
 import type { Offer, Registrar, ServiceKind } from './registrar.ts'

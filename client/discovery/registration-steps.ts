@@ -1,11 +1,11 @@
 // The steps that a registration and a tunnel through edges share.
 
 import { withoutFault } from '../../base/fault.ts'
+import { checkText, isHttp, parseCheck } from '../../base/health-checks/check-definition.ts'
 import { poll } from '../../base/io/poll.ts'
 import { encodeText } from '../../overlay/records/dns-sd-registration.ts'
 import { originType, type ServiceEntry } from '../../services/discovery/api.ts'
 import { domainBelow } from '../../services/discovery/instance.ts'
-import { checkText, isHttp, parseCheck } from '../../services/health/api/check-definition.ts'
 import { warnOfOutdatedEdges } from '../edges/edge-features.ts'
 import type { Network, NetworkEdge } from '../network/network-profile.ts'
 import { refuseEmpty } from '../operations/optional-lists.ts'

@@ -1,6 +1,7 @@
 // Adds, replaces and removes the records of a domain, and takes changes back. None of this needs a transaction.
 
 import { Fault, withoutFault } from '../../base/fault.ts'
+import { checkText, invalidCheck, parseCheck } from '../../base/health-checks/check-definition.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
@@ -12,7 +13,6 @@ import { removeImpliedRecord, showsClaimedSite } from '../../resolver/changes/im
 import { type RecordSet, typedData, typedName, typedType } from '../../resolver/changes/record-sets.ts'
 import { hostsNamedBy } from '../../resolver/changes/referrers.ts'
 import { type Name, parseName } from '../../resolver/wire/name.ts'
-import { checkText, invalidCheck, parseCheck } from '../../services/health/api/check-definition.ts'
 import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { awaitFirstResults } from '../health/first-results.ts'
 import { healthOfRecord, readDomainHealth } from '../health/read-health.ts'

@@ -4,6 +4,7 @@
 // equivalent here, and everything that differs afterwards is listed.
 
 import { Fault, isFault } from '../../base/fault.ts'
+import { checkOptionNames, checkText, readCheck } from '../../base/health-checks/check-definition.ts'
 import { listed } from '../../base/text/counted.ts'
 import type { Entry } from '../../resolver/changes/change.ts'
 import {
@@ -27,7 +28,6 @@ import {
   readMaster,
 } from '../../resolver/zone/parse-zone-file.ts'
 import { decodeZoneText } from '../../resolver/zone/zone-file-encoding.ts'
-import { checkOptionNames, checkText, readCheck } from '../../services/health/api/check-definition.ts'
 import { convertedExport, otherFormat } from './export-formats.ts'
 import { type RoutedRecord, routedSets, wordIn } from './provider-routing.ts'
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { failing, notChecked } from '../../base/health-checks/check-results.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { failing, notChecked } from '../../services/health/api/check-results.ts'
 import { failureOf } from '../io/origin/origin-connector.ts'
 import { checkOrigin } from './check-origin.ts'
 import type { OriginFailure } from './origin-messages.ts'

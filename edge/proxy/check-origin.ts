@@ -2,17 +2,17 @@
 // settings, secrets and tunnel.
 
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
-import type { Clock } from '../../base/io/clock.ts'
-import { headerOf, type PageTransport, visitPage } from '../../base/pages/visit-page.ts'
-import type { Check } from '../../services/health/api/check-definition.ts'
+import type { Check } from '../../base/health-checks/check-definition.ts'
 import {
   checkUserAgent,
   judgeResponse,
   searchedBytesMax,
   secureRedirectOf,
   timedOut,
-} from '../../services/health/api/check-http.ts'
-import { type CheckResult, failing, healthy, notChecked } from '../../services/health/api/check-results.ts'
+} from '../../base/health-checks/check-http.ts'
+import { type CheckResult, failing, healthy, notChecked } from '../../base/health-checks/check-results.ts'
+import type { Clock } from '../../base/io/clock.ts'
+import { headerOf, type PageTransport, visitPage } from '../../base/pages/visit-page.ts'
 import { type Field, fieldValue } from '../semantics/message.ts'
 import { pageResponseOf } from '../semantics/page-response.ts'
 import type { Origin, OriginFailure } from './origin-messages.ts'

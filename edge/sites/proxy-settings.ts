@@ -1,6 +1,6 @@
 // A site's `_proxy.json` in the form that requests use. It is prepared once for each version.
 
-import { type Check, parseCheck } from '../../services/health/api/check-definition.ts'
+import { type Check, parseCheck } from '../../base/health-checks/check-definition.ts'
 import { RulePaths, readingsOf, type Segments } from '../rules/rule-paths.ts'
 import { createMatcher, type Matcher, type Pattern, parsePattern } from './path-pattern.ts'
 import type { AccessRule, CacheRule, OriginEntry, ProxyFile } from './proxy-file.ts'

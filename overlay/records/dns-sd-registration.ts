@@ -11,9 +11,9 @@ import { createHash } from 'node:crypto'
 import * as v from 'valibot'
 import { concatBytes, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
+import { readCheck } from '../../base/health-checks/check-definition.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { hex, type Infer } from '../../base/schema.ts'
-import { readCheck } from '../../services/health/api/check-definition.ts'
 import { JsonValue } from './json-value.ts'
 import { isRecordKey } from './record.ts'
 
@@ -36,7 +36,7 @@ const schema = v.object({
   subtypes: v.pipe(v.array(matching(/^[!-~]{1,63}$/)), v.maxLength(16)),
   /** TXT record data (length-prefixed strings) in base64url. */
   text: passing(isText),
-  /** `none`, or a health check (services/health/api/check-definition.ts). */
+  /** `none`, or a health check (base/health-checks/check-definition.ts). */
   check: passing(isCheck),
   /** Only clients in these networks, such as `192.0.2.0/24`, find the service. An empty list allows everybody. */
   allow: v.pipe(v.array(passing(isNetwork)), v.maxLength(8)),

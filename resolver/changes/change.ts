@@ -5,13 +5,13 @@
 import { hash } from 'node:crypto'
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
+import { checkLengthMax } from '../../base/health-checks/check-definition.ts'
 import { isIpAddress } from '../../base/ip-address.ts'
 import { readJsonInSteps } from '../../base/json-in-steps.ts'
 import { type Infer, parse, wholeNumber } from '../../base/schema.ts'
 import { textToSign } from '../../base/signed-texts.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
 import { changeBytesMax, type SignedChange } from '../../services/domains/api/domains.ts'
-import { checkLengthMax } from '../../services/health/api/check-definition.ts'
 
 /** Maximum number of earlier writes to its record set that a write lists as seen. */
 export const seenMax = 16

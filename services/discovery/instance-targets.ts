@@ -1,10 +1,10 @@
 // Makes registered services targets of services/health/.
 
 import { hash } from 'node:crypto'
+import { readCheck } from '../../base/health-checks/check-definition.ts'
+import { failing, healthy, notChecked } from '../../base/health-checks/check-results.ts'
 import { earlierServiceCheckPattern } from '../../overlay/records/dns-sd-registration.ts'
 import { hostLabelOf } from '../../resolver/zone/dns-sd-records.ts'
-import { readCheck } from '../health/api/check-definition.ts'
-import { failing, healthy, notChecked } from '../health/api/check-results.ts'
 import { checkOfServer, type ServerAccess } from '../health/server-target.ts'
 import type { Target, Verdict } from '../health/target.ts'
 import type { Peer } from '../host.ts'

@@ -23,7 +23,7 @@ export interface Instance {
   readonly port: number
   readonly weight: number
   readonly subtypes: readonly string[]
-  /** `none`, or a health check (services/health/api/check-definition.ts). */
+  /** `none`, or a health check (base/health-checks/check-definition.ts). */
   readonly check: string
   /** Client networks that can discover the instance. An empty list allows everybody. */
   readonly allow: readonly string[]

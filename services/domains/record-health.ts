@@ -1,9 +1,9 @@
 // Makes the records with a health check targets of services/health/, and leaves failing servers out of answers.
 
+import { readCheck } from '../../base/health-checks/check-definition.ts'
 import type { BuiltZone } from '../../resolver/changes/build-served-zone.ts'
 import { earlierCheckPattern } from '../../resolver/changes/change.ts'
 import type { CheckedServer, Server } from '../../resolver/changes/surroundings.ts'
-import { readCheck } from '../health/api/check-definition.ts'
 import type { HealthChecks } from '../health/health-checks.ts'
 import { checkOfServer, type ServerAccess, sharingProbes } from '../health/server-target.ts'
 import { healthiest, type Target } from '../health/target.ts'

@@ -4,10 +4,10 @@
 
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
+import { notChecked } from '../../base/health-checks/check-results.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { BaseHost, Peer } from '../host.ts'
 import { type Agreement, agree, type Vote } from './agree.ts'
-import { notChecked } from './api/check-results.ts'
 import type { TargetHealth, TargetKind } from './api/health.ts'
 import { HealthStates } from './health-states.ts'
 import { Prober } from './prober.ts'

@@ -1,6 +1,8 @@
 // Makes the servers of the origins of a version targets of services/health/.
 
 import { hash } from 'node:crypto'
+import { checkText } from '../../base/health-checks/check-definition.ts'
+import { type CheckResult, notChecked } from '../../base/health-checks/check-results.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import type { Notes } from '../../base/io/threads/notes.ts'
 import {
@@ -17,8 +19,6 @@ import type { OriginSettings } from '../../edge/sites/proxy-settings.ts'
 import { applicationIn, type Redirect, tunnelIn } from '../../edge/sites/redirects.ts'
 import type { SiteRules } from '../../edge/sites/rule-files.ts'
 import { startPageOf } from '../../edge/sites/start-page.ts'
-import { checkText } from './api/check-definition.ts'
-import { type CheckResult, notChecked } from './api/check-results.ts'
 import type { Target } from './target.ts'
 
 export interface CheckedSite {

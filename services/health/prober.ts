@@ -1,8 +1,8 @@
 // Runs the checks of this edge when they are due, and keeps its verdict for each target.
 
+import { type CheckResult, CheckResults } from '../../base/health-checks/check-results.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { type CheckResult, CheckResults } from './api/check-results.ts'
 import type { ProbeContext, Target, Verdict } from './target.ts'
 
 export interface ProberOptions {

@@ -1,10 +1,10 @@
 // How records and services check a server at an address.
 
+import { type Check, checkText, isHttp } from '../../base/health-checks/check-definition.ts'
+import { type CheckResult, notChecked } from '../../base/health-checks/check-results.ts'
 import { createGuard } from '../../base/io/public-address.ts'
 import { memoize } from '../../base/memoize.ts'
 import type { BaseHost } from '../host.ts'
-import { type Check, checkText, isHttp } from './api/check-definition.ts'
-import { type CheckResult, notChecked } from './api/check-results.ts'
 import type { ProbeServer } from './io/probe-server.ts'
 import type { Target } from './target.ts'
 

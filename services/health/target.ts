@@ -1,6 +1,6 @@
 // What a part of the edge says about something whose health is checked.
 
-import type { CheckResult, Thresholds } from './api/check-results.ts'
+import type { CheckResult, Thresholds } from '../../base/health-checks/check-results.ts'
 import type { TargetHealth } from './api/health.ts'
 
 /** What one edge, or all of them, have concluded from their results. */

@@ -1,6 +1,6 @@
 // Makes applications targets of services/health/. Their machines run the checks of Compose, and are the observers.
 
-import { type CheckResult, failing, healthy, notChecked } from '../health/api/check-results.ts'
+import { type CheckResult, failing, healthy, notChecked } from '../../base/health-checks/check-results.ts'
 import type { HealthChecks } from '../health/health-checks.ts'
 import { SiteTargets } from '../health/site-targets.ts'
 import type { Target } from '../health/target.ts'

@@ -169,6 +169,7 @@ export const suites: Readonly<Record<string, Suite>> = {
       'services/usage',
       'edge/io',
       'services/health',
+      'base/health-checks',
     ],
   },
   deployments: {

@@ -7,7 +7,7 @@ import { createServer as createSecureServer } from 'node:https'
 import type { AddressInfo } from 'node:net'
 import { type TestContext, test } from 'node:test'
 import type { TLSSocket } from 'node:tls'
-import { parseCheck } from '../api/check-definition.ts'
+import { parseCheck } from '../../../base/health-checks/check-definition.ts'
 import { type ProbedServer, probeServer } from './probe-server.ts'
 
 const address = '127.0.0.1'

@@ -6,12 +6,17 @@ import { once } from 'node:events'
 import type { IncomingMessage } from 'node:http'
 import { connect, isIP, type Socket } from 'node:net'
 import { connect as connectTls } from 'node:tls'
+import { type Check, isHttp } from '../../../base/health-checks/check-definition.ts'
+import {
+  checkUserAgent,
+  judgeResponse,
+  secureRedirectOf,
+  timedOut,
+} from '../../../base/health-checks/check-http.ts'
+import { type CheckResult, failing, healthy } from '../../../base/health-checks/check-results.ts'
 import { http } from '../../../base/io/node-http.ts'
 import { expectTickets } from '../../../base/io/session-tickets.ts'
 import { headBytesMax } from '../../../base/limits/head-sizes.ts'
-import { type Check, isHttp } from '../api/check-definition.ts'
-import { checkUserAgent, judgeResponse, secureRedirectOf, timedOut } from '../api/check-http.ts'
-import { type CheckResult, failing, healthy } from '../api/check-results.ts'
 
 export interface ProbedServer {
   readonly address: string

@@ -1,6 +1,6 @@
 // What every health check over HTTP sends, and how it judges the response.
 
-import { redirectStatuses } from '../../../base/pages/page-failure.ts'
+import { redirectStatuses } from '../pages/page-failure.ts'
 import { type Check, hasStatus } from './check-definition.ts'
 import { type CheckResult, failing, healthy } from './check-results.ts'
 

@@ -4,7 +4,7 @@
 //
 // docs/operating/health-checks.md describes the options.
 
-import { Fault, unlessFault } from '../../../base/fault.ts'
+import { Fault, unlessFault } from '../fault.ts'
 
 export interface Check {
   readonly protocol: 'tcp' | 'udp' | 'http' | 'https'
