@@ -48,6 +48,7 @@ const mayImport: Record<string, readonly string[]> = {
     'config',
     'content',
     'edge/cache/assets.ts',
+    'edge/cache/purge-request.ts',
     'edge/rules/check-rule.ts',
     'edge/rules/password-cookie.ts',
     'edge/rules/query-matcher.ts',

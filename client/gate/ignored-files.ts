@@ -10,7 +10,7 @@ import { createSelection, type SelectionOptions } from '../../content/io/exclude
 import { type FolderScan, requireFolder, type ScannedFile } from '../../content/io/scan-folder.ts'
 import { serverOnlyFiles } from '../../content/io/server-only-files.ts'
 import { ruleFiles } from '../../edge/sites/rule-files.ts'
-import { isAsset } from '../../services/publish/api/smoke-test-paths.ts'
+import { isAsset } from '../../edge/sites/smoke-test-paths.ts'
 import { repositoryOf } from '../project/repository.ts'
 import { requireGit } from '../project/run-git.ts'
 import { type Flaw, hasFile } from './flaw.ts'

@@ -1,8 +1,8 @@
 // Finds out which sites with a dead origin still have their start page in the cache of an edge.
 
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
+import { smokeTestAgent } from '../../edge/sites/smoke-test-paths.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { smokeTestAgent } from '../../services/publish/api/smoke-test-paths.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 const sitesMax = 10

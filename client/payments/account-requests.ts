@@ -1,8 +1,8 @@
 // The deposit from which the owner of sites pays the edges of an open network, and the terms on which they may bill it.
 
 import { Fault } from '../../base/fault.ts'
+import type { UnpaidCause } from '../../base/text/unpaid-text.ts'
 import { outlierFactor } from '../../registry-contract/payments/choose-edges.ts'
-import type { UnpaidCause } from '../../services/payments/api/unpaid-text.ts'
 import { refuseEmpty } from '../operations/optional-lists.ts'
 import { labelOf, type SignedRequest, signerAddress, withWallet } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'

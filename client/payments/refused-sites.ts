@@ -2,8 +2,8 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { unpaidText } from '../../base/text/unpaid-text.ts'
 import { monitoringApi } from '../../services/monitoring/api.ts'
-import { unpaidText } from '../../services/payments/api/unpaid-text.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 

@@ -3,7 +3,7 @@
 import stripJsonComments from 'strip-json-comments'
 import { Fault } from '../../base/fault.ts'
 import { parseJsonText } from '../../base/text/json-with-comments.ts'
-import { parseNamedPaths } from '../../services/publish/api/smoke-test-paths.ts'
+import { parseNamedPaths } from '../../edge/sites/smoke-test-paths.ts'
 import { exceptionErrors } from '../gate/exceptions.ts'
 
 export interface ProjectFile {

@@ -1,8 +1,9 @@
 // Purges and purge keys, for a caller that has no open chain.
 
 import { Fault } from '../../base/fault.ts'
+import { type Purge, purgedUrl } from '../../edge/cache/purge-request.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
-import { type Purge, type PurgeResult, purgedUrl } from '../../services/proxy/api.ts'
+import type { PurgeResult } from '../../services/proxy/api.ts'
 import { requireRight } from '../access/rights.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { nextGeneration } from '../keys/key-generation.ts'

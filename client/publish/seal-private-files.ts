@@ -33,8 +33,8 @@ import { FunctionRoutes, optionsFile } from '../../edge/sites/function-routes.ts
 import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { parseRoutes, routesFile } from '../../edge/sites/routes-file.ts'
 import { ruleFiles } from '../../edge/sites/rule-files.ts'
+import { smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
-import { smokeTestFile } from '../../services/publish/api/smoke-test-paths.ts'
 
 export interface PrivateFiles {
   /** Key given only to the site's edges. */

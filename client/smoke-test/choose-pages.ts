@@ -2,13 +2,13 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { isAsset } from '../../edge/sites/smoke-test-paths.ts'
 import {
   byRequests,
   type SiteVisits,
   smokeTestApi,
   type VisitedPage,
 } from '../../services/publish/api/smoke-test.ts'
-import { isAsset } from '../../services/publish/api/smoke-test-paths.ts'
 
 export interface Page {
   readonly host: string

@@ -3,8 +3,8 @@
 import { counted } from '../../base/text/counted.ts'
 import { isHashed } from '../../edge/sites/file-cache-control.ts'
 import { findMissingPages, type VersionFiles } from '../../edge/sites/missing-pages.ts'
+import { isAsset } from '../../edge/sites/smoke-test-paths.ts'
 import type { VisitedPage } from '../../services/publish/api/smoke-test.ts'
-import { isAsset } from '../../services/publish/api/smoke-test-paths.ts'
 import type { Page } from './choose-pages.ts'
 
 export interface RemovedPage extends Page {

@@ -21,7 +21,7 @@ import {
   type PageVisit,
   visitPage,
 } from '../../base/pages/visit-page.ts'
-import { sendAsSmokeTest } from '../../services/publish/api/smoke-test-paths.ts'
+import { sendAsSmokeTest } from '../../edge/sites/smoke-test-paths.ts'
 
 export interface PageAnswer {
   /** Null if the edge did not answer, or not in time. A body that breaks off counts as 502. */

@@ -3,9 +3,9 @@
 // Removing too much costs a request to the origin, and removing too little shows an old page. So hosts, schemes, the
 // encoding of a path, repeated and final slashes, and the order of parameters make no difference.
 
-import type { Purge } from '../../services/proxy/api.ts'
 import { fieldValue } from '../semantics/message.ts'
 import { decodeOctets } from '../semantics/request-target.ts'
+import type { Purge } from './purge-request.ts'
 import type { Head } from './stored-response.ts'
 
 /** The parts of a stored response that a purge compares. */

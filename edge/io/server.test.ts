@@ -7,7 +7,6 @@ import { isFault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { silentLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
-import { publisherApi } from '../../services/publish/api/publisher.ts'
 import type { Handler } from '../semantics/message.ts'
 import { serve } from '../serve-route.ts'
 import { createTestIngress } from '../transcripts/testing-sites.ts'
@@ -125,10 +124,11 @@ describe('uploads', () => {
   test('a body arrives complete; one that is too long is rejected with a reason', async () => {
     const bytesMax = 1024 * 1024
     const row = {
-      ...publisherApi.blocks,
+      method: 'POST',
       path: '/inxt/uploads',
+      summary: 'Returns the hash of the body.',
       caller: 'anybody',
-      action: undefined,
+      body: 'application/vnd.ipld.car',
       bytesMax,
       response: v.unknown(),
     } as const

@@ -5,7 +5,7 @@
 
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import { Fault } from '../../base/fault.ts'
-import { unpaidText } from '../../services/payments/api/unpaid-text.ts'
+import { unpaidText } from '../../base/text/unpaid-text.ts'
 import type { Sites } from '../dependencies.ts'
 import { errorPage } from '../error-page.ts'
 import { type IngressStep, type ResolveFile, required } from '../request-context.ts'

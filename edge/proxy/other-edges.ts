@@ -1,7 +1,7 @@
 // What the cache for origins needs from the other edges of a network. services/proxy/ implements it.
 
 import type { Duplex } from 'node:stream'
-import type { Purge } from '../../services/proxy/api.ts'
+import type { Purge } from '../cache/purge-request.ts'
 import type { Origin } from './origin-messages.ts'
 
 export type PurgeKnowledge = boolean | 'cut off'

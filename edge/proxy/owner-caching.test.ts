@@ -7,7 +7,7 @@ import { buffer } from 'node:stream/consumers'
 import { describe, test } from 'node:test'
 import { brotliDecompressSync, createGunzip, gunzipSync } from 'node:zlib'
 import { eventually } from '../../base/io/eventually.ts'
-import type { Purge } from '../../services/proxy/api.ts'
+import type { Purge } from '../cache/purge-request.ts'
 import { sliceBytes, startEdge, startOrigin } from '../io/testing-proxy.ts'
 import { pattern } from '../io/testing-server.ts'
 

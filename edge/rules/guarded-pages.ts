@@ -1,7 +1,6 @@
 // Tells which pages are behind a password, a sign-in, a maintenance page or a rule that admits only some visitors.
 
 import { standInAddress } from '../../base/pages/own-requests.ts'
-import { smokeTestAgent } from '../../services/publish/api/smoke-test-paths.ts'
 import type { Sites } from '../dependencies.ts'
 import { accessRulesOf } from '../pipeline/access-rules.ts'
 import { contextOf } from '../request-context.ts'
@@ -10,6 +9,7 @@ import type { IngressRequest } from '../semantics/message.ts'
 import { parseTarget, withoutEmptySegments } from '../semantics/request-target.ts'
 import { proxyFileName } from '../sites/proxy-file.ts'
 import { readRules } from '../sites/rule-files.ts'
+import { smokeTestAgent } from '../sites/smoke-test-paths.ts'
 import { guardAmong, Visit } from './rule-matcher.ts'
 import { ruleSetOf } from './rule-set.ts'
 

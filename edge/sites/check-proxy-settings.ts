@@ -1,11 +1,11 @@
 // Compares `_proxy.json` with the rest of its site, for the publisher.
 
-import { smokeTestFile } from '../../services/publish/api/smoke-test-paths.ts'
 import { samplePath } from './path-pattern.ts'
 import type { ProxySettings } from './proxy-settings.ts'
 import { patternOf } from './proxy-settings.ts'
 import { tunnelIn } from './redirects.ts'
 import { failurePageName, ruleFiles, type SiteRules } from './rule-files.ts'
+import { smokeTestFile } from './smoke-test-paths.ts'
 import { restricts, unguardedRewrites } from './unguarded-rewrites.ts'
 
 /** `files` are the paths of the site. */

@@ -1,7 +1,6 @@
 // The members of `_functions.json` that link functions to buckets, other sites and database servers.
 
 import * as v from 'valibot'
-import { bucketNamePattern } from '../../services/functions/api/objects.ts'
 
 export interface LinkOptions {
   /** Maps names in `env` to the names of buckets of the site. */
@@ -19,6 +18,7 @@ export interface ServiceTarget {
 
 export const linkKeys = ['buckets', 'services', 'hyperdrive'] as const
 const linksMax = 32
+export const bucketNamePattern = /^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$/
 const bucketRule = "; a bucket's name has 3 to 63 lower-case letters, digits and inner hyphens"
 
 export const isServiceName = (name: string): boolean => /^[a-z0-9]([a-z0-9-]{0,61}[a-z0-9])?$/.test(name)

@@ -1,7 +1,7 @@
 // What follows from the funds of an account: how long they last, when an edge collects, and how much credit it gives.
 // Amounts are in INXT wei, and times in seconds since the epoch.
 
-import type { UnpaidCause } from '../../services/payments/api/unpaid-text.ts'
+import type { UnpaidCause } from '../../base/text/unpaid-text.ts'
 import {
   type Bill,
   type BillingTime,

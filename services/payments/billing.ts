@@ -6,6 +6,7 @@ import type { ClockHistory } from '../../base/clock-history.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Log } from '../../base/io/log.ts'
 import { amountText } from '../../base/text/token-amount.ts'
+import type { UnpaidCause } from '../../base/text/unpaid-text.ts'
 import {
   type BillingTime,
   billableSpan,
@@ -20,7 +21,6 @@ import { sitesBeyondCredit, worthCollecting } from '../../registry-contract/paym
 import type { EntryOnChain, PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
 import { isLease, type Prices, pricesToJson } from '../../registry-contract/payments/prices.ts'
 import type { UsageReader } from '../usage/api/usage.ts'
-import type { UnpaidCause } from './api/unpaid-text.ts'
 import type { Ledger } from './io/ledger.ts'
 import type { LedgerCopies } from './io/ledger-copies.ts'
 import { newUsage } from './unreported-usage.ts'

@@ -15,7 +15,7 @@ import {
   type IngressResponse,
   type RequestTrace,
 } from '../../edge/semantics/message.ts'
-import { pathLengthMax, smokeTestAgent } from '../publish/api/smoke-test-paths.ts'
+import { pathLengthMax, smokeTestAgent } from '../../edge/sites/smoke-test-paths.ts'
 import { countPageView, mayBePage, noPageViews, type PageViews } from './page-views.ts'
 import { countSymptoms, failureOf, noSymptoms, type Symptoms } from './symptoms.ts'
 

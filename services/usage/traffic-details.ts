@@ -6,7 +6,7 @@
 
 import { crc32 } from 'node:zlib'
 import type { Work } from '../../base/work-in-steps.ts'
-import { isPlainPath } from '../publish/api/smoke-test-paths.ts'
+import { isPlainPath } from '../../edge/sites/smoke-test-paths.ts'
 import type { UsageLog } from './api/usage.ts'
 import { FrequentKeys, type KeyRules, type KeySpace } from './frequent-keys.ts'
 import { publicClientsMin, type RequestDetails } from './traffic-counter.ts'

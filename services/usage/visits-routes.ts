@@ -10,6 +10,7 @@ import { fieldValue } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { findMissingPages } from '../../edge/sites/missing-pages.ts'
 import { proxyFileName } from '../../edge/sites/proxy-file.ts'
+import { isPlainPath, parseNamedPaths, smokeTestFile } from '../../edge/sites/smoke-test-paths.ts'
 import { decodeGrant, smokeTestRoot, valuesRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { GrantCheck } from '../access/check-grant.ts'
 import type { SeesDetails } from '../monitoring/status-secret.ts'
@@ -21,7 +22,6 @@ import {
   type VisitedPage,
   visitedPagesMax,
 } from '../publish/api/smoke-test.ts'
-import { isPlainPath, parseNamedPaths, smokeTestFile } from '../publish/api/smoke-test-paths.ts'
 import type { UsageReader } from './api/usage.ts'
 import { maySeePaths, type UsageRouteOptions } from './usage-route.ts'
 

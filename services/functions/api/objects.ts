@@ -3,10 +3,10 @@
 import * as v from 'valibot'
 import { defineRoutes, numberParameter } from '../../../base/api/route.ts'
 import { about, type Infer, wholeNumber } from '../../../base/schema.ts'
+import { bucketNamePattern } from '../../../edge/sites/link-options.ts'
 
 export const readBytesMax = 1024 * 1024
 export const putBytesMax = 256 * 1024 * 1024
-export const bucketNamePattern = /^[a-z0-9][a-z0-9-]{1,61}[a-z0-9]$/
 /** 8 KiB of metadata can take several times as much in JSON. */
 const headBytesMax = 128 * 1024
 

@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { defineRoutes } from '../../../base/api/route.ts'
 import { about, type Infer, nonNegative } from '../../../base/schema.ts'
-import { isPlainPath, namedPathsMax } from './smoke-test-paths.ts'
+import { isPlainPath, namedPathsMax } from '../../../edge/sites/smoke-test-paths.ts'
 
 export const visitedPagesMax = 200
 export const testedSitesMax = 100

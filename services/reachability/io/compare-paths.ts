@@ -10,6 +10,7 @@ import { RateLimiter } from '../../../base/limits/rate-limiter.ts'
 import type { Infer } from '../../../base/schema.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
 import { createRuleCache } from '../../../edge/sites/rule-files.ts'
+import { parseNamedPaths, smokeTestFile } from '../../../edge/sites/smoke-test-paths.ts'
 import {
   type CheckOutcome,
   FailingPaths,
@@ -26,7 +27,6 @@ import type { ContentPart } from '../../content/content-part.ts'
 import type { EdgeContext } from '../../edge-context.ts'
 import type { LiveEdge } from '../../live-edges.ts'
 import type { Network } from '../../live-network.ts'
-import { parseNamedPaths, smokeTestFile } from '../../publish/api/smoke-test-paths.ts'
 import type { AdmittedTo } from '../../selection/admitted-edges.ts'
 import { siteFiles } from '../../site-files.ts'
 import { OwnChecks } from '../own-checks.ts'
