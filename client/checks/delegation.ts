@@ -2,12 +2,12 @@
 
 import { Resolver } from 'node:dns/promises'
 import type { RegisteredEdge } from '../../base/api/edge.ts'
+import { isPublicName, isServerOfSuffix, tokenPattern } from '../../base/name-server-pair.ts'
 import { serverName } from '../../base/text/server-host.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { createDelegationLookup } from '../../resolver/delegation/io/look-up-delegation.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { nameText } from '../../resolver/wire/name.ts'
-import { isPublicName, isServerOfSuffix, tokenPattern } from '../../services/domains/api/name-server-pair.ts'
 import { type CheckResult, failed, ok, warning } from './check-result.ts'
 import { type GlueChange, glueAdvice, glueChanges, glueFault } from './glue.ts'
 

@@ -2,9 +2,9 @@
 
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { isListed } from '../../base/edge-list.ts'
+import { isServerOfSuffix } from '../../base/name-server-pair.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { type NameServer, needsGlue } from '../../registry-contract/names/name-servers.ts'
-import { isServerOfSuffix } from '../../services/domains/api/name-server-pair.ts'
 import { askParent, type Parent } from '../domains/ask-parent.ts'
 import type { DomainSession } from '../domains/domain-session.ts'
 import type { OwnDomain } from '../domains/own-domains.ts'

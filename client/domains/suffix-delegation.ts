@@ -1,7 +1,7 @@
 // Name servers below the suffix work only while resolvers can find the suffix.
 
+import { isPublicName, isServerOfSuffix } from '../../base/name-server-pair.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
-import { isPublicName, isServerOfSuffix } from '../../services/domains/api/name-server-pair.ts'
 import { parentFromEdge } from '../io/edge-dns.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 

@@ -1,8 +1,8 @@
 // Warns a publisher whose URLs do not resolve, because the parent zone does not lead to the edges.
 
+import { isPublicName } from '../../base/name-server-pair.ts'
 import { isEdgeUrls } from '../../registry-contract/built-in/edge-urls.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
-import { isPublicName } from '../../services/domains/api/name-server-pair.ts'
 import { agreedServing } from '../checks/named-edges.ts'
 import { type EdgeReport, hasProblem } from '../edges/status.ts'
 import type { Network, NetworkEdge } from '../network/network-profile.ts'

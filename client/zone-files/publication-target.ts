@@ -4,6 +4,7 @@
 // a domain that has a log with records. No publication takes the zone of another domain away.
 
 import { Fault, isFault } from '../../base/fault.ts'
+import { pairHosts } from '../../base/name-server-pair.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { type ClaimEntry, domainHash } from '../../registry-contract/names/domain-claims.ts'
@@ -27,7 +28,6 @@ import { foldCase, isWithin, labelsOf, type Name, nameText, parseName } from '..
 import { dataOctets } from '../../resolver/wire/rdata.ts'
 import type { ResourceRecord } from '../../resolver/wire/record.ts'
 import { type EdgeRecord, isEdgeRecordName, parseEdgeRecord } from '../../resolver/zone/edge-records.ts'
-import { pairHosts } from '../../services/domains/api/name-server-pair.ts'
 import { askParent, type Parent } from '../domains/ask-parent.ts'
 import { unconfirmedWarnings } from '../domains/change-zone.ts'
 import { keysAt } from '../domains/check-move.ts'

@@ -1,8 +1,8 @@
 // The name servers that the owner of a domain enters at its registrar. Commands and edges compute the same ones.
 
 import { isListed } from '../../base/edge-list.ts'
+import { isPublicName, pairHosts, ServerRing } from '../../base/name-server-pair.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
-import { isPublicName, pairHosts, ServerRing } from '../../services/domains/api/name-server-pair.ts'
 import type { ClaimEntry } from './domain-claims.ts'
 import { isLabel } from './label.ts'
 import { holderOf, type Team } from './team.ts'

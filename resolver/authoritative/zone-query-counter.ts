@@ -1,6 +1,5 @@
 // Counts the queries for each zone by type, response code and name, for its owner. It never sees a client's address.
 
-import { rateLimited } from '../../services/usage/api/queries.ts'
 import { rcodes, rcodeText, types, typeText } from '../wire/codes.ts'
 import { labelsOf, type Name } from '../wire/name.ts'
 import type { ZoneResult } from '../zone/lookup-result.ts'
@@ -21,6 +20,8 @@ export interface ZoneReport {
 
 /** Stands for the response code of a query that the rate limit stopped. No answer of ours has this code. */
 export const limitedCode = 255
+/** Text of `limitedCode` in reports. */
+const rateLimited = 'RATE-LIMITED'
 
 /** Clients ask for other types, such as AAAA, HTTPS, CAA and DS, whether or not a name ever had them. */
 const expectedTypes: ReadonlySet<number> = new Set([types.MX, types.TXT, types.SRV, types.PTR, types.TLSA])

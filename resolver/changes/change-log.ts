@@ -7,7 +7,6 @@ import { createHash } from 'node:crypto'
 import { isListed, type ListableEdge } from '../../base/edge-list.ts'
 import { Fault } from '../../base/fault.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
-import type { SignedChange } from '../../services/domains/api/domains.ts'
 import { type Name, parseName } from '../wire/name.ts'
 import {
   admittedList,
@@ -34,6 +33,7 @@ import type { NameIndex } from './name-index.ts'
 import { pageBytes } from './read-pages.ts'
 import { type RecordSet, requireWellFormed, setKey } from './record-sets.ts'
 import type { Referrers } from './referrers.ts'
+import type { SignedChange } from './signed-change.ts'
 
 /** Returns the account that signed a text (EIP-191), or undefined for an invalid signature. */
 export type SignerOf = (text: string, signature: string) => string | undefined

@@ -11,7 +11,7 @@ import { readJsonInSteps } from '../../base/json-in-steps.ts'
 import { type Infer, parse, wholeNumber } from '../../base/schema.ts'
 import { textToSign } from '../../base/signed-texts.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
-import { changeBytesMax, type SignedChange } from '../../services/domains/api/domains.ts'
+import { changeBytesMax, type SignedChange } from './signed-change.ts'
 
 /** Maximum number of earlier writes to its record set that a write lists as seen. */
 export const seenMax = 16

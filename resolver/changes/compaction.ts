@@ -5,13 +5,13 @@
 // The owner compacts a log with a complete change, which states the whole zone.
 
 import type { Work } from '../../base/work-in-steps.ts'
-import { changeBytesMax } from '../../services/domains/api/domains.ts'
 import { type Change, type ChangeBody, seriesOf, type Write } from './change.ts'
 import { viaClient } from './change-key.ts'
 import type { ChangeLog } from './change-log.ts'
 import { bytesOfSet } from './log-state.ts'
 import { concurrentOf, type LoggedWrite, stampsOf } from './merge-writes.ts'
 import { setKey } from './record-sets.ts'
+import { changeBytesMax } from './signed-change.ts'
 
 export interface CompactionTerms {
   /** Size limit of a log on an edge. */

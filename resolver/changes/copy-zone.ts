@@ -1,11 +1,10 @@
 // Signs a zone in advance for a server of another team, which gets no key (docs/decisions/0108).
 
 import type { Work } from '../../base/work-in-steps.ts'
-import type { ZoneCopy } from '../../services/partners/api.ts'
 import { signingKeyOf } from '../dnssec/dnskey.ts'
 import { createOnlineSigner, type OnlineSigner, type SigningTime } from '../dnssec/online-signer.ts'
 import type { LogSource } from '../replica/zone-sources.ts'
-import { copiedLines } from '../transfer/copied-zone.ts'
+import { type CopiedRecords, copiedLines } from '../transfer/copied-zone.ts'
 import { types } from '../wire/codes.ts'
 import { foldCase, type Name, parseName } from '../wire/name.ts'
 import { absoluteName } from '../wire/zone-file-words.ts'
@@ -42,7 +41,7 @@ export function createCopySigner({ keys, log }: LogSource): OnlineSigner | undef
 }
 
 /** Throws a Fault for invalid records. */
-export function* copyZone(source: LogSource, terms: CopyTerms): Work<Pick<ZoneCopy, 'records' | 'sites'>> {
+export function* copyZone(source: LogSource, terms: CopyTerms): Work<CopiedRecords> {
   const records: string[] = []
   for (const set of zoneWith(source, source.around.edges, terms).sets!()) {
     records.push(...copiedLines(set))

@@ -2,7 +2,6 @@
 
 import { Fault } from '../../base/fault.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
-import { changeBytesMax, type SignedChange } from '../../services/domains/api/domains.ts'
 import { dataOctets } from '../wire/rdata.ts'
 import { zoneLimits } from '../zone/zone-limits.ts'
 import {
@@ -33,6 +32,7 @@ import {
   setKey,
   singleTypes,
 } from './record-sets.ts'
+import { changeBytesMax, type SignedChange } from './signed-change.ts'
 
 /** Optional parts of a change besides its records. */
 export type Extras = {

@@ -5,12 +5,12 @@
 
 import { Fault } from '../../base/fault.ts'
 import { runToEnd, type Work } from '../../base/work-in-steps.ts'
-import type { ChangeExcerpt, SignedChange } from '../../services/domains/api/domains.ts'
 import { type Change, inOrder, type LogId, readChange, signedWrite, type Write } from './change.ts'
 import { ChangeLog, type IsOwner, type SignerOf } from './change-log.ts'
 import { neededWrites } from './merge-writes.ts'
 import { type RecordSet, setKey } from './record-sets.ts'
 import { relatedNames } from './related-names.ts'
+import type { ChangeExcerpt, SignedChange } from './signed-change.ts'
 
 export type SetName = Pick<RecordSet, 'name' | 'type'>
 

@@ -2,7 +2,7 @@
 //
 // memory-of-change.test.ts compares the estimate with the real heap for several kinds of records.
 
-import type { SignedChange } from '../../services/domains/api/domains.ts'
+import type { SignedChange } from './signed-change.ts'
 
 const bytesPerChange = 500
 const bytesPerObject = 250

@@ -1,7 +1,7 @@
 // Collects the pages in which an edge gives its changes. A part of a log would be a zone that its owner never made.
 
 import { Fault } from '../../base/fault.ts'
-import type { SignedChange } from '../../services/domains/api/domains.ts'
+import type { SignedChange } from './signed-change.ts'
 
 interface Page {
   readonly changes?: readonly SignedChange[] | undefined

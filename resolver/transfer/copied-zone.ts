@@ -3,7 +3,6 @@
 import { Fault } from '../../base/fault.ts'
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { Work } from '../../base/work-in-steps.ts'
-import type { ZoneCopy } from '../../services/partners/api.ts'
 import { dataOf } from '../dnssec/canonical-form.ts'
 import { recordsOf } from '../dnssec/rrsig.ts'
 import { spansOf } from '../dnssec/validate-zone.ts'
@@ -16,6 +15,17 @@ import { openZone, type PackedZone } from '../zone/binary-zone.ts'
 import { packZone } from '../zone/build-zone.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import { encloserOf, type Zone, type ZoneNode } from '../zone/zone.ts'
+
+/** The records of a copy, as lines of `copiedLines`. */
+export interface CopiedRecords {
+  readonly records: readonly string[]
+  /** The records of each site's hosts, with the partner's addresses. */
+  readonly sites: readonly {
+    readonly name: string
+    readonly hosts: readonly string[]
+    readonly records: readonly string[]
+  }[]
+}
 
 /** A copy in binary form. Choosing the sites for which the partner names itself needs no further packing. */
 export interface PackedCopy {
@@ -65,7 +75,7 @@ export function copiedRecord(line: string): ResourceRecord {
 }
 
 /** Throws a Fault for an invalid copy. */
-export function* packCopy(copy: Pick<ZoneCopy, 'name' | 'records' | 'sites'>): Work<PackedCopy> {
+export function* packCopy(copy: CopiedRecords & { readonly name: string }): Work<PackedCopy> {
   const apex = parseName(copy.name)
   const read = createReader(apex)
   const records = yield* read(copy.records)

@@ -6,16 +6,16 @@
 //   <cid>.ipfs.inxt          A, AAAA, HTTPS of live edges, for published sites
 //   _acme-challenge.…        TXT while a certificate is ordered by DNS-01 (acme-challenges.ts)
 //   <server>.ns.inxt         A, AAAA of one edge
-//   a.ns.inxt, b.ns.inxt     A, AAAA of the name servers of domains, also below a token
-// (services/domains/api/name-server-pair.ts)   …<label>.inxt            services below a site (dns-sd-records.ts)
-// ns.inxt, ipfs.inxt       empty non-terminals, so no owner can use these names
+//   a.ns.inxt, b.ns.inxt     A, AAAA of the name servers of domains, also below a token (base/name-server-pair.ts)
+//   …<label>.inxt            services below a site (dns-sd-records.ts)
+//   ns.inxt, ipfs.inxt       empty non-terminals, so no owner can use these names
 //
 // Records are computed per query. A table rebuilt for each block would be faster to read, but outdated between an
 // event and the rebuild.
 
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { memoize } from '../../base/memoize.ts'
-import { pairLabels, ServerRing, tokenPattern } from '../../services/domains/api/name-server-pair.ts'
+import { pairLabels, ServerRing, tokenPattern } from '../../base/name-server-pair.ts'
 import { classes, types } from '../wire/codes.ts'
 import { childOf, foldCase, labelsOf, type Name, parseName, rootName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'

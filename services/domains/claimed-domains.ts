@@ -9,6 +9,7 @@
 import { LRUCache } from 'lru-cache'
 import type { ClockHistory } from '../../base/clock-history.ts'
 import { withoutFault } from '../../base/fault.ts'
+import { isServerOfSuffix, tokenPattern } from '../../base/name-server-pair.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { domainCharsMax, type NameServer } from '../../registry-contract/names/name-servers.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
@@ -31,7 +32,6 @@ import { createDomainZone } from '../../resolver/zone/domain-zone.ts'
 import { rrsetsOf } from '../../resolver/zone/rrset.ts'
 import type { Ttls } from '../../resolver/zone/suffix-zone.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
-import { isServerOfSuffix, tokenPattern } from './api/name-server-pair.ts'
 
 export interface ClaimedDomainsOptions {
   readonly registry: Pick<Registry, 'claims' | 'edges'>

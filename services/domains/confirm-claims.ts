@@ -8,6 +8,7 @@
 //
 // With the last two, the edges answer before the name servers change, or serve a single host that points to them.
 
+import { isServerOfSuffix, pairHosts } from '../../base/name-server-pair.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import {
   confirmationHost,
@@ -28,7 +29,6 @@ import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts
 import type { Host } from '../../resolver/delegation/read-reply.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
-import { isServerOfSuffix, pairHosts } from './api/name-server-pair.ts'
 import { type ParentRecords, textOf } from './parent-zone.ts'
 
 export interface Confirmation {

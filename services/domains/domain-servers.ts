@@ -2,12 +2,12 @@
 
 import { LRUCache } from 'lru-cache'
 import { memoize } from '../../base/memoize.ts'
+import { isServerOfSuffix, pairHosts, ServerRing, tokenPattern } from '../../base/name-server-pair.ts'
 import { type ClaimEntry, domainHash, tokenOf } from '../../registry-contract/names/domain-claims.ts'
 import { type NameServer, nameServersOf, needsNoToken } from '../../registry-contract/names/name-servers.ts'
 import { admittedList } from '../../resolver/changes/change.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import type { BaseHost } from '../host.ts'
-import { isServerOfSuffix, pairHosts, ServerRing, tokenPattern } from './api/name-server-pair.ts'
 import type { ChangeLogs, Claimant } from './change-logs.ts'
 import { withAddresses } from './claimed-domains.ts'
 import { hostText } from './confirm-claims.ts'

@@ -22,8 +22,8 @@ import type { ChangeLog } from '../../resolver/changes/change-log.ts'
 import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
 import { memoryOfChanges } from '../../resolver/changes/memory-of-change.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
+import { type SignedChange, signedChange } from '../../resolver/changes/signed-change.ts'
 import type { BaseHost } from '../host.ts'
-import { type SignedChange, signedChange } from './api/domains.ts'
 import { type ChangeLogs, type Claimant, logKey } from './change-logs.ts'
 
 const claimant = { domain: v.string(), owner: v.string() }

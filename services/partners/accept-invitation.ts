@@ -1,7 +1,7 @@
 // Turns the invitation of a host into a partnership of the owner.
 
 import { Fault, isFault } from '../../base/fault.ts'
-import { isPublicName } from '../domains/api/name-server-pair.ts'
+import { isPublicName } from '../../base/name-server-pair.ts'
 import { type PartnerCopy, partnerApi, partnerLimits } from './api.ts'
 import { zoneFileReason } from './describe-feed.ts'
 import type { FeedOptions } from './feed.ts'

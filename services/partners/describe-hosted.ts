@@ -1,7 +1,7 @@
 // Describes what one edge of a host holds for an owner: to that owner, and to the host's own team.
 
 import { sizeText } from '../../base/bytes.ts'
-import { pairHosts } from '../domains/api/name-server-pair.ts'
+import { pairHosts } from '../../base/name-server-pair.ts'
 import type { BaseHost } from '../host.ts'
 import type { Holdings, Partner, PartnerCopy } from './api.ts'
 import type { HostedTraffic } from './hosted-traffic.ts'

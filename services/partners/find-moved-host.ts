@@ -1,7 +1,7 @@
 // Finds a host that no longer answers at its addresses. DNS only suggests new ones: an edge must prove a known key.
 
 import { withoutFault } from '../../base/fault.ts'
-import { pairHosts } from '../domains/api/name-server-pair.ts'
+import { pairHosts } from '../../base/name-server-pair.ts'
 import { type PartnerEdge, partnerApi, partnerLimits } from './api.ts'
 import type { FeedOptions } from './feed.ts'
 import { PartnerKey } from './partner-key.ts'

@@ -3,8 +3,8 @@
 import type { CID } from 'multiformats/cid'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { pairHosts } from '../../base/name-server-pair.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
-import { pairHosts } from '../domains/api/name-server-pair.ts'
 import { acceptInvitation, leftOutDomains, requireCopyable, withLaterDomains } from './accept-invitation.ts'
 import {
   isMirrorable,

@@ -1,7 +1,7 @@
 // Tells an owner which name servers of partners to add or remove at the registrar.
 
+import { pairHosts } from '../../base/name-server-pair.ts'
 import { isWithinDomain } from '../../base/text/within-domain.ts'
-import { pairHosts } from '../domains/api/name-server-pair.ts'
 import { registrationHints } from '../domains/api/registered-hosts.ts'
 import type { OwnContent } from './mirror-plan.ts'
 import type { Owned } from './partnerships.ts'

@@ -1,10 +1,10 @@
 // Rule 25: every address behind the pair of name servers answers for every zone, from the moment at which it is named.
 
 import { delay } from '../../base/io/clock.ts'
+import { pairHosts } from '../../base/name-server-pair.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { rcodeOf } from '../../resolver/wire/message.ts'
-import { pairHosts } from '../../services/domains/api/name-server-pair.ts'
 import { lookUp } from '../harness/visitor.ts'
 import type { Host } from './host.ts'
 import { Violation } from './model.ts'

@@ -2,6 +2,7 @@
 
 import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
+import { isPublicName } from '../../../base/name-server-pair.ts'
 import { recordLine } from '../../../client/checks/delegation.ts'
 import { usualRoots } from '../../../client/checks/diagnose.ts'
 import { ZonePath } from '../../../client/checks/zone-path.ts'
@@ -21,7 +22,6 @@ import { readTsigFile } from '../../../client/domains/domain-session.ts'
 import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { NameServer } from '../../../registry-contract/names/name-servers.ts'
 import type { LookupResult } from '../../../resolver/delegation/iterative-lookup.ts'
-import { isPublicName } from '../../../services/domains/api/name-server-pair.ts'
 import { createTerminal, printJson, printWarning } from '../../terminal.ts'
 
 export interface DelegationOptions {

@@ -4,24 +4,12 @@ import * as v from 'valibot'
 import { hasOutdatedPartner } from '../../../base/api/edge.ts'
 import { defineRoutes, type ResponseOf } from '../../../base/api/route.ts'
 import { about, hex, type Infer, wholeNumber } from '../../../base/schema.ts'
-
-export const changeBytesMax = 2 * 1024 * 1024
-
-export const signedChange = v.object({
-  body: about(v.string(), 'The change as JSON text.'),
-  signature: about(v.pipe(v.string(), v.maxLength(132)), 'The signature of the owner or of a key.'),
-})
-
-export type SignedChange = Infer<typeof signedChange>
-
-const changeId = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))
-
-const changeExcerpt = v.object({
-  id: about(changeId, 'The id of the whole change.'),
-  body: about(v.string(), 'The change as JSON text, without its writes to other names.'),
-})
-
-export type ChangeExcerpt = Infer<typeof changeExcerpt>
+import {
+  changeBytesMax,
+  changeExcerpt,
+  changeId,
+  signedChange,
+} from '../../../resolver/changes/signed-change.ts'
 
 const recordName = about(v.pipe(v.string(), v.maxLength(1024)), 'Relative to the domain, or `@`.')
 const bytesMax = about(wholeNumber, 'The size up to which the edge stores the changes of a domain.')

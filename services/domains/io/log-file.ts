@@ -24,7 +24,7 @@ import type { Work } from '../../../base/work-in-steps.ts'
 import { type Change, idOfSigned, readChangeInSteps } from '../../../resolver/changes/change.ts'
 import { ChangeLog } from '../../../resolver/changes/change-log.ts'
 import { memoryOfChanges } from '../../../resolver/changes/memory-of-change.ts'
-import { changeBytesMax, type SignedChange, signedChange } from '../api/domains.ts'
+import { changeBytesMax, type SignedChange, signedChange } from '../../../resolver/changes/signed-change.ts'
 
 const head = v.object({
   version: v.literal(1),

@@ -9,8 +9,6 @@ import { detailDaysMax } from './usage.ts'
 export const listedNamesMax = 200
 /** Only escapes make the text of a name longer. Such a name is counted, but not listed. */
 export const nameCharsMax = 255
-/** Takes the place of the response code for a query that was dropped or truncated by the rate limit. */
-export const rateLimited = 'RATE-LIMITED'
 
 const days = v.optional(v.pipe(numberParameter(1, detailDaysMax), v.integer()), '30')
 const mnemonic = v.pipe(v.string(), v.regex(/^[A-Z][A-Z0-9-]{0,19}$/, 'must be a type or a response code'))

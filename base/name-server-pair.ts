@@ -7,7 +7,7 @@
 // follow it (consistent hashing, Karger et al. 1997), and deals them out to its two names.
 
 import { hash } from 'node:crypto'
-import { isListed, type ListableEdge } from '../../../base/edge-list.ts'
+import { isListed, type ListableEdge } from './edge-list.ts'
 
 export const pairLabels: readonly string[] = ['a', 'b']
 export const tokenPattern = /^[0-9a-f]{32}$/
