@@ -20,7 +20,7 @@ import { Project } from '../client/project/project.ts'
 import { contenthashOf } from '../client/publish/point-name.ts'
 import { cidOf, formatCid, rawCodec } from '../content/dag/cid.ts'
 import { scanFolder } from '../content/io/scan-folder.ts'
-import { keptVersionsMax, type NotedVersion } from '../services/publish/api/publisher.ts'
+import { keptVersionsMax, type NotedVersion } from '../registry-contract/signed/noted-versions.ts'
 import { temporaryFolder } from './harness/place.ts'
 
 for (const name of ['CI', 'TF_BUILD', 'JENKINS_URL']) delete process.env[name]

@@ -68,7 +68,14 @@ const mayImport: Record<string, readonly string[]> = {
   ],
   cli: [...parts, 'daemon', 'local-resolver', 'client', 'dashboard/server'],
   'dashboard/overviews': [...parts, 'client'],
-  'dashboard/page': ['base', 'client', 'dashboard/overviews', 'edge/rules/site-rule.ts'],
+  'dashboard/page': [
+    'base',
+    'client',
+    'dashboard/overviews',
+    'edge/rules/site-rule.ts',
+    'registry-contract/names/name-expiry.ts',
+    'registry-contract/signed/noted-versions.ts',
+  ],
   'dashboard/server': [...parts, 'daemon', 'client', 'dashboard/overviews'],
 }
 const sharedServices = ['access', 'chain', 'content', 'health', 'io']

@@ -2,7 +2,7 @@
 
 import { withoutFault } from '../../base/fault.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
-import type { VersionNote } from '../../services/publish/api/publisher.ts'
+import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import type { SiteRights } from '../access/rights.ts'
 import type { Session } from '../publish/publication-session.ts'
 import { lastPublication } from '../team/live-publisher.ts'

@@ -1,7 +1,7 @@
 // Finds a version that would replace work which its publisher has not seen (docs/publishing/checks.md).
 
 import { Fault } from '../../base/fault.ts'
-import type { NotedVersion, VersionNote } from '../../services/publish/api/publisher.ts'
+import type { NotedVersion, VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { isCiJob } from '../project/git-checkout.ts'
 import { jobTrigger } from '../project/job-trigger.ts'
 import { git } from '../project/run-git.ts'

@@ -4,17 +4,13 @@ import { isEdgeFailure } from '../../base/api/response.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { poll } from '../../base/io/poll.ts'
+import { partnerInvitationPrefix } from '../../registry-contract/built-in/invitation.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { requireDomain } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { allSites, grantLifeMsMax, partnersRoot } from '../../registry-contract/signed/upload-grant.ts'
 import { isMadeByEdges, type RecordSet } from '../../resolver/changes/record-sets.ts'
-import {
-  type Partner,
-  type PartnerItem,
-  partnerApi,
-  partnerInvitationPrefix,
-} from '../../services/partners/api.ts'
+import { type Partner, type PartnerItem, partnerApi } from '../../services/partners/api.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { changeZone, tryChange } from '../domains/change-zone.ts'
 import { openDomain } from '../domains/domain-session.ts'

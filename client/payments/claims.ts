@@ -1,9 +1,5 @@
 // The transactions that collect the earnings of an edge, for commands and the dashboard, under either payment contract.
 
-import {
-  reportsOfEdges,
-  VoucherContract,
-} from '../../registry-contract/earlier-releases/io/voucher-contract.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { claimsOf, type Due, total } from '../../registry-contract/payments/bills.ts'
 import type {
@@ -11,6 +7,7 @@ import type {
   EntryOnChain,
   PaymentContracts,
 } from '../../registry-contract/payments/io/read-payments.ts'
+import { reportsOfEdges, VoucherContract } from '../../services/payments/earlier-releases/voucher-contract.ts'
 import { countedEdges } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 

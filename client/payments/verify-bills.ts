@@ -2,10 +2,6 @@
 // wei. The functions throw the Faults of the chain.
 
 import { isFault, withoutFault } from '../../base/fault.ts'
-import {
-  reportsOfEdges,
-  VoucherContract,
-} from '../../registry-contract/earlier-releases/io/voucher-contract.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import {
   billableSpan,
@@ -16,6 +12,7 @@ import {
 } from '../../registry-contract/payments/bills.ts'
 import { billsOn, vouchersOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { PaymentContracts, type SentBill } from '../../registry-contract/payments/io/read-payments.ts'
+import { reportsOfEdges, VoucherContract } from '../../services/payments/earlier-releases/voucher-contract.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'

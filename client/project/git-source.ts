@@ -2,7 +2,7 @@
 
 import { basename, dirname, resolve } from 'node:path'
 import { withoutFault } from '../../base/fault.ts'
-import { messageLengthMax } from '../../services/publish/api/version-message.ts'
+import { messageLengthMax } from '../../registry-contract/signed/noted-versions.ts'
 import type { GitSource } from '../publish/version-notes.ts'
 import { currentBranch } from './git-checkout.ts'
 import { privateFolder } from './output-files.ts'

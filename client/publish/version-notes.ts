@@ -8,13 +8,13 @@ import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
 import { hasEverActed, may } from '../../registry-contract/names/rights.ts'
-import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import {
   keptVersionsMax,
   type NotedVersion,
-  publisherApi,
   type VersionNote,
-} from '../../services/publish/api/publisher.ts'
+} from '../../registry-contract/signed/noted-versions.ts'
+import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
+import { publisherApi } from '../../services/publish/api/publisher.ts'
 import { readRights, type SiteRights } from '../access/rights.ts'
 import { callAsMember } from '../io/as-member.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'

@@ -4,7 +4,6 @@
 import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
-import type { VoucherContract } from '../../registry-contract/earlier-releases/io/voucher-contract.ts'
 import { periodStart, total } from '../../registry-contract/payments/bills.ts'
 import {
   type EntryOnChain,
@@ -12,6 +11,7 @@ import {
   type SentBill,
 } from '../../registry-contract/payments/io/read-payments.ts'
 import { paymentApi, privateUse } from '../../services/payments/api/payments.ts'
+import type { VoucherContract } from '../../services/payments/earlier-releases/voucher-contract.ts'
 import {
   type AccountOverview,
   allSites,

@@ -6,12 +6,9 @@ import { newestTime } from '../../client/payments/owner-account.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { openNetworkChain, type WalletChoice } from '../../client/wallet/network-chain.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
-import {
-  reportsOfEdges,
-  VoucherContract,
-} from '../../registry-contract/earlier-releases/io/voucher-contract.ts'
 import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file.ts'
 import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
+import { reportsOfEdges, VoucherContract } from '../../services/payments/earlier-releases/voucher-contract.ts'
 import { PaymentOverviews } from '../overviews/payment-overviews.ts'
 import type { AccountOverview, EarningsOverview, Receipt } from '../overviews/payment-sums.ts'
 

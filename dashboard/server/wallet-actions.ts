@@ -26,7 +26,7 @@ import {
   claimOf,
   requireDomain,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { messageLengthMax } from '../../services/publish/api/version-message.ts'
+import { messageLengthMax } from '../../registry-contract/signed/noted-versions.ts'
 import { type ActionContext, type Fields, walletOf } from './action-context.ts'
 import { runCommand } from './earlier-releases/run-command.ts'
 import { confirmShownCost, dialogWith } from './page-dialog.ts'

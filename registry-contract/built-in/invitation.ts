@@ -10,7 +10,6 @@ import * as v from 'valibot'
 import { concatBytes, equalBytes, fromHex, toHex, utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { parseJson, wholeNumber } from '../../base/schema.ts'
-import { partnerInvitationPrefix } from '../../services/partners/api.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import type { ChainPeer } from './blocks.ts'
 import { decodePeers, encodePeer, peerBytes } from './edge-urls.ts'
@@ -43,6 +42,7 @@ export interface ChainMarks {
 }
 
 export const invitationPrefix = 'inxt1_'
+export const partnerInvitationPrefix = 'inxtpartner1_'
 export const secretBytes = 16
 const edgesMax = 3
 /** Length of a block hash in an invitation: 0x and 16 bytes. */

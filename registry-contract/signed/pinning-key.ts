@@ -11,7 +11,7 @@ import { base32 } from 'multiformats/bases/base32'
 import { utf8 } from '../../base/bytes.ts'
 import { privateKeyFrom, publicBytesOf, publicKeyFrom } from '../../base/ed25519.ts'
 import { textToSign } from '../../base/signed-texts.ts'
-import type { Pin, PinNote } from '../../services/ipfs/api/following.ts'
+import type { Pin, PinNote } from './pin-note.ts'
 import { signerOfText } from './signed-text.ts'
 
 export interface PinnedSite {

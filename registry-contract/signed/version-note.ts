@@ -4,7 +4,7 @@
 // edge from inventing one.
 
 import { textToSign } from '../../base/signed-texts.ts'
-import type { VersionNote } from '../../services/publish/api/publisher.ts'
+import type { VersionNote } from './noted-versions.ts'
 import { signerOfText } from './signed-text.ts'
 
 export function noteText(network: string, name: string, note: Omit<VersionNote, 'signature'>): string {

@@ -4,6 +4,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { fieldValue } from '../../edge/semantics/message.ts'
 import type { CallerCheck, Permit } from '../../edge/serve-route.ts'
 import { readKeyToken } from '../../registry-contract/signed/key-token.ts'
+import type { PinNote } from '../../registry-contract/signed/pin-note.ts'
 import {
   isPinSource,
   noteOfAccount,
@@ -13,7 +14,6 @@ import {
 } from '../../registry-contract/signed/pinning-key.ts'
 import { signText } from '../../registry-contract/signed/signed-text.ts'
 import type { Host } from '../host.ts'
-import type { PinNote } from './api/following.ts'
 import type { FollowedSite } from './followed-site.ts'
 import type { Following } from './following.ts'
 

@@ -3,11 +3,12 @@
 
 import * as v from 'valibot'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
+import type { PinNote } from '../../registry-contract/signed/pin-note.ts'
 import { isPinSource, pinSource, signerOfPin } from '../../registry-contract/signed/pinning-key.ts'
 import type { Host } from '../host.ts'
 import type { SharedStatements } from '../statement-exchange.ts'
 import type { Verdict } from '../statement-table.ts'
-import { followingApi, type PinNote } from './api/following.ts'
+import { followingApi } from './api/following.ts'
 import type { FollowedSite } from './followed-site.ts'
 
 type FindSite = (label: string, source: string) => Pick<FollowedSite, 'refresh'> | undefined

@@ -33,8 +33,6 @@ export const partnerLimits = {
 /** Begins the subject of the problem `partner` when an owner has been down for longer than a restart takes. */
 export const outagePrefix = 'outage of '
 
-export const partnerInvitationPrefix = 'inxtpartner1_'
-
 const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
 const upTo = <S extends v.GenericSchema>(item: S, lengthMax: number) =>
   v.pipe(v.array(item), v.maxLength(lengthMax))

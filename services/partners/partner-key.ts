@@ -14,7 +14,8 @@ import { Fault } from '../../base/fault.ts'
 import { type Infer, parseJson, wholeNumber } from '../../base/schema.ts'
 import { peerIdOf } from '../../overlay/peer-id.ts'
 import type { Sign } from '../../overlay/signature.ts'
-import { amounts, domainName, partnerEdges, partnerInvitationPrefix } from './api.ts'
+import { partnerInvitationPrefix } from '../../registry-contract/built-in/invitation.ts'
+import { amounts, domainName, partnerEdges } from './api.ts'
 
 export const seedText = v.pipe(v.string(), v.regex(/^[0-9a-f]{64}$/))
 

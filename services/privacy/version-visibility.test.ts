@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { Fault } from '../../base/fault.ts'
 import { Roster } from '../../registry-contract/names/roster.ts'
-import type { VersionNote } from '../publish/api/publisher.ts'
+import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { convertedAt, VersionVisibility } from './version-visibility.ts'
 
 const foundedAt = 1000

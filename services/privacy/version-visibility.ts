@@ -14,9 +14,9 @@ import { optionsFile } from '../../edge/sites/function-routes.ts'
 import { parseProxyFile, proxyFileBytesMax, proxyFileName } from '../../edge/sites/proxy-file.ts'
 import { restricts } from '../../edge/sites/unguarded-rewrites.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
+import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { optionsBytesMax } from '../functions/options-file.ts'
 import { applicationBytesMax, applicationFile } from '../hosting/application.ts'
-import type { VersionNote } from '../publish/api/publisher.ts'
 import type { SiteFiles } from '../site-files.ts'
 
 export interface VersionSources {

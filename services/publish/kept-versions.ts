@@ -10,8 +10,8 @@ import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
+import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import type { Statements } from '../statement-table.ts'
-import type { VersionNote } from './api/publisher.ts'
 import {
   branchOf,
   counts,

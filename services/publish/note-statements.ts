@@ -3,9 +3,10 @@
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
+import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { noteText, signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import type { StatementKind, Statements } from '../statement-table.ts'
-import { publisherApi, type VersionNote } from './api/publisher.ts'
+import { publisherApi } from './api/publisher.ts'
 
 export interface StoredNote {
   /** Owner of the name. The note becomes invalid when that changes. */

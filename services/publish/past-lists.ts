@@ -4,9 +4,10 @@
 
 import { Fault, unlessFault } from '../../base/fault.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
+import { keptVersionsMax, type VersionNote } from '../../registry-contract/signed/noted-versions.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import type { StatementKind, Statements } from '../statement-table.ts'
-import { keptVersionsMax, pastListsMax, type VersionNote } from './api/publisher.ts'
+import { pastListsMax } from './api/publisher.ts'
 import {
   counts,
   type NoteRules,

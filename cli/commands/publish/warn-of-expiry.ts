@@ -1,6 +1,6 @@
 // Warns after a publication if the term of its name ends soon.
 
-import { expiryWarning } from '../../../services/names/api/name-expiry.ts'
+import { expiryWarning } from '../../../registry-contract/names/name-expiry.ts'
 import { printWarning } from '../../terminal.ts'
 
 /** The warning goes to standard error, so that the log of a pipeline with `--json` has it, too. */

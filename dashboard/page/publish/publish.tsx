@@ -1,7 +1,7 @@
 // Publishes a folder: the visitor chooses it, sees what changes and what it costs, and then publishes it.
 
 import { useState } from 'preact/hooks'
-import { messageLengthMax } from '../../../services/publish/api/version-message.ts'
+import { messageLengthMax } from '../../../registry-contract/signed/noted-versions.ts'
 import type { PlanOverview } from '../../overviews/network-overview.ts'
 import { DropZone } from '../controls/drop-zone.tsx'
 import { submitting } from '../controls/fields.tsx'

@@ -1,6 +1,6 @@
 // The first part of a site's page: its live version, its health, and its recent traffic.
 
-import { neverExpires } from '../../../services/names/api/name-expiry.ts'
+import { neverExpires } from '../../../registry-contract/names/name-expiry.ts'
 import { Card, Facts, SiteLink } from '../controls/layout.tsx'
 import { Checks } from '../controls/lists.tsx'
 import { Empty, Loading, Problem } from '../controls/states.tsx'

@@ -1,6 +1,6 @@
 // The name of a site: its renewal, its transfer, and taking the site offline.
 
-import { neverExpires } from '../../../services/names/api/name-expiry.ts'
+import { neverExpires } from '../../../registry-contract/names/name-expiry.ts'
 import { Check, Field, type FormValues } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'

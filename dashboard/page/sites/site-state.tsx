@@ -1,7 +1,7 @@
 // What all parts of a site's page get, and the state of a site in one word.
 
 import { healthOfSite } from '../../../client/health/site-state.ts'
-import { renewalMs } from '../../../services/names/api/name-expiry.ts'
+import { renewalMs } from '../../../registry-contract/names/name-expiry.ts'
 import type { ListedSite, SiteOverview } from '../../overviews/network-overview.ts'
 import { Badge, type Tone } from '../controls/states.tsx'
 import { durationText } from '../format-text.ts'

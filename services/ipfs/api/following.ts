@@ -2,29 +2,11 @@
 
 import * as v from 'valibot'
 import { defineRoutes } from '../../../base/api/route.ts'
-import { about, type Infer, recordOf, wholeNumber } from '../../../base/schema.ts'
+import { about, type Infer } from '../../../base/schema.ts'
+import { pinNote } from '../../../registry-contract/signed/pin-note.ts'
 
 const text = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax))
 const root = v.pipe(v.string(), v.regex(/^b[a-z2-7]{7,119}$/))
-
-/** Pin object of the Pinning Service API. */
-export const pinObject = v.object({
-  cid: text(256),
-  name: v.optional(text(255)),
-  origins: v.optional(v.array(text(400))),
-  meta: v.optional(recordOf(text(255), text(1024))),
-})
-
-const pinNote = v.object({
-  key: about(v.pipe(v.string(), v.regex(/^[a-z2-7]{52}$/)), 'The public pinning key, in base32.'),
-  permit: about(
-    v.pipe(v.string(), v.regex(/^0x[0-9a-f]{130}$/)),
-    'A publisher of the name has signed the key.',
-  ),
-  at: about(v.pipe(wholeNumber, v.maxValue(8.64e15)), 'A later note replaces an earlier one.'),
-  pin: about(v.optional(pinObject), 'Without a pin, the name has no site.'),
-  signature: v.pipe(v.string(), v.regex(/^[\w-]{86}$/)),
-})
 
 const state = v.object({
   source: about(v.nullable(text(256)), 'Null if the site follows nothing.'),
@@ -39,8 +21,6 @@ const state = v.object({
   ),
 })
 
-export type Pin = Infer<typeof pinObject>
-export type PinNote = Infer<typeof pinNote>
 export type FollowingState = Infer<typeof state>
 
 export const followingApi = defineRoutes({

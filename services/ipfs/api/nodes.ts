@@ -3,7 +3,7 @@
 import * as v from 'valibot'
 import { defineRoutes } from '../../../base/api/route.ts'
 import { about } from '../../../base/schema.ts'
-import { pinObject } from './following.ts'
+import { pinObject } from '../../../registry-contract/signed/pin-note.ts'
 
 const peers = v.array(
   v.object({

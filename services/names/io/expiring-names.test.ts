@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import type { NameEntry } from '../../../registry-contract/names/name-entry.ts'
-import { expiryWarning } from '../api/name-expiry.ts'
+import { expiryWarning } from '../../../registry-contract/names/name-expiry.ts'
 import { ExpiringNames } from './expiring-names.ts'
 
 const dayMs = 86_400_000

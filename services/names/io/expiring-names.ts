@@ -5,8 +5,8 @@
 
 import { setImmediate as nextTurn } from 'node:timers/promises'
 import type { EdgeStatus } from '../../../base/api/edge.ts'
+import { renewalMs } from '../../../registry-contract/names/name-expiry.ts'
 import type { Registry } from '../../../registry-contract/names/registry.ts'
-import { renewalMs } from '../api/name-expiry.ts'
 
 export const searchEveryMs = 3_600_000
 const listedMax = 50

@@ -6,10 +6,6 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { inOneStep } from '../../../base/io/database.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import type { Log } from '../../../base/io/log.ts'
-import {
-  fetchReports,
-  VoucherContract,
-} from '../../../registry-contract/earlier-releases/io/voucher-contract.ts'
 import type { Reports } from '../../../registry-contract/earlier-releases/reported-earnings.ts'
 import type { Wallet } from '../../../registry-contract/io/wallet/wallet.ts'
 import type { EdgeEntry } from '../../../registry-contract/names/registry-state.ts'
@@ -25,6 +21,7 @@ import type { UsageReader } from '../../usage/api/usage.ts'
 import { paymentApi, type Voucher } from '../api/payments.ts'
 import type { Sender } from '../billing.ts'
 import { newUsage } from '../unreported-usage.ts'
+import { fetchReports, VoucherContract } from './voucher-contract.ts'
 
 export interface Neighbour extends Pick<EdgeEntry, 'peerKey' | 'address' | 'httpPort'> {
   /** Whether the neighbour has sent data that matched its hash, and is not excluded. */

@@ -3,10 +3,10 @@
 import * as v from 'valibot'
 import { defineRoutes, numberParameter, type ResponseOf } from '../../../base/api/route.ts'
 import { about, type Infer, nonNegative, wholeNumber } from '../../../base/schema.ts'
+import { versionNote } from '../../../registry-contract/signed/noted-versions.ts'
 import { missingMigrations } from '../../key-value/api/missing-migrations.ts'
 import { sketchBytesMax } from '../../usage/api/visitor-sketch.ts'
 import { pageHost, pagePath } from './smoke-test.ts'
-import { messageLengthMax } from './version-message.ts'
 
 /** Maximum CIDs per request. */
 export const askedCidsMax = 5000
@@ -15,31 +15,8 @@ export const uploadBytesMax = 8 * 1024 * 1024
 /** Maximum block size. */
 const lastBlockBytes = 2 * 1024 * 1024
 
-/** Versions retained per name, including the live one. */
-export const keptVersionsMax = 10
 /** Earlier lists of kept versions per name. */
 export const pastListsMax = 10
-
-const line = (lengthMax: number) => v.pipe(v.string(), v.maxLength(lengthMax), v.regex(/^\P{Cc}+$/u))
-
-const versionNote = v.object({
-  at: about(v.pipe(wholeNumber, v.maxValue(8.64e15)), 'A later note replaces an earlier one.'),
-  isPreview: about(v.boolean(), 'A preview is one version. Otherwise the note lists all kept versions.'),
-  versions: v.pipe(
-    v.array(
-      v.object({
-        root: v.pipe(v.string(), v.regex(/^b[a-z2-7]{9,119}$/)),
-        branch: v.optional(line(255)),
-        commit: v.optional(v.pipe(v.string(), v.regex(/^[0-9a-f]{40,64}$/))),
-        isModified: about(v.optional(v.boolean()), 'The files had changes that were not committed.'),
-        message: v.optional(line(messageLengthMax)),
-      }),
-    ),
-    v.minLength(1),
-    v.maxLength(keptVersionsMax),
-  ),
-  signature: v.pipe(v.string(), v.regex(/^0x[0-9a-fA-F]{130}$/)),
-})
 
 const triedPage = v.object({
   status: wholeNumber,
@@ -47,8 +24,6 @@ const triedPage = v.object({
 })
 
 export type TriedPage = Infer<typeof triedPage>
-export type VersionNote = Infer<typeof versionNote>
-export type NotedVersion = VersionNote['versions'][number]
 
 export const publisherApi = defineRoutes({
   missing: {

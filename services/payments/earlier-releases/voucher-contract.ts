@@ -7,12 +7,28 @@ import type { RegisteredEdge } from '../../../base/api/edge.ts'
 import { fromHex } from '../../../base/bytes.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint, endpointOf } from '../../../base/io/edge-client.ts'
-import { paymentApi, type Voucher } from '../../../services/payments/api/payments.ts'
-import { type Due, least, periodStart, total, weekPeriods, withoutBonus } from '../../payments/bills.ts'
-import type { Approvers, EntryOnChain, PaymentContracts } from '../../payments/io/read-payments.ts'
-import { checkReport, type UsageReport } from '../../payments/usage-report.ts'
-import { signerOfHash } from '../../signed/signed-text.ts'
-import { availableEdges, type ReportedCharge, type Reports, reportedCharges } from '../reported-earnings.ts'
+import {
+  availableEdges,
+  type ReportedCharge,
+  type Reports,
+  reportedCharges,
+} from '../../../registry-contract/earlier-releases/reported-earnings.ts'
+import {
+  type Due,
+  least,
+  periodStart,
+  total,
+  weekPeriods,
+  withoutBonus,
+} from '../../../registry-contract/payments/bills.ts'
+import type {
+  Approvers,
+  EntryOnChain,
+  PaymentContracts,
+} from '../../../registry-contract/payments/io/read-payments.ts'
+import { checkReport, type UsageReport } from '../../../registry-contract/payments/usage-report.ts'
+import { signerOfHash } from '../../../registry-contract/signed/signed-text.ts'
+import { paymentApi, type Voucher } from '../api/payments.ts'
 
 export interface VoucherClaim {
   readonly voucher: Voucher
