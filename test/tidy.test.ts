@@ -62,6 +62,7 @@ const mayImport: Record<string, readonly string[]> = {
     'services/discovery',
     'services/health/io/probe-server.ts',
     'services/hosting',
+    'services/ipfs/io/agreed-version.ts',
     'services/key-value',
     'services/payments',
     'services/io',
@@ -78,6 +79,7 @@ const mayImport: Record<string, readonly string[]> = {
   ],
   'dashboard/server': [...parts, 'daemon', 'client', 'dashboard/overviews'],
 }
+const belowServices = ['base', 'config', ...coreFolders]
 const sharedServices = ['access', 'chain', 'content', 'health', 'io']
 const servicesUsedBy: Record<string, readonly string[]> = {
   backups: ['domains', 'hosting', 'key-value'],
@@ -89,7 +91,7 @@ const servicesUsedBy: Record<string, readonly string[]> = {
   recovery: ['backups', 'domains', 'partners', 'team'],
   selection: ['reputation'],
 }
-/** Routes, shared types and their texts, which every folder but `base` may import. */
+/** Routes, shared types and their texts, which the services and the folders above them may import. */
 const isApi = (path: string): boolean => /^(services\/[^/]+|local-resolver)\/api(\.ts$|\/)/.test(path)
 const typeImports = /^import type \{[^}]*\} from '.*'$/gm
 const relativeImports = /(?:from|import)\s*\(?\s*'(\.{1,2}\/[^']+)'/g
@@ -122,7 +124,7 @@ describe('rules of the source', () => {
       const code = folder === 'dashboard/page' ? text.replace(operationTypes, '') : text
       for (const other of importsOf(path, code)) {
         const isAllowed = [folder, ...allowed].some(start => `${other}/`.startsWith(`${start}/`))
-        const isPublic = other === 'package.json' || (isApi(other) && folder !== 'base')
+        const isPublic = other === 'package.json' || (isApi(other) && !belowServices.includes(folder!))
         if (!isAllowed && !isPublic) findings.push(`${path} imports ${other}`)
       }
     }

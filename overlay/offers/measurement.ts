@@ -7,10 +7,10 @@
 
 import * as v from 'valibot'
 import { type Infer, wholeNumber } from '../../base/schema.ts'
-import type { MeasuredMachine } from '../../services/hosting/api.ts'
 import { type Draw, drawOrder } from '../daily-draw.ts'
 import type { PeerId } from '../peer-id.ts'
 import { JsonValue } from '../records/json-value.ts'
+import type { MeasuredMachine } from './measured-machine.ts'
 import { shortId } from './offer.ts'
 
 const schema = v.object({

@@ -4,14 +4,7 @@ import * as v from 'valibot'
 import { defineRoutes, numberParameter, type ResponseOf } from '../../base/api/route.ts'
 import { about, hex, type Infer, knownWord, nonNegative, recordOf, wholeNumber } from '../../base/schema.ts'
 import { textToSign } from '../../base/signed-texts.ts'
-
-const measuredMachine = v.object({
-  bytesPerS: nonNegative,
-  error: about(nonNegative, 'The relative error of `bytesPerS`. It is 1 if only one edge measured.'),
-  uptime: about(nonNegative, 'The share of the time in which the machine was alive.'),
-  ageMs: about(v.number(), 'The time since the newest measurement.'),
-  peers: about(wholeNumber, 'The number of edges that measured.'),
-})
+import { measuredMachine } from '../../overlay/offers/measured-machine.ts'
 
 const roundTrip = about(v.nullable(v.number()), 'The measured or predicted round trip. Null if unknown.')
 
@@ -295,7 +288,6 @@ export type DiskUse = Infer<typeof diskUse>
 export type EngineName = Infer<typeof engine>
 export type MachineTerms = NonNullable<Infer<typeof terms>>
 export type SessionRequest = Infer<typeof sessionRequest>
-export type MeasuredMachine = Infer<typeof measuredMachine>
 export type VolumeSnapshot = Infer<typeof volumeSnapshot>
 export type ServiceState = Infer<typeof serviceState>
 export type ServiceExit = Infer<typeof serviceExit>

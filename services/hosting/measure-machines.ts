@@ -8,6 +8,7 @@ import { isFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import { warmupBytes, warmupCid } from '../../content/fetch/connection-warmup.ts'
 import type { Draw } from '../../overlay/daily-draw.ts'
+import type { MeasuredMachine } from '../../overlay/offers/measured-machine.ts'
 import {
   decodeMeasurement,
   encodeMeasurement,
@@ -20,7 +21,6 @@ import {
 import { decodeEarlierOffer, earlierKey } from '../../overlay/offers/offer.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Host, Peer } from '../host.ts'
-import type { MeasuredMachine } from './api.ts'
 
 const turnMs = 10_000
 /** Three blocks of 1 MiB for each of eight machines in this time are 3.5 kB/s. */

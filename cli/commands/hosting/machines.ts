@@ -6,8 +6,8 @@ import { listMachines, type OfferedMachine } from '../../../client/hosting/machi
 import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
 import { addressesOf, isDevnet } from '../../../client/network/network-profile.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
+import type { MeasuredMachine } from '../../../overlay/offers/measured-machine.ts'
 import { isPrivateNetwork } from '../../../registry-contract/deployment/known-chains.ts'
-import type { MeasuredMachine } from '../../../services/hosting/api.ts'
 import { mbitOf } from '../../../services/hosting/placement.ts'
 import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 

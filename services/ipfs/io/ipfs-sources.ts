@@ -5,7 +5,6 @@ import { createKeyedSemaphore } from '../../../base/concurrency/keyed-semaphore.
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import type { Block } from '../../../content/dag/block.ts'
 import { formatCid, parseCid } from '../../../content/dag/cid.ts'
-import { agreedVersion, votersMax } from '../../../content/ipfs/io/agreed-version.ts'
 import type { IpfsClient, IpfsOptions } from '../../../content/ipfs/io/ipfs-client.ts'
 import { requireShortRoot, requireSiteRoot } from '../../../content/ipfs/site-root.ts'
 import { isPinSource } from '../../../registry-contract/signed/pinning-key.ts'
@@ -13,6 +12,7 @@ import type { Host, Peer } from '../../host.ts'
 import { refuseSecrets, requireValidRules } from '../check-version.ts'
 import type { Sources } from '../followed-site.ts'
 import type { PinNotes } from '../pin-notes.ts'
+import { agreedVersion, votersMax } from './agreed-version.ts'
 
 export type ResolveEns = NonNullable<IpfsOptions['resolveEns']>
 

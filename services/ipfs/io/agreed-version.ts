@@ -2,7 +2,7 @@
 
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
-import { followingApi } from '../../../services/ipfs/api/following.ts'
+import { followingApi } from '../api/following.ts'
 
 export const votersMax = 5
 const timeoutMs = 3000
