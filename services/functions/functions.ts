@@ -17,7 +17,6 @@ import { createOtherEdges } from './io/forward-to-edge.ts'
 import { acceptVisits, connectForVisits, wayTo } from './io/forwarded-visits.ts'
 import { functionTimeouts } from './io/function-requests.ts'
 import { openObjects } from './io/open-objects.ts'
-import { openResultCheck } from './io/repeat-at-other-edge.ts'
 import { FunctionRunner } from './io/run-functions.ts'
 import { functionService } from './io/share-functions.ts'
 import { LiveMigrations } from './live-migrations.ts'
@@ -26,7 +25,6 @@ import { objectRoutes } from './objects/object-routes.ts'
 import { readOptions } from './read-options.ts'
 import { scheduleStore } from './schedule-store.ts'
 import { requireAdmitted, secretRoutes } from './secret-routes.ts'
-import { sentBy } from './sent-requests.ts'
 import { openShutdownLog } from './shutdown-log.ts'
 import { keysOf } from './site-key-values.ts'
 import { createSecretCheck, createSiteSecrets } from './site-secrets.ts'
@@ -117,12 +115,6 @@ export async function openFunctions(
     pipeline,
     onBug: err => log.error({ err }, 'a forwarded request failed because of a bug'),
   })
-  const compare = openResultCheck(host, {
-    edgesOf: othersOf,
-    sentBy: label => sentBy(functions.sent, label),
-    pipeline,
-    requestAt: (edge, request) => others.requestAt(wayTo(peers.channel, edge, answerMs), request),
-  })
   const lacksSecret = async (label: string): Promise<boolean> => {
     const root = sites.rootOf(label)
     if (root === undefined) return false
@@ -132,7 +124,7 @@ export async function openFunctions(
     return envOf(options, await secrets.reread(label)).missing.length > 0
   }
   return {
-    functions: functionService(functions, { nearest, connect, compare }),
+    functions: functionService(functions, { nearest, connect }),
     routes: {
       ...secretRoutes(host, secrets),
       ...storeCheckRoute(host, checkedStores, lacksSecret),

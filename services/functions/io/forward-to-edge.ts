@@ -36,8 +36,6 @@ const edgesMax = 100
 export interface OtherEdges {
   /** Returns undefined if no other edge answers, or if the request comes from another edge. */
   request(site: string, request: OriginRequest): Promise<OriginAnswer | undefined>
-  /** Asks one edge. Returns undefined if it does not answer, or runs no functions. */
-  requestAt(edge: OtherEdge, request: OriginRequest): Promise<OriginAnswer | undefined>
   close(): void
 }
 
@@ -47,7 +45,8 @@ const poolOf = (edge: OtherEdge): string => edge.pool ?? urlOf(edge)
 export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions): OtherEdges {
   const origins = createOriginClients(edgesMax)
   const skippedUntil = new LRUCache<string, number>({ max: edgesMax })
-  const requestAt: OtherEdges['requestAt'] = async (edge, request) => {
+  /** Returns undefined if the edge does not answer, or runs no functions. */
+  const requestAt = async (edge: OtherEdge, request: OriginRequest): Promise<OriginAnswer | undefined> => {
     const { connect } = edge
     const origin =
       origins.get(poolOf(edge)) ?? createOrigin({ ...client, url: urlOf(edge), ...(connect && { connect }) })
@@ -76,7 +75,6 @@ export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions)
       }
       return undefined
     },
-    requestAt,
     close: () => origins.clear(),
   }
 }

@@ -7,11 +7,9 @@ import type { PrivateEntry } from '../../../content/private-files.ts'
 import type { FunctionVersion } from '../../../edge/dependencies.ts'
 import type { IngressRequest } from '../../../edge/semantics/message.ts'
 import type { Peer } from '../../host.ts'
-import type { Sample } from '../compare-responses.ts'
 import type { SecretValues } from '../options-file.ts'
 import type { PassMemory } from '../process-gate.ts'
 import type { Routing } from '../route-table.ts'
-import type { SentRequests } from '../sent-requests.ts'
 import type { BindingsListener } from './bindings-server.ts'
 import type { FunctionProcess } from './function-process.ts'
 import type { FunctionUsage } from './function-requests.ts'
@@ -19,7 +17,6 @@ import type { FunctionUsage } from './function-requests.ts'
 export interface SharedState {
   /** Revokes passes and secrets. */
   readonly epoch: Epoch
-  readonly sent: SentRequests
   readonly visitKey: Uint8Array
   readonly storeDelays: Int32Array
   readonly showsErrors: boolean
@@ -48,7 +45,6 @@ export const toMain = {
   /** Makes the supervisor of a process read its passes now. */
   notify: topic<number>('functions.notify'),
   usage: topic<FunctionUsage>('functions.usage'),
-  sample: topic<Sample & { root: string }>('functions.sample'),
   otherEdges: topic<string, Pick<Peer, 'peer' | 'address' | 'httpPort'>[]>('functions.otherEdges'),
   connect: streamTopic<string>('functions.connect'),
 }

@@ -39,7 +39,6 @@ import { readOptions } from '../read-options.ts'
 import { keysBinding, linkBinding } from '../runtime-config.ts'
 import { routeField } from '../runtime-fields.ts'
 import type { ScheduleStore } from '../schedule-store.ts'
-import { countSent, createSentRequests } from '../sent-requests.ts'
 import { assetsOf, type Pipeline, withOwnSite } from '../site-assets.ts'
 import { type CallOptions, SiteCalls } from '../site-calls.ts'
 import type { CachedSecrets } from '../site-secrets.ts'
@@ -101,7 +100,6 @@ const neverAborted = { signal: new AbortController().signal }
 
 export class FunctionRunner {
   readonly counts = new SharedCounts()
-  readonly sent = createSentRequests()
   readonly visitKey = crypto.getRandomValues(new Uint8Array(32))
   readonly privateVersions: PrivateVersions
   readonly sources: FunctionSources
@@ -351,12 +349,6 @@ export class FunctionRunner {
     })
     const onLimit = (): void => this.sources.limits.refused({ name: 'functions.requestsMax', site: label })
     const internet = createOutbound(settings, rules, onLimit)
-    const counted =
-      (binding: Binding): Binding =>
-      request => {
-        countSent(this.sent, label)
-        return binding(request)
-      }
     const namespaceOf = openNamespaces(
       keysOf(spaceOf(tenure, isPreview ? 'previews' : undefined)),
       program.options.kv,
@@ -365,7 +357,7 @@ export class FunctionRunner {
     const responses = spaceOf(tenure, isPreview ? 'preview-responses' : 'responses')
     const impaired = Promise.withResolvers<void>()
     const watched = watchLargeReads(impaired.resolve)
-    const keysFor = (name?: string): Binding => counted(keyValueBinding(watched(namespaceOf(name)), Date.now))
+    const keysFor = (name?: string): Binding => keyValueBinding(watched(namespaceOf(name)), Date.now)
     const callTo = this.#calls.bindingsOf({ label, root, isPreview })
     const links = Object.entries(program.options.services ?? {}).map(
       ([name, to]) => [name, callTo(to)] as const,
@@ -383,29 +375,19 @@ export class FunctionRunner {
     const process = await startProcess({
       publicFault: this.sources.showsErrors ? undefined : notStarted,
       serveAssets: listener => this.assets.open(listener, filesOf, impaired.resolve),
-      tunnels: new TcpTunnels({
-        settings,
-        rules,
-        onOpen: () => countSent(this.sent, label),
-        onFailure,
-        onLimit,
-      }),
+      tunnels: new TcpTunnels({ settings, rules, onFailure, onLimit }),
       program: withValues(program, site),
       sandbox,
       startCpuMs: startLimitMs(settings),
       heapMb: Math.round((runawayFactor * settings['functions.memoryBytesMax']) / 1024 ** 2),
       bindings: {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
-        ...Object.fromEntries(links.map(([name, link]) => [linkBinding(name), counted(link)])),
+        ...Object.fromEntries(links.map(([name, link]) => [linkBinding(name), link])),
         kv: keysFor(),
-        ...Object.fromEntries(databases.map(([name, database]) => [name, counted(database)])),
-        cache: counted(cacheBinding(this.#responses, keysOf(responses), responses, Date.now)),
-        assets: counted(
-          assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf, this.visitKey),
-        ),
-        internet: counted(
-          withOwnSite(internet, this.pipeline, hostname => this.#ownHost(site, hostname), isPreview),
-        ),
+        ...Object.fromEntries(databases),
+        cache: cacheBinding(this.#responses, keysOf(responses), responses, Date.now),
+        assets: assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf, this.visitKey),
+        internet: withOwnSite(internet, this.pipeline, hostname => this.#ownHost(site, hostname), isPreview),
       },
       onLog: logLine,
       onBug: err => log.error({ err, site: label }, 'a binding of a function failed because of a bug'),

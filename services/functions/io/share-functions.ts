@@ -7,7 +7,6 @@ import type { Link } from '../../../base/io/threads/link.ts'
 import { serveStreams } from '../../../base/io/threads/remote-streams.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import type { FunctionService, Peer } from '../../host.ts'
-import type { Sample } from '../compare-responses.ts'
 import { withGuardedFiles } from '../guarded-files.ts'
 import type { IssuedPass, SupervisedLease } from '../process-supervisor.ts'
 import { type Grant, toMain } from './function-topics.ts'
@@ -17,7 +16,6 @@ import type { FunctionRunner, FunctionSources, Process } from './run-functions.t
 interface FunctionPeers {
   nearest(label: string): readonly Peer[]
   connect(peer: string): Promise<Duplex>
-  compare(sample: Sample): void
 }
 
 export function functionService(runner: FunctionRunner, peers?: FunctionPeers): FunctionService {
@@ -40,7 +38,6 @@ function shareFunctions(group: ThreadGroup, runner: FunctionRunner, peers?: Func
   const { secrets, memory, showsErrors = false } = sources
   const state = {
     epoch: secrets.epoch,
-    sent: runner.sent,
     visitKey: runner.visitKey,
     storeDelays: memory.sharedStoreDelays,
     showsErrors,
@@ -54,9 +51,6 @@ function shareFunctions(group: ThreadGroup, runner: FunctionRunner, peers?: Func
   }))
   group.handle(toMain.guardedFiles, (root, { signal }) => runner.privateVersions.guardedOf(root, signal))
   group.handle(toMain.usage, sources.use)
-  group.handle(toMain.sample, sample => {
-    if (sample.root === sources.rootOf(sample.label)) peers?.compare(sample)
-  })
   group.handle(toMain.otherEdges, label =>
     (peers?.nearest(label) ?? []).map(({ peer, address, httpPort }) => ({ peer, address, httpPort })),
   )

@@ -19,7 +19,6 @@ export interface TunnelOptions {
     'functions.requestsMax' | 'functions.tcpPorts' | 'origin.connectMs' | 'origin.idleMs'
   >
   readonly rules: OriginRules
-  readonly onOpen: () => void
   readonly onLimit: () => void
   /** Called with the reason, because the runtime only tells a function that its connection failed. */
   readonly onFailure: (text: string) => void
@@ -73,7 +72,6 @@ export class TcpTunnels {
     const guard = this.#guardFor(hostname, Number(port))
     // For an IP address, the look-up function is not called.
     if (isIP(host) !== 0 && !guard.permits(host)) throw new NotPublic()
-    this.#options.onOpen()
     const socket = connect({
       host,
       port: Number(port),

@@ -10,17 +10,14 @@ import { openStream } from '../../../base/io/threads/remote-streams.ts'
 import type { SiteFunctions } from '../../../edge/dependencies.ts'
 import type { Handler } from '../../../edge/semantics/message.ts'
 import type { WorkerHost } from '../../host.ts'
-import type { Binding } from '../binding-messages.ts'
-import { isComparable, sampledShare, sampleIntervalMs } from '../compare-responses.ts'
 import { withGuardedFiles } from '../guarded-files.ts'
 import { RouteTable } from '../route-table.ts'
-import { countSent, sentBy } from '../sent-requests.ts'
 import { assetsOf } from '../site-assets.ts'
 import type { BindingsServer } from './bindings-server.ts'
 import { BorrowedProcesses } from './borrowed-processes.ts'
 import { createOtherEdges, type OtherEdges } from './forward-to-edge.ts'
 import { FunctionRequests, functionTimeouts, type RequestSources } from './function-requests.ts'
-import { type SharedState, toMain, toWorker } from './function-topics.ts'
+import { toMain, toWorker } from './function-topics.ts'
 
 const versionsMax = 20_000
 const routingBytesMax = 4 * 1024 * 1024
@@ -32,7 +29,7 @@ export async function openWorkerFunctions(
 ): Promise<Required<SiteFunctions>> {
   const { link, settings, meter, stack } = host
   const state = await link.call(toMain.state, undefined)
-  const { epoch, sent, storeDelays, showsErrors, visitKey } = state
+  const { epoch, storeDelays, showsErrors, visitKey } = state
   const find = cacheTables(link)
   const secrets = new LeasedAnswers({
     epoch,
@@ -54,28 +51,13 @@ export async function openWorkerFunctions(
     use: sumUsage(host),
     elsewhere: otherEdgesOf(host).request,
   })
-  let nextSampleAt = 0
   return {
     find,
     secretsOf: label => secrets.get(label),
-    connect: pipeline => serveAssets(host, pipeline, state),
+    connect: pipeline => serveAssets(host, pipeline, visitKey),
     withGuardedFiles: content =>
       withGuardedFiles(content, (root, signal) => link.call(toMain.guardedFiles, root, { signal })),
-    request(site, route, request) {
-      if (Math.random() >= sampledShare || realClock.now() < nextSampleAt || !isComparable(request))
-        return requests.answer(site, route, request)
-      nextSampleAt = realClock.now() + sampleIntervalMs * host.threadCount()
-      const sample = {
-        label: site.label,
-        root: site.root,
-        path: request.path,
-        sent: sentBy(sent, site.label),
-      }
-      return requests.answer(site, route, request).then(answer => {
-        if (answer.status === 200) link.send(toMain.sample, sample)
-        return answer
-      })
-    },
+    request: (site, route, request) => requests.answer(site, route, request),
   }
 }
 
@@ -124,23 +106,19 @@ function otherEdgesOf({ link, settings, stack }: WorkerHost): OtherEdges {
 function serveAssets(
   { link, settings, log, stack }: WorkerHost,
   handler: Handler,
-  { sent, visitKey }: SharedState,
+  visitKey: Uint8Array,
 ): void {
   const servers = new Map<number, BindingsServer>()
   link.handle(toWorker.openAssets, async ({ id, listener, filesOf }) => {
     // Edges without functions never need node:http in this thread.
     const { serveBindings } = await import('./bindings-server.ts')
     const site = filesOf.label
-    const files = assetsOf(
+    const assets = assetsOf(
       { handler, now: Date.now },
       `${site}.${settings['edge.suffix']}`,
       filesOf,
       visitKey,
     )
-    const assets: Binding = request => {
-      countSent(sent, site)
-      return files(request)
-    }
     const onBug = (err: unknown): void =>
       log.error({ err, site }, 'a binding of a function failed because of a bug')
     const server = await serveBindings(listener, { assets }, onBug)
