@@ -272,7 +272,14 @@ const edgeStatus = v.object({
   domains: about(
     v.object({
       served: v.number(),
-      problems: v.array(v.object({ domain: v.string(), site: v.string(), what: v.string() })),
+      problems: v.array(
+        v.object({
+          domain: v.string(),
+          site: v.string(),
+          what: v.string(),
+          isUnloaded: about(v.optional(v.boolean()), 'Whether the edge lacks the memory for its records.'),
+        }),
+      ),
     }),
     'Custom domains, with a sample of the problems.',
   ),

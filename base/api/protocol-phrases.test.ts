@@ -14,7 +14,6 @@ test('the phrases are those of release 0.6.0', () => {
     'it has no public address, or that of an edge',
     'its port is not allowed',
     'on this server',
-    'is no longer delegated to the edges',
     'clocks wrong',
   ])
 })

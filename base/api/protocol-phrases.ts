@@ -22,8 +22,6 @@ export const protocolPhrases = {
   forbiddenPort: 'its port is not allowed',
   /** Hint of a problem in the status. A command elsewhere replaces it with the address of the edge. */
   onThisServer: 'on this server',
-  /** Problem of an added domain that was delegated to the edges before. */
-  lostDelegation: 'is no longer delegated to the edges',
   /** Refused grant whose date does not fit the clock of the edge. */
   wrongClock: 'clocks wrong',
 } as const

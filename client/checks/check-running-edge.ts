@@ -3,7 +3,6 @@
 import { type EdgeStatus, isFailing } from '../../base/api/edge.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { removedHint } from '../../registry-contract/built-in/removed-hint.ts'
-import { unloadedDomain } from '../../services/domains/api/domain-states.ts'
 import { checkCountryDatabase } from '../usage/country-database.ts'
 import { type Checks, failed, notApplicable, nothingFound, ok, orElse, warning } from './check-result.ts'
 
@@ -78,7 +77,7 @@ export function checkRunning(status: EdgeStatus, isPrivate: boolean, isLeftOut =
 
 /** Names the domains that the edge refuses for lack of memory, which a sample of domains could miss. */
 export function checkLoadedDomains({ domains }: EdgeStatus): Checks {
-  const unloaded = domains.problems.filter(({ what }) => what === unloadedDomain)
+  const unloaded = domains.problems.filter(({ isUnloaded }) => isUnloaded)
   const hint = 'The edge loads it at its next start with more memory.'
   return orElse(
     unloaded.map(({ domain, what }) => warning('memory', printableText(`${domain} ${what}`), hint)),

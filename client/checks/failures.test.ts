@@ -8,7 +8,6 @@ import { SentFault } from '../../base/api/response.ts'
 import { Fault } from '../../base/fault.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { type TestEdge, TestNetwork } from '../../registry-contract/built-in/io/testing-network.ts'
-import { unloadedDomain } from '../../services/domains/api/domain-states.ts'
 import type { EdgeReport } from '../edges/status.ts'
 import { checkAdmission } from './admitted-edges.ts'
 import { withChain } from './check-network.ts'
@@ -81,9 +80,9 @@ test('a domain is asked at the ports that the edges have, and fails if they refu
 })
 
 test('a domain that does not fit into the memory of an edge is named', () => {
-  const problems = [{ domain: 'big.example', site: '', what: unloadedDomain }]
+  const problems = [{ domain: 'big.example', site: '', what: 'is not served', isUnloaded: true }]
   const checks = checkEdges([reportOf('192.0.2.1', { domains: { problems } })], false)
-  assert.match(checks.at(-1)!.what, /^192\.0\.2\.1: big\.example is not served.* more memory$/)
+  assert.match(checks.at(-1)!.what, /^192\.0\.2\.1: big\.example is not served$/)
 })
 
 test('a repair on a server is addressed to its operator', () => {

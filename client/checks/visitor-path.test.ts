@@ -110,13 +110,13 @@ test('an added domain that visitors reach elsewhere gets a warning, and fails if
   assert.match(await lineOf({}), /^warning: .* its parent lists no name servers$/)
   for (const isNamed of [false, true])
     assert.equal(
-      await lineOf({ elsewhere, state: { problem: `is no longer ${where}` }, isNamed }),
+      await lineOf({ elsewhere, state: { isLost: true }, isNamed }),
       `failed: ${domain} is no longer ${where}`,
     )
 })
 
 test('an added domain that visitors reach without a delegation keeps its tick', async () => {
-  const state = { problem: 'is no longer delegated to the edges' }
+  const state = { isLost: true }
   assert.match(await lineOf({ elsewhere: ['ns.other.example', addresses[0]!], state }), /^ok: /)
   assert.match(await lineOf({ name: 'office.internal' }), /^ok: /)
   assert.match(await lineOf({ state: { delegation: 'edges', parent: 'example' } }), /^ok: /)

@@ -2,7 +2,6 @@
 // (visit-host.ts).
 
 import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { atBrowserPorts } from '../../base/browser-ports.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
@@ -206,7 +205,7 @@ export class VisitorPath {
     if (claim === undefined && domain === namedDomain) {
       const state = await this.#stateOf({ domain, claims })
       if (servers.length === 0 && isInParent(state)) return this.#checkAtEdges({ domain, claims }, name)
-      if (wasDelegated(state) && !(await this.#leadsHere(domain, parent)))
+      if (state?.isLost && !(await this.#leadsHere(domain, parent)))
         return void this.#results.push(lostResult(domain, parent))
       return void this.#results.push(await this.#checkElsewhere(domain, parent, servers, hint))
     }
@@ -300,7 +299,7 @@ export class VisitorPath {
     const isUndelegated = parent.kind !== 'delegated'
     if (isUndelegated && isInParent(state)) return ok('domains', domain)
     if (leadsHere) return ok(name, domain)
-    if (wasDelegated(state)) return lostResult(domain, parent)
+    if (state?.isLost) return lostResult(domain, parent)
     // No public zone can delegate an internal name.
     if (isUndelegated && !isPublicName(domain)) return ok(name, domain)
     return warning(name, `${domain} is not delegated to the edges: ${parentText(parent)}`, hint)
@@ -446,16 +445,13 @@ export class VisitorPath {
 const isInParent = (state: DomainState | undefined): boolean =>
   state?.parent !== undefined && state.delegation === 'edges'
 
-const wasDelegated = (state: DomainState | undefined): boolean =>
-  state?.problem?.startsWith(protocolPhrases.lostDelegation) === true
-
 function parentText(parent: LookupResult): string {
   const hosts = parent.kind === 'delegated' ? parent.hosts.map(({ name }) => nameText(name).slice(0, -1)) : []
   return `its parent lists ${listed(hosts) || 'no name servers'}`
 }
 
 function lostResult(domain: string, parent: LookupResult): CheckResult {
-  const what = `${domain} ${protocolPhrases.lostDelegation}: ${parentText(parent)}`
+  const what = `${domain} is no longer delegated to the edges: ${parentText(parent)}`
   const hint = `\`inxt domain show ${domain}\` prints the records for its registrar. If you moved it out, release it.`
   return visitorsFail('domains', what, hint)
 }

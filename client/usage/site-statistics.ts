@@ -89,6 +89,8 @@ export interface SiteStatistics {
   readonly missingEdges: readonly { readonly address: string; readonly why: string }[]
   /** Sentences that say what the figures of the other edges lack, and what the edges could cache. */
   readonly notes: readonly string[]
+  /** The one of `notes` about files that the origin sends without a lifetime. */
+  readonly assetNote?: string
   /** Totals of the services other than traffic. */
   readonly services: readonly { readonly service: string; readonly unit: string; readonly amount: number }[]
   /** Present only if requested. */
@@ -141,7 +143,7 @@ export async function readAssetNote(request: SiteRequest): Promise<string | unde
   const ask = async (): Promise<string | undefined> => {
     if (!isPrivateNetwork(await addressesOf(request.network))) return undefined
     const [found] = await readStatistics({ ...request, sites: [await siteOf(request)], days: 1 })
-    return found!.notes.find(note => note.includes('--cache-assets'))
+    return found!.assetNote
   }
   return ask().catch(error => void withoutFault(error))
 }
@@ -186,6 +188,7 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     answers.flatMap(({ figures }) => figures.visitors ?? []),
     ({ day }) => day,
   )
+  const onAssets = assetNotes(name, all)
   return {
     name,
     days: dates.map(day => {
@@ -204,11 +207,12 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     missingEdges,
     notes: [
       ...valid.flatMap(({ address, usage }) => noteOn(address, usage) ?? []),
-      ...assetNotes(name, all),
+      ...onAssets,
       ...(hidesPaths
         ? ['Paths may be private links, so they are shown only with the right to read logs.']
         : []),
     ],
+    ...(onAssets[0] !== undefined && { assetNote: onAssets[0] }),
     services: servicesOf(all),
     ...(request.details && {
       details: { ...detailsOf(all), ...(hidesPaths && { paths: [], missingPaths: [] }) },

@@ -1,6 +1,5 @@
 // Describes problems of a custom domain, with the action that its owner or the operator can take.
 
-import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
 import { isWithin, nameText, parseName } from '../wire/name.ts'
 import type { ClaimStatus } from './claim-monitor.ts'
 import {
@@ -44,7 +43,7 @@ export function problemOf(
 function lossText({ isLost, hosts }: Pending): string | undefined {
   if (!isLost) return undefined
   const now = hosts.length === 0 ? 'no name servers' : hosts.slice(0, 4).join(', ')
-  return `${protocolPhrases.lostDelegation}: its parent lists ${now}`
+  return `is no longer delegated to the edges: its parent lists ${now}`
 }
 
 /** Returns what is wrong in the parent zone of a domain that should be served. A failed look-up proves nothing. */

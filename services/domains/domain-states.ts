@@ -49,12 +49,13 @@ export function isOutdatedBy(served: Delegation | undefined, found: LookupResult
 export function delegationStateOf(
   { confirmed, resultKind }: ClaimStatus,
   owner: string,
-): Pick<DomainState, 'isServed' | 'delegation' | 'hosts'> {
+): Pick<DomainState, 'isServed' | 'delegation' | 'isLost' | 'hosts'> {
   if (confirmed?.claim.owner === owner) {
     const { pending, hosts } = confirmed.delegation
     return {
       isServed: true,
       delegation: pending?.kind ?? 'edges',
+      ...(pending?.isLost && { isLost: true }),
       hosts: pending?.hosts ?? hosts.map(hostText),
     }
   }

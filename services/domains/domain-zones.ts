@@ -24,7 +24,6 @@ import { permittedAddresses } from '../health/server-target.ts'
 import type { BaseHost, Service } from '../host.ts'
 import { admittedListsRoute } from './admitted-lists.ts'
 import { AliasTargets } from './alias-targets.ts'
-import { unloadedDomain } from './api/domain-states.ts'
 import { BuiltZones, type SignatureEnd } from './built-zones.ts'
 import type { CallerKeys } from './caller-keys.ts'
 import { type Claimant, logKey } from './change-logs.ts'
@@ -195,14 +194,17 @@ export class DomainZones implements Service {
       const problems = [...this.#built.problemsOf(domain), ...this.protocols.problemsOf(domain), ...unchecked]
       if (site === noSite && domains.logs.find({ domain, owner })?.settings.published)
         problems.push('has a zone file, which needs a site: see `inxt domain claim` or `inxt domain import`')
+      const listed = (what: string) => ({ domain, site: domains.labelOf(domain) ?? '', what })
       if (domains.logs.isDamaged({ domain, owner }))
         problems.push('has damaged records: see `inxt edge repair`')
-      else if (domains.logs.isUnloaded({ domain, owner })) problems.push(unloadedDomain)
-      else if (domains.logs.isUnstored({ domain, owner }))
+      else if (domains.logs.isUnloaded({ domain, owner })) {
+        const what = 'is not served, because its records do not fit: give this edge more memory'
+        return [...problems.map(listed), { ...listed(what), isUnloaded: true }]
+      } else if (domains.logs.isUnstored({ domain, owner }))
         problems.push(
           'has changes that this edge cannot store or read: see its disk, memory and zones.totalBytesMax',
         )
-      return problems.map(what => ({ domain, site: domains.labelOf(domain) ?? '', what }))
+      return problems.map(listed)
     })
   }
 

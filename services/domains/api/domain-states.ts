@@ -6,9 +6,6 @@ import { about, hex, type Infer } from '../../../base/schema.ts'
 
 export const statesPerRequestMax = 500
 
-/** The problem in the status of an edge by which `inxt doctor` recognises such a domain. */
-export const unloadedDomain = 'is not served, because its records do not fit: give this edge more memory'
-
 const domainState = v.object({
   domain: v.string(),
   owner: hex(20),
@@ -17,6 +14,7 @@ const domainState = v.object({
     v.picklist(['edges', 'elsewhere', 'undelegated', 'unclear']),
     'Where the parent zone sends resolvers. `unclear` also stands for a domain that was not looked up yet.',
   ),
+  isLost: about(v.optional(v.boolean()), 'Whether an added domain was delegated to the edges, and no longer is.'),
   dnssec: about(
     v.picklist(['unsigned', 'secure', 'island', 'bogus', 'unclear']),
     'An `island` is signed without a DS record. In a `bogus` zone, no DS record matches a key at the edges.',
