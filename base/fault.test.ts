@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Fault, unlessFault } from './fault.ts'
+import { Fault, unlessFault, withoutTerminalHint } from './fault.ts'
 
 test('unlessFault hides a Fault, but neither a bug nor a Fault with another code', () => {
   const succeed = () => 0
@@ -10,4 +10,10 @@ test('unlessFault hides a Fault, but neither a bug nor a Fault with another code
   assert.equal(unlessFault(refuse, 'name/invalid'), undefined)
   assert.throws(() => unlessFault(refuse, 'bytes/malformed'), { code: 'name/invalid' })
   assert.throws(() => unlessFault(() => JSON.parse('{')), SyntaxError)
+})
+
+test('the hint ends with the advice for a terminal, which the dashboard can separate', () => {
+  const fault = new Fault('publish/broken', 'it fails', { hint: 'Fix it.', terminalHint: 'Or add --force.' })
+  assert.deepEqual([fault.lines()[2], withoutTerminalHint(fault)], ['Fix it. Or add --force.', 'Fix it.'])
+  assert.equal(withoutTerminalHint(new Fault('publish/broken', 'it fails', { hint: 'Fix it.' })), 'Fix it.')
 })

@@ -241,10 +241,16 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
   'chain/mismatch': [undefined, 'Use an endpoint of the matching chain.'],
   'wallet/locked': [undefined, 'Enter the correct passphrase, or use another wallet.'],
   'wallet/refused': [undefined, 'Try again, and confirm the costs.'],
+  'wallet/empty': [undefined, 'Send it the amount named above, then try again.'],
+  'wallet/replaced': [undefined, 'Check the recent transactions of the account. If this one is missing, try again.'],
+  'dns/conflict': [undefined, 'Review the records, and try again.'],
   'dns/drops-mail': [undefined, 'Keep its MX records, or confirm their removal.'],
   'dns/bogus': [undefined, 'Use its keys, or remove its DS record at the registrar and wait a day.'],
   'rule/weakens': [undefined, 'Keep these rules, or confirm their removal.'],
   'rule/unsupported': [undefined, 'Upgrade them first.'],
+  'rule/unconfirmed': [undefined, 'Repair or remove the edges named above, and try again.'],
+  'publish/timeout': [undefined, 'Try again. The change continues where it stopped.'],
+  'publish/conflict': [undefined, 'Check the versions of the site. Try again if yours is still wanted.'],
   'publish/unsupported': [undefined, 'Change the project as described above.'],
   'publish/discloses': [undefined, 'Encrypt the version, or make the site public on purpose.'],
   'publish/locks-out': [undefined, 'Use the key or passphrase of the last version.'],
@@ -255,23 +261,31 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
 /** For `name/invalid`, which clients of release 0.2.0 expect if a valid label has no owner or no site. */
 export const unknownNameMeaning = 'The edge knows no such site.'
 
+export interface FaultOptions {
+  readonly meaning?: string | undefined
+  readonly hint?: string | undefined
+  /** Advice for a terminal, which follows `hint`. The dashboard folds it. */
+  readonly terminalHint?: string | undefined
+  readonly cause?: unknown
+}
+
 export class Fault extends Error {
   readonly code: FaultCode
   /** What to try next. Defaults to the standard hint for the code. */
   readonly hint: string
+  /** The end of `hint` that needs a terminal, because it names a command or an option. May be empty. */
+  readonly terminalHint: string
   /** What the error means. The standard text for the code, unless the code covers several cases. */
   readonly meaning: string
 
-  constructor(
-    code: FaultCode,
-    what: string,
-    options: { meaning?: string | undefined; hint?: string | undefined; cause?: unknown } = {},
-  ) {
+  constructor(code: FaultCode, what: string, options: FaultOptions = {}) {
     super(printableLines(what), options.cause === undefined ? undefined : { cause: options.cause })
     this.name = 'Fault'
     this.code = code
     this.meaning = printableLines(options.meaning ?? faultCodes[code][0])
-    this.hint = printableLines(options.hint ?? faultCodes[code][1])
+    this.terminalHint = printableLines(options.terminalHint ?? '')
+    const hint = printableLines(options.hint ?? faultCodes[code][1])
+    this.hint = [hint, this.terminalHint].filter(Boolean).join(' ')
   }
 
   /** Returns the three lines of an error message. */
@@ -289,6 +303,10 @@ export class Fault extends Error {
       this.hint === listedHint ? (hint ?? this.hint) : this.hint,
     ]
   }
+}
+
+export function withoutTerminalHint({ hint, terminalHint }: Pick<Fault, 'hint' | 'terminalHint'>): string {
+  return hint.slice(0, hint.length - terminalHint.length).trimEnd()
 }
 
 export function isFault(error: unknown, code?: FaultCode): error is Fault {

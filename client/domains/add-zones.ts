@@ -247,7 +247,7 @@ export class Addition {
     const fresh = this.#pending().filter(({ wanted }) => wanted)
     if (fresh.length === 0) return
     let failure: unknown = new Fault('chain/unreachable', 'the registry does not show the new domain yet', {
-      hint: 'Run the command again.',
+      hint: 'Try again.',
     })
     await adder.add(fresh.map(({ wanted }) => wanted!)).catch(error => {
       failure = error
@@ -329,7 +329,7 @@ export class Addition {
       const names = claims.map(({ claim }) => claim.name).join(', ')
       this.#request.onWarning?.(
         `These domains may be left without their records: ${names} (${domainErrorOf(error).message}). ` +
-          'Run the command again, or release them with `inxt domain release`.',
+          'Try again, or release them with `inxt domain release`.',
       )
     })
   }

@@ -102,7 +102,7 @@ async function clearParent(
   const upper = await parentInUse(above, own)
   if (unfinished !== undefined || !isOnlyAtEdges(upper)) {
     throw new Fault('dns/bogus', `${domain} waits for the move of ${unfinished?.domain ?? above.domain}`, {
-      hint: 'Run the command again when that is over.',
+      hint: 'Try again when that is over.',
     })
   }
   if (!isOnlyAtEdges(parent)) {
@@ -126,7 +126,7 @@ export function requireExpired(parent: string, { cachedUntilS }: OldDelegation, 
   if (nowS >= cachedUntilS) return
   const time = timeText(60 * Math.ceil(cachedUntilS / 60))
   throw new Fault('dns/bogus', `${parent} no longer names the old provider, but resolvers may still ask it`, {
-    hint: `Run the command again from ${time} on, to remove the old DS record too.`,
+    hint: `Try again from ${time} on, to remove the old DS record too.`,
   })
 }
 
@@ -153,6 +153,6 @@ export function requireMoveOver(
   }
   if (dsOfOtherProvider(domain, parent.ds, signing).length === 0) return
   throw new Fault('dns/bogus', `the parent of ${domain} still has the DS record of the old provider`, {
-    hint: 'Remove it at the registrar once the old name servers have expired from caches, and run the command again.',
+    hint: 'Remove it at the registrar once the old name servers have expired from caches, and try again.',
   })
 }

@@ -17,7 +17,8 @@ export interface Advice {
 
 export const uncheckedMail: Advice = {
   meaning: 'It is unknown whether the domain would lose its mail, so nothing was changed.',
-  hint: 'Try again when `inxt status` shows the edges, or use --drop-mx to continue without this check.',
+  hint: 'Try again when the edges answer.',
+terminalHint: 'Or use --drop-mx to continue without this check.',
 }
 
 /** A file that cannot be read has no `sets`, and would pass every check. Fault content/missing. */

@@ -64,7 +64,8 @@ export async function requireMailMoved(claimed: Claimed, chain: OpenChain, netwo
     throw new Fault('net/unreachable', `no edge answers with the name servers of ${domain}`, uncheckedMail)
   if (dependsOnEdges(parent))
     requireMailKept(domain, sets, [], {
-      hint: 'Change the name servers at the registrar first, or use --drop-mx if the domain needs no mail.',
+      hint: 'Change the name servers at the registrar first.',
+terminalHint: 'Or use --drop-mx if the domain needs no mail.',
     })
 }
 

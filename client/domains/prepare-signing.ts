@@ -176,7 +176,7 @@ export async function prepareSigning(
 export function requireSameKeys({ log }: Draft, read: ChangeLog): void {
   if (JSON.stringify(log.settings.signing) === JSON.stringify(read.settings.signing)) return
   throw new Fault('dns/conflict', `the keys of ${log.id.domain} have just been changed`, {
-    hint: 'Look at them with `inxt domain show`, and run the command again if it is still needed.',
+    hint: 'Look at them with `inxt domain show`, and try again if it is still needed.',
   })
 }
 
@@ -284,7 +284,7 @@ async function otherKeysOf(
   if (options.alone) {
     if (!parent.isClear && parent.isServed && settings.signing?.otherKeys.length) {
       throw new Fault('dns/bogus', `the parent of ${domain} gives no clear answer`, {
-        hint: 'It may still name the other provider. Run the command again later.',
+        hint: 'It may still name the other provider. Try again later.',
       })
     }
     if (parent.ds.length === 0 || parent.otherServers.length === 0) return []

@@ -133,7 +133,8 @@ export function requireOwnMail(domain: string, records: readonly ProviderRecord[
     `the MX records of ${hosts.join(', ')} work only at the current provider`,
     {
       meaning: 'Mail would no longer arrive after the name servers change, so nothing was changed.',
-      hint: 'Move the mail to another service and export the zone again, or use --drop-mx to import it as it is.',
+      hint: 'Move the mail to another service and export the zone again.',
+terminalHint: 'Or use --drop-mx to import it as it is.',
     },
   )
 }

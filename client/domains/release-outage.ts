@@ -54,7 +54,8 @@ export function outageOf(
     `${name} contains the network's name servers, and ${state} delegated to the edges`,
     {
       meaning: `Its release would take all domains and the sites below ${suffix} offline. Nothing was changed.`,
-      hint: `First move it to another provider, and delegate ${suffix} there. --force releases it anyway.`,
+      hint: `First move it to another provider, and delegate ${suffix} there.`,
+terminalHint: '--force releases it anyway.',
     },
   )
 }

@@ -263,7 +263,7 @@ export class RemoteZone {
       throw new Fault(cause.code, cause.message, {
         cause,
         meaning: `The change is made in parts, and is incomplete: the edges have stored ${stored.length} of them.`,
-        hint: 'Run the command again to apply the rest.',
+        hint: 'Try again to apply the rest.',
       })
     }
   }
@@ -331,7 +331,8 @@ export class RemoteZone {
       const what = `${edge.address} did not answer with all records of ${before.id.domain}`
       throw new Fault('net/unreachable', what, {
         meaning: 'The other edges lack some of them, so the zone would be incomplete.',
-        hint: 'Run the command again. `inxt status` shows whether that edge runs.',
+        hint: 'Try again.',
+terminalHint: '`inxt status` shows whether that edge runs.',
       })
     }
   }
@@ -560,7 +561,8 @@ type ChangeBody = { owner: string; changes: readonly Change['signed'][]; propose
 const tooFew = (what: string): Fault =>
   new Fault('publish/too-few-copies', what, {
     meaning: 'Nothing was changed.',
-    hint: 'Start the missing edges, or remove them from the network. --copies 1 continues without them.',
+    hint: 'Start the missing edges, or remove them from the network.',
+terminalHint: '--copies 1 continues without them.',
   })
 
 async function readFailure(edges: readonly EdgeEndpoint[], failures: readonly Fault[]): Promise<Fault> {

@@ -109,7 +109,8 @@ export async function keepFileInLog(
     `${unconfirmed.join(', ')} did not store the zone of ${zone.log.id.domain}`,
     {
       meaning: 'These edges would serve the domain without its records, so the chain was not changed.',
-      hint: 'Run the command again when they are up to date. `inxt status` shows their versions.',
+      hint: 'Try again when they are up to date.',
+terminalHint: '`inxt status` shows their versions.',
     },
   )
 }

@@ -145,7 +145,7 @@ export async function unsignZone(session: DomainSession, request: Choices): Prom
 /** `obstacle` says why the zone cannot ask its parent to remove the DS record. */
 function stillSigned(domain: string, obstacle: string | undefined): Fault {
   const what = `${domain} stays signed, because its parent has a DS record for it`
-  const repeat = 'Repeat this command when the record has left the caches.'
+  const repeat = 'Try again when the record has left the caches.'
   if (obstacle !== undefined)
     return new Fault('dns/bogus', what, {
       meaning: `Nothing was changed. The zone cannot ask the parent to remove the record: ${obstacle}.`,
@@ -196,7 +196,7 @@ async function requireDsExpired(session: DomainSession): Promise<void> {
   const dueAtS = signing.forParent!.fromS + secondaryLagS + signing.ttlS
   if (Date.now() / 1000 >= dueAtS || !(await hasParentAtEdges(session))) return
   throw new Fault('dns/bogus', `resolvers may still have the DS record of ${session.domain}`, {
-    hint: `Repeat the command from ${timeText(60 * Math.ceil(dueAtS / 60))} on.`,
+    hint: `Try again from ${timeText(60 * Math.ceil(dueAtS / 60))} on.`,
   })
 }
 

@@ -85,7 +85,7 @@ export async function offerHandOver(chain: OpenChain, wallet: Wallet, label: str
     const meaning =
       to === null ? 'may still hand the data over' : 'would not hand over the data that only they hold'
     throw new Fault('net/unreachable', report.join('\n'), {
-      hint: `These edges ${meaning}. Repeat the command before you transfer the name.`,
+      hint: `These edges ${meaning}. Try again before you transfer the name.`,
     })
   }
   return { untilAt: terms.at + offerMs, edges, unconfirmed, report }

@@ -5,7 +5,7 @@ import { copiesHint } from './copies-hint.ts'
 test('fewer copies are offered only if the name could change then', () => {
   const offered = (addresses: string[], chain: object, stored: number) => {
     const reports = addresses.map(address => ({ address, chain }))
-    return /--copies (\d)/.exec(copiesHint(reports, stored))?.[1]
+    return /--copies (\d)/.exec(copiesHint(reports, stored).terminalHint ?? '')?.[1]
   }
   const chain = { sequencer: 'a' }
   assert.equal(offered(['a'], {}, 1), '1', 'an open network')

@@ -88,8 +88,8 @@ export async function storeCopies(
     failures.length > 0 ? failures.map(({ message }) => message) : ['the other edges cannot be reached']
   const what = `only ${copies.holders().length} of ${delivery.copies} edges store ${root}`
   const statuses = (await edgeReports({ edges: monitor.live() })).flatMap(({ status }) => status ?? [])
-  const hint = copiesHint(statuses, copies.holders().length)
-  throw new Fault('publish/too-few-copies', [what, ...reasons].join('\n'), { hint })
+  const advice = copiesHint(statuses, copies.holders().length)
+  throw new Fault('publish/too-few-copies', [what, ...reasons].join('\n'), advice)
 }
 
 const noEdge = (): Fault => new Fault('net/unreachable', 'no edge answers')

@@ -149,7 +149,7 @@ export class RuleEdges implements AsyncDisposable {
     if (!this.#areLeftOut(faults))
       throw new Fault('rule/unconfirmed', `these edges may still ban the client:${faultLines(faults)}`, {
         meaning: 'The other edges have lifted their bans.',
-        hint: 'Run the command again when these edges answer. An edge that restarts forgets its bans.',
+        hint: 'Try again when these edges answer. An edge that restarts forgets its bans.',
       })
     warn(`These edges are not in DNS, and did not answer: ${listed([...faults.keys()])}`)
     return answers

@@ -44,7 +44,8 @@ export function judgeSignIn(
     const remedy = originHint({ status, about: cause }) ?? 'Check the URL, and that the service runs.'
     throw new Fault('publish/broken', what, {
       meaning: presentId ? `The site has this rule already, as ${presentId}.` : 'The rule was not added.',
-      hint: presentId ? remedy : `${remedy} To add the rule anyway, use --skip-trial.`,
+      hint: remedy,
+      terminalHint: presentId ? undefined : 'To add the rule anyway, use --skip-trial.',
     })
   }
   if (answers.some(({ status }) => status === 404))

@@ -114,7 +114,8 @@ export async function addRule(request: AddRuleRequest): Promise<ChangedRule> {
   return withRuleEdges(request, 'manage', async (edges, name, chain) => {
     if (edges.blocking && !request.allowEarlierEdges)
       throw new Fault('rule/unsupported', edges.blocking.what, {
-        hint: `${edges.blocking.hint} Or accept that with --allow-earlier-edges.`,
+        hint: edges.blocking.hint,
+        terminalHint: 'Or accept that with --allow-earlier-edges.',
       })
     const present = inForce((await edges.read()).changes)
     const same = present.find(one => isSameRule(one.rule, rule))

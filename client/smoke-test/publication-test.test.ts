@@ -112,12 +112,12 @@ test('an edge of release 0.5.0 still stops a version whose start page fails', as
     code: 'publish/broken',
     message: /shop\.inxt\/ answers 500/,
     meaning: /not made live.*shop got the migrations 2\.sql.*The live site works/,
-    hint: /--skip-trial.*`inxt db restore shop` lists the restore points/,
+    terminalHint: /--skip-trial.*`inxt db restore shop` lists the restore points/,
   })
   assert.ok(!requests.includes('live'))
 })
 
-test('if a migration has broken the live site, the error names the restore first', async t => {
+test('if a migration has broken the live site, the error says so, and names both ways to restore', async t => {
   const appliedMigrations = ['the database shop got the migrations 2.sql']
   const answers = {
     '/inxt/uploads/trial': { tried: { status: 500 }, live: { status: 200 }, appliedMigrations },
@@ -125,7 +125,7 @@ test('if a migration has broken the live site, the error names the restore first
   const { deploy } = await publishing(t, withFunctions, answers, { migratedStatus: 500 })
   await assert.rejects(deploy(), {
     meaning: /The live site is broken now/,
-    hint: /^`inxt db restore shop` lists the restore points\.\n.*--skip-trial/,
+    hint: /under "Databases".*`inxt db restore shop` lists the restore points/,
   })
 })
 

@@ -257,7 +257,8 @@ export class PublicationTest implements Disposable {
       return brokenFault('the migration', broken, { meaning: 'This version was live already.', hint: cause })
     return brokenFault(what, broken, {
       meaning: 'It was not made live.',
-      hint: `${cause} To make the version live anyway, use --skip-trial.`,
+      hint: cause,
+      terminalHint: 'To make the version live anyway, use --skip-trial.',
     })
   }
 
@@ -342,6 +343,7 @@ async function requireWorkingLive(
   if (live.broken.length < broken.length) return
   throw failingFault(broken, {
     meaning: 'The live version fails there too, so the new one could not be tested. It was not made live.',
-    hint: 'Run `inxt doctor`, and try again. To make the version live anyway, use --skip-trial.',
+    hint: 'Try again when the live version works.',
+    terminalHint: '`inxt doctor` looks for the cause. To make the version live anyway, use --skip-trial.',
   })
 }

@@ -8,7 +8,6 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { type Clock, keepAliveClock, realClock } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import { brokenSiteText } from '../key-value/sql/data-changes.ts'
 import { type Page, urlOf } from './choose-pages.ts'
 import { originHint, outcomeText, type PageAnswer, requestPage, works } from './request-page.ts'
 
@@ -215,7 +214,8 @@ export async function withSmokeTest<Result>(target: SmokeTarget, steps: Change<R
       broken.filter(page => repaired.has(urlOf(page))),
       {
         meaning: `${subject} was undone. ${await stateText(target, checked)}`,
-        hint: `${remedy ?? 'Correct it, and try again.'} To keep it anyway, use --skip-trial.`,
+        hint: remedy ?? 'Correct it, and try again.',
+        terminalHint: 'To keep it anyway, use --skip-trial.',
       },
     )
   const seen = `Without ${what}, ${failureText(without[0]!)}.`
@@ -232,6 +232,8 @@ export async function withSmokeTest<Result>(target: SmokeTarget, steps: Change<R
 }
 
 const asFault = (error: unknown): Fault | Promise<never> => (isFault(error) ? error : Promise.reject(error))
+
+export const brokenSiteText = 'The live site is broken now'
 
 const sentenceOf = ({ message }: Fault): string => message.replace(/\.?$/, '.')
 
@@ -252,6 +254,7 @@ export async function stateText(target: SmokeTarget, pages: readonly Page[]): Pr
 interface Advice {
   readonly meaning: string
   readonly hint: string | undefined
+  readonly terminalHint?: string
 }
 
 /** The error of a change that is known to be the cause. `what` is the change, such as "the rule". */

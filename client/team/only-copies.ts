@@ -29,7 +29,8 @@ export async function requireOtherCopies(
       return onWarning?.(`${silence}, so data stored only there is lost. \`inxt status\` lists such sites`)
     throw new OnlyCopyFault('net/unreachable', silence, {
       meaning: 'It may have the only copy of a site, a secret or a value, so it stays in the network.',
-      hint: 'Start the edge, and run the command again. --discard-copies discards such copies.',
+      hint: 'Start the edge, and try again.',
+terminalHint: '--discard-copies discards such copies.',
     })
   }
   const others = edges.filter(edge => edge.peerKey !== peerKey)

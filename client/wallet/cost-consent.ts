@@ -74,7 +74,7 @@ export function requireBalance(cost: CostSummary): void {
   const has = short.map(one => `${amountText(one.balance, 'down')} ${one.currency}`).join(' and ')
   const costs = short.map(one => `${amountText(one.needed)} ${one.currency}`).join(' and ')
   throw new Fault('wallet/empty', `${cost.payer} has ${has}; this costs ${costs}.`, {
-    hint: `Send ${short.map(one => one.currency).join(' and ')} to ${cost.payer} and run the same command again.`,
+    hint: `Send ${short.map(one => one.currency).join(' and ')} to ${cost.payer} and try again.`,
   })
 }
 

@@ -41,5 +41,6 @@ export type ActionEvent =
         readonly what: string
         readonly meaning: string
         readonly hint: string
+        readonly terminalHint?: string
       }
     }

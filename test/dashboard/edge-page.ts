@@ -152,18 +152,28 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await inspectWithPhone(owner, 'overview')
   })
 
-  test('a failed list folds its advice for a terminal, and can be retried', async () => {
-    const json = { what: 'No edge answers.', hint: 'Check that they run. Or set HTTPS_PROXY.' }
+  test('a failed list can be retried', async () => {
+    const json = { what: 'No edge answers.', hint: 'Check that they run.' }
     await owner.route('**/do/site', route => route.fulfill({ status: 502, json }))
     await visit(owner, 'sites/shop/versions')
     const alert = owner.getByRole('alert')
-    assert.match(await alert.innerText(), /they run\.\s+If you use a terminal\s+Try again/)
+    assert.match(await alert.innerText(), /they run\.\s+Try again/)
     await inspectWithPhone(owner, 'failed-list')
-    await alert.getByText('If you use a terminal').click()
-    await alert.getByText('HTTPS_PROXY').waitFor()
     await owner.unroute('**/do/site')
     await click('Try again')
     await owner.getByText(`one ${markup}`).waitFor()
+  })
+
+  test('an error folds its advice for a terminal', async () => {
+    const terminalHint = '`inxt status` lists the edges.'
+    const error = { what: 'No edge answers.', meaning: '', hint: `Start one. ${terminalHint}`, terminalHint }
+    await owner.route('**/do/operation', route => route.fulfill({ body: `${JSON.stringify({ error })}\n` }))
+    await visit(owner, 'sites/shop/rules')
+    const alert = owner.getByRole('alert').filter({ hasText: 'If you use a terminal' }).first()
+    assert.match(await alert.innerText(), /answers\.\s+Start one\.\s+If you use a terminal\s+Try again/)
+    await alert.getByText('If you use a terminal').click()
+    await alert.getByText('inxt status').waitFor()
+    await owner.unroute('**/do/operation')
   })
 
   test('shows requests and traffic, and rolls a version back', async () => {

@@ -170,7 +170,7 @@ describe('the library', () => {
       assert.match(fault.message, /\/sales answers 500/)
       assert.match(fault.meaning, /The live site is broken now/)
       assert.equal(await status(), 500, 'nothing was restored')
-      const point = /^To return .*\ninxt db restore till --database main --to (\S+)\n/.exec(fault.hint)![1]!
+      const point = /To return .*\ninxt db restore till --database main --to (\S+)$/.exec(fault.hint)![1]!
       await inxt.restoreDatabase({ ...request, point, ask })
       assert.equal(await status(), 200)
     }

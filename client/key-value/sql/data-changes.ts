@@ -1,6 +1,6 @@
 // Remembers the migrations that a command has applied, because its failure undoes none of them.
 
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutTerminalHint } from '../../../base/fault.ts'
 
 interface Point {
   readonly database: string
@@ -8,8 +8,6 @@ interface Point {
 }
 
 const textLengthMax = 2000
-
-export const brokenSiteText = 'The live site is broken now'
 
 export class DataChanges {
   readonly #lines: string[] = []
@@ -40,8 +38,8 @@ export class DataChanges {
       points.length === 0
         ? `\`${command}\` lists the restore points.`
         : `To return to the restore point before the migration, and lose later writes:${restores.join('')}`
-    // A restore loses writes, so it comes first only if visitors get errors.
-    const hint = meaning.includes(brokenSiteText) ? `${way}\n${error.hint}` : `${error.hint} ${way}`
-    return new Fault(error.code, error.message, { meaning, hint, cause: error })
+    const hint = `${withoutTerminalHint(error)} The dashboard can restore the data, under "Databases".`
+    const terminalHint = `${error.terminalHint} ${way}`.trimStart()
+    return new Fault(error.code, error.message, { meaning, hint, terminalHint, cause: error })
   }
 }

@@ -8,6 +8,7 @@ import { migrationsIn } from '../../project/wrangler-databases.ts'
 import { pagesOfSite } from '../../smoke-test/choose-pages.ts'
 import {
   brokenFault,
+  brokenSiteText,
   comparePages,
   isGuarded,
   stateText,
@@ -17,7 +18,7 @@ import {
 } from '../../smoke-test/smoke-test.ts'
 import { type DatabaseRequest, type DataRequest, withAccess } from '../site-data.ts'
 import type { ValueAccess } from '../site-values.ts'
-import { brokenSiteText, DataChanges } from './data-changes.ts'
+import { DataChanges } from './data-changes.ts'
 import { remoteDatabases } from './remote-databases.ts'
 import { SiteDatabase } from './site-database.ts'
 

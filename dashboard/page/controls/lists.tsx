@@ -4,7 +4,7 @@ import type { VNode } from 'preact'
 import { useState } from 'preact/hooks'
 import type { CheckResult } from '../../../client/checks/check-result.ts'
 import { readableLine } from '../record-text.ts'
-import { Advice } from './states.tsx'
+import { Message } from './states.tsx'
 
 interface Share {
   readonly title: string
@@ -74,7 +74,7 @@ export function Checks({ checks }: { readonly checks: readonly CheckResult[] }) 
           </span>
           <b>{name}</b>
           <div class={hint ? 'advised' : ''}>
-            <Advice text={hint ? `${what}\n${hint}` : what} />
+            <Message text={hint ? `${what}\n${hint}` : what} />
           </div>
         </li>
       ))}

@@ -2,7 +2,6 @@
 
 import type { RenderableProps } from 'preact'
 import { sentenceText } from '../format-text.ts'
-import { splitAdvice } from '../terminal-advice.ts'
 
 export function Loading({ text = 'Loading…' }: { readonly text?: string }) {
   return (
@@ -18,35 +17,32 @@ export function Message({ text }: { readonly text: string }) {
 }
 
 /** Closed at first, because many users of the page have no terminal. */
-export function InTerminal({ isOnServer, children }: RenderableProps<{ readonly isOnServer?: boolean }>) {
+export function InTerminal({ children }: RenderableProps<object>) {
   return (
     <details>
-      <summary>{isOnServer ? 'For the operator of the server' : 'If you use a terminal'}</summary>
+      <summary>If you use a terminal</summary>
       <div>{children}</div>
     </details>
   )
 }
 
-export function Advice({ text, isHint }: { readonly text: string; readonly isHint?: boolean }) {
-  const { plain, terminal } = splitAdvice(text, isHint)
-  return (
-    <>
-      <Message text={plain} />
-      {terminal && (
-        <InTerminal isOnServer={/\bsudo\b|on (this server|the sequencer)/.test(terminal)}>
-          <Message text={terminal} />
-        </InTerminal>
-      )}
-    </>
-  )
+interface ProblemProps {
+  readonly text: string | null | undefined
+  readonly terminalHint?: string | undefined
+  /** Repeats the request that failed. */
+  readonly retry?: () => void
 }
 
-/** `retry` repeats the request that failed. */
-export function Problem({ text, retry }: Readonly<{ text: string | null | undefined; retry?: () => void }>) {
+export function Problem({ text, terminalHint, retry }: ProblemProps) {
   if (!text) return null
   return (
     <div class="notice problem wide" role="alert">
-      <Advice text={sentenceText(text)} />
+      <Message text={sentenceText(text)} />
+      {terminalHint && (
+        <InTerminal>
+          <Message text={terminalHint} />
+        </InTerminal>
+      )}
       {retry && (
         <div class="buttons">
           <button type="button" onClick={retry}>
@@ -63,7 +59,7 @@ export function Warnings({ texts }: { readonly texts: readonly string[] }) {
     <>
       {texts.map(text => (
         <div key={text} class="notice">
-          <Advice text={text} />
+          <Message text={text} />
         </div>
       ))}
     </>

@@ -4,7 +4,7 @@ import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Copyable, Field } from '../controls/fields.tsx'
 import { Card, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { Advice, Badge, Empty, InTerminal, type Tone } from '../controls/states.tsx'
+import { Badge, Empty, InTerminal, Message, type Tone } from '../controls/states.tsx'
 import { msText, timeText } from '../format-text.ts'
 import { applicationText, machineState } from '../hosting/application-state.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
@@ -100,7 +100,7 @@ function Application({ name }: { readonly name: string }) {
                 <State state={machineState(machine, root)} />
               </td>
               <td class="number">{machine.rttMs !== null && msText(machine.rttMs)}</td>
-              <td class="breaks">{machine.why && <Advice text={machine.why} />}</td>
+              <td class="breaks">{machine.why && <Message text={machine.why} />}</td>
             </tr>
           ))}
         </Table>

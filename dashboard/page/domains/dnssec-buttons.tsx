@@ -4,7 +4,7 @@ import type { InputOf, ResultOf } from '../../server/operations/all-operations.t
 import { Field, type FormValues } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { Advice } from '../controls/states.tsx'
+import { Message } from '../controls/states.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
 import type { ListedDomain } from './domain-state.tsx'
 
@@ -106,9 +106,9 @@ function outcomesOf(outcomes: ResultOf<'dns.sign'>) {
   return outcomes.map(({ domain, hasFailed, lines }) => (
     <div key={domain} class={hasFailed ? 'notice breaks' : 'breaks'}>
       <b>{domain}</b> {hasFailed ? 'is not done.' : 'is updated.'}
-      {lines.map((line, i) => (
+      {lines.map(line => (
         <div key={line}>
-          <Advice text={line} isHint={hasFailed && i > 0} />
+          <Message text={line} />
         </div>
       ))}
     </div>

@@ -5,9 +5,8 @@ import { Field, Search } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Card, Heading, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { Empty } from '../controls/states.tsx'
+import { Empty, Message } from '../controls/states.tsx'
 import { countText } from '../format-text.ts'
-import { splitAdvice } from '../terminal-advice.ts'
 import { AllDnssec } from './dnssec-buttons.tsx'
 import {
   DelegationBadge,
@@ -102,7 +101,7 @@ function DomainTable({ domains }: ListProps) {
               <a href={domainLink(one.domain)}>
                 <b>{one.domain}</b>
               </a>{' '}
-              {one.problem !== undefined && <small>It {splitAdvice(one.problem).plain}</small>}
+              {one.problem !== undefined && <small><Message text={`It ${one.problem}`} /></small>}
             </td>
             <td>
               <DelegationBadge {...one} />

@@ -6,7 +6,7 @@ import { lineOf } from '../controls/command-line.ts'
 import { Copyable, submitting, valuesOf } from '../controls/fields.tsx'
 import { Card, Heading } from '../controls/layout.tsx'
 import { useOnChange } from '../controls/on-change.tsx'
-import { Advice, Badge, type Tone, Warnings } from '../controls/states.tsx'
+import { Badge, Message, type Tone, Warnings } from '../controls/states.tsx'
 import { countText, sentenceText } from '../format-text.ts'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { YesButton } from '../wallet/question.tsx'
@@ -165,7 +165,7 @@ function OutcomeLine({ outcome, listed, file, choices }: OutcomeProps) {
       {failure && <Lines tone="bad" texts={failure.message.split('\n', errorLinesShown)} />}
       {failure && (
         <div class="line soft">
-          <Advice text={failure.hint} isHint />
+          <Message text={failure.hint} />
         </div>
       )}
       <Lines tone="warning" texts={warnings} />
@@ -184,7 +184,7 @@ function Lines({ tone, texts }: { readonly tone: string; readonly texts: readonl
     <>
       {texts.map((text, i) => (
         <div key={i} class={`line ${tone}`}>
-          <Advice text={sentenceText(text)} />
+          <Message text={sentenceText(text)} />
         </div>
       ))}
     </>

@@ -96,7 +96,7 @@ export function Records({ domain, choice }: ZoneProps & { readonly choice?: Comp
         }
         tools={tools}
       >
-        <Problem text={exporting.problem} />
+        <Problem text={exporting.error?.message} />
         <Warnings texts={exportWarnings} />
         <Read of={list} what="records">
           {({ records, implied }) =>

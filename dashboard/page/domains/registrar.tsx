@@ -5,7 +5,7 @@ import { lineOf } from '../controls/command-line.ts'
 import { Copyable } from '../controls/fields.tsx'
 import { Card } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
-import { Advice, InTerminal, Warnings } from '../controls/states.tsx'
+import { InTerminal, Message, Warnings } from '../controls/states.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
 import { DnssecButtons, useIsAdministrator } from './dnssec-buttons.tsx'
 import { domainLink, type ListedDomain } from './domain-state.tsx'
@@ -121,7 +121,7 @@ function Signed(props: ListedDomain & { readonly signer: NonNullable<Entries['si
   const { by, hasLeft, ds = [] } = signer.facts
   const lines = signer.lines.map(line => (
     <div key={line} class="breaks">
-      <Advice text={line} isHint />
+      <Message text={line} />
     </div>
   ))
   if (by === 'file' || hasLeft) return <div class="notice stack">{lines}</div>

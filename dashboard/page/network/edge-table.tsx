@@ -2,9 +2,8 @@
 
 import type { EdgeOverview } from '../../overviews/edge-summaries.ts'
 import { Table } from '../controls/layout.tsx'
-import { Badge } from '../controls/states.tsx'
+import { Badge, Message } from '../controls/states.tsx'
 import { bytesText, durationText, rateText } from '../format-text.ts'
-import { splitAdvice } from '../terminal-advice.ts'
 import { checksOf, worstOf } from './edge-checks.ts'
 import type { Rates } from './request-rates.ts'
 
@@ -58,7 +57,7 @@ export function Health({ edge, edges }: Pick<EdgeTableProps, 'edges'> & { readon
   return (
     <>
       <Badge tone={worst.state === 'failed' ? 'bad' : 'warning'}>{edge.report ? worst.name : 'Down'}</Badge>{' '}
-      {splitAdvice(worst.what).plain}
+      <Message text={worst.what} />
     </>
   )
 }

@@ -6,7 +6,7 @@ import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Check, Copyable, Field, type FormValues } from '../controls/fields.tsx'
 import { Heading, Table } from '../controls/layout.tsx'
 import { OperationButton } from '../controls/operation-button.tsx'
-import { Advice, Badge, Warnings } from '../controls/states.tsx'
+import { Badge, Message, Warnings } from '../controls/states.tsx'
 import { agoText, dayText, sentenceText } from '../format-text.ts'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
 import { useVisitor } from '../wallet/visitor.tsx'
@@ -109,7 +109,7 @@ function Partnership({ partner }: { readonly partner: Partner }) {
               <td class="breaks">
                 {copy.name}{' '}
                 <small>
-                  {copy.reason === undefined ? copy.kind : <Advice text={sentenceText(copy.reason)} />}
+                  {copy.reason === undefined ? copy.kind : <Message text={sentenceText(copy.reason)} />}
                 </small>
               </td>
               <td>

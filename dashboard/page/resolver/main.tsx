@@ -2,8 +2,7 @@
 
 import { render } from 'preact'
 import { useEffect, useState } from 'preact/hooks'
-import { Problem } from '../controls/states.tsx'
-import { splitAdvice } from '../terminal-advice.ts'
+import { Message, Problem } from '../controls/states.tsx'
 import { useAnswer } from '../use-polling.tsx'
 import { Clients } from './clients.tsx'
 import { Family } from './family.tsx'
@@ -83,7 +82,7 @@ function Banner() {
   const text = route.kind === 'forwarder' && !isWeak ? 'Names are resolved by forwarders.' : route.text
   return (
     <section class="banner" aria-label="State">
-      <p class={isWeak ? 'bad breaks' : 'breaks'}>{splitAdvice(text).plain.replaceAll('`', '')}</p>
+      <p class={isWeak ? 'bad breaks' : 'breaks'}><Message text={text} /></p>
       {access.isAdmitted && (
         <>
           {logIn !== null && button('Validate again', '/login?minutes=0')}

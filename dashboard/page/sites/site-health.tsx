@@ -6,9 +6,8 @@ import type { HealthState, TargetHealth } from '../../../services/health/api/hea
 import { effectText, stateWords } from '../../../services/health/api/target-text.ts'
 import type { ResultOf } from '../../server/operations/all-operations.ts'
 import { Card, Table } from '../controls/layout.tsx'
-import { Advice, Badge, Problem, type Tone } from '../controls/states.tsx'
+import { Badge, Message, Problem, type Tone } from '../controls/states.tsx'
 import { agoText, sentenceText, timeText } from '../format-text.ts'
-import { splitAdvice } from '../terminal-advice.ts'
 import { type Reading, useOperation } from '../wallet/use-operation.tsx'
 import { hasBrowserWallet } from '../wallet/visitor.tsx'
 
@@ -91,7 +90,7 @@ function TargetRow(health: TargetHealth) {
         </span>
         {reason !== '' && (
           <div class="reason">
-            <Advice text={sentenceText(reason)} />
+            <Message text={sentenceText(reason)} />
           </div>
         )}
         {state === 'failing' && <small>{effectText(health)}</small>}
@@ -101,7 +100,7 @@ function TargetRow(health: TargetHealth) {
             {changes.map(change => (
               <small key={change.at}>
                 {timeText(change.at)}:{' '}
-                {[stateWords[change.state], splitAdvice(change.reason).plain].filter(Boolean).join(', ')}
+                <Message text={[stateWords[change.state], change.reason].filter(Boolean).join(', ')} />
               </small>
             ))}
           </details>

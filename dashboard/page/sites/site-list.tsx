@@ -7,10 +7,9 @@ import type { SitePage } from '../../overviews/site-pages.ts'
 import { Copyable, Search } from '../controls/fields.tsx'
 import { Icon } from '../controls/icon.tsx'
 import { Heading, Pager, SiteLink } from '../controls/layout.tsx'
-import { Empty, InTerminal, Loading, Problem } from '../controls/states.tsx'
+import { Empty, InTerminal, Loading, Message, Problem } from '../controls/states.tsx'
 import { agoText, countText, sentenceText, shortNumberText, timeText } from '../format-text.ts'
 import { useNetwork } from '../network/network-state.tsx'
-import { splitAdvice } from '../terminal-advice.ts'
 import { useAnswer, useRound } from '../use-polling.tsx'
 import { MemberKeyNotice } from '../wallet/sign-in.tsx'
 import { useOperation } from '../wallet/use-operation.tsx'
@@ -136,7 +135,7 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
 
 function Reason({ site }: { readonly site: ListedSite }) {
   const reason = useServing(site)?.reason
-  return reason ? <p class="reason">{splitAdvice(sentenceText(reason)).plain}</p> : null
+  return reason ? <p class="reason"><Message text={sentenceText(reason)} /></p> : null
 }
 
 function Requests({ statistics }: { readonly statistics: SiteStatistics | undefined }) {

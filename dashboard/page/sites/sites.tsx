@@ -6,7 +6,7 @@ import { Icon } from '../controls/icon.tsx'
 import { Card, Heading, SiteLink } from '../controls/layout.tsx'
 import { OnChange } from '../controls/on-change.tsx'
 import { type SiteAction, SiteRights } from '../controls/site-rights.tsx'
-import { Advice, Empty, Loading, Problem } from '../controls/states.tsx'
+import { Empty, Loading, Message, Problem } from '../controls/states.tsx'
 import { Services } from '../discovery/services.tsx'
 import { sentenceText } from '../format-text.ts'
 import { Objects } from '../functions/objects.tsx'
@@ -216,7 +216,7 @@ function FailureNotice({ site }: Pick<SiteProps, 'site'>) {
       role="status"
     >
       <div class="reason">
-        <Advice text={`${sentenceText(reason).replace(/\.$/, '')}. ${effects[state] ?? ''}`} />
+        <Message text={`${sentenceText(reason).replace(/\.$/, '')}. ${effects[state] ?? ''}`} />
       </div>
       <div class="buttons">
         {site.actions.includes('logs') && (

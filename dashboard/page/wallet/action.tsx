@@ -4,7 +4,8 @@ import { useEffect, useRef, useState } from 'preact/hooks'
 import type { ProgressEvent } from '../../../client/operations/progress.ts'
 import type { Question } from '../../../client/operations/question.ts'
 import type { InputOf, OperationName, ResultOf } from '../../server/operations/all-operations.ts'
-import { Advice, Problem, Warnings } from '../controls/states.tsx'
+import type { ActionError } from '../api.ts'
+import { Message, Problem, Warnings } from '../controls/states.tsx'
 import { type OpenQuestion, QuestionView } from './question.tsx'
 import { hasBrowserWallet, useVisitor } from './visitor.tsx'
 
@@ -22,7 +23,7 @@ export function useAction() {
   const [steps, setSteps] = useState<readonly ProgressEvent[]>([])
   const [warnings, setWarnings] = useState<readonly string[]>([])
   const [question, setQuestion] = useState<OpenQuestion>()
-  const [problem, setProblem] = useState('')
+  const [error, setError] = useState<ActionError>()
   const warned = useRef<string[]>([])
   const open = useRef<OpenQuestion>(undefined)
   // A question that nobody sees any more is answered with no. Anything that was confirmed goes on.
@@ -49,15 +50,15 @@ export function useAction() {
     setRunning(true)
     setSteps([])
     setWarnings([])
-    setProblem('')
+    setError(undefined)
     try {
       return await act<Result>(name, fields, {
         ask,
         onProgress: event => setSteps(before => [...before.filter(({ step }) => step !== event.step), event]),
         onWarning,
       })
-    } catch (error) {
-      setProblem((error as Error).message)
+    } catch (thrown) {
+      setError(thrown as ActionError)
       return undefined
     } finally {
       setRunning(false)
@@ -67,13 +68,13 @@ export function useAction() {
   const perform: Perform = (name, input) => run('operation', { name, input })
   /** Whether the last action issued a warning. Updated synchronously, unlike `warnings`. */
   const hasWarned = (): boolean => warned.current.length > 0
-  return { isRunning, steps, warnings, question, problem, run, perform, hasWarned }
+  return { isRunning, steps, warnings, question, error, run, perform, hasWarned }
 }
 
 const marks = { running: '', done: '✓', failed: '✕' } as const
 
 export function ActionSteps({ action }: { readonly action: ActionState }) {
-  const { isRunning, steps, warnings, question, problem } = action
+  const { isRunning, steps, warnings, question, error } = action
   const ordered = [...steps].sort((a, b) => a.step - b.step)
   const isWaiting = isRunning && question === undefined
   return (
@@ -85,7 +86,7 @@ export function ActionSteps({ action }: { readonly action: ActionState }) {
               <span role="img" aria-label={state}>
                 {marks[state]}
               </span>{' '}
-              <Advice text={title} />
+              <Message text={title} />
               {state === 'running' && share !== undefined && ` (${Math.round(100 * share)} %)`}
             </li>
           ))}
@@ -95,7 +96,7 @@ export function ActionSteps({ action }: { readonly action: ActionState }) {
       {isWaiting && hasBrowserWallet() && <p class="soft">Confirm the requests of your wallet.</p>}
       <Warnings texts={warnings} />
       {question && <QuestionView question={question} />}
-      <Problem text={problem} />
+      <Problem text={error?.message} terminalHint={error?.terminalHint} />
     </div>
   )
 }

@@ -1,7 +1,7 @@
 // Draws the question of a running operation, and the button that agrees.
 
 import type { CostQuestion, Question } from '../../../client/operations/question.ts'
-import { Advice } from '../controls/states.tsx'
+import { Message } from '../controls/states.tsx'
 import { accountText } from '../format-text.ts'
 
 export interface OpenQuestion {
@@ -19,7 +19,7 @@ export function QuestionView({ question: { asked, warnings } }: { readonly quest
     <div class={weakens(asked) ? 'stack question notice problem' : 'stack question'}>
       {paragraphs.map(text => (
         <div key={text}>
-          <Advice text={text} />
+          <Message text={text} />
         </div>
       ))}
       {asked.kind === 'cost' ? <Cost {...asked} /> : <b>{asked.text}</b>}

@@ -1,5 +1,6 @@
 // Runs an action of the server: reads its events, and answers its questions and its requests for signatures.
 
+import { isStandardMeaning, withoutTerminalHint } from '../../../base/fault.ts'
 import type { ProgressEvent } from '../../../client/operations/progress.ts'
 import type { Question } from '../../../client/operations/question.ts'
 import {
@@ -9,8 +10,7 @@ import {
   type WalletRequest,
 } from '../../overviews/action-events.ts'
 import { signDigest } from '../../overviews/key-signatures.ts'
-import { posting, request, send } from '../api.ts'
-import { errorText } from '../terminal-advice.ts'
+import { type ActionError, posting, request, send } from '../api.ts'
 import { type BrowserWallet, walletError } from './browser-wallets.ts'
 import { readSession } from './session.ts'
 
@@ -57,8 +57,7 @@ export async function runAction<Result>(
           .then(outcome => send('/wallet', { id: event.wallet.id, ...outcome }))
           .catch(() => {})
       else if ('result' in event) return event.result as Result
-      else if ('error' in event)
-        throw Object.assign(new Error(errorText(event.error)), { code: event.error.code })
+      else if ('error' in event) throw errorOf(event)
     }
     throw new Error(
       'The connection ended before the result.\nIf this was a change, check whether it took effect.',
@@ -69,6 +68,13 @@ export async function runAction<Result>(
   const ended: Promise<unknown> = result.catch(() => {}).then(() => running.delete(ended))
   running.add(ended)
   return result
+}
+
+/** Omits the standard meaning of a code. Any other one may say what has changed despite the error. */
+function errorOf({ error }: Extract<ActionEvent, { error: object }>): ActionError {
+  const { code, what, meaning, hint, terminalHint = '' } = error
+  const lines = [what, !isStandardMeaning(meaning) && meaning, withoutTerminalHint({ hint, terminalHint })]
+  return Object.assign(new Error(lines.filter(Boolean).join('\n')), { code, terminalHint })
 }
 
 async function* linesOf(body: ReadableStream<Uint8Array>): AsyncGenerator<string> {
