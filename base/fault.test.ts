@@ -15,5 +15,6 @@ test('unlessFault hides a Fault, but neither a bug nor a Fault with another code
 test('the hint ends with the advice for a terminal, which the dashboard can separate', () => {
   const fault = new Fault('publish/broken', 'it fails', { hint: 'Fix it.', terminalHint: 'Or add --force.' })
   assert.deepEqual([fault.lines()[2], withoutTerminalHint(fault)], ['Fix it. Or add --force.', 'Fix it.'])
+  assert.equal(new Fault(fault.code, 'a copy', fault).hint, fault.hint)
   assert.equal(withoutTerminalHint(new Fault('publish/broken', 'it fails', { hint: 'Fix it.' })), 'Fix it.')
 })

@@ -242,7 +242,10 @@ const responseTexts: Partial<Record<FaultCode, readonly [meaning: string | undef
   'wallet/locked': [undefined, 'Enter the correct passphrase, or use another wallet.'],
   'wallet/refused': [undefined, 'Try again, and confirm the costs.'],
   'wallet/empty': [undefined, 'Send it the amount named above, then try again.'],
-  'wallet/replaced': [undefined, 'Check the recent transactions of the account. If this one is missing, try again.'],
+  'wallet/replaced': [
+    undefined,
+    'Check the recent transactions of the account. If this one is missing, try again.',
+  ],
   'dns/conflict': [undefined, 'Review the records, and try again.'],
   'dns/drops-mail': [undefined, 'Keep its MX records, or confirm their removal.'],
   'dns/bogus': [undefined, 'Use its keys, or remove its DS record at the registrar and wait a day.'],
@@ -285,7 +288,8 @@ export class Fault extends Error {
     this.meaning = printableLines(options.meaning ?? faultCodes[code][0])
     this.terminalHint = printableLines(options.terminalHint ?? '')
     const hint = printableLines(options.hint ?? faultCodes[code][1])
-    this.hint = [hint, this.terminalHint].filter(Boolean).join(' ')
+    // The options may be another Fault, whose hint is complete.
+    this.hint = hint.endsWith(this.terminalHint) ? hint : `${hint} ${this.terminalHint}`
   }
 
   /** Returns the three lines of an error message. */

@@ -18,7 +18,7 @@ export interface Advice {
 export const uncheckedMail: Advice = {
   meaning: 'It is unknown whether the domain would lose its mail, so nothing was changed.',
   hint: 'Try again when the edges answer.',
-terminalHint: 'Or use --drop-mx to continue without this check.',
+  terminalHint: 'Or use --drop-mx to continue without this check.',
 }
 
 /** A file that cannot be read has no `sets`, and would pass every check. Fault content/missing. */

@@ -207,7 +207,7 @@ export async function storeImport(
     if (served.sets.some(isOwnSet) && !sets.some(isOwnSet))
       throw new Fault('input/invalid', `the import has no records, so ${domain} would lose all of its own`, {
         hint: 'Check that the export is complete.',
-terminalHint: 'With --drop-mx, the zone becomes empty.',
+        terminalHint: 'With --drop-mx, the zone becomes empty.',
       })
     requireOwnMail(domain, bound)
   }

@@ -65,7 +65,7 @@ export async function requireMailMoved(claimed: Claimed, chain: OpenChain, netwo
   if (dependsOnEdges(parent))
     requireMailKept(domain, sets, [], {
       hint: 'Change the name servers at the registrar first.',
-terminalHint: 'Or use --drop-mx if the domain needs no mail.',
+      terminalHint: 'Or use --drop-mx if the domain needs no mail.',
     })
 }
 

@@ -134,7 +134,7 @@ export function requireOwnMail(domain: string, records: readonly ProviderRecord[
     {
       meaning: 'Mail would no longer arrive after the name servers change, so nothing was changed.',
       hint: 'Move the mail to another service and export the zone again.',
-terminalHint: 'Or use --drop-mx to import it as it is.',
+      terminalHint: 'Or use --drop-mx to import it as it is.',
     },
   )
 }

@@ -55,7 +55,7 @@ export function outageOf(
     {
       meaning: `Its release would take all domains and the sites below ${suffix} offline. Nothing was changed.`,
       hint: `First move it to another provider, and delegate ${suffix} there.`,
-terminalHint: '--force releases it anyway.',
+      terminalHint: '--force releases it anyway.',
     },
   )
 }

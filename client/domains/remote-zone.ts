@@ -332,7 +332,7 @@ export class RemoteZone {
       throw new Fault('net/unreachable', what, {
         meaning: 'The other edges lack some of them, so the zone would be incomplete.',
         hint: 'Try again.',
-terminalHint: '`inxt status` shows whether that edge runs.',
+        terminalHint: '`inxt status` shows whether that edge runs.',
       })
     }
   }
@@ -562,7 +562,7 @@ const tooFew = (what: string): Fault =>
   new Fault('publish/too-few-copies', what, {
     meaning: 'Nothing was changed.',
     hint: 'Start the missing edges, or remove them from the network.',
-terminalHint: '--copies 1 continues without them.',
+    terminalHint: '--copies 1 continues without them.',
   })
 
 async function readFailure(edges: readonly EdgeEndpoint[], failures: readonly Fault[]): Promise<Fault> {

@@ -110,7 +110,7 @@ export async function keepFileInLog(
     {
       meaning: 'These edges would serve the domain without its records, so the chain was not changed.',
       hint: 'Try again when they are up to date.',
-terminalHint: '`inxt status` shows their versions.',
+      terminalHint: '`inxt status` shows their versions.',
     },
   )
 }

@@ -30,7 +30,7 @@ export async function requireOtherCopies(
     throw new OnlyCopyFault('net/unreachable', silence, {
       meaning: 'It may have the only copy of a site, a secret or a value, so it stays in the network.',
       hint: 'Start the edge, and try again.',
-terminalHint: '--discard-copies discards such copies.',
+      terminalHint: '--discard-copies discards such copies.',
     })
   }
   const others = edges.filter(edge => edge.peerKey !== peerKey)

@@ -101,7 +101,11 @@ function DomainTable({ domains }: ListProps) {
               <a href={domainLink(one.domain)}>
                 <b>{one.domain}</b>
               </a>{' '}
-              {one.problem !== undefined && <small><Message text={`It ${one.problem}`} /></small>}
+              {one.problem !== undefined && (
+                <small>
+                  <Message text={`It ${one.problem}`} />
+                </small>
+              )}
             </td>
             <td>
               <DelegationBadge {...one} />

@@ -82,7 +82,9 @@ function Banner() {
   const text = route.kind === 'forwarder' && !isWeak ? 'Names are resolved by forwarders.' : route.text
   return (
     <section class="banner" aria-label="State">
-      <p class={isWeak ? 'bad breaks' : 'breaks'}><Message text={text} /></p>
+      <p class={isWeak ? 'bad breaks' : 'breaks'}>
+        <Message text={text} />
+      </p>
       {access.isAdmitted && (
         <>
           {logIn !== null && button('Validate again', '/login?minutes=0')}

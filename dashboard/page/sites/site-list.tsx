@@ -135,7 +135,11 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
 
 function Reason({ site }: { readonly site: ListedSite }) {
   const reason = useServing(site)?.reason
-  return reason ? <p class="reason"><Message text={sentenceText(reason)} /></p> : null
+  return reason ? (
+    <p class="reason">
+      <Message text={sentenceText(reason)} />
+    </p>
+  ) : null
 }
 
 function Requests({ statistics }: { readonly statistics: SiteStatistics | undefined }) {

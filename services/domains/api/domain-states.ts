@@ -14,7 +14,10 @@ const domainState = v.object({
     v.picklist(['edges', 'elsewhere', 'undelegated', 'unclear']),
     'Where the parent zone sends resolvers. `unclear` also stands for a domain that was not looked up yet.',
   ),
-  isLost: about(v.optional(v.boolean()), 'Whether an added domain was delegated to the edges, and no longer is.'),
+  isLost: about(
+    v.optional(v.boolean()),
+    'Whether an added domain was delegated to the edges, and no longer is.',
+  ),
   dnssec: about(
     v.picklist(['unsigned', 'secure', 'island', 'bogus', 'unclear']),
     'An `island` is signed without a DS record. In a `bogus` zone, no DS record matches a key at the edges.',
