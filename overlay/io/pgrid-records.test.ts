@@ -63,6 +63,16 @@ describe('records in the P-Grid', () => {
     assert.deepEqual(await after(nodes[5]!.get('holder/y')), [])
   })
 
+  test('a peer outside the partition finds a second record without delay', async () => {
+    const { trie, nodes, after } = village(6, 1)
+    const responsible = trie.responsibleFor(hashedGridKey('holder/x')).map(({ index }) => nodes[index]!)
+    const outsider = nodes.find(node => !responsible.includes(node))!
+    await after(outsider.publish('holder/x', utf8('one'), 60_000))
+    assert.deepEqual(valuesOf(await after(outsider.get('holder/x'))), ['one'])
+    await after(responsible[0]!.publish('holder/x', utf8('two'), 60_000))
+    assert.deepEqual(valuesOf(await after(outsider.get('holder/x'))), ['two', 'one'])
+  })
+
   test('a peer does not send a record for which others would ban it', async () => {
     const { nodes, after, advance } = village(12, 1)
     assert.equal(await after(nodes[0]!.publish('holder/invalid', utf8('one'), 60_000)), 0)

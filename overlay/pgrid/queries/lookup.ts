@@ -21,6 +21,8 @@ type LookupTask = Pick<LookupRequest, 'key' | 'budget' | 'isFinal' | 'isViaRepli
   bits: GridKey
   endsAt: number
   answersWanted: number
+  /** Whether another peer asks. */
+  isForwarded: boolean
 }
 type Result = { outcome: Outcome; records: readonly SignedRecord[]; hops: number }
 type Finish = (result: Result, now: number) => QueryEffect[]
@@ -50,7 +52,7 @@ export class Lookups {
       isFinal: false,
       isViaReplica: false,
     }
-    return this.#lookup({ ...question, answersWanted: 2 }, finish, now)
+    return this.#lookup({ ...question, answersWanted: 2, isForwarded: false }, finish, now)
   }
 
   receive(request: LookupRequest, from: PeerId, now: number): QueryEffect[] {
@@ -65,8 +67,9 @@ export class Lookups {
     if (!view.isPlaced() || (commonBits(path, bits) < request.matched && !covers(path, bits)))
       return finish({ outcome: 'misrouted', records: [], hops: 0 }, now)
     const endsAt = now + Math.min(request.waitMs, tuning.lookupMs)
+    const budget = Math.min(request.budget, tuning.budget)
     return this.#lookup(
-      { ...request, bits, endsAt, budget: Math.min(request.budget, tuning.budget), answersWanted: 1 },
+      { ...request, bits, endsAt, budget, answersWanted: 1, isForwarded: true },
       finish,
       now,
     )
@@ -88,7 +91,9 @@ export class Lookups {
     const isPair = route.candidates.slice(0, 2).filter(({ path }) => covers(path, bits)).length === 2
     const width = isPair && (!isResponsible || answersWanted > 1) ? 2 : 1
     const found = (result: Result, at: number): QueryEffect[] => {
-      if (!isResponsible && result.outcome === 'ok') this.#cache.addForwarded(key, result.records, at)
+      // A peer repeats its own look-up to see a change, such as a further holder of an upload.
+      if (question.isForwarded && !isResponsible && result.outcome === 'ok')
+        this.#cache.addForwarded(key, result.records, at)
       return finish(result, at)
     }
     const query = new Search({ ...question, ...route, isFinal: isResponsible }, width, found)
