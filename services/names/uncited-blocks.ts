@@ -1,8 +1,8 @@
 // Lets an attester confirm a few blocks for a changed name, although its own lookup still finds the earlier record.
 //
-// An edge that is behind can be a replica of the name. It hands out the earlier record, also as copies of a popular key,
-// until it has accepted the new one. Attesters that insisted on finding the new record would wait for that edge, and the
-// edge for them.
+// An edge that is behind can be a replica of the name. It hands out the earlier record, also as copies of a popular
+// key, until it has accepted the new one. Attesters that insisted on finding the new record would wait for that edge,
+// and the edge for them.
 
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../base/cache-bound.ts'

@@ -70,7 +70,7 @@ export const holder: Experiment = {
   },
 }
 
-/** The neighbour takes the uploads, and counts their copies. In another partition, it would cache the count for 10 s. */
+/** The neighbour takes the uploads and counts their copies. In another partition, it would cache that for 10 s. */
 const keepsHolderRecords = ({ status }: EdgeView): boolean =>
   status !== undefined && covers(status.grid.path, gridKeyOf('holder/'))
 
