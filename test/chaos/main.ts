@@ -1,5 +1,4 @@
-// `npm run test:long -- chaos`: faults in an open network (docs/internals/chaos.md). The exit code is 1 if a visitor
-// notices one.
+// `npm run test:long -- chaos`: faults in an open network. The exit code is 1 if a visitor notices one.
 //
 //   [--minutes N] [--seed N] [--edges N] [--readers N] [--size SHARE]   edges die, freeze, lie and lose blocks
 //   --operators [--minutes N] [--seed N] [--only PATTERN] [--keep-going]   operators are careless

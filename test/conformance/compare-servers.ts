@@ -1,8 +1,7 @@
 // Compares our responses with those of NSD, Knot, BIND and PowerDNS to the same queries for the same zone files.
 //
 // Each response becomes lines that do not depend on order or compression. If ours differs, one of the rules in
-// `differences` must explain it, or the comparison fails. docs/internals/conformance.md is written from the rules
-// and their counts.
+// `differences` must explain it, or the comparison fails.
 
 import { join } from 'node:path'
 import { fromHex, toHex } from '../../base/bytes.ts'
@@ -174,7 +173,7 @@ function only(parts: readonly Part[], part: Part): boolean {
   return parts.length === 1 && parts[0] === part
 }
 
-export const differences: readonly Difference[] = [
+const differences: readonly Difference[] = [
   {
     why:
       'For NS queries, the others add the addresses of the name servers, which RFC 1035 §3.3.11 allows. ' +
@@ -236,35 +235,21 @@ export const differences: readonly Difference[] = [
   },
 ]
 
-export interface Comparison {
-  readonly alike: number
-  /** Number of responses that each reason in `differences` explains. */
-  readonly explained: ReadonlyMap<string, number>
-  readonly unexplained: readonly string[]
-}
-
-export function compare(
+/** Describes each response of `peer` that differs from ours without a reason in `differences`. */
+export function unexplainedDifferences(
   peer: string,
   ours: readonly NormalizedResponse[],
   theirs: readonly NormalizedResponse[],
-): Comparison {
-  const explained = new Map<string, number>()
-  const unexplained: string[] = []
-  let alike = 0
-  for (const [i, requested] of questions.entries()) {
+): readonly string[] {
+  return questions.flatMap((requested, i) => {
     const [mine, other] = [ours[i]!, theirs[i]!]
     const parts = differing(mine, other)
-    if (parts.length === 0) {
-      alike++
-      continue
-    }
-    const reason = differences.find(
+    if (parts.length === 0) return []
+    const isExplained = differences.some(
       ({ peers, holds }) => peers.includes(peer) && holds(requested, parts, mine, other),
     )
-    if (reason !== undefined) explained.set(reason.why, (explained.get(reason.why) ?? 0) + 1)
-    else unexplained.push(differenceText(peer, requested, parts, mine, other))
-  }
-  return { alike, explained, unexplained }
+    return isExplained ? [] : [differenceText(peer, requested, parts, mine, other)]
+  })
 }
 
 function differenceText(

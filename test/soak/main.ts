@@ -1,6 +1,16 @@
 // `npm run test:long -- soak [--servers N] [--minutes N] [--seed N] [--only PATTERN] [--sites N] [--names N]
-// [--each] [--application] [--partner] [--small] [--keep-going]`: a team uses a private network while faults strike it
-// (docs/internals/soak.md). The exit code is 1 after a violation.
+// [--each] [--application] [--partner] [--small] [--keep-going]`: a team uses a private network while faults strike it.
+// The exit code is 1 after a violation of rules.ts.
+//
+//   --only PATTERN   only these faults; with `--each --minutes 0`, each of them once
+//   --sites N        sites with functions, values and a database
+//   --names N        further names, with two publications each
+//   --application    also an application with a volume
+//   --partner        also a second team that keeps copies
+//   --small          512 MiB of memory and a disk of 2 GiB; fills each limit at the end
+//   --keep-going     go on after a failed visitor or a wrong error
+//
+// A change is confirmed when two edges have it, so only one disk is lost or rolled back between two checks.
 
 import { randomInt } from 'node:crypto'
 import { parseArgs } from 'node:util'

@@ -3,6 +3,8 @@
 // A command that succeeds makes its value the only possible one. A refused command changes nothing. If a command ends
 // without a clear answer, it may take effect at any time until a later one succeeds, and cannot be undone afterwards.
 
+import { type RuleTexts, soakRules } from './rules.ts'
+
 export type Result = 'confirmed' | 'refused' | 'unknown'
 
 /** The value of a fact that was never set, or was removed. */
@@ -68,10 +70,9 @@ export class Fact {
   }
 }
 
-/** A rule of the soak test is broken. */
+/** A broken rule, of the soak test unless `rules` has those of another test. */
 export class Violation extends Error {
-  /** `rule` is its number in docs/internals/soak.md. */
-  constructor(rule: number, what: string) {
-    super(`rule ${rule}: ${what}`)
+  constructor(rule: number, what: string, rules: RuleTexts = soakRules) {
+    super(`rule ${rule}: ${what}\nRule ${rule} requires: ${rules[rule]}`)
   }
 }

@@ -1,4 +1,4 @@
-// The durations of publications before and during faults, and the limit of rule 4 (docs/internals/chaos.md).
+// The durations of publications before and during faults, and the limit of rule 4 (rules.ts).
 
 import { chainSettings } from '../../../config/chain-settings.ts'
 import { deploymentPresets } from '../../../registry-contract/deployment/parameters.ts'

@@ -1,4 +1,4 @@
-// The visitors, publishers and careless operators of one run, and its four rules (docs/internals/chaos.md).
+// The visitors, publishers and careless operators of one run, and its four rules.
 
 import { delay } from '../../../base/io/clock.ts'
 import { integerBelow, type Random, sample, seededRandom } from '../../../base/random.ts'
@@ -12,6 +12,17 @@ import { Durations, type PublicationKind } from './durations.ts'
 import { beginsWithRestart, failsOnlyApi, faults, operatorsWith, type Repair } from './faults.ts'
 import { fileSizes, type Publisher, type Site } from './publisher.ts'
 import { visitAt, visitThrough } from './visit.ts'
+
+const ruleTexts = {
+  1: 'Except in the first minute of a fault, every address in DNS serves the confirmed version and the API.',
+  2: 'Every `inxt publish` succeeds.',
+  3: 'Soon after its repair, an edge serves every site, and another edge names it for that site.',
+  4: 'No publication takes more than three times its normal time.',
+}
+
+function violation(rule: keyof typeof ruleTexts, what: string): Violation {
+  return new Violation(rule, what, ruleTexts)
+}
 
 /** Time after the start of a fault in which reads may fail. */
 const graceMs = 60_000
@@ -65,14 +76,14 @@ export class Rules {
     const failure = await publisher.publish(site, [apiRule(this.#network.bed)])
     const what = `version ${site.attempted} of ${site.name}`
     if (failure !== undefined)
-      return this.#observer.report(new Violation(2, `${what} was not published:\n${failure}`))
+      return this.#observer.report(violation(2, `${what} was not published:\n${failure}`))
     this.counts.publications++
     const ms = performance.now() - startedAt
     const text = `${what} in ${seconds(ms)} (${site.slowSteps!.join('; ')})`
     this.#observer.log(`published ${text}`)
     const limitMs = this.durations.add(kind, ms, this.counts.faults > 0)
     if (ms > limitMs)
-      this.#observer.report(new Violation(4, `published ${text}, instead of at most ${seconds(limitMs)}`))
+      this.#observer.report(violation(4, `published ${text}, instead of at most ${seconds(limitMs)}`))
   }
 
   /** Gives each fault to other operators, repairs all, and waits for the return of their edges. */
@@ -137,7 +148,7 @@ export class Rules {
       }
       this.#observer.log(`${address} is back after ${this.#measureReturn(repairedAt)}`)
     } catch (error) {
-      this.#observer.report(new Violation(3, (error as Error).message))
+      this.#observer.report(violation(3, (error as Error).message))
     }
   }
 
@@ -157,7 +168,7 @@ export class Rules {
       return
     }
     const when = this.counts.faults === 0 ? 'before any fault' : `${seconds(sinceMs)} after the last fault`
-    this.#observer.report(new Violation(1, `${site.name}, ${when}: ${failures.join('; ')}`))
+    this.#observer.report(violation(1, `${site.name}, ${when}: ${failures.join('; ')}`))
   }
 
   #published(): Site[] {

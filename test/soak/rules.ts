@@ -1,0 +1,43 @@
+// What the soak test requires of a network. A violation prints its rule, and the code that throws it has the details.
+
+/** Rules by their number. */
+export type RuleTexts = Readonly<Record<number, string>>
+
+export const soakRules: RuleTexts = {
+  1: 'After the faults, every edge serves all that was confirmed, and nothing that was refused or replaced.',
+  2: 'A visitor fails only while no edge that has the site can serve.',
+  3: 'Every command ends in time. It succeeds, or a recent fault explains its error code.',
+  4: 'The memory, descriptors, disk space and CPU time of an edge stay within their bounds.',
+  5: 'Removing a member or revoking a key changes nothing that edges serve, except its previews.',
+  6: 'A key can do only what its rights allow, and changes nothing after its removal or revocation.',
+  7: '`doctor` passes after each check. During a fault, it agrees with a visitor and a publication.',
+  8: 'The hints of `doctor` repair a new address, and the loss of one of two servers.',
+  9: 'The webhook gets a message about a dead edge, and no duplicate.',
+  10: 'An edge with damaged files serves what was confirmed, or fails. It reports them, and can be repaired.',
+  11: 'A confirmed rule of a site applies at once, and no edge serves a protected page without its password.',
+  12: 'The id on an error page finds its line in the request log, or the result says what is missing.',
+  13: 'A removed server gets no new secret, and `inxt network replace-keys` ends the use of its TLS key.',
+  14: "The history shows a confirmed deletion without the object's key, or says that entries may be missing.",
+  15: 'A publication applies its migrations, and nothing repeats them after a restore.',
+  16: 'A change that breaks a page fails and names the cause, while every edge serves what it did before.',
+  17: 'The state of each origin and checked record is true. A failure and its end each send one message.',
+  18: 'The statistics of a zone count the latest queries, and never more than were sent.',
+  19: 'After a power cut, edges serve their saved responses, but no purged, invalidated or cut one.',
+  20: 'A partner has the confirmed records and public static versions, and stands in only for a dead owner.',
+  21: 'An origin gets each one-time link and each action behind GET only from a visitor, and only once.',
+  22: 'An edge that has passed on 301, 403, 404 or 410 for a document never serves its old copy again.',
+  25: 'Every address of `a.ns` and `b.ns` answers for every zone.',
+  26: 'Every administrator can sign each zone, whoever added it, and its DS record stays the same.',
+  27: 'Any administrator can bring a released domain back, with its records and its history.',
+  28: 'An edge reports a read-only disk, and its values, rows and objects stay readable.',
+  29: 'A jump of all clocks is reported, and deletes no restore point.',
+  30: 'A cut or damaged copy is refused with its cause, and replaces nothing.',
+  31: 'An edge that restarts with a mistyped setting serves, and reports the error.',
+  32: 'While one of three or more edges is dead, changes of zones and devices succeed at the first attempt.',
+  34: 'The partner keeps a confirmed backup, and the recovery key changes only with `--replace`.',
+  35: 'A restore from the partner has the changes confirmed a minute earlier, and names what is missing.',
+  36: 'A signed zone stays valid during a restore from the partner, and its secondary keeps following it.',
+  37: 'A burned server that comes back answers no query, stops, and says why.',
+  38: 'While edges delete unreferenced blocks, no kept version, preview or object loses one.',
+  39: 'A small edge that is filled to its limits starts again, can be backed up, and serves all that it has.',
+}
