@@ -70,7 +70,7 @@ const linkBytes = 400
 
 /**
  * `decodeNode` with a cache of directories and of the inner nodes of files. Nearly every request passes one, and
- * decoding takes six times as long as the rest of a path lookup (docs/internals/http.md).
+ * decoding takes six times as long as the rest of a path lookup.
  */
 export function createDecoder(options: { bytesMax: number }): Decoder {
   const cache = createSieve<{ readonly node: Node; readonly bytes: Uint8Array }>({
