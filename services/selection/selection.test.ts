@@ -1,4 +1,4 @@
-// What clients get in each case of the table in docs/internals/selection.md, and the explanation of an answer.
+// What clients get in usual and unusual situations, and the explanation of an answer.
 
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
