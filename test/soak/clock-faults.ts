@@ -1,4 +1,4 @@
-// The clocks of one server or of all jump. Rule 29: restore points and values stay, and signatures remain valid.
+// The clocks of one server or of all jump. Rule 29: restore points stay, and signatures remain valid.
 
 import type { FaultCode } from '../../base/fault.ts'
 import { dig } from '../e2e/tools.ts'
@@ -59,28 +59,16 @@ export const clockFaults: Steps = {
       const lost = before.find(({ id }) => !points.some(point => point.id === id))
       if (lost !== undefined) throw new Violation(29, `the restore point ${lost.id} of ${site.name} is lost`)
     }
-    const key = `expiring-${Date.now()}`
-    const { address } = soak.pick(soak.network.edges)!
-    await until(
-      'a value with an expiry is stored',
-      noticedMs,
-      async () => (await soak.team.storeExpiring(address, site, key)) || undefined,
-    )
-    const list = () => soak.as<{ keys: { key: string }[] }>(soak.actorFor(site), `kv list ${site.name}`)
     const daysWithRestart = soak.pick(jumpsInDays)
     for (const days of jumpsInDays) {
       const end = await jump(soak, days, days === daysWithRestart)
       if (days === 365) await soak.messages.requireReported('jump', ...soak.network.edges)
       const { result, json } = await db<{ points: typeof before }>(soak, site, 'restore')
       if (result === 'confirmed') requireKept(json.points)
-      // A read makes the store look at the expiry.
-      await list()
       await end()
     }
-    await startAhead(soak, list)
+    await startAhead(soak, () => db(soak, site, 'restore'))
     await soak.check('some')
-    if (!(await soak.insist(list)).keys.some(one => one.key === key))
-      throw new Violation(29, `the value ${key} of ${site.name} is lost before its expiry`)
     return requireKept(await pointsOf(soak, site))
   }),
 }

@@ -51,7 +51,6 @@ const program = `export default {
       if (found instanceof Error) return new Response(found.message, { status: 500 })
       return new Response(found ?? '${absent}')
     }
-    if (kind === 'expiring') await env.KV.put(name, name, { expirationTtl: 3600 })
     if (kind === 'session') {
       const { keys } = await env.KV.list()
       const isShared = keys.some(key => key.name.includes(':')) || (await env.KV.get('SESSIONS:' + name)) !== null
@@ -216,11 +215,6 @@ export class Team {
       const page = await this.#browser.load(address, hostOf(site), `/state?${kind}=${name}`)
       return page.status === 200 ? `${page.body}` : pageText(page)
     })
-  }
-
-  /** Lets the site's function store a value for an hour. Returns whether it did. */
-  async storeExpiring(address: string, site: Site, key: string): Promise<boolean> {
-    return `${(await this.#browser.load(address, hostOf(site), `/state?expiring=${key}`)).body}` === key
   }
 
   record(domain: Domain | Zone, label: string): Fact {

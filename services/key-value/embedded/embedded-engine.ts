@@ -1,8 +1,6 @@
 // The engine of a store whose edges have no Valkey or Redis: its values are in the memory of the leader's process.
 
 import type { Duplex } from 'node:stream'
-import { type ClockHistory, postponed } from '../../../base/clock-history.ts'
-import { clockToleranceMs } from '../../../overlay/health/clock-vote.ts'
 import { onlyInternal } from '../internal-stores.ts'
 import { readLimitOf, sizeOnly } from '../large-values.ts'
 import type { Engine } from '../leader/engine.ts'
@@ -17,7 +15,6 @@ import { inParts, readRecords, recordOf, type Value } from './value-records.ts'
 export interface EmbeddedEngineOptions extends EmbeddedOptions {
   readonly space: string
   readonly account: StoreAccount
-  readonly clockHistory?: ClockHistory
 }
 
 /** Expired keys that nobody reads are removed at most this often. */
@@ -82,9 +79,6 @@ export class EmbeddedEngine implements Engine {
   readonly #undo = new Map<string, Value | undefined>()
   /** Keys in byte order. Built on demand; may include deleted keys. */
   #sorted: string[] | undefined
-  /** Values that expired in a gap of the clock. They are not swept, and take none of the store's room. */
-  readonly #hidden = new Set<Value>()
-  #countedGaps = ''
   #bytes = 0
   #sweptAt = 0
   #last: Promise<unknown> = Promise.resolve()
@@ -92,14 +86,18 @@ export class EmbeddedEngine implements Engine {
   private constructor(options: EmbeddedEngineOptions, values: Map<string, Value>) {
     this.#options = options
     this.#values = values
-    this.#recount()
+    for (const [key, value] of values) this.#bytes += bytesOf(key, value)
+    options.account.setUsed(this.#bytes)
     const inOneStep = this.#inOneStep.bind(this)
     this.connect = embeddedServer(options, { values: this, site: options.space, inOneStep })
   }
 
   /** Fault bytes/malformed. */
   static async open(options: EmbeddedEngineOptions, content: Iterable<Uint8Array>): Promise<EmbeddedEngine> {
-    return new EmbeddedEngine(options, await readRecords(content))
+    const engine = new EmbeddedEngine(options, await readRecords(content))
+    // Release 0.7.0 kept expired values beyond the store's limit.
+    await engine.#inOneStep(async () => engine.#sweep())
+    return engine
   }
 
   run(request: KeyRequest): Promise<KeyResult> {
@@ -112,7 +110,7 @@ export class EmbeddedEngine implements Engine {
 
   snapshot(): ReturnType<Engine['snapshot']> {
     return this.#inOneStep(async () => {
-      this.#sweep(this.#options.clockHistory?.sweepDate())
+      this.#sweep()
       const records = Array.from(this.#values, ([key, value]) => recordOf(key, value))
       return { changes: this.#takeChanges(), parts: inParts(records) }
     })
@@ -125,17 +123,12 @@ export class EmbeddedEngine implements Engine {
   }
 
   async change(_site: string, key: string, next: Change): Promise<void> {
-    const current = this.#find(key)
-    // A hidden value must not return after a DEL.
-    if (current === undefined) this.#set(key, undefined)
-    const wanted = next(current)
+    const wanted = next(this.#find(key))
     if (wanted === undefined) return
-    const { value, metadata } = wanted
-    // A command that keeps the expiry must not store the postponed one.
-    const expiresAt = (wanted.expiresAt === current?.expiresAt ? this.#values.get(key) : wanted)?.expiresAt
+    const { value, metadata, expiresAt } = wanted
     const stored = value && { value, metadata, expiresAt }
     const { account } = this.#options
-    const growth = (): number => this.#bytesOf(key, stored) - this.#bytesOf(key, this.#values.get(key))
+    const growth = (): number => bytesOf(key, stored) - bytesOf(key, this.#values.get(key))
     const isTooMuch = (): boolean => growth() > 0 && this.#bytes + growth() > account.allowedBytes()
     if (isTooMuch()) this.#sweep()
     if (isTooMuch()) throw account.refuse()
@@ -170,7 +163,6 @@ export class EmbeddedEngine implements Engine {
   #inOneStep<Result>(command: () => Promise<Result>): Promise<Result> {
     const result = this.#last.then(async () => {
       try {
-        this.#recount()
         return await command()
       } catch (error) {
         for (const [key, value] of this.#undo) this.#set(key, value)
@@ -184,20 +176,13 @@ export class EmbeddedEngine implements Engine {
     return result
   }
 
-  /**
-   * An expiry is logged as a deletion, so that a leader with a slightly slower clock does not bring the key back. What
-   * expired during downtime is only hidden at first, because the machine may have started with a wrong date.
-   */
+  /** An expiry is logged as a deletion, so that a leader with a slower clock does not bring the key back. */
   #find(key: string): StoredValue | undefined {
     const found = this.#values.get(key)
-    if (found?.expiresAt === undefined) return found && { ...found, version: 0 }
-    const { clockHistory } = this.#options
-    const now = this.#options.now()
-    const expiresAt = postponed(found.expiresAt, clockHistory?.skipped() ?? [])
-    if (expiresAt > now) return { ...found, expiresAt, version: 0 }
-    if (this.#hidden.has(found)) return undefined
-    if (expiresAt > now - 2 * clockToleranceMs || expiresAt <= (clockHistory?.sweepDate() ?? now))
-      this.#set(key, undefined)
+    if (found === undefined) return undefined
+    if (found.expiresAt === undefined || found.expiresAt > this.#options.now())
+      return { ...found, version: 0 }
+    this.#set(key, undefined)
     return undefined
   }
 
@@ -206,43 +191,18 @@ export class EmbeddedEngine implements Engine {
     if (before === value) return
     if (!this.#undo.has(key)) this.#undo.set(key, before)
     this.#changed.add(key)
-    this.#bytes += this.#bytesOf(key, value) - this.#bytesOf(key, before)
+    this.#bytes += bytesOf(key, value) - bytesOf(key, before)
     if (before === undefined) this.#sorted = undefined
     if (value === undefined) this.#values.delete(key)
     else this.#values.set(key, value)
   }
 
-  #sweep(date = this.#options.now()): void {
-    if (Math.abs(date - this.#sweptAt) < sweepMs) return
-    this.#sweptAt = date
-    const skipped = this.#options.clockHistory?.skipped() ?? []
-    for (const [key, value] of this.#values)
-      if (postponed(value.expiresAt ?? Infinity, skipped) <= date && !this.#hidden.has(value))
-        this.#set(key, undefined)
-  }
-
-  #recount(): void {
-    const { account, clockHistory } = this.#options
-    const gaps = clockHistory?.gaps() ?? []
-    if (JSON.stringify(gaps) === this.#countedGaps) return
-    this.#countedGaps = JSON.stringify(gaps)
-    this.#hidden.clear()
-    this.#bytes = 0
-    const skipped = clockHistory?.skipped() ?? []
-    // A client can write values with a date in a gap. A store is at most twice as full after a correction.
-    let roomBytes = 2 * gaps.length * account.bytesMax
-    for (const [key, value] of this.#values) {
-      const at = postponed(value.expiresAt ?? Infinity, skipped)
-      const bytes = this.#bytesOf(key, value)
-      if (gaps.some(({ from, to }) => at > from && at <= to) && (roomBytes -= bytes) >= 0)
-        this.#hidden.add(value)
-      else this.#bytes += bytes
-    }
-    account.setUsed(this.#bytes)
-  }
-
-  #bytesOf(key: string, value: Value | undefined): number {
-    return value === undefined || this.#hidden.has(value) ? 0 : Buffer.byteLength(key) + sizeOf(value)
+  #sweep(): void {
+    const now = this.#options.now()
+    if (Math.abs(now - this.#sweptAt) < sweepMs) return
+    this.#sweptAt = now
+    for (const [key, { expiresAt = Infinity }] of this.#values)
+      if (expiresAt <= now) this.#set(key, undefined)
   }
 
   #takeChanges(): Uint8Array {
@@ -251,6 +211,10 @@ export class EmbeddedEngine implements Engine {
     this.#changed.clear()
     return Buffer.concat(parts)
   }
+}
+
+function bytesOf(key: string, value: Value | undefined): number {
+  return value === undefined ? 0 : Buffer.byteLength(key) + sizeOf(value)
 }
 
 /** UTF-16 has the order of UTF-8, except that surrogates come before the last characters of the basic plane. */

@@ -7,8 +7,6 @@ import { isFault, withoutFault } from '../../../base/fault.ts'
 import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
 import type { StoreAccount } from '../store-accounts.ts'
 import { type EngineClient, runInEngine } from './engine-keys.ts'
-import { bufferBytes } from './engine-process.ts'
-import type { HiddenKeys } from './hidden-keys.ts'
 import { KeptKeys } from './kept-keys.ts'
 
 /** Interval between measurements of the engine. Changes of `checkShare` of its limit trigger one sooner. */
@@ -28,9 +26,8 @@ export class EngineLimit {
   readonly #policy: string
   readonly #evictsAll: boolean
   readonly #kept: KeptKeys
-  readonly #hidden: HiddenKeys
   #usedBytes = 0
-  /** Memory of the empty engine, and of hidden keys. */
+  /** Memory of the empty engine. */
   #baseBytes = 0
   #changedBytes = 0
   /** Size of the values that functions are writing now. */
@@ -46,8 +43,7 @@ export class EngineLimit {
   #timer: NodeJS.Timeout | undefined
 
   /** `client` must be allowed to configure the engine. Writes of functions share it, which keeps both in order. */
-  constructor(client: EngineClient, account: StoreAccount, policy: string, hidden: HiddenKeys) {
-    this.#hidden = hidden
+  constructor(client: EngineClient, account: StoreAccount, policy: string) {
     this.#client = client
     this.#account = account
     this.#policy = policy
@@ -131,7 +127,7 @@ export class EngineLimit {
   }
 
   get #evictsItself(): boolean {
-    return this.#mayEvict && !this.#kept.hasKeys && !this.#hidden.exist
+    return this.#mayEvict && !this.#kept.hasKeys
   }
 
   async #evictFor(growth: number): Promise<void> {
@@ -142,11 +138,8 @@ export class EngineLimit {
     // The script needs the idle times of keys, which an LFU policy does not keep.
     if (this.#evictsItself) await this.#configure('noeviction')
     const evicting = this.#kept.evictOthers(this.#evictable, Math.ceil(excess + evictedShare * bytesMax))
-    if (await evicting.catch(withoutFault)) {
-      await this.#measure()
-      // A burst may have filled the monitor's room, which is more than one eviction frees.
-      if (this.#hidden.exist) await this.#evictFor(growth)
-    } else
+    if (await evicting.catch(withoutFault)) await this.#measure()
+    else
       this.#pause = {
         until: performance.now() + fruitlessMs,
         usedBytesMax: this.#usedBytes + checkShare * bytesMax,
@@ -160,9 +153,7 @@ export class EngineLimit {
     // The edge has admitted the pending values. The engine counts them beside those that they replace.
     const pendingBytes = 2 * slackBytes * Math.round(this.#pendingBytes / slackBytes)
     const slack = slackBytes + pendingBytes + (isEvictedHere ? evictionSlackShare * allowedBytes : 0)
-    // The engine also counts the unread output of the MONITOR that guards hidden keys. A full store has no room for it.
-    const monitorBytes = this.#hidden.exist && this.#usedBytes <= allowedBytes + slack ? bufferBytes : 0
-    const bytes = this.#baseBytes + allowedBytes + slack + monitorBytes
+    const bytes = this.#baseBytes + allowedBytes + slack
     const args = ['maxmemory-policy', policy, 'maxmemory', `${Math.ceil(bytes)}`]
     if (this.#configuration === `${args}`) return
     this.#configuration = `${args}`
@@ -178,7 +169,7 @@ export class EngineLimit {
     const field = (name: string): number =>
       Number(new RegExp(`^${name}:\\D*(\\d+)`, 'm').exec(info)?.[1] ?? 0)
     const bufferedBytes = field('mem_clients_normal') + field('mem_total_replication_buffers')
-    this.#baseBytes = field('used_memory_startup') + this.#hidden.excusedBytes(this.#account.bytesMax)
+    this.#baseBytes = field('used_memory_startup')
     this.#usedBytes = Math.max(0, field('used_memory') - this.#baseBytes - bufferedBytes)
     this.#changedBytes = 0
     const lines = this.#evictsAll ? /^db(\d+):/gm : /^db(\d+):keys=\d+,expires=[1-9]/gm

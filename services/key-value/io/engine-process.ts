@@ -32,7 +32,7 @@ export interface EngineProcess {
  * and redis-tools have only those, and unlike the server packages, start no service on the Redis port.
  */
 const names = ['valkey-server', 'redis-server', 'valkey-check-rdb', 'redis-check-rdb']
-export const bufferBytes = 256 * 1024 * 1024
+const bufferBytes = 256 * 1024 * 1024
 const outputMax = 2000
 const siteRights = '~* &* +@all -@admin -migrate -script|debug -acl +acl|whoami +config|get +client|list'
 

@@ -6,8 +6,8 @@
 
 import { type Args, metadataDatabase } from '../embedded/engine-commands.ts'
 import { type EngineClient, inMetadataDatabase } from './engine-keys.ts'
-import { listKey, originalsKey } from './postponed-expiry.ts'
 
+export const listKey = 'inxt:kept'
 /** Scores of the member "", by the values that the list covers. Both are later than any expiry. */
 const marks = { expiring: '+inf', all: '1e18' }
 /** First line of each script, which lets it run in a full store. */
@@ -38,7 +38,6 @@ for _, key in ipairs(redis.call('ZRANDMEMBER', '${listKey}', 100)) do
   redis.call('SELECT', ${metadataDatabase})
   if isGone then redis.call('ZREM', '${listKey}', key) end
 end
-if redis.call('EXISTS', '${originalsKey}') == 1 then return 0 end
 return redis.call('ZREMRANGEBYSCORE', '${listKey}', 0, redis.call('TIME')[1] .. '000')`
 
 /**

@@ -24,12 +24,12 @@ const retryMs = 10_000
 
 /** The installed engine is first tried when a store needs it. */
 export function openEngines(
-  host: EngineHost & Pick<Host, 'clockHistory'>,
+  host: EngineHost,
   embedded: EmbeddedOptions,
   accounts: StoreAccounts,
   databases: DatabaseEngines,
 ): Engines {
-  const { settings, memory, clock, clockHistory } = host
+  const { settings, memory, clock } = host
   const takeRedisSlot = createEngineSlots(host)
   const takeSqlSlot = createEngineSlots(host)
   const installed = installedEngine(host)
@@ -53,15 +53,14 @@ export function openEngines(
   }
   const load = async (format: number, options: EngineOptions, account: StoreAccount): Promise<Engine> => {
     const { space, content } = options
-    if (format === embeddedFormat)
-      return EmbeddedEngine.open({ ...embedded, space, account, clockHistory }, content)
+    if (format === embeddedFormat) return EmbeddedEngine.open({ ...embedded, space, account }, content)
     const { program } = (await installed())!
     const release = takeRedisSlot(space)
     const onEnd = (why: string): void => {
       release()
       options.onEnd(why)
     }
-    return startRedis(settings, program, account, { ...options, onEnd }, clockHistory)
+    return startRedis(settings, program, account, { ...options, onEnd })
   }
   return {
     format: async () => (await installed())?.format ?? embeddedFormat,
@@ -89,12 +88,11 @@ async function startRedis(
   program: EngineProgram,
   account: StoreAccount,
   { space, ...options }: EngineOptions,
-  clockHistory?: Host['clockHistory'],
 ) {
   // Only an edge with an engine needs the client library.
   const { RedisEngine } = await import('./redis-engine.ts')
   const own = { label: labelOfSpace(space), account, evictionPolicy: settings['redis.evictionPolicy'] }
-  return RedisEngine.open(program, { ...own, clockHistory }, options)
+  return RedisEngine.open(program, own, options)
 }
 
 /** Repeats a failed self-test in the background, so that an engine that hangs delays only the first callers. */

@@ -22,7 +22,6 @@ export async function openValueFiles(
     siteBytesMax: settings['functions.storeBytesMax'],
     host,
     now,
-    clockHistory: host.clockHistory,
     damage,
   })
   stack.defer(() => store.close())

@@ -4,7 +4,6 @@
 
 import { dirname } from 'node:path'
 import type { DatabaseSync, SQLOutputValue } from 'node:sqlite'
-import type { ClockHistory } from '../../../base/clock-history.ts'
 import { Fault } from '../../../base/fault.ts'
 import { type DatabaseOptions, isDamage, isEnvironmental, isFull } from '../../../base/io/database.ts'
 import { isDiskFull } from '../../../content/io/disk-space.ts'
@@ -27,7 +26,6 @@ export interface SqliteStoreOptions extends Pick<DatabaseOptions, 'path' | 'byte
   /** Edge whose shared limits apply too. */
   readonly host?: QuotaHost
   readonly now: () => number
-  readonly clockHistory?: ClockHistory
 }
 
 /** A store with synchronous reads. */
@@ -52,8 +50,7 @@ export async function openSqliteStore(options: SqliteStoreOptions): Promise<Sqli
 }
 
 export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOptions): SqliteStore {
-  const { now, clockHistory } = options
-  const sweepDate = (): number => clockHistory?.sweepDate() ?? now()
+  const { now } = options
   const isLive = '(expires IS NULL OR expires > ?)'
   const one = database.prepare(`SELECT * FROM value1 WHERE site = ? AND key = ? AND ${isLive}`)
   const many = database.prepare(
@@ -74,7 +71,7 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
   )
   const transaction = new GroupCommit(database)
   const disk = new GroupFlush(database, options.path)
-  const space = measureSpace(database, clockHistory)
+  const space = measureSpace(database)
   // Requests find damage and start its salvage, which closes this connection. A count must not fail other sites.
   const ifReadable = <T>(read: () => T): T | undefined => {
     try {
@@ -133,7 +130,7 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
       return row && storedValue(checkValueRow(row))
     },
     async swap(site, key, expected, value) {
-      space.countWrite(sweepDate)
+      space.countWrite(now())
       const name = Buffer.from(key)
       const { bytes, version, expires } = space.ofKey(site, name)
       if ((expires > now() ? version : 0) !== expected) return false
@@ -141,7 +138,7 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
       return true
     },
     async put(site, key, value) {
-      space.countWrite(sweepDate)
+      space.countWrite(now())
       const name = Buffer.from(key)
       return put(site, name, value, space.ofKey(site, name).bytes)
     },
@@ -162,34 +159,24 @@ export function createSqliteStore(database: DatabaseSync, options: SqliteStoreOp
   return file
 }
 
-/**
- * Counts the bytes of a site when they are first needed, and then keeps the count up to date. A value that expired in a
- * gap of the clock is hidden: it stays, and takes no room (decision 0111).
- */
-function measureSpace(database: DatabaseSync, clockHistory: ClockHistory | undefined) {
-  let gaps = clockHistory?.gaps() ?? []
-  database.function('is_hidden', (site, at) =>
-    Number(gaps.some(({ from, to }) => Number(at) > from && Number(at) <= to) && !isCachedSpace(`${site}`)),
-  )
-  const counts = '(expires IS NULL OR NOT is_hidden(site, expires))'
-  const all = database.prepare(
-    `SELECT total(${bytesOfRow}) AS bytes FROM value1 WHERE site = ? AND (? = 0 OR ${counts})`,
-  )
+/** Counts the bytes of a site when they are first needed, and then keeps the count up to date. */
+function measureSpace(database: DatabaseSync) {
+  const all = database.prepare(`SELECT total(${bytesOfRow}) AS bytes FROM value1 WHERE site = ?`)
   const one = database.prepare(
-    `SELECT iif(${counts}, ${bytesOfRow}, 0) AS bytes, version, ifnull(expires, 9e999) AS expires
+    `SELECT ${bytesOfRow} AS bytes, version, ifnull(expires, 9e999) AS expires
      FROM value1 WHERE site = ? AND key = ?`,
   )
   const missing = { bytes: 0, version: 0, expires: 0 }
   const expired = database.prepare(
     `DELETE FROM value1 WHERE (site, key) IN
-     (SELECT site, key FROM value1 WHERE expires <= ? AND NOT is_hidden(site, expires) LIMIT ${removedMax})
+     (SELECT site, key FROM value1 WHERE expires <= ? LIMIT ${removedMax})
      RETURNING site, ${bytesOfRow} AS bytes`,
   )
   const known = new Map<string, number>()
   let written = 0
   const space = {
     of(site: string): number {
-      const bytes = known.get(site) ?? Number(all.get(site, gaps.length)!['bytes'])
+      const bytes = known.get(site) ?? Number(all.get(site)!['bytes'])
       known.set(site, bytes)
       return bytes
     },
@@ -200,11 +187,8 @@ function measureSpace(database: DatabaseSync, clockHistory: ClockHistory | undef
       if (before !== undefined) known.set(site, before + bytes)
     },
     forget: (): void => known.clear(),
-    countWrite(sweepDate: () => number): void {
-      const counted = JSON.stringify(gaps)
-      gaps = clockHistory?.gaps() ?? []
-      if (JSON.stringify(gaps) !== counted) known.clear()
-      if (written++ % cleaningInterval === 0) space.removeExpired(sweepDate())
+    countWrite(now: number): void {
+      if (written++ % cleaningInterval === 0) space.removeExpired(now)
     },
     removeExpired(now: number): void {
       try {

@@ -52,8 +52,6 @@ export interface TestStoreOptions
   readonly date?: () => number
   /** By default, every change of `date` is time that has passed. */
   readonly clockHistory?: ClockHistory
-  /** Gives each edge a clock of its own. */
-  readonly clocks?: readonly Pick<Host, 'date' | 'clockHistory' | 'isClockRight'>[]
 }
 
 /** By default, every password is valid. */
@@ -77,7 +75,7 @@ export async function openTestStores(
   })
   const onBug = (error: unknown): never => assert.ifError(Object(error).err ?? error) as never
   return Promise.all(
-    edges.map(async ({ peer, channel, host: { close } }, index) => {
+    edges.map(async ({ peer, channel, host: { close } }) => {
       const own = stack.use(new AsyncDisposableStack())
       const folder = join(tmpdir(), `inxt-stores-${randomUUID()}`)
       own.defer(() => rm(folder, { recursive: true, force: true }))
@@ -101,7 +99,6 @@ export async function openTestStores(
         diskFault: () => options.diskFault?.(),
         stack: own,
         isClockRight: () => true,
-        ...options.clocks?.[index],
         setProblem() {},
         every: (_ms: number, _what: string, task: () => Promise<void>) => tasks.push(task),
         tenures: { keyOf: (label: string) => label, ownerOf: () => 'owner', isCurrent: () => true },
