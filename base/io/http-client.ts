@@ -1,8 +1,8 @@
 // An HTTP/1.1 client for requests whose whole response is needed: bounded in bytes, connections and time.
 //
 // It uses Node's own client with an agent. An edge sends small requests for as long as it runs, and undici's `request`
-// costs it 24 MB of memory, `fetch` 15, `node:http` 2.5 (docs/decisions/0003). Errors are plain, so that the caller can
-// describe them. Nothing is retried, and no redirect is followed.
+// costs it 24 MB of memory, `fetch` 15, `node:http` 2.5. Errors are plain, so that the caller can describe them.
+// Nothing is retried, and no redirect is followed.
 
 import type { Agent, AgentOptions, ClientRequest, ClientRequestArgs, IncomingHttpHeaders } from 'node:http'
 import * as https from 'node:https'

@@ -1,5 +1,5 @@
 // Commands that have moved. Their earlier names are replaced before the command line is parsed, so they run the same
-// code, and neither help nor completion knows them (docs/decisions/0062-one-home-for-each-subject.md).
+// code, and neither help nor completion knows them (docs/decisions/0062-one-command-for-each-subject.md).
 
 /** Earlier spellings and current ones. The first row that fits applies. */
 export const earlierSpellings: readonly (readonly [earlier: string, present: string])[] = [

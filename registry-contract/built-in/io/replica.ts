@@ -2,7 +2,7 @@
 //
 // Each edge keeps a request (exchange.ts) open at the sequencer, where the next one confirms what the last one
 // delivered. It also asks all other edges now and then, and often while changes wait. Only a failover begins a
-// term (docs/decisions/0031): that of an operator, or one on which all other edges agree (docs/decisions/0054).
+// term (docs/decisions/0031): that of an operator, or one on which all other edges agree.
 
 import type { Envelope } from '../../../base/api/chain.ts'
 import { protocolPhrases } from '../../../base/api/protocol-phrases.ts'

@@ -1,5 +1,5 @@
 // What an earlier release left in a data folder, for the behaviour that an upgrade must not change
-// (docs/decisions/0087-new-defaults-spare-what-exists.md).
+// (docs/compatibility.md).
 
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
