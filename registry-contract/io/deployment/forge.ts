@@ -2,8 +2,8 @@
 //
 // solhint checks the sources. forge runs unit, fuzz and invariant tests on the contracts as they are deployed, and then
 // some again on contracts without the optimizer, to count lines and branches. A line or branch without a test ends the
-// run with an error, so a gap must be explained in `gaps` below and in docs/reference/contracts.md. Invariant tests
-// do not count for the coverage, since they reach lines only by chance.
+// run with an error, so a gap must be explained in `gaps` below. Invariant tests do not count for the coverage,
+// since they reach lines only by chance.
 
 import { spawn } from 'node:child_process'
 import { mkdir, readFile, writeFile } from 'node:fs/promises'
