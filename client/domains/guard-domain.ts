@@ -13,6 +13,7 @@ import type { PublishedFile } from './published-file.ts'
 export interface Advice {
   readonly meaning?: string
   readonly hint?: string
+  readonly terminalHint?: string
 }
 
 export const uncheckedMail: Advice = {
