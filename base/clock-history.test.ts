@@ -1,4 +1,4 @@
-// Ages, log retention and the dates of signatures, on a machine whose clock jumps, sleeps and restarts.
+// Ages and log retention on a machine whose clock jumps, sleeps and restarts.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -51,8 +51,6 @@ for (const days of [1, -1, 365, -365])
       const rightDate = machine.date
       machine[begin](days * dayMs)
       const during = machine.date
-      const { earliest, latest } = machine.history.signingDates()
-      assert.deepEqual([earliest, latest], [Math.min(rightDate, during), Math.max(rightDate, during)])
       assert.equal(machine.history.recentJumpMs() === 0, begin === 'restart' && days > 0)
       machine.run(hourMs / 2)
       machine.restart(0)
@@ -61,9 +59,6 @@ for (const days of [1, -1, 365, -365])
       assert.ok(kept.earliest < before && rightDate < kept.latest)
 
       machine[end](-days * dayMs)
-      assert.equal(machine.history.recentJumpMs(), 0)
-      const signed = machine.history.signingDates()
-      assert.ok(signed.latest === machine.date && signed.earliest > machine.date - hourMs)
       machine.run(weekMs - hourMs)
       assert.ok(!machine.history.hasAge(during, weekMs))
       machine.run(hourMs)
@@ -71,18 +66,26 @@ for (const days of [1, -1, 365, -365])
       assert.equal(machine.history.hasAge(during, weekMs), days < 0)
     })
 
-test('signatures cover a jump of a year only after an hour, but a correction at once', () => {
+test('the last jump is reported for an hour, but downtime is not', () => {
   const machine = new Machine()
-  const rightDate = machine.date
-  machine.jump(365 * dayMs)
-  assert.deepEqual(machine.history.signingDates(true), { earliest: rightDate, latest: rightDate })
-  machine.run(hourMs)
-  assert.deepEqual(machine.history.signingDates(true), { earliest: rightDate + hourMs, latest: machine.date })
+  machine.restart(dayMs)
+  assert.deepEqual([machine.history.recentJumpMs(), machine.history.hasSkippedTime()], [0, true])
+  for (const ms of [weekMs, -weekMs]) {
+    machine.jump(ms)
+    machine.run(hourMs - 1)
+    assert.equal(machine.history.recentJumpMs(), ms)
+  }
+  machine.run(1)
+  assert.equal(machine.history.recentJumpMs(), 0)
+})
 
-  const withoutBattery = new Machine()
-  withoutBattery.restart(-3650 * dayMs)
-  withoutBattery.jump(3750 * dayMs)
-  assert.equal(withoutBattery.history.signingDates(true).latest, withoutBattery.date)
+test('a laptop that is awake for two hours a day keeps a log of a week for less than three weeks', () => {
+  const machine = new Machine()
+  for (let day = 0; day < 60; day++) {
+    machine.jump(22 * hourMs)
+    machine.run(2 * hourMs)
+    assert.ok(machine.history.keptInLog(weekMs).earliest > machine.date - 3 * weekMs)
+  }
 })
 
 test('without a jump, age follows the date, also for things from before the first start', () => {
@@ -94,20 +97,15 @@ test('without a jump, age follows the date, also for things from before the firs
 })
 
 for (const way of ways)
-  test(`a month that really passed (${way}) is signed for at once, and counts for logs after a day`, () => {
+  test(`a month that really passed (${way}) counts for logs after a day, and for other data after a week`, () => {
     const machine = new Machine()
     const before = machine.date
     machine[way](30 * dayMs)
-    assert.equal(machine.history.signingDates().latest, machine.date)
-    machine.run(hourMs)
-    assert.equal(machine.history.recentJumpMs(), 0)
-    machine.run(dayMs - hourMs)
+    machine.run(dayMs)
     assert.equal(machine.history.keptInLog(weekMs).earliest, machine.date - weekMs)
     assert.ok(!machine.history.hasAge(before, weekMs))
     machine.run(weekMs - dayMs)
     assert.ok(machine.history.hasAge(before, weekMs))
-    machine.run(23 * dayMs)
-    assert.deepEqual(machine.history.signingDates(), { earliest: machine.date, latest: machine.date })
   })
 
 test('a clock that was ahead from the first start does not age what other edges have dated', () => {
@@ -123,31 +121,4 @@ test('a clock that keeps jumping has a bounded history, and a small step is not 
     machine.run(1000)
   }
   assert.deepEqual([machine.history.saved().jumps.length, machine.history.recentJumpMs()], [1000, 0])
-})
-
-for (const way of ways)
-  for (const days of [1, 200])
-    test(`a correction from a year to ${days} days ahead leaves a gap of that length (${way})`, () => {
-      const machine = new Machine()
-      const rightDate = machine.date + hourMs
-      machine[way](365 * dayMs)
-      machine.run(hourMs)
-      machine.jump((days - 365) * dayMs)
-      const gap = { from: rightDate, to: machine.date }
-      machine.run(hourMs)
-      assert.deepEqual(machine.history.gaps(), [gap])
-      machine.jump(-days * dayMs)
-      assert.deepEqual(machine.history.gaps(), [])
-    })
-
-test('an error that is corrected leaves the gap of earlier downtime as it was', () => {
-  const machine = new Machine()
-  machine.restart(hourMs)
-  const gaps = machine.history.gaps()
-  for (const ms of [weekMs, -weekMs, -dayMs, dayMs]) {
-    machine.run(hourMs)
-    machine.jump(ms)
-    if (ms === -weekMs) assert.deepEqual(machine.history.gaps(), gaps)
-  }
-  assert.deepEqual(machine.history.skipped(), [])
 })

@@ -1,7 +1,7 @@
 // What an edge takes for old when clock.json is new, lost, damaged or from a backup.
 
 import assert from 'node:assert/strict'
-import { mkdtemp, rm, writeFile } from 'node:fs/promises'
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
@@ -30,3 +30,18 @@ for (const [what, text, createdAt, isOld] of [
     const history = await readClockFile(folder)
     assert.deepEqual([history.hasAge(yearAgo, 7 * dayMs), history.recentJumpMs()], [isOld, 0])
   })
+
+test('a file of release 0.7.0 opens, and each jump is saved with the field that it requires', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-clock-'))
+  t.after(() => rm(folder, { recursive: true }))
+  const before = realClockHistory.saved()
+  t.after(() => realClockHistory.restore(before))
+  const [file, date] = [join(folder, 'clock.json'), Date.now() - dayMs]
+  const jump = { at: 0, byMs: dayMs, isDowntime: false, openMs: dayMs, skippedTo: date }
+  await writeFile(file, JSON.stringify({ version: 1, date, runningMs: 0, jumps: [jump] }))
+  await (await openClockFile(folder, silentLog))[Symbol.asyncDispose]()
+  assert.partialDeepStrictEqual(JSON.parse(await readFile(file, 'utf8')).jumps, [
+    { at: 0, byMs: dayMs, isDowntime: false, openMs: 0 },
+    { isDowntime: true, openMs: 0 },
+  ])
+})

@@ -7,7 +7,7 @@ import { isFault, withoutFault } from '../fault.ts'
 import { realClock } from './clock.ts'
 import { startInterval } from './interval.ts'
 import type { Log } from './log.ts'
-import { realClockHistory as history, shareClockHistory } from './real-clock-history.ts'
+import { realClockHistory as history } from './real-clock-history.ts'
 import { checkState, openStateFile } from './state-file.ts'
 
 const checkMs = 1000
@@ -16,6 +16,12 @@ const newFolderMs = 3_600_000
 
 const fileIn = (folder: string): string => join(folder, 'clock.json')
 const parse = (json: unknown) => (v.is(savedClockHistory, json) ? [json] : undefined)
+
+function text(): string {
+  const saved = history.saved()
+  // Release 0.7.0 requires `openMs`.
+  return JSON.stringify({ ...saved, jumps: saved.jumps.map(jump => ({ ...jump, openMs: 0 })) })
+}
 
 /** Returns the history that another process keeps. */
 export async function readClockFile(folder: string): Promise<ClockHistory> {
@@ -26,24 +32,21 @@ export async function readClockFile(folder: string): Promise<ClockHistory> {
 }
 
 /**
- * Call it before anything is deleted by age, and before threads start. A lost file may have known of a jump, so all
- * the time since the folder's `createdAt` then counts as downtime.
+ * Call it before anything is deleted by age. A lost file may have known of a jump, so all the time since the folder's
+ * `createdAt` then counts as downtime.
  */
 export async function openClockFile(
   folder: string,
   log: Log,
   createdAt = Date.now(),
 ): Promise<AsyncDisposable> {
-  const text = (): string => JSON.stringify(history.saved())
   const file = await openStateFile(fileIn(folder), { parse, text }, log)
   const date = Date.now()
-  // Signatures are not backdated by such a guess.
-  const unknown = { at: 0, byMs: date - createdAt, isDowntime: true, openMs: 0 }
+  const unknown = { at: 0, byMs: date - createdAt, isDowntime: true }
   const jumps = unknown.byMs > newFolderMs ? [unknown] : []
   history.restore(file.restored[0] ?? { version: 1, date, runningMs: 0, jumps })
   let savedCount: number | undefined
   const check = async (): Promise<void> => {
-    shareClockHistory()
     if (savedCount === history.jumpCount()) return file.touch()
     savedCount = history.jumpCount()
     file.write()

@@ -1,15 +1,6 @@
-// The history of this machine's clock. A thread inherits it, and then notices jumps by itself.
+// The history of this machine's clock. Only the main thread knows the jumps of earlier runs.
 
-import { getEnvironmentData, setEnvironmentData } from 'node:worker_threads'
-import { ClockHistory, type SavedClockHistory } from '../clock-history.ts'
+import { ClockHistory } from '../clock-history.ts'
 import { realClock } from './clock.ts'
 
-const key = 'inxt.clockHistory'
-
 export const realClockHistory = new ClockHistory(realClock.now, () => Date.now())
-
-const inherited = getEnvironmentData(key) as SavedClockHistory | undefined
-if (inherited !== undefined) realClockHistory.restore(inherited)
-
-/** Passes the present history to the threads that start from now on. */
-export const shareClockHistory = (): void => setEnvironmentData(key, realClockHistory.saved())

@@ -55,13 +55,13 @@ export class UnreferencedSites {
   update(now: number, mayRelease: boolean): void {
     const { pinnedSites, named, unreferencedTtlMs, clockHistory } = this.#options
     const pinned = pinnedSites.roots().pinned.map(formatCid)
-    const dates = clockHistory?.dates(noticedMs)
+    const hasJumped = clockHistory?.hasJumped(noticedMs)
     for (const root of this.#restored.splice(0)) this.#doubtful.set(root, now + doubtfulTtlMs)
     for (const root of this.#watched) {
       if (named.has(root)) continue
       this.#watched.delete(root)
       if (!pinnedSites.wasComplete(parseCid(root))) continue
-      if (dates?.earliest !== dates?.latest) this.#doubtful.set(root, now + doubtfulTtlMs)
+      if (hasJumped) this.#doubtful.set(root, now + doubtfulTtlMs)
       else this.#replaced.set(root, now + unreferencedTtlMs)
     }
     for (const root of pinned) if (named.has(root)) this.#watched.add(root)

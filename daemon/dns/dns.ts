@@ -1,6 +1,5 @@
 // The DNS side of an edge: a thread that answers from a replica, and the main thread's responder for rare queries.
 
-import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { shareMeter } from '../../base/io/threads/thread-meter.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
 import type { ZoneQueryCounter } from '../../resolver/authoritative/zone-query-counter.ts'
@@ -103,7 +102,7 @@ async function createMainResponder(
   const withClaims = withClaimedDomains(domains.withRefusalHook(respond), {
     registry: network.follower.registry,
     ttls: ttlsOf(context.settings),
-    clockHistory: realClockHistory,
+    nowS: () => Math.floor(Date.now() / 1000),
     logOf: ({ name, owner }) => domains.logs.find({ domain: name, owner }),
     keysOf: log => domainZones.secrets.zoneKeys(log),
     isElsewhere: domains.isElsewhere,

@@ -1,7 +1,7 @@
 // Puts together the zone that an edge answers from, out of the change log of a domain.
 
 import { isFault } from '../../base/fault.ts'
-import type { OnlineSigner, SigningTime } from '../dnssec/online-signer.ts'
+import type { OnlineSigner } from '../dnssec/online-signer.ts'
 import { signOnDemand } from '../dnssec/sign-on-demand.ts'
 import type { Name } from '../wire/name.ts'
 import type { ResourceRecord } from '../wire/record.ts'
@@ -23,7 +23,7 @@ export interface BuildOptions {
   readonly knowledge: ServerKnowledge
   /** Returns the signer for a zone with this many records. The zone is unsigned without it. */
   readonly signerFor: ((records: number) => OnlineSigner) | undefined
-  readonly nowS: () => SigningTime
+  readonly nowS: () => number
 }
 
 export interface BuiltZone {

@@ -2,7 +2,7 @@
 
 import type { Work } from '../../base/work-in-steps.ts'
 import { signingKeyOf } from '../dnssec/dnskey.ts'
-import { createOnlineSigner, type OnlineSigner, type SigningTime } from '../dnssec/online-signer.ts'
+import { createOnlineSigner, type OnlineSigner } from '../dnssec/online-signer.ts'
 import type { LogSource } from '../replica/zone-sources.ts'
 import { type CopiedRecords, copiedLines } from '../transfer/copied-zone.ts'
 import { types } from '../wire/codes.ts'
@@ -27,17 +27,19 @@ export interface CopyTerms {
   readonly sites: readonly { readonly name: string; readonly hosts: readonly string[] }[]
   readonly healthy: Healthy
   readonly signer: OnlineSigner | undefined
-  readonly nowS: SigningTime
+  readonly nowS: number
 }
 
 /** A signer serves for one day, so every copy has at least 15 days left. */
 const lifetimeS = 16 * 86_400
+/** A copy is renewed only when the day changes, so it must outlast a correction of the clock within one day. */
+const leadS = 86_400 + 3600
 
 /** Returns undefined for a zone that the edges do not sign. */
 export function createCopySigner({ keys, log }: LogSource): OnlineSigner | undefined {
   if (keys.length === 0) return undefined
   const cacheMax = 4096 + 4 * log.names.recordCount
-  return createOnlineSigner({ keys: keys.map(signingKeyOf), lifetimeS, leadS: 3600, cacheMax })
+  return createOnlineSigner({ keys: keys.map(signingKeyOf), lifetimeS, leadS, cacheMax })
 }
 
 /** Throws a Fault for invalid records. */

@@ -23,7 +23,7 @@ import { type Denial, wildcardOf } from '../zone/denial-proofs.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import type { Cut, NodeSet, Zone, ZoneNode } from '../zone/zone.ts'
 import { nsecSet } from './nsec.ts'
-import { nameBeyond, type OnlineSigner, type SigningTime } from './online-signer.ts'
+import { nameBeyond, type OnlineSigner } from './online-signer.ts'
 
 export interface OnlineZoneOptions {
   /**
@@ -36,7 +36,7 @@ export interface OnlineZoneOptions {
   readonly keySigner: OnlineSigner
   /** Unsigned sets for the apex: DNSKEY, plus CDS and CDNSKEY if the parent reads them. */
   readonly keySets: readonly Rrset[]
-  readonly nowS: () => SigningTime
+  readonly nowS: () => number
   /** Supplies edge addresses for a zone with sites. */
   readonly site?: SiteAnswers
 }

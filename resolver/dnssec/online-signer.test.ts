@@ -53,23 +53,6 @@ describe('online signing', () => {
     assert.equal(verifySignature(back, back.signatures[0]!, key, nowS - 10 * 86_400), 'valid')
   })
 
-  test('after a jump, a signature is valid at both dates', () => {
-    const online = signer()
-    for (const days of [0, 1, -1, 365, -365, 0]) {
-      const otherS = nowS + days * 86_400
-      const set = online.sign(address('a.example.com', 1), days < 0 ? [otherS, nowS] : [nowS, otherS])
-      for (const atS of [nowS, otherS])
-        assert.equal(verifySignature(set, set.signatures[0]!, key, atS), 'valid')
-    }
-    for (const range of [
-      [0, nowS],
-      [nowS, nowS + 2 ** 31],
-    ] as const) {
-      const set = online.sign(address('a.example.com', 1), range)
-      assert.equal(verifySignature(set, set.signatures[0]!, key, nowS), 'valid')
-    }
-  })
-
   test('a signature from a clock that was a day ahead is replaced', () => {
     const online = signer()
     online.sign(address('a.example.com', 1), nowS + 86_400)

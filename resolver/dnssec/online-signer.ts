@@ -7,7 +7,6 @@
 // outlives its set.
 
 import { LRUCache } from 'lru-cache'
-import type { ClockHistory } from '../../base/clock-history.ts'
 import { types } from '../wire/codes.ts'
 import { foldCase, type Name, nameBytesMax } from '../wire/name.ts'
 import { dataOctets, type RecordData } from '../wire/rdata.ts'
@@ -28,19 +27,11 @@ export interface OnlineOptions {
 
 export const defaultOnlineOptions = { lifetimeS: 7 * 86_400, leadS: 3600, cacheMax: 65_536 } as const
 
-/** Seconds since the epoch. After a jump of the clock, a signature must be valid at both ends of a range. */
-export type SigningTime = number | readonly [earliestS: number, latestS: number]
-
-export function signingTimeOf(clockHistory: ClockHistory, isRenewable = true): SigningTime {
-  const { earliest, latest } = clockHistory.signingDates(isRenewable)
-  return [Math.floor(earliest / 1000), Math.floor(latest / 1000)]
-}
-
 export interface OnlineSigner {
   /** Returns the set with signatures; the same object while the signatures are cached. */
-  sign(set: Rrset, nowS: SigningTime): Rrset
+  sign(set: Rrset, nowS: number): Rrset
   /** Denies the name, or all types except `present` at it, by one signed NSEC (RFC 9824 §3). */
-  deny(denial: Denial, nowS: SigningTime): Rrset
+  deny(denial: Denial, nowS: number): Rrset
   /** Numbers of signatures created and cached. */
   readonly counts: { readonly signed: number; readonly kept: number }
 }
@@ -63,9 +54,6 @@ interface CacheEntry {
   readonly renewAtS: number
 }
 
-/** Validators compare the dates as 32-bit serial numbers (RFC 4034 §3.1.5). */
-const validitySMax = 2 ** 31 - 1
-
 /** `keys` must not be empty. */
 export function createOnlineSigner(options: OnlineOptions): OnlineSigner {
   const cache = new LRUCache<string, CacheEntry>({ max: options.cacheMax })
@@ -74,18 +62,17 @@ export function createOnlineSigner(options: OnlineOptions): OnlineSigner {
    */
   const ids = new WeakMap<Rrset, string>()
   let signed = 0
-  const sign = (set: Rrset, nowS: SigningTime): Rrset => {
-    const [earliestS, latestS] = typeof nowS === 'number' ? [nowS, nowS] : nowS
+  const sign = (set: Rrset, nowS: number): Rrset => {
     const id = ids.get(set) ?? idOf(set)
     const found = cache.get(id)
     // After the clock went back, cached signatures begin in the future or last too long, so they are replaced.
     const isFresh =
       found !== undefined &&
-      found.inceptionAtS <= earliestS &&
-      latestS < found.renewAtS &&
-      latestS > found.renewAtS - options.lifetimeS
+      found.inceptionAtS <= nowS &&
+      nowS < found.renewAtS &&
+      nowS > found.renewAtS - options.lifetimeS
     if (isFresh) return found.set
-    const fresh = signNow(set, options, earliestS, latestS)
+    const fresh = signNow(set, options, nowS)
     signed++
     ids.set(set, id)
     cache.set(id, fresh)
@@ -109,17 +96,12 @@ export function negativeTtlS(soa: Rrset): number {
   return data?.kind === 'authority' ? Math.min(soa.ttlS, data.negativeS) : soa.ttlS
 }
 
-function signNow(
-  set: Rrset,
-  { keys, lifetimeS, leadS }: OnlineOptions,
-  earliestS: number,
-  latestS: number,
-): CacheEntry {
-  const inceptionAtS = Math.max(0, Math.floor(earliestS - leadS))
+function signNow(set: Rrset, { keys, lifetimeS, leadS }: OnlineOptions, nowS: number): CacheEntry {
+  const inceptionAtS = Math.max(0, Math.floor(nowS - leadS))
   // The TTL is added, so that a cached set expires before its signature (RFC 6781 §4.4.2).
-  const expirationAtS = Math.min(Math.floor(latestS + lifetimeS + set.ttlS), inceptionAtS + validitySMax)
+  const expirationAtS = Math.floor(nowS + lifetimeS + set.ttlS)
   const signatures = keys.map(key => signSet(set, key, { inceptionAtS, expirationAtS }))
-  return { set: { ...set, signatures }, inceptionAtS, renewAtS: latestS + (2 * lifetimeS) / 3 }
+  return { set: { ...set, signatures }, inceptionAtS, renewAtS: nowS + (2 * lifetimeS) / 3 }
 }
 
 /** Returns the signed content as a string. Because it is the cache key, a changed zone needs no invalidation. */

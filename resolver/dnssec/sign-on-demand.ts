@@ -11,11 +11,11 @@ import type { Denial } from '../zone/denial-proofs.ts'
 import type { Rrset } from '../zone/rrset.ts'
 import type { Cut, NodeSet, Zone, ZoneNode } from '../zone/zone.ts'
 import { nsecSet } from './nsec.ts'
-import { negativeTtlS, type OnlineSigner, type SigningTime } from './online-signer.ts'
+import { negativeTtlS, type OnlineSigner } from './online-signer.ts'
 
 export interface DemandSigning {
   readonly signer: OnlineSigner
-  readonly nowS: () => SigningTime
+  readonly nowS: () => number
   /** TTL of a site's edge addresses. */
   readonly addressTtlS: number
 }

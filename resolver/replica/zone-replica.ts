@@ -8,7 +8,6 @@ import { NameIndex } from '../changes/name-index.ts'
 import { isPresigned, type SiteHosts, ZoneRecords } from '../changes/zone-records.ts'
 import { ZoneSigner } from '../changes/zone-signer.ts'
 import { presignedView } from '../changes/zone-view.ts'
-import type { SigningTime } from '../dnssec/online-signer.ts'
 import { openValidated } from '../owner-zones/zone-entry.ts'
 import { openCopy } from '../transfer/copied-zone.ts'
 import type { Name } from '../wire/name.ts'
@@ -23,7 +22,7 @@ import type { LogUpdate, ZoneUpdate } from './zone-updates.ts'
 interface ReplicaOptions {
   readonly names: Names
   readonly ttls: Ttls
-  readonly nowS: () => SigningTime
+  readonly nowS: () => number
 }
 
 interface LogCopy {

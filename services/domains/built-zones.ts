@@ -16,7 +16,6 @@ import { isPresigned } from '../../resolver/changes/zone-records.ts'
 import { ZoneSigner } from '../../resolver/changes/zone-signer.ts'
 import type { ConfirmedClaim } from '../../resolver/delegation/claim-monitor.ts'
 import type { KeyPair } from '../../resolver/dnssec/dnskey.ts'
-import { signingTimeOf } from '../../resolver/dnssec/online-signer.ts'
 import type { Validity } from '../../resolver/dnssec/rrsig.ts'
 import { lifetimeOf, spansOf } from '../../resolver/dnssec/validate-zone.ts'
 import { withSource } from '../../resolver/replica/zone-sources.ts'
@@ -223,7 +222,7 @@ export class BuiltZones {
       {
         names,
         knowledge,
-        nowS: () => signingTimeOf(this.#options.host.clockHistory),
+        nowS: () => this.#nowS(),
         signerFor: keys?.length ? records => signer.for(keys, records) : undefined,
       },
       before.content,

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { createMeter } from '../../base/meter.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { serversBelowDomain } from '../../registry-contract/names/name-servers.ts'
@@ -42,7 +41,7 @@ const respond = withClaimedDomains(
   {
     registry,
     ttls: defaultTtls,
-    clockHistory: realClockHistory,
+    nowS: () => Math.floor(Date.now() / 1000),
     respondWith,
     serversOf: claim => serversBelowDomain(claim, edges.map(withAddresses)),
     logOf: () => undefined,

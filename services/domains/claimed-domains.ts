@@ -7,7 +7,6 @@
 // edges already: anybody could claim a released domain, and lead them to a server of their own by the NS set.
 
 import { LRUCache } from 'lru-cache'
-import type { ClockHistory } from '../../base/clock-history.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { isServerOfSuffix, tokenPattern } from '../../base/name-server-pair.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
@@ -21,11 +20,7 @@ import { refusedQuestion } from '../../resolver/delegation/report-refused-names.
 import { claimsTo } from '../../resolver/delegation/sorted-claims.ts'
 import type { SigningKey } from '../../resolver/dnssec/dnskey.ts'
 import { signOnline } from '../../resolver/dnssec/online-signed-zone.ts'
-import {
-  createOnlineSigner,
-  defaultOnlineOptions,
-  signingTimeOf,
-} from '../../resolver/dnssec/online-signer.ts'
+import { createOnlineSigner, defaultOnlineOptions } from '../../resolver/dnssec/online-signer.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { labelsOf, nameText, parseName } from '../../resolver/wire/name.ts'
 import { createDomainZone } from '../../resolver/zone/domain-zone.ts'
@@ -36,7 +31,7 @@ import type { Zone } from '../../resolver/zone/zone.ts'
 export interface ClaimedDomainsOptions {
   readonly registry: Pick<Registry, 'claims' | 'edges'>
   readonly ttls: Ttls
-  readonly clockHistory: ClockHistory
+  readonly nowS: () => number
   readonly respondWith: (zones: () => readonly Zone[]) => Respond
   /** Whether a look-up has found that the parent sends no resolver to the edges for a domain. */
   readonly isElsewhere: (domain: string) => boolean
@@ -124,7 +119,7 @@ export function withClaimedDomains(respond: Respond, options: ClaimedDomainsOpti
 
 function createClaimedZone(
   claim: ClaimEntry,
-  { serversOf, ttls, logOf, keysOf, clockHistory }: ClaimedDomainsOptions,
+  { serversOf, ttls, logOf, keysOf, nowS }: ClaimedDomainsOptions,
 ): Omit<ClaimedZone, 'sources'> {
   const log = logOf(claim)
   const servers = serversOf(claim)
@@ -132,7 +127,7 @@ function createClaimedZone(
   const names = { site: () => undefined, serial: () => 1 }
   const zone = createDomainZone({ domain: claim.name, site: undefined, names, hosts, ttlS, ttls })
   const keys = log?.settings.signing ? keysOf(log) : undefined
-  const signed = keys && signedZone(zone, log!, keys, clockHistory)
+  const signed = keys && signedZone(zone, log!, keys, nowS)
   return { zones: [signed ?? zone], servers, lacksKey: Boolean(log?.settings.signing) && keys === undefined }
 }
 
@@ -141,7 +136,7 @@ function signedZone(
   zone: Zone,
   log: ChangeLog,
   keys: readonly SigningKey[],
-  clockHistory: ClockHistory,
+  nowS: () => number,
 ): Zone | undefined {
   try {
     const signer = createOnlineSigner({ ...defaultOnlineOptions, keys, cacheMax: 32 })
@@ -151,7 +146,7 @@ function signedZone(
       // The owner has signed the keys.
       keySigner: { ...signer, sign: set => set },
       keySets: rrsetsOf(keyRecords(log)),
-      nowS: () => signingTimeOf(clockHistory),
+      nowS,
     })
   } catch (error) {
     return withoutFault(error)

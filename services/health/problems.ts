@@ -23,9 +23,10 @@ const texts: Record<ProblemKind, Kind> = {
     end: 'the clock is correct again',
   },
   jump: {
-    effect: 'if the new time is wrong, commands are refused, and keys and values expire at the wrong time',
+    effect:
+      'if the new time is wrong, commands are refused, DNSSEC can fail, and keys and values expire at the wrong time',
     hint: 'Run `timedatectl` on this server. If the time is correct, this warning ends within an hour.',
-    end: 'the clock has jumped back, or has run steadily for an hour',
+    end: 'the clock has run steadily for an hour',
     isWarning: true,
   },
   disk: {

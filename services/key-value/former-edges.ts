@@ -88,7 +88,7 @@ export class FormerReplicas {
   async copy(): Promise<boolean> {
     for (const [site, handover] of this.#sites) {
       await (handover.attempt = this.#copySite(site, handover))
-      const date = this.#options.clockHistory?.dates(waitMsMax).earliest ?? this.#options.now()
+      const date = this.#options.clockHistory?.dateForAge(waitMsMax) ?? this.#options.now()
       const isOver = date - handover.since > waitMsMax
       if ((handover.missing.size > 0 && !isOver) || this.#sites.get(site) !== handover) continue
       this.#sites.delete(site)

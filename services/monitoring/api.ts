@@ -20,7 +20,7 @@ export const monitoringApi = defineRoutes({
       now: about(nonNegative, 'The system time in ms since the epoch.'),
       hasSkippedTime: about(
         v.optional(v.boolean()),
-        'Whether it had a jump ahead or a long downtime in the last day, which no steady clock has confirmed.',
+        'Whether jumps and downtime have added ten minutes or more to its date in the last day of running time.',
       ),
       unpaidCauses: about(
         v.optional(withdrawn),

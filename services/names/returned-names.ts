@@ -17,11 +17,11 @@ export function watchReturnedNames(
   onJump: (labels: string[]) => void,
 ): () => void {
   let jumpCount = clockHistory.jumpCount()
-  let date = clockHistory.dates(0).latest
+  let date = clockHistory.date()
   return () => {
     const before = { jumpCount, date }
     jumpCount = clockHistory.jumpCount()
-    date = clockHistory.dates(0).latest
+    date = clockHistory.date()
     if (jumpCount === before.jumpCount) return
     const labels = date < before.date ? Array.from(registry.names(), ({ label }) => label) : []
     onJump(labels.filter(label => registry.lookup(label, date) && !registry.lookup(label, before.date)))

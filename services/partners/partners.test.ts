@@ -562,15 +562,19 @@ describe('the owner learns that the host could not take over', () => {
 })
 
 describe('when the owner is gone', () => {
-  test('the host has valid signatures although the clocks jumped before', async () => {
-    for (const days of [365, -365]) {
+  test('the host has valid signatures although the clocks were wrong before', async () => {
+    for (const days of [365, -365, 0.5]) {
       const { world, owner, host } = await partnered()
-      owner.clockErrorMs = host.clockErrorMs = days * dayMs
-      await world.pass(15)
+      // Half a day later, it is still the same day.
+      world.skip(dayMs - (world.date() % dayMs))
+      for (const errorMs of [days * dayMs, 0]) {
+        owner.clockErrorMs = host.clockErrorMs = errorMs
+        await world.pass(45)
+      }
       await owner.stop()
       await world.pass(25)
       assert.equal(await textAt(host), 'first')
-      for (const errorMs of [0, days * dayMs]) requireValid(host, domain, types.A, world.date() + errorMs)
+      requireValid(host, domain, types.A, world.date())
     }
   })
 

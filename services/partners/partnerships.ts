@@ -219,7 +219,7 @@ export class Partnerships {
   }
 
   #isNeeded(one: Statement): boolean {
-    if (one.type === 'host') return isInForce(one, this.#host.clockHistory.dates(invitationMs).earliest)
+    if (one.type === 'host') return isInForce(one, this.#host.clockHistory.dateForAge(invitationMs))
     if (one.type === 'owner' || one.item.startsWith(keysItem)) return true
     const parent = this.#table.get('*', `${one.type === 'sent' ? 'owner' : 'host'} ${one.id}`)
     return parent === undefined || !hasEnded(parent)

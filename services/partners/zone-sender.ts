@@ -5,7 +5,7 @@ import { isFault } from '../../base/fault.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { copyZone, createCopySigner } from '../../resolver/changes/copy-zone.ts'
-import { type OnlineSigner, signingTimeOf } from '../../resolver/dnssec/online-signer.ts'
+import type { OnlineSigner } from '../../resolver/dnssec/online-signer.ts'
 import type { BaseHost } from '../host.ts'
 import { type Holdings, partnerApi, type ZoneCopy } from './api.ts'
 import type { Link } from './link.ts'
@@ -15,7 +15,7 @@ import { callPartner, type PartnerWire } from './partner-wire.ts'
 import { contentOfZone, itemKey, type SentCopies } from './sent-copies.ts'
 
 interface ZoneSenderOptions {
-  readonly host: Pick<BaseHost, 'clock' | 'date' | 'clockHistory'>
+  readonly host: Pick<BaseHost, 'clock' | 'date'>
   readonly wire: PartnerWire
   readonly key: PartnerKey
   readonly sent: SentCopies
@@ -105,8 +105,7 @@ export class ZoneSender {
         sites,
         healthy: own.healthy,
         signer: this.#signerOf(name, own),
-        // This copy may be the last before the owner fails.
-        nowS: signingTimeOf(host.clockHistory, false),
+        nowS: Math.floor(host.date() / 1000),
       }),
     )
     const backup = JSON.stringify({ content: contentOfZone(own), sets: own.log.recordSets() })

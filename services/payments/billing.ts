@@ -126,8 +126,8 @@ export class Billing {
     if (until === this.#settledUntil) return
     if (!isCopied)
       log.warn({}, 'no other edge accepted a copy of the ledger: a lost disk would lose the unpaid earnings')
-    const { earliest } = clockHistory.dates(1000 * (now - from + periodS))
-    ledger.deleteBefore(billableSpan(Math.min(now, Math.floor(earliest / 1000)), periodS).from - periodS)
+    const date = clockHistory.dateForAge(1000 * (now - from + periodS))
+    ledger.deleteBefore(billableSpan(Math.min(now, Math.floor(date / 1000)), periodS).from - periodS)
     await this.#collect({ now, periodS })
     this.#settledUntil = until
   }

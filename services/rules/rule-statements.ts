@@ -49,7 +49,7 @@ export function ruleKind(
   const isNeeded = (_: string, change: AnyChange): boolean => {
     if (change.rule === undefined) return true
     const keptMs = historyMs[sizeOf(change) > smallBytesMax ? 'large' : 'small']
-    return isInForce(change, Math.min(now(), host.clockHistory.dates(keptMs).earliest) - keptMs)
+    return isInForce(change, Math.min(now(), host.clockHistory.dateForAge(keptMs)) - keptMs)
   }
   return {
     name: 'rules',

@@ -1,6 +1,7 @@
-// The clocks of one server or of all jump. Rule 29: restore points stay, and signatures remain valid.
+// The clocks of one server or of all jump. Rule 29: restore points stay, and signatures are valid afterwards.
 
 import type { FaultCode } from '../../base/fault.ts'
+import { clockJumpText } from '../../overlay/health/clock-vote.ts'
 import { dig } from '../e2e/tools.ts'
 import { until } from '../harness/processes.ts'
 import { setStates, writeRow } from './actions.ts'
@@ -11,7 +12,9 @@ import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, forServer, suffer } from './suffer.ts'
 import { absence } from './troubles.ts'
 
-const jumpsInDays = [1, -1, 365, -365]
+const dayMs = 86_400_000
+/** No jump has the size of the correction before it, so their reports differ. */
+const jumpsInDays = [1, 365, -1, -365]
 const noticedMs = 60_000
 /** Signed requests seem outdated, or an edge withdraws. */
 const codes: readonly FaultCode[] = [
@@ -74,7 +77,7 @@ export const clockFaults: Steps = {
 }
 
 function shiftClocks(hosts: readonly Host[], days: number): void {
-  for (const host of hosts) host.shiftClock(Math.round(days * 86_400_000))
+  for (const host of hosts) host.shiftClock(Math.round(days * dayMs))
 }
 
 /** Returns the function that corrects the clocks. */
@@ -83,17 +86,19 @@ async function jump(soak: Soak, days: number, restarts: boolean): Promise<() => 
   soak.log(`the clocks of all servers jump by ${days} days${restarts ? ', and one edge restarts' : ''}`)
   const end = soak.troubles.begin({ codes, hosts: edges })
   shiftClocks([...edges, laptop], days)
-  await requireReport(edges, true)
+  await requireProblems(edges, 'an edge reports the jump', problems =>
+    problems.some(({ kind, what }) => kind === 'clock' || what.includes(clockJumpText(days * dayMs))),
+  )
   if (restarts) {
     const edge = soak.pick(edges)!
     await edge.stopEdge('SIGTERM')
     await edge.startEdge()
     await edge.untilReady()
   }
-  for (const edge of edges) for (const { name } of soak.team.servedZones) await requireValidDates(edge, name)
+  // The edges now cache signatures with wrong dates.
+  await findInvalidSignatures(soak)
   return async () => {
-    shiftClocks([...edges, laptop], 0)
-    await requireReport(edges, false)
+    await correctClocks(soak)
     end()
   }
 }
@@ -108,23 +113,48 @@ async function startAhead(soak: Soak, read: () => Promise<unknown>): Promise<voi
   for (const edge of edges) await edge.startEdge()
   for (const edge of edges) await edge.untilReady()
   await read()
-  shiftClocks([...edges, laptop], 0)
-  await requireReport(edges, false)
+  await correctClocks(soak)
   end()
 }
 
-async function requireReport(edges: readonly Host[], isWanted: boolean): Promise<void> {
-  await until(`${isWanted ? 'an' : 'no'} edge reports the jump`, noticedMs, async () => {
-    const problems = (await Promise.all(edges.map(edge => edge.status()))).flatMap(one => one.problems ?? [])
-    return problems.some(({ kind }) => kind === 'jump' || kind === 'clock') === isWanted || undefined
-  }).catch(({ message }: Error) => Promise.reject(new Violation(29, message)))
+async function correctClocks(soak: Soak): Promise<void> {
+  const { edges, laptop } = soak.network
+  shiftClocks([...edges, laptop], 0)
+  await requireSoon('all signatures are valid again', async () => {
+    const invalid = await findInvalidSignatures(soak)
+    if (invalid.length > 0) throw new Error(invalid.join('; '))
+    return true
+  })
+  await requireProblems(edges, 'no edge finds its clock wrong', problems =>
+    problems.every(({ kind }) => kind !== 'clock'),
+  )
 }
 
-/** Asks for a new name, whose denial has no cached signature. */
-async function requireValidDates(edge: Host, zone: string): Promise<void> {
-  const { stdout } = await dig(edge.address, 53, '+dnssec', `at-${Date.now()}.${zone}`, 'A')
-  const now = new Date().toISOString().replace(/\D/g, '').slice(0, 14)
-  for (const [, expiration, inception] of stdout.matchAll(/ (\d{14}) (\d{14}) /g))
-    if (now < inception! || now > expiration!)
-      throw new Violation(29, `${edge} signs ${zone} from ${inception} to ${expiration}`)
+async function requireSoon(what: string, isDone: () => Promise<boolean>): Promise<void> {
+  await until(what, noticedMs, async () => (await isDone()) || undefined).catch(({ message }: Error) =>
+    Promise.reject(new Violation(29, message)),
+  )
+}
+
+function requireProblems(
+  edges: readonly Host[],
+  what: string,
+  isWanted: (problems: readonly { kind: string; what: string }[]) => boolean,
+): Promise<void> {
+  return requireSoon(what, async () =>
+    isWanted((await Promise.all(edges.map(edge => edge.status()))).flatMap(one => one.problems ?? [])),
+  )
+}
+
+async function findInvalidSignatures(soak: Soak): Promise<string[]> {
+  const invalid: string[] = []
+  for (const edge of soak.network.edges)
+    for (const { name } of soak.team.servedZones) {
+      const { stdout } = await dig(edge.address, 53, '+dnssec', `missing.${name}`, 'A')
+      const now = new Date().toISOString().replace(/\D/g, '').slice(0, 14)
+      for (const [, expiration, inception] of stdout.matchAll(/ (\d{14}) (\d{14}) /g))
+        if (now < inception! || now > expiration!)
+          invalid.push(`${edge} signs ${name} from ${inception} to ${expiration}`)
+    }
+  return invalid
 }

@@ -30,7 +30,7 @@ export const soakRules: RuleTexts = {
   26: 'Every administrator can sign each zone, whoever added it, and its DS record stays the same.',
   27: 'Any administrator can bring a released domain back, with its records and its history.',
   28: 'An edge reports a read-only disk, and its values, rows and objects stay readable.',
-  29: 'A jump of all clocks is reported, and deletes no restore point.',
+  29: 'A jump of all clocks is reported, deletes no restore point, and leaves no invalid signature behind.',
   30: 'A cut or damaged copy is refused with its cause, and replaces nothing.',
   31: 'An edge that restarts with a mistyped setting serves, and reports the error.',
   32: 'While one of three or more edges is dead, changes of zones and devices succeed at the first attempt.',

@@ -9,8 +9,8 @@ const healingMs = 240_000
 const servingMs = 60_000
 const factsAtOnce = 4
 const pauseMs = 250
-/** An edge looks at these only every few minutes, so they outlast their cause. */
-const slowKinds = ['errors', 'delegation', 'repaired']
+/** Problems that outlast their cause, by a few minutes or, for a jump, by an hour. */
+const slowKinds = ['errors', 'delegation', 'repaired', 'jump']
 /** Rule 20 checks the partner, whose name server is left out of the parent zone on purpose. */
 const ignoredKinds = [...slowKinds, 'partner']
 

@@ -1,12 +1,10 @@
 // The DNS thread's copy of the names, zones and edges, behind the interfaces that the responder takes.
 
 import { oncePerTurn, realClock } from '../../../base/io/clock.ts'
-import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import type { Link } from '../../../base/io/threads/link.ts'
 import { memoize } from '../../../base/memoize.ts'
 import type { Meter } from '../../../base/meter.ts'
 import { Withdrawals } from '../../../overlay/health/withdrawals.ts'
-import { signingTimeOf } from '../../../resolver/dnssec/online-signer.ts'
 import { leaveToMainThread } from '../../../resolver/replica/not-replicated.ts'
 import { ZoneReplica } from '../../../resolver/replica/zone-replica.ts'
 import type { EdgePolicy } from '../../../resolver/selection/edge-policy.ts'
@@ -56,7 +54,7 @@ export class Replica {
     this.#zones = new ZoneReplica({
       names,
       ttls: ttlsOf(settings),
-      nowS: oncePerTurn(() => signingTimeOf(realClockHistory)),
+      nowS: oncePerTurn(() => Math.floor(Date.now() / 1000)),
     })
     this.sources = {
       names,

@@ -4,7 +4,7 @@
 // suffixes of this network and for loopback addresses (RFC 5280 §4.2.1.10), so a stolen key cannot impersonate other
 // sites. A certificate is created when its name is first requested, cached, and valid for three months.
 
-import { ClockHistory, type DateRange } from '../../../base/clock-history.ts'
+import { ClockHistory } from '../../../base/clock-history.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { isWithinDomain } from '../../../base/text/within-domain.ts'
 import 'reflect-metadata'
@@ -45,6 +45,8 @@ export interface LocalAuthority extends Certificates {
 
 const dayMs = 24 * 60 * 60 * 1000
 const rootDays = 3650
+/** Running time for which a jump of the clock cannot replace the root, which browsers trust. */
+const rootWaitMs = 30 * dayMs
 const leafDays = 90
 /** Scanners warn of a certificate that expires sooner. */
 const renewDays = 60
@@ -65,7 +67,7 @@ export async function openLocalAuthority(options: LocalAuthorityOptions): Promis
   if (fault !== undefined) throw fault
   x509.cryptoProvider.set(webcrypto)
   const { clock, clockHistory = new ClockHistory(clock.now, clock.now), ownNames, suffixes, serves } = options
-  const root = await readRoot(options, clockHistory.signingDates().earliest)
+  const root = await readRoot(options, clockHistory.dateForAge(rootWaitMs))
   const leaves = new LRUCache<string, { certificate: Promise<Certificate>; untilAt: number }>({
     max: leavesMax,
   })
@@ -74,7 +76,7 @@ export async function openLocalAuthority(options: LocalAuthorityOptions): Promis
     const key = `${clockHistory.jumpCount()} ${names}`
     const cached = leaves.get(key)
     if (cached !== undefined && cached.untilAt > now) return cached.certificate
-    const certificate = createLeaf(root, names, clockHistory.signingDates())
+    const certificate = createLeaf(root, names, clockHistory.date())
     leaves.set(key, { certificate, untilAt: now + (leafDays - renewDays) * dayMs })
     return certificate
   }
@@ -95,7 +97,7 @@ export async function openLocalAuthority(options: LocalAuthorityOptions): Promis
 
 async function readRoot(
   { folder, suffixes, clock, log }: LocalAuthorityOptions,
-  earliest: number,
+  date: number,
 ): Promise<Root> {
   const certificateFile = join(folder, 'local-authority.pem')
   const keyFile = join(folder, 'local-authority.key')
@@ -105,7 +107,7 @@ async function readRoot(
       readFile(keyFile, 'utf8'),
     ])
     const root = await rootOf(certificate, key)
-    if (root.certificate.notAfter.getTime() > earliest + leafDays * dayMs) return root
+    if (root.certificate.notAfter.getTime() > date + leafDays * dayMs) return root
     log?.warn({ file: certificateFile }, 'replacing the expiring local root: browsers must trust the new one')
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error
@@ -148,7 +150,7 @@ async function createRoot(suffixes: readonly string[], now: number): Promise<Roo
 async function createLeaf(
   root: Root,
   names: readonly [string, ...string[]],
-  { earliest, latest }: DateRange,
+  date: number,
 ): Promise<Certificate> {
   const keys = await createKeys()
   const certificate = await x509.X509CertificateGenerator.create({
@@ -156,8 +158,8 @@ async function createLeaf(
     // reject it.
     subject: 'O=INXT edge',
     issuer: root.certificate.subject,
-    notBefore: new Date(Math.max(earliest - backdateMs, root.certificate.notBefore.getTime())),
-    notAfter: new Date(latest + leafDays * dayMs),
+    notBefore: new Date(Math.max(date - backdateMs, root.certificate.notBefore.getTime())),
+    notAfter: new Date(date + leafDays * dayMs),
     signingAlgorithm: algorithm,
     publicKey: keys.publicKey,
     signingKey: root.keys.privateKey,

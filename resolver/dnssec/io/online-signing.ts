@@ -10,19 +10,13 @@ import { passphraseVariable } from '../../../base/io/environment-variables.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { configuredPassphrase } from '../../../base/io/passphrase.ts'
-import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import { type Name, nameText } from '../../wire/name.ts'
 import type { ReadZone, ZoneFile } from '../../zone/io/zone-files.ts'
 import type { Rrset } from '../../zone/rrset.ts'
 import type { Zone } from '../../zone/zone.ts'
 import type { Keyring } from '../keyring.ts'
 import { type SiteAnswers, signOnline } from '../online-signed-zone.ts'
-import {
-  createOnlineSigner,
-  defaultOnlineOptions,
-  type OnlineSigner,
-  signingTimeOf,
-} from '../online-signer.ts'
+import { createOnlineSigner, defaultOnlineOptions, type OnlineSigner } from '../online-signer.ts'
 import { usesOf } from '../rollover.ts'
 import { keySets } from '../sign-zone.ts'
 import { openKeyFolder, readKeys } from './key-folder.ts'
@@ -86,7 +80,7 @@ export async function openOnlineSigning(
     }
   }
   const logBug = (err: unknown): void => log.error({ err, zone: nameText(apex) }, 'reloading the keys failed')
-  const nowS = oncePerTurn(() => signingTimeOf(realClockHistory))
+  const nowS = oncePerTurn(() => Math.floor(Date.now() / 1000))
   const end = startInterval(reloadIntervalMs, reloadKeys, logBug, clock)
   return {
     sign: (zone, site) =>

@@ -99,7 +99,7 @@ export class LogPages implements PageStore {
 
   /** The date by which restore points expire. */
   get expiryDate(): number {
-    return this.#options.clockHistory.dates(pointTtlMs).earliest
+    return this.#options.clockHistory.dateForAge(pointTtlMs)
   }
 
   discardCopies(): void {

@@ -2,7 +2,6 @@
 
 import { withoutFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
-import { realClockHistory } from '../../../base/io/real-clock-history.ts'
 import { realRandom } from '../../../base/io/secure-random.ts'
 import { sample } from '../../../base/random.ts'
 import { clockErrorMs, clockToleranceMs, type TieEvidence } from '../../../overlay/health/clock-vote.ts'
@@ -12,14 +11,6 @@ import { monitoringApi } from '../api.ts'
 
 const votersMax = 6
 const timeoutMs = 1500
-
-/** Returns by how much this clock is ahead of another edge's. Agreement with a steady clock confirms our jumps. */
-export function noteClock(other: { now: number; hasSkippedTime?: boolean | undefined }): number {
-  const offsetMs = Date.now() - other.now
-  // An edge of release 0.6.0 does not say whether its clock has made the same jump.
-  if (Math.abs(offsetMs) <= clockToleranceMs && other.hasSkippedTime === false) realClockHistory.confirm()
-  return offsetMs
-}
 
 /**
  * Returns by how much this clock is ahead (negative if behind), or 0 if it is right. Returns undefined if no edge
@@ -34,7 +25,7 @@ export async function compareClocks(
   const offsetTo = async (edge: EdgeEndpoint): Promise<number[]> => {
     const answer = await callEdge(edge, monitoringApi.condition, { timeoutMs }).catch(withoutFault)
     if (answer === undefined) return []
-    const offsetMs = noteClock(answer)
+    const offsetMs = Date.now() - answer.now
     if (Math.abs(offsetMs) > clockToleranceMs && !answer.withdrawal.hasWrongClock) areOthersWrong = false
     return [offsetMs]
   }

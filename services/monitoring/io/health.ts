@@ -32,7 +32,7 @@ import { endpointProblem, leavesDns, stalledProblem } from '../../names/standing
 import { monitoringApi, withdrawnMax } from '../api.ts'
 import { Ipv6Presence } from '../ipv6-presence.ts'
 import { OutdatedSites } from '../outdated-sites.ts'
-import { compareClocks, noteClock } from './compare-clocks.ts'
+import { compareClocks } from './compare-clocks.ts'
 
 const turnMs = 1000
 /** Every member sends one request for each announcement. */
@@ -139,7 +139,7 @@ export class Health {
         withdrawal,
         unpaidCauses: withdrawal.unpaidSites?.map(site => this.#unpaidCauses.get(site) ?? ''),
         now: Date.now(),
-        hasSkippedTime: !realClockHistory.isSteady(),
+        hasSkippedTime: realClockHistory.hasSkippedTime(),
       }
     })
   }
@@ -314,7 +314,7 @@ export class Health {
         edge && (await callEdge(edge, monitoringApi.condition, { timeoutMs }).catch(withoutFault))
       if (answer?.peer !== id) return
       this.#schedule.succeeded(id, incarnation)
-      if (Math.abs(noteClock(answer)) > clockToleranceMs) this.#isClockInDoubt = true
+      if (Math.abs(Date.now() - answer.now) > clockToleranceMs) this.#isClockInDoubt = true
       if (network.withdrawals.set(id, answer.withdrawal)) network.changed()
     }
     await Promise.all(due.map(read))

@@ -180,9 +180,9 @@ export class Lab {
     await until('every edge names every other one and has no problem', 180_000, async () => {
       for (const machine of this.running()) {
         const { serving, problems: all = [] } = await this.status(machine)
-        // A trial may leave a machine off, and the count of errors lags behind their end.
+        // A trial may leave a machine off, and the reports of errors and jumps outlast their cause.
         const problems = all.filter(
-          ({ kind }) => !['edge', 'delegation', 'errors', 'repaired'].includes(kind),
+          ({ kind }) => !['edge', 'delegation', 'errors', 'repaired', 'jump'].includes(kind),
         )
         if (serving.length !== this.#running.size || problems.length > 0)
           throw new Error(`edge ${machine} names ${serving.join(', ')}; ${problems.map(({ what }) => what)}`)
