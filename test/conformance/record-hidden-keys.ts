@@ -15,7 +15,7 @@ const date = Date.now()
 const hourMs = 3_600_000
 const expiresAt = date + hourMs
 
-/** Fills a store, and sets its clock a year ahead. The release hides keys after downtime, and otherwise postpones them. */
+/** Fills a store, and sets its clock a year ahead. Keys are hidden after downtime, and postponed after a jump. */
 async function record(program: string, isDowntime: boolean, hasFields = false) {
   using store: ShiftedStore = new ShiftedStore(program, (program, settings, options) =>
     RedisEngine.open(program, { ...settings, clockHistory }, options),
