@@ -142,7 +142,7 @@ function requireProblems(
   isWanted: (problems: readonly { kind: string; what: string }[]) => boolean,
 ): Promise<void> {
   return requireSoon(what, async () =>
-    isWanted((await Promise.all(edges.map(edge => edge.status()))).flatMap(one => one.problems ?? [])),
+    isWanted((await Promise.all(edges.map(edge => edge.ownStatus()))).flatMap(one => one.problems ?? [])),
   )
 }
 
