@@ -85,6 +85,24 @@ test('a command repeats a read that failed, and never a transaction', async t =>
   assert.deepEqual(methods.slice(3), ['eth_sendRawTransaction', 'eth_call', 'eth_call', 'eth_call'])
 })
 
+test('a silent endpoint is asked twice, even if this process stalls during the first request', async t => {
+  const server = createServer(() => {})
+  await new Promise<void>(resolve => server.listen(0, '127.0.0.1', resolve))
+  const timeoutMs = 50
+  let requests = 0
+  const rpc = createRpc({
+    url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
+    retryPausesMs: [1, 1, 1],
+    timeoutMs,
+    onRequest() {
+      if (++requests === 1) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 3 * timeoutMs)
+    },
+  })
+  t.after(() => rpc.close().then(() => server.close()))
+  await assert.rejects(rpc.call('eth_blockNumber', []), isTimeout)
+  assert.equal(requests, 2)
+})
+
 describe('a faulty endpoint', () => {
   const text =
     (body: string, status = 200) =>

@@ -125,13 +125,13 @@ export function createRpc(options: RpcOptions): Rpc {
     throw new Fault('chain/unreachable', `${host} did not answer ${method} as JSON-RPC (${shown}).`)
   }
   const sendWithRetries: typeof send = async (method, params) => {
-    // An endpoint that hangs is asked twice.
-    const lastTryAt = realClock.now() + 1.5 * timeoutMs
+    let timeouts = 0
     for (const pauseMs of isRead(method) ? retryPausesMs : []) {
       try {
         return await send(method, params)
       } catch (error) {
-        if (!isFault(error, 'chain/unreachable') || realClock.now() > lastTryAt) throw error
+        // An endpoint that hangs is asked twice.
+        if (!isFault(error, 'chain/unreachable') || (isTimeout(error) && ++timeouts === 2)) throw error
         await delay(pauseMs, closed.signal)
       }
     }
