@@ -1,7 +1,9 @@
 // The clocks of one server or of all jump. Rule 29: restore points stay, and signatures are valid afterwards.
 
 import type { FaultCode } from '../../base/fault.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { clockJumpText } from '../../overlay/health/clock-vote.ts'
+import { monitoringApi } from '../../services/monitoring/api.ts'
 import { dig } from '../e2e/tools.ts'
 import { until } from '../harness/processes.ts'
 import { setStates, writeRow } from './actions.ts'
@@ -120,6 +122,12 @@ async function startAhead(soak: Soak, read: () => Promise<unknown>): Promise<voi
 async function correctClocks(soak: Soak): Promise<void> {
   const { edges, laptop } = soak.network
   shiftClocks([...edges, laptop], 0)
+  // An edge that missed the correction would report it together with the next jump.
+  for (const { address } of edges)
+    await requireSoon(`${address} has the corrected time`, async () => {
+      const { now } = await callEdge({ address, httpPort: 80 }, monitoringApi.condition)
+      return Math.abs(now - Date.now()) < noticedMs
+    })
   await requireSoon('all signatures are valid again', async () => {
     const invalid = await findInvalidSignatures(soak)
     if (invalid.length > 0) throw new Error(invalid.join('; '))
