@@ -34,7 +34,7 @@ describe('a publication session', () => {
   after(() => chain[Symbol.asyncDispose]())
 
   /** The first edge of the profile gives no status. */
-  async function serve(t: TestContext, release = '0.6.0', access = () => 'public'): Promise<SessionOptions> {
+  async function serve(t: TestContext, release = '0.7.0', access = () => 'public'): Promise<SessionOptions> {
     const { addresses, folder } = chain
     const sequencer = chain.edges[0]!
     const file = join(import.meta.dirname, 'releases', release, 'responses.json')
@@ -72,12 +72,12 @@ describe('a publication session', () => {
     await session.channel()
   })
 
-  test('an edge of release 0.5.0 stops a publication unless that is allowed, and one of 0.6.0 does not', async t => {
-    for (const release of ['0.5.0', '0.6.0']) {
+  test('an edge of release 0.6.0 stops a publication unless that is allowed, and one of 0.7.0 does not', async t => {
+    for (const release of ['0.6.0', '0.7.0']) {
       await using session = await openSession(await serve(t, release), 'shop')
       const checking = checkReleases(session, version(1))
-      if (release === '0.6.0') await checking
-      else await assert.rejects(checking, { code: 'publish/unsupported', hint: /0\.6\.0 first/ })
+      if (release === '0.7.0') await checking
+      else await assert.rejects(checking, { code: 'publish/unsupported', hint: /0\.7\.0 first/ })
       await checkReleases(session, version(1), true)
     }
   })
@@ -99,7 +99,7 @@ describe('a publication session', () => {
   test('an external wallet is not opened while the files are hashed, nor after that fails', async t => {
     t.after(() => withdrawKeys())
     const denied = Promise.withResolvers<void>()
-    const options = await serve(t, '0.6.0', () => {
+    const options = await serve(t, '0.7.0', () => {
       denied.resolve()
       return 'denied'
     })

@@ -4,12 +4,6 @@
 // Add a row when a command relies on something new in edges. Names are public, so they never change.
 
 export const features = {
-  'domain-invitations': { release: '0.7.0', phrase: 'invitations and viewers for single domains' },
-  'restored-domains': { release: '0.7.0', phrase: "the undo of a colleague's release" },
-  'team-zone-keys': { release: '0.7.0', phrase: 'DNSSEC keys that the team keeps' },
-  'zone-hand-over': { release: '0.7.0', phrase: 'the hand-over of zones' },
-  'certificates-first': { release: '0.7.0', phrase: 'certificates before a host becomes a site' },
-  'plain-rules': { release: '0.7.0', phrase: 'forms and queries of rules without an encoding' },
   'origin-options': {
     release: '0.8.0',
     phrase: 'headers, restartWait and balance by address in _proxy.json',
@@ -20,13 +14,13 @@ export const features = {
 interface FeatureRow {
   /** First release with the feature. */
   readonly release: `${number}.${number}.${number}`
-  /** Noun phrase that completes "release 0.6.0, which lacks …". */
+  /** Noun phrase that completes "release 0.7.0, which lacks …". */
   readonly phrase: string
 }
 
 export type Feature = keyof typeof features
 
-/** Features of every supported edge. Commands of release 0.6.0 still ask for them. */
+/** Features of every supported edge. Commands of earlier releases still ask for them. */
 const commonFeatures = [
   'private-code',
   'proxy-file',
@@ -65,12 +59,18 @@ const commonFeatures = [
   'origin-concurrency',
   'devices',
   'partners',
+  'domain-invitations',
+  'restored-domains',
+  'team-zone-keys',
+  'zone-hand-over',
+  'certificates-first',
+  'plain-rules',
 ]
 
 export const announcedFeatures = [...commonFeatures, ...Object.keys(features)]
 
 /** The previous release. No older one can share a network with this release, or run on its data. */
-export const oldestPeerRelease = '0.6.0'
+export const oldestPeerRelease = '0.7.0'
 
 export const isOutdated = (version: string): boolean => isBefore(version, oldestPeerRelease)
 
@@ -84,7 +84,7 @@ export function hasFeature(edge: Announcement, feature: Feature): boolean {
   return edge.features?.includes(feature) ?? false
 }
 
-/** Returns a text such as `release 0.6.0`. Release 0.2.0 reports the version 0.1.0. */
+/** Returns a text such as `release 0.7.0`. Release 0.2.0 reports the version 0.1.0. */
 export function releaseText({ version }: Announcement): string {
   return isBefore(version, '0.3.0') ? 'release 0.2.0 or earlier' : `release ${numbersOf(version).join('.')}`
 }

@@ -9,11 +9,10 @@ import { confirmContracts } from '../../registry-contract/io/deployment/deploy-c
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import { changeRefusal } from '../../registry-contract/names/change-refusal.ts'
-import { nameOf } from '../../registry-contract/names/rights.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
 import { listMax } from '../../registry-contract/names/team-change.ts'
 import { deniedByTeam } from '../access/rights.ts'
-import { missingFeature, recallFeatures, requireCurrentEdges } from '../edges/edge-features.ts'
+import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { ownSites } from '../names/own-sites.ts'
 import { createSteps } from '../operations/progress.ts'
@@ -40,7 +39,6 @@ export class ClaimAdder {
   readonly wallet: Wallet
   readonly #chain: OpenChain
   readonly #request: SignedRequest
-  #survey: ReturnType<typeof recallFeatures> | undefined
 
   private constructor(chain: OpenChain, request: SignedRequest, wallet: Wallet, team: Team | undefined) {
     this.#chain = chain
@@ -92,19 +90,10 @@ export class ClaimAdder {
     if (refusal !== undefined) throw deniedByTeam(refusal, this.team!.rosterOf(), address)
   }
 
-  /** Returns why a released zone cannot return, or undefined. Faults of the chain. */
-  async restoreFault(released: ReleasedZone | undefined): Promise<Fault | undefined> {
-    const owner = this.#otherOwnerOf(released)
-    if (owner === undefined) return undefined
-    this.#survey ??= edgesInRegistry(this.#chain).then(recallFeatures)
-    const missing = missingFeature(await this.#survey, 'restored-domains')
-    return (
-      missing &&
-      new Fault('edge/failed', missing.what, {
-        meaning: `${released!.claim.name} would lose the records that it had before its release. Nothing was changed.`,
-        hint: `${missing.hint} Or let ${nameOf(this.team!.people, owner)} add the domain, or name an export.`,
-      })
-    )
+  /** An outdated edge would not answer for a zone that returns to another owner. Faults: edge/failed, chain/*. */
+  async requireRestorable(released: ReleasedZone | undefined): Promise<void> {
+    if (this.#otherOwnerOf(released) !== undefined)
+      await requireCurrentEdges(await edgesInRegistry(this.#chain))
   }
 
   /**

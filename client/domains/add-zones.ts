@@ -103,8 +103,7 @@ export class Addition {
     // An existing claim keeps its rules: it ends with its TXT record or delegation, and may show any site of the team.
     const isNew = site.before === undefined && team !== undefined
     const released = isNew ? await findReleasedZone(this.#chain, request.network, team, domain) : undefined
-    const fault = await adder.restoreFault(released)
-    if (fault !== undefined) throw fault
+    await adder.requireRestorable(released)
     const check = async (): Promise<true> => {
       adder.requireRight(domain)
       if (!released?.claim.isAdded) await adder.requireSupport()
@@ -192,9 +191,7 @@ export class Addition {
         },
       )
     }
-    const fault = await adder.restoreFault(found)
-    if (fault !== undefined && !hasFile) throw fault
-    return fault === undefined ? found : undefined
+    return found
   }
 
   #parentOf(domain: string): string | undefined {

@@ -7,7 +7,7 @@ import { may } from '../../registry-contract/names/rights.ts'
 import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
 import { hasKeyFiles } from '../../resolver/dnssec/io/key-folder.ts'
 import type { Keyring } from '../../resolver/dnssec/keyring.ts'
-import { missingFeature, readFeatures } from '../edges/edge-features.ts'
+import { outdatedEdges, readFeatures } from '../edges/edge-features.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { DomainSession } from './domain-session.ts'
 import { hasKeysAtHand, missingKeys, requireNoOtherKeys } from './known-keys.ts'
@@ -132,8 +132,8 @@ async function obstacleForTeam(session: DomainSession): Promise<Fault | undefine
       return new Fault('input/invalid', 'only the team of a private network can keep DNSSEC keys', {
         hint: 'Run `inxt domain dns sign DOMAIN` on your own computer, which then keeps them.',
       })
-    const missing = missingFeature(await readFeatures(answering), 'team-zone-keys')
-    return missing && new Fault('edge/failed', missing.what, { hint: missing.hint })
+    const outdated = outdatedEdges(await readFeatures(answering))
+    return outdated && new Fault('edge/failed', outdated.what, { hint: outdated.hint })
   }
   if (!obstacles.has(chain)) obstacles.set(chain, find())
   return obstacles.get(chain)

@@ -15,7 +15,6 @@ import { type Name, nameText } from '../../resolver/wire/name.ts'
 import { zoneKeyApi } from '../../services/domains/api/zone-keys.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
-import { readFeatures, requireFeature } from '../edges/edge-features.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { DomainSession } from './domain-session.ts'
 import { sealSecret } from './give-secrets.ts'
@@ -74,10 +73,7 @@ async function fetchKeys(session: DomainSession, { secrets }: KeptKeys): Promise
     })
   }
   const isOfEdge = (error: unknown): boolean => isFault(error) && error.code !== 'access/denied'
-  return await askInTurn(answering, fetchFrom, isOfEdge).catch(async error => {
-    if (isOfEdge(error)) requireFeature(await readFeatures(answering), 'team-zone-keys')
-    throw error
-  })
+  return await askInTurn(answering, fetchFrom, isOfEdge)
 }
 
 function storeInMemory(apex: Name, keys: SecretKey[]): KeyStore {

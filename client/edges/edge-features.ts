@@ -25,7 +25,7 @@ type StatusReport = Awaited<ReturnType<typeof readFeatures>>[number]
 
 export interface MissingFeature {
   readonly addresses: readonly string[]
-  /** Such as `192.0.2.1 runs release 0.6.0, which lacks the hand-over of zones`. */
+  /** Such as `192.0.2.1 runs release 0.7.0, which lacks the check of stores`. */
   readonly what: string
   readonly hint: string
 }

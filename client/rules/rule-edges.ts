@@ -21,13 +21,7 @@ import { type RuleChange, ruleApi } from '../../services/rules/api.ts'
 import { readRights, requireRight, type SiteRights } from '../access/rights.ts'
 import { signedGrant } from '../access/signed-grant.ts'
 import { isLeftOut } from '../checks/named-edges.ts'
-import {
-  ignoresRules,
-  type MissingFeature,
-  missingFeature,
-  outdatedEdges,
-  refuseOutdated,
-} from '../edges/edge-features.ts'
+import { ignoresRules, type MissingFeature, outdatedEdges, refuseOutdated } from '../edges/edge-features.ts'
 import { deadFault, type EdgeReport, edgeReports, isDead, requireLive } from '../edges/status.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -89,12 +83,10 @@ export class RuleEdges implements AsyncDisposable {
   readonly #stored = new Map<NetworkEdge, readonly RuleChange[]>()
   /** The changes as they were signed, by signature. Callers get them decoded. */
   readonly #signed = new Map<string, RuleChange>()
-  readonly #needsEncoding: boolean
 
   private constructor(site: RuleSite, rights: SiteRights, reports: EdgeReport[], channel: PrivateEdges) {
     this.rights = rights
     this.outdated = outdatedEdges(reports)
-    this.#needsEncoding = missingFeature(reports, 'plain-rules') !== undefined
     this.#site = site
     this.#reports = reports.filter(({ edge }) => !this.outdated?.addresses.includes(edge.address))
     this.#channel = channel
@@ -200,7 +192,8 @@ export class RuleEdges implements AsyncDisposable {
   /** Faults: input/invalid, wallet/*. */
   async sign(terms: Omit<RuleChange, 'by' | 'signature'>): Promise<RuleChange> {
     const { wallet, name } = this.#site
-    const stored = terms.rule && this.#needsEncoding ? { ...terms, rule: encodeRule(terms.rule) } : terms
+    // An outdated edge may go on serving, and would drop a plain rule with a form or a query.
+    const stored = terms.rule && this.outdated ? { ...terms, rule: encodeRule(terms.rule) } : terms
     const signature = await wallet.sign(ruleChangeText(this.#channel.holder.network, name, stored))
     const change = { ...stored, by: wallet.address.toLowerCase(), signature: signature.toLowerCase() }
     if (Buffer.byteLength(JSON.stringify(change)) <= ruleLimits.ruleBytesMax) return this.#decoded(change)

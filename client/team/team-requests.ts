@@ -3,7 +3,7 @@
 import { isFault } from '../../base/fault.ts'
 import type { TeamRole } from '../../registry-contract/names/team-change.ts'
 import { type AppliedChange, confirmAtEdges } from '../access/await-access-change.ts'
-import { recallFeatures, requireFeature } from '../edges/edge-features.ts'
+import { requireCurrentEdges } from '../edges/edge-features.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { sitesHealthOn } from '../health/site-health.ts'
 import { healthOfSite, rankOfState, type SiteHealth } from '../health/site-state.ts'
@@ -12,7 +12,6 @@ import { refuseEmpty } from '../operations/optional-lists.ts'
 import { createSteps } from '../operations/progress.ts'
 import { labelOf, type SignedRequest, withWallet } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import type { OpenChain } from '../wallet/chain-access.ts'
 import { type History, readHistory } from './history.ts'
 import * as invitations from './invitations.ts'
 import * as members from './members.ts'
@@ -74,15 +73,9 @@ export async function inviteMember(request: InviteRequest): Promise<invitations.
   refuseEmpty('domains', request.domains, 'the domains of the sites')
   const sites = await Promise.all((request.sites ?? []).map(labelOf))
   return withWallet(request, async (chain, wallet) => {
-    if (request.domains !== undefined) await requireDomainInvitations(chain)
+    // A profile lacks the edges that joined after the member.
+    if (request.domains !== undefined) await requireCurrentEdges(await edgesInRegistry(chain))
     return invitations.invite(chain, wallet, { ...request, sites })
-  })
-}
-
-/** Asks the registry for the edges, because a profile lacks those that joined after the member. */
-async function requireDomainInvitations(chain: OpenChain): Promise<void> {
-  requireFeature(await recallFeatures(await edgesInRegistry(chain)), 'domain-invitations', {
-    meaning: 'The member would have no right to the domains there, so nothing was changed.',
   })
 }
 

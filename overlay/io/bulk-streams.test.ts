@@ -24,8 +24,6 @@ test('a bulk stream uses TLS, and admits only edges', async () => {
     assert.ok(stream instanceof TLSSocket)
     assert.equal(await text(stream), `${from.peer} ${to.peer}`)
   }
-  // Release 0.6.0 asks this before it uses TLS.
-  await (await a.host.node.dialProtocol(b.host.node.peerId, '/inxt/channel-tls/1')).close()
   edges.addresses.delete(a.peer)
   await assert.rejects(open(a, b), /is not a registered edge/)
 })

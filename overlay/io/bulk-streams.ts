@@ -5,9 +5,6 @@ import type { Connection } from '@libp2p/interface'
 import type { Address } from '../peer-address.ts'
 import type { OverlayPort } from './overlay-port.ts'
 
-/** Carries no data. An edge of release 0.6.0 uses TLS only with peers that accept this protocol. */
-export const tlsProtocol = '/inxt/channel-tls/1'
-
 /** Half of the time for opening a stream, so that libp2p can still take over. */
 const dialMs = 2000
 

@@ -19,7 +19,7 @@ import { networkOf } from '../../base/ip-address.ts'
 import { FairShare } from '../../base/limits/fair-share.ts'
 import type { Address } from '../peer-address.ts'
 import type { PeerId } from '../peer-id.ts'
-import { BulkStreams, tlsProtocol } from './bulk-streams.ts'
+import { BulkStreams } from './bulk-streams.ts'
 import { type ChannelMessage, faultIn, readMessage, writeMessage } from './channel-messages.ts'
 import { type ChannelStream, MuxedStream } from './channel-stream.ts'
 import type { OverlayPort } from './overlay-port.ts'
@@ -105,7 +105,6 @@ export class PeerChannel {
     if (port === undefined) return
     this.#bulk = new BulkStreams(port)
     port.onTls = (socket, peer) => void this.#accept(socket, { peer, address: socket.remoteAddress ?? '' })
-    await node.handle(tlsProtocol, stream => stream.close())
   }
 
   /** A second service with the same name fails an assertion. */

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { type SignedRecord, signRecord } from '../../overlay/records/record.ts'
+import type { SignedRecord } from '../../overlay/records/record.ts'
 import { testKey } from '../../overlay/testing-peers.ts'
 import { createAcceptance } from './accept-registrations.ts'
 import { defaultLimits, ServiceTable } from './instance-table.ts'
@@ -83,11 +83,4 @@ test('a registration from another edge waits for the block with its name', async
   owners.set('new', [owner.address])
   namesChanged()
   assert.equal(table.ofSite('new').length, 1)
-})
-
-test('a failure report from an edge of release 0.6.0 is dropped without an error', () => {
-  const { accept, sent } = setUp()
-  const report = { key: 'observer/failing', value: new Uint8Array(8), sequence: 1000, expiresAt: 31_000 }
-  assert.equal(accept(signRecord({ ...report, publisher: edge.id }, edge.sign), true), false)
-  assert.deepEqual(sent, [])
 })

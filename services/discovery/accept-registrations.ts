@@ -29,8 +29,6 @@ export interface Acceptance {
   namesChanged(): void
 }
 
-/** Sent by an edge of release 0.6.0 while it takes a starting edge for an older one. */
-const reportKey = 'observer/failing'
 /** Other edges may know a name a second before this one. */
 const unownedMax = 1000
 /** A lease lasts at most two days, and the sender's clock may be five minutes ahead. */
@@ -77,7 +75,7 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
     if (place !== undefined && table.knows(place)) return false
     if (!hasGoodSignature(record, verify))
       throw new Fault('service/refused', 'the registration has no valid signature')
-    return record.key !== reportKey && acceptRegistration(record, isForwarded)
+    return acceptRegistration(record, isForwarded)
   }
   return {
     accept(record, isForwarded) {

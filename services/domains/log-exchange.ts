@@ -19,7 +19,6 @@ import { type Ask, openJsonRequests } from '../../overlay/io/json-requests.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { idOfSigned } from '../../resolver/changes/change.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
-import { keptKeysOf } from '../../resolver/changes/kept-keys.ts'
 import { memoryOfChanges } from '../../resolver/changes/memory-of-change.ts'
 import { readPages } from '../../resolver/changes/read-pages.ts'
 import { type SignedChange, signedChange } from '../../resolver/changes/signed-change.ts'
@@ -38,7 +37,7 @@ const request = v.variant('kind', [
   }),
 ])
 const response = v.object({
-  /** Edges up to release 0.6.0 do not list the ids of their `secrets`. */
+  /** The ids of `secrets` are listed only on request. */
   logs: v.optional(
     v.array(v.object({ ...claimant, digest: v.string(), secrets: v.optional(v.array(v.string())) })),
   ),
@@ -135,17 +134,14 @@ export class LogExchange {
       const answer = await this.#ask(peer, { kind: 'compare', digest: '', withSecrets: true }).catch(
         withoutFault,
       )
-      return (answer?.logs ?? []).map(log => ({
-        ...log,
-        secrets: log.secrets ?? presumedSecrets(this.#logs.get(log), peer),
-      }))
+      return answer?.logs ?? []
     })
     const copies = Map.groupBy(ofOthers.flat(), logKey)
     const unshared = (await this.#holdings()).filter(own => {
       const isShared = copies
         .get(logKey(own))
         ?.some(
-          ({ digest, secrets }) => digest === own.digest && own.secrets.every(id => secrets.includes(id)),
+          ({ digest, secrets }) => digest === own.digest && own.secrets.every(id => secrets?.includes(id)),
         )
       return !isShared && this.#logs.isKept(own)
     })
@@ -303,12 +299,6 @@ export class LogExchange {
     const self = this.#host.peers.self
     return this.#host.peers.members().flatMap(({ peer }) => (peer === self ? [] : peer))
   }
-}
-
-/** An edge of release 0.6.0 fetches the secrets in use. It has a key of the team only if that was sealed for it. */
-function presumedSecrets(log: ChangeLog, edge: PeerId): string[] {
-  const sealed = keptKeysOf(log)?.secrets.filter(({ boxes }) => boxes.some(({ peer }) => peer === edge)) ?? []
-  return [...(log.settings.signing?.secrets ?? []), ...log.keys, ...sealed].map(({ id }) => id)
 }
 
 function* summaryOf(all: readonly ChangeLog[]): Work<Summary> {

@@ -1,7 +1,7 @@
 // `npm run test:long -- company-move`: a company moves 20 zones to a private network of two servers as docs/domains.md
-// says. Ada begins with release 0.6.0, and leaves with her laptop. Ben finishes the move, replaces a server, undoes a
-// release, rolls keys and moves two signed domains out. A validating Unbound is asked for all records throughout.
-// Everything runs in a network namespace without a route out.
+// says. Ada begins with the previous release, and leaves with her laptop. Ben finishes the move, replaces a server,
+// undoes a release, rolls keys and moves two signed domains out. A validating Unbound is asked for all records
+// throughout. Everything runs in a network namespace without a route out.
 
 import assert from 'node:assert/strict'
 import { rm } from 'node:fs/promises'
@@ -157,7 +157,7 @@ describe('a company moves all its domains', () => {
       assert.match(text, recordQuestions.includes(question) ? /^NOERROR\n/ : /^(NOERROR|NXDOMAIN)$/, question)
   })
 
-  test('release 0.6.0 adds the first zones, and the servers are upgraded', async () => {
+  test('the previous release adds the first zones, and the servers are upgraded', async () => {
     const files = companyZones.flatMap(({ name, file }) =>
       earlierZones.includes(name) ? `exports/${file}` : [],
     )
@@ -165,12 +165,8 @@ describe('a company moves all its domains', () => {
     const added = await asEarlierAda('domain add ./earlier-exports')
     assert.match(added, /4 added, 0 already there, 0 failed/)
     await announceKeys(earlierSignedZone, added)
+    await asEarlierAda('domain dns sign --all --from-team')
     await servers.upgrade(0)
-    const { stderr } = await internet.try(
-      `inxt network invite publisher --domain ${earlierSignedZone}`,
-      'ada',
-    )
-    assert.ok(stderr.includes(`${serverAddresses[1]} runs release 0.6.0`), stderr)
     await servers.upgrade(1)
     const invitation = await internet.type('inxt network invite administrator', 'ada')
     await internet.type(`inxt network join ${invitation.trim()} --as ben`)
@@ -229,7 +225,7 @@ describe('a company moves all its domains', () => {
     assert.ok((await orders()) > 0)
   })
 
-  test('Ada gives the keys of release 0.6.0 to the team, and leaves with her laptop', async () => {
+  test('Ada gives her keys to the team, and leaves with her laptop', async () => {
     const onLaptops = async () => {
       const { stdout } = await internet.try('inxt doctor')
       assert.match(stdout, /2 of 2 edges answer/)

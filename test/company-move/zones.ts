@@ -17,9 +17,9 @@ export const signedZone = 'example.org'
 export const earlierSignedZone = 'example.de'
 /** The zones that the old provider signs. */
 export const signedZones = [signedZone, earlierSignedZone]
-/** The zones that release 0.6.0 adds. */
+/** The zones that the previous release adds. */
 export const earlierZones = [earlierSignedZone, 'example-mail.com', 'example-news.org', '1.1.60.in-addr.arpa']
-/** The zones that somebody releases by mistake: one that release 0.6.0 adds, and another one. */
+/** The zones that somebody releases by mistake: one that the previous release adds, and another one. */
 export const releasedZones = ['example-mail.com', 'example-billing.de']
 /** Stays with a third party, and delegates one of its names to the company. */
 export const partnerZone = 'partner.org'

@@ -1,8 +1,8 @@
-// Rules protect their pages while a network is upgraded, mixed and taken back to release 0.6.0. Meanwhile the network
-// remembers the features of a stopped edge.
+// Rules protect their pages while a network is upgraded, mixed and taken back to the previous release. Meanwhile the
+// network remembers the features of a stopped edge.
 
 import assert from 'node:assert/strict'
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs'
+import { mkdirSync, writeFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { edgeApi } from '../../base/api/edge.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
@@ -13,15 +13,15 @@ import { beginStage } from './visitors.ts'
 
 const [first, second, third] = [serverAt(1), serverAt(2), serverAt(3)]
 const create = `network create --domain ${suffix} --authority none`
-const invite = 'network invite publisher --domain added.test'
+const origins = { 'https://origin.example': { restartWait: 0 } }
+const publishApp = 'publish app app --yes --skip-trial'
 const block = (page: string): string => `rule add corp block --path /${page}.txt --except-query open --yes`
-const pages = ['earlier', 'mixed', 'missed', 'plain']
+const pages = ['earlier', 'mixed', 'missed', 'upgraded']
 
 export async function goBackAndReturn(earlier: string, stack: AsyncDisposableStack): Promise<void> {
   beginStage('both commands add rules in a mixed network')
   const servers = await Servers.open(stack)
   const ada = (program: string, words: string, input?: string) => servers.inxt(program, 'ada', words, input)
-  const fileOf = (name: string): string => join(servers.folder, first, name)
   await servers.startEdge(earlier, first, create)
   const enter = `edge join ${await servers.invite(earlier, first, 'edge')}`
   await Promise.all([servers.startEdge(present, second, enter), servers.startEdge(earlier, third, enter)])
@@ -29,15 +29,15 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   mkdirSync(join(servers.folder, 'corp'))
   for (const file of ['index.html', 'form.txt', ...pages.map(page => `${page}.txt`)])
     writeFileSync(join(servers.folder, 'corp', file), file)
+  mkdirSync(join(servers.folder, 'app'))
+  writeFileSync(join(servers.folder, 'app', '_proxy.json'), JSON.stringify({ origins }))
   await ada(earlier, 'publish corp corp --yes')
-  const encoded = await ada(earlier, block('earlier'))
+  const earlierRule = await ada(earlier, block('earlier'))
   await ada(earlier, 'rule add corp limit 6000/min --ban 1h --yes')
   await ada(present, block('mixed'))
 
   beginStage('a stopped edge of the earlier release prevents only what it lacks')
-  assert.ok(existsSync(fileOf('newer-rules.json')))
   await servers.startEdge(present, first, create)
-  assert.deepEqual(['newer-rules.json', 'device-previews.json'].map(fileOf).filter(existsSync), [])
   // A restarted sequencer makes its first change only when it has heard all edges.
   await servers.invite(present, first, 'publisher')
   await untilRemembered(false)
@@ -46,17 +46,16 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   await servers.refuses(present, 'ada', block('missed'), /only 2 of 3 edges confirmed/)
   await servers.stopAll()
   await Promise.all([servers.startEdge(present, first, create), servers.startEdge(present, second, enter)])
-  await servers.refuses(present, 'ada', invite, new RegExp(`${third} runs release 0.6.0`))
+  await servers.refuses(present, 'ada', publishApp, new RegExp(`${third} runs release 0.7.0`))
   await servers.startEdge(earlier, third, enter)
   await requireBlocked(third, pages.slice(0, 3))
 
-  beginStage('an upgraded network encodes nothing, and both commands can repeat a rule')
+  beginStage('both commands can repeat a rule in an upgraded network')
   await servers.startEdge(present, third, enter)
-  const plain = await ada(present, block('plain'))
+  const presentRule = await ada(present, block('upgraded'))
   await ada(present, 'rule add corp password --form --path /form.txt --yes', 'sesame')
-  assert.equal(readFileSync(fileOf('statements/rules.json'), 'utf8').match(/\.inxt\/rule/g)?.length, 2)
-  assert.equal((await ada(earlier, block('plain'))).id, plain.id)
-  assert.equal((await ada(present, block('earlier'))).id, encoded.id)
+  assert.equal((await ada(earlier, block('upgraded'))).id, presentRule.id)
+  assert.equal((await ada(present, block('earlier'))).id, earlierRule.id)
   const { rules } = await ada(present, 'rule list corp')
   assert.equal(rules.length, 6)
   const formStatus = await statusOf(first, '/form.txt')
@@ -65,7 +64,8 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
   beginStage('a stopped edge of this release prevents nothing')
   await untilRemembered(true)
   await servers.stopEdge(third)
-  await ada(present, invite)
+  await ada(present, `${publishApp} --dry-run`)
+  await ada(present, 'network invite publisher --domain added.test')
   await ada(present, 'network device link')
   await ada(present, 'domain add other.test --yes')
 
@@ -94,7 +94,7 @@ function untilRemembered(isUpgraded: boolean): Promise<unknown> {
   return until(`${second} knows the release of ${third}`, 30_000, async () => {
     const { peerFeatures } = await callEdge({ address: second, httpPort: 80 }, edgeApi.status, {})
     return peerFeatures?.find(
-      one => one.address === third && one.features?.includes('plain-rules') === isUpgraded,
+      one => one.address === third && one.features?.includes('origin-options') === isUpgraded,
     )
   })
 }

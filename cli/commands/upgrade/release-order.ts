@@ -10,6 +10,10 @@ import { goBackSection } from './upgrade-rules.ts'
 
 const meaning = 'The edge and its data are unchanged.'
 
+/** Takes the output of `inxt --version`. Such a release may work beside edges that are too old for this one. */
+export const isEarlierRelease = (release: string): boolean =>
+  isOutdated(release) || release.split(' ')[0] === oldestPeerRelease
+
 /** An older release may still return to data that no newer one has served from. Fault edge/not-upgraded. */
 export async function requireWayBack(release: string, data: string | undefined): Promise<void> {
   if (!isOutdated(release)) return

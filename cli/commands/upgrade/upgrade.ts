@@ -5,7 +5,6 @@ import { existsSync } from 'node:fs'
 import { lstat, mkdir, realpath, rename } from 'node:fs/promises'
 import { dirname, join, resolve } from 'node:path'
 import { edgeApi } from '../../../base/api/edge.ts'
-import { isOutdated } from '../../../base/api/features.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { callEdge } from '../../../base/io/edge-client.ts'
 import { isSystemError, makeFolder, unlessMissing, unwritten } from '../../../base/io/file.ts'
@@ -18,8 +17,6 @@ import { offerEdgeSecret } from '../../../client/server/offer-edge-secret.ts'
 import { ownEndpoint } from '../../../config/listen-addresses.ts'
 import { hostingApi } from '../../../services/hosting/api.ts'
 import { formatOfFolder } from '../../../services/io/folder-format.ts'
-import { checkDataFor, is060 } from '../../earlier-releases/going-back.ts'
-import { findUnsupportedIn060 } from '../../earlier-releases/unsupported-in-060.ts'
 import { printJson, printWarning, resultTerminal, type Terminal } from '../../terminal.ts'
 import { readSettingsFile } from '../edge/settings-file.ts'
 import { logHint, releaseLink, succeeds } from '../edge/systemd-service.ts'
@@ -35,7 +32,7 @@ import {
   type InstalledService,
   installFiles,
 } from './installed-service.ts'
-import { requireCurrentPeers, requireWayBack } from './release-order.ts'
+import { isEarlierRelease, requireCurrentPeers, requireWayBack } from './release-order.ts'
 import {
   addRelease,
   executableOf,
@@ -53,7 +50,6 @@ import { visitsToEdge } from './visits-to-edge.ts'
 
 interface UpgradeOptions extends SkippedSteps {
   backupFolder?: string
-  acceptLoss: boolean
   json: boolean
 }
 
@@ -165,16 +161,10 @@ async function upgradeService(
   }
 
   // The operator of an open network's edge cannot upgrade the others.
-  if (before?.chain.sequencer !== undefined && !is060(release.version) && !isOutdated(release.version))
+  if (before?.chain.sequencer !== undefined && !isEarlierRelease(release.version))
     await requireCurrentPeers(own, before.address)
   // Only releases after 0.5.0 leave a note.
   const note = await readNote(service.data)
-  if (is060(release.version) && current !== release.folder && note) {
-    const warning = await step('the data is checked for the earlier release', () =>
-      checkDataFor('0.6.0', () => findUnsupportedIn060(service.data, settings), options.acceptLoss),
-    )
-    if (warning !== undefined) printWarning(warning)
-  }
   // The last backup that an earlier release can restore must outlast the next upgrade.
   const backup =
     options.skipBackup || options.backupFolder === undefined

@@ -270,26 +270,20 @@ async function addFile(add: AddFile, name: string, path: string): Promise<void> 
   await add({ name, size, mode: mode & 0o777, mtime, parts })
 }
 
-/** Copies the data of a running edge into a new folder, without its blocks and volumes, or `only` some names in it. */
-export async function copyState(data: string, target: string, only?: readonly string[]): Promise<void> {
+/** Copies the data of a running edge into a new folder, without its blocks and volumes. */
+export async function copyState(data: string, target: string): Promise<void> {
   const room = async (bytes: number): Promise<void> => {
     if ((await spareBytes(target)) < bytes) throw unwritten(target, { code: 'ENOSPC' })
   }
-  await copyData(data, target, '', room, only)
+  await copyData(data, target, '', room)
 }
 
-async function copyData(
-  data: string,
-  target: string,
-  folder: string,
-  room: RequireRoom,
-  only?: readonly string[],
-): Promise<void> {
+async function copyData(data: string, target: string, folder: string, room: RequireRoom): Promise<void> {
   await fs.mkdir(join(target, folder), { recursive: true })
   // The copy of the inventory must not name a file that is created after the copy of its folder.
   if (folder === '' && existsSync(join(data, inventoryFolder)))
     await copyData(data, target, inventoryFolder, room)
-  const names = (await fs.readdir(join(data, folder))).filter(name => only?.includes(name) ?? true)
+  const names = await fs.readdir(join(data, folder))
   // The chain comes first, because it names versions whose keys are in other files. Its blocks follow its role,
   // which names the last one.
   const rank = (name: string): number => Number(name === 'blocks') - Number(name === 'chain')

@@ -17,9 +17,6 @@ type SavedVerdicts = Infer<typeof schema>
 
 const noReports = { own: [], verdicts: [] }
 
-/** Release 0.6.0 requires `paths`, and has saved the URLs of visitors there. They are never read. */
-const textOf = (state: SavedVerdicts): string => JSON.stringify({ paths: [], ...state })
-
 export async function openSavedVerdicts({
   folder,
   log,
@@ -35,13 +32,13 @@ export async function openSavedVerdicts({
     log,
   )
   const restored = file.restored[0] ?? { checks: [], ipv4: noReports, ipv6: noReports }
-  text = textOf(restored)
+  text = JSON.stringify(restored)
   stack.defer(() => file.close())
   return {
     restored,
     save(state: SavedVerdicts): void {
       const before = text
-      text = textOf(state)
+      text = JSON.stringify(state)
       if (text !== before) file.write()
     },
   }
