@@ -70,6 +70,11 @@ export class ProcessMemory {
     ])
   }
 
+  /** Memory of the machine or cgroup. */
+  get totalBytes(): number {
+    return this.#state.totalBytes
+  }
+
   /** Memory of the machine or cgroup, without the reserve. */
   get usableBytes(): number {
     return this.#state.totalBytes - this.#reserveBytes

@@ -1,4 +1,4 @@
-// Reads of a large value on a server with 512 MiB, of which 67 MiB are never given to values.
+// Large values on a server with 512 MiB, of which 67 MiB are never given to values.
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
@@ -10,9 +10,12 @@ const mib = 1024 * 1024
 const value = new Uint8Array(16 * mib)
 
 /** Reading the value takes `readMib` of the free memory. */
-function serverWith(freeMib: number, readMib = 0) {
+function serverWith(freeMib: number, readMib = 0, totalMib = 512) {
   const clock = new TestClock()
-  const memory = new ProcessMemory(clock, () => ({ totalBytes: 512 * mib, freeBytes: server.freeMib * mib }))
+  const memory = new ProcessMemory(clock, () => ({
+    totalBytes: totalMib * mib,
+    freeBytes: server.freeMib * mib,
+  }))
   const run = withLargeValues(
     async (_space, request) => {
       if (request.kind === 'get' && request.bytesMax === smallValueBytesMax)
@@ -28,7 +31,7 @@ function serverWith(freeMib: number, readMib = 0) {
       () => outcomes.push('read'),
       ({ message }: Error) => outcomes.push(message),
     )
-  const server = { freeMib, clock, outcomes, read }
+  const server = { freeMib, clock, outcomes, read, run }
   return server
 }
 
@@ -61,4 +64,12 @@ test('with enough memory, no read waits for a reader', async () => {
   for (let i = 0; i < 10; i++) server.read()
   await server.clock.pass(100)
   assert.deepEqual(server.outcomes, Array(10).fill('read'))
+})
+
+test('an empty small server stores no value that it could not read when it is full', async () => {
+  const put = (bytes: number, totalMib: number) =>
+    serverWith(400, 0, totalMib).run('site', { kind: 'put', key: 'a', value: value.subarray(0, bytes) })
+  await assert.rejects(put(4 * mib + 1, 512), { code: 'store/full', message: /at most 4(\.0)? MiB/ })
+  await put(4 * mib, 512)
+  await put(16 * mib, 768)
 })

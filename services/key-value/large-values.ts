@@ -1,6 +1,7 @@
 // Moves large values a few at a time. A read first learns the size of such a value, and then waits for its turn, so
 // that many concurrent reads cannot fill the memory of an edge or the buffers of an engine.
 
+import { sizeText } from '../../base/bytes.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Host } from '../host.ts'
@@ -18,6 +19,8 @@ const copies = 3
 const readerCopies = 2
 /** Time after which those copies are part of the measured memory. */
 const readerMs = 1000
+/** With less memory than this, full zones, stores and caches leave no room for the copies of a larger value. */
+const smallServer = { memoryBytes: 768 * 1024 * 1024, valueBytesMax: 4 * 1024 * 1024 }
 
 export const isLargeRequest = (request: StoreRequest): boolean =>
   (request.kind === 'put' && request.value.length > smallValueBytesMax) ||
@@ -33,7 +36,15 @@ export function sizeOnly(request: KeyRequest & { kind: 'get' }, bytes: number): 
   throw new Fault('store/full', `the value has ${bytes} bytes, and this edge reads at most ${bytesMax}`)
 }
 
-/** Adds Fault function/limited while memory is short. */
+function tooLargeToRead(): Fault {
+  const { memoryBytes, valueBytesMax } = smallServer
+  return new Fault('store/full', `on this server, a value can have at most ${sizeText(valueBytesMax)}`, {
+    meaning: `With less than ${sizeText(memoryBytes)} of memory, it might not be able to read a larger one.`,
+    hint: 'Put the data into a bucket, or ask the operator for more memory.',
+  })
+}
+
+/** Adds Fault function/limited while memory is short, and store/full for a value that is too large for the server. */
 export function withLargeValues(run: Run, { memory, clock }: Pick<Host, 'memory' | 'clock'>): Run {
   const inOrder = createKeyedMutex()
   let refusal: { readonly bytes: number; readonly fault: Fault } | undefined
@@ -66,6 +77,8 @@ export function withLargeValues(run: Run, { memory, clock }: Pick<Host, 'memory'
   return async (space, request) => {
     if (request.kind === 'put' && isLargeRequest(request)) {
       const bytes = request.value.length
+      if (memory.totalBytes < smallServer.memoryBytes && bytes > smallServer.valueBytesMax)
+        throw tooLargeToRead()
       return inTurn(space, bytes, () => memory.admit(copies * bytes, () => run(space, request)))
     }
     if (request.kind !== 'get') return run(space, request)
