@@ -56,7 +56,8 @@ export function openPage(request: PageRequest): Promise<http.IncomingMessage> {
     const sent = beginRequest(request)
     let isConnecting = connectMs !== undefined
     if (isConnecting) {
-      const timer = setTimeout(() => isConnecting && sent.destroy(), connectMs)
+      // After this process was blocked, timers run before the news of a connection that was made in time.
+      const timer = setTimeout(() => setImmediate(() => isConnecting && sent.destroy()), connectMs)
       sent.on('socket', socket => socket.once('connect', () => (isConnecting = false)))
       sent.on('close', () => clearTimeout(timer))
     }
