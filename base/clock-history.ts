@@ -35,6 +35,8 @@ const jumpMsMin = 30_000
 const largeMsMin = 600_000
 const jumpsMax = 1000
 
+const isLarge = ({ byMs, isDowntime }: Jump): boolean => !isDowntime && Math.abs(byMs) >= largeMsMin
+
 export class ClockHistory {
   readonly #steadyNow: () => number
   readonly #systemNow: () => number
@@ -79,8 +81,20 @@ export class ClockHistory {
 
   /** Returns the size of the last large jump, or 0 after an hour. */
   recentJumpMs(): number {
-    const isLarge = ({ byMs, isDowntime }: Jump): boolean => !isDowntime && Math.abs(byMs) >= largeMsMin
     return this.#within(hourMs).findLast(isLarge)?.byMs ?? 0
+  }
+
+  /** Returns the date, but none beyond the furthest setting that the clock has kept for an hour, or began with. */
+  settledDate(): number {
+    let date = this.date()
+    let endedAt = this.#runningMs
+    let latest = -Infinity
+    for (const { at, byMs } of this.#jumps.filter(isLarge).reverse()) {
+      if (endedAt - at >= hourMs) latest = Math.max(latest, date)
+      date -= byMs
+      endedAt = at
+    }
+    return Math.min(this.#date, Math.max(latest, date))
   }
 
   /** Whether there was a jump or downtime in the last `ms` of running time. */

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { ClockHistory } from '../../base/clock-history.ts'
 import { realClockHistory } from '../../base/io/real-clock-history.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
@@ -49,4 +50,45 @@ test('changes are answered while a new ALIAS is looked up, and its host keeps it
   assert.deepEqual(answersOf(later), ['error', '192.0.2.2'])
   target.addresses = ['192.0.2.3']
   assert.deepEqual(answersOf(later), ['192.0.2.3', '192.0.2.2'])
+})
+
+const hourMs = 3_600_000
+const yearMs = 365 * 24 * hourMs
+
+/** A zone with a secondary, on an edge whose clock has been right for a day. */
+async function edgeWithSecondary() {
+  let [steady, errorMs] = [0, 0]
+  const date = (): number => Date.UTC(2028, 0) + steady + errorMs
+  const clockHistory = new ClockHistory(() => steady, date)
+  const peers = { live: () => [] }
+  const host = { settings: settingsFrom([]), date, clockHistory, peers, registry: { labelOf() {} } }
+  const zones = new BuiltZones({ host, names: {}, knowledge: {} } as unknown as BuiltZonesOptions)
+  const secondaries = [{ address: '192.0.2.53', port: 53, key: 'ab'.repeat(32) }]
+  let log = await edited(await logWith(), draft => Object.assign(draft.extras, { secondaries }))
+  steady += 24 * hourMs
+  /** Sets the error of the clock, waits, changes the zone, and returns its serial. */
+  return async (newErrorMs: number, waitMs = 60_000): Promise<number> => {
+    errorMs = newErrorMs
+    clockHistory.date()
+    steady += waitMs
+    log = await edited(log, adding(`h${steady} A 192.0.2.1`))
+    zones.update(log, { claim: {}, delegation: { hosts: [], ttlS: 60 } } as never)
+    const [soa] = zones.get('example.com')!.zone.soa(log.apex).data
+    return (soa as { serial: number }).serial
+  }
+}
+
+for (const hours of [0.1, 5])
+  test(`a change raises the serial at once after a clock was behind for ${hours} hours`, async () => {
+    const change = await edgeWithSecondary()
+    const before = await change(0)
+    await change(-yearMs, hours * hourMs)
+    assert.ok((await change(0)) > before)
+  })
+
+test('the serial follows a jump ahead only after an hour, however often the clock is corrected', async () => {
+  const change = await edgeWithSecondary()
+  let serial = await change(0)
+  for (const errorMs of [yearMs, 0, yearMs, 0]) assert.equal(await change(errorMs), ++serial)
+  assert.equal(await change(yearMs, hourMs), serial + 2 + yearMs / hourMs)
 })

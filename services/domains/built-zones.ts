@@ -198,9 +198,8 @@ export class BuiltZones {
 
   /** Secondaries ignore a serial that has fallen, so it does not follow a jump ahead at once. */
   #serialHours(): number {
-    const { date, clockHistory } = this.#options.host
-    const heldDate = date() - Math.max(0, clockHistory.recentJumpMs())
-    return Math.max(0, Math.floor((heldDate - hoursFrom) / 3_600_000))
+    const date = this.#options.host.clockHistory.settledDate()
+    return Math.max(0, Math.floor((date - hoursFrom) / 3_600_000))
   }
 
   #nowS(): number {
