@@ -5,7 +5,7 @@ import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { nameText, parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import { createTestClock, testRecursor } from './testing-recursor.ts'
-import { clockQuestion, resolveDespiteClock } from './time-servers.ts'
+import { resolveDespiteClock } from './time-servers.ts'
 
 const dayMs = 86_400_000
 const server = parseName('2.pool.ntp.org')
@@ -39,17 +39,18 @@ test('with a right clock, a forged or expired answer for a time server fails', a
 })
 
 test("if the dates of a forwarder's certificate are wrong, a time server is found without it", async () => {
-  const rows: [failure: string, name: string, rcode: number][] = [
-    [`has an expired certificate: ${clockQuestion}`, 'time.apple.com', rcodes.NOERROR],
-    [`has an expired certificate: ${clockQuestion}`, 'www.apple.com', rcodes.SERVFAIL],
-    ['refuses the connection', 'time.apple.com', rcodes.SERVFAIL],
+  const rows: [hasWrongDates: boolean, name: string, rcode: number][] = [
+    [true, 'time.apple.com', rcodes.NOERROR],
+    [true, 'www.apple.com', rcodes.SERVFAIL],
+    [false, 'time.apple.com', rcodes.SERVFAIL],
   ]
-  for (const [failure, name, expected] of rows) {
+  for (const [hasWrongDates, name, expected] of rows) {
     const recursor = testRecursor([], () => undefined, createTestClock(worldAt), {
-      upstream: async () => failure,
+      upstream: async () => 'fails',
     })
     const sources = {
       resolve: recursor.resolve.bind(recursor),
+      hasWrongDates: () => hasWrongDates,
       lookUp: async () => ['192.0.2.123', '2001:db8::123'],
     }
     const { rcode, answers } = await resolveDespiteClock(sources, parseName(name), types.A)

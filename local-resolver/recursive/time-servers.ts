@@ -3,6 +3,7 @@
 
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
+import { reasons } from '../../resolver/wire/extended-dns-error.ts'
 import { isWithin, type Name, nameText, parseName } from '../../resolver/wire/name.ts'
 import { clockProblemOf } from './choose-route.ts'
 import type { Recursor, Resolution, ResolveOptions } from './recursor.ts'
@@ -24,10 +25,9 @@ export function isTimeServer(name: Name): boolean {
   return domains.some(domain => isWithin(name, domain))
 }
 
-/** End of a message about the dates of a forwarder's certificate. */
-export const clockQuestion = 'is the clock of this machine right?'
-
 interface TimeSources extends Pick<Recursor, 'resolve'> {
+  /** Whether a forwarder for the name has a certificate that has expired or is not valid yet. */
+  hasWrongDates?(name: Name): boolean
   /** Finds the addresses of a host without the forwarders. */
   lookUp?(host: string): Promise<readonly string[]>
 }
@@ -48,7 +48,7 @@ export function resolveDespiteClock(
   return resolving.then(async found => {
     if (found.rcode !== rcodes.SERVFAIL) return found
     if (clockProblemOf(found) === undefined)
-      return found.reason?.text.endsWith(clockQuestion)
+      return found.reason?.code === reasons.noReachableAuthority && recursor.hasWrongDates?.(name)
         ? withoutForwarders(recursor, name, type, found)
         : found
     const unchecked = await recursor.resolve(name, type, { ...wanted, checksDisabled: true })

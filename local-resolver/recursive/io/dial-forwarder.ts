@@ -5,12 +5,14 @@ import { connect as connectTcp, isIP, type Socket } from 'node:net'
 import { connect as connectTls, type PeerCertificate } from 'node:tls'
 import { type ForwarderServer, hostLabel } from '../parse-forwarders.ts'
 import { silence, timeoutMs } from '../query-forwarders.ts'
-import { clockQuestion } from '../time-servers.ts'
 
 /** `protocols` are offered by ALPN. Rejects with an error for `connectionFailure`. */
 export type Dial = (protocols: readonly string[]) => Promise<Socket>
 
-export function createDialer({ kind, address, port, host }: ForwarderServer): Dial {
+export function createDialer(
+  { kind, address, port, host }: ForwarderServer,
+  state: { hasWrongDates: boolean },
+): Dial {
   /** Saves the check of the certificate when an idle connection is opened again. */
   let session: Buffer | undefined
   return async protocols => {
@@ -25,8 +27,11 @@ export function createDialer({ kind, address, port, host }: ForwarderServer): Di
       await once(socket, kind === 'tcp' ? 'connect' : 'secureConnect', {
         signal: AbortSignal.timeout(timeoutMs),
       })
+      state.hasWrongDates = false
       return socket
     } catch (error) {
+      const { code } = error as NodeJS.ErrnoException
+      if (code === 'CERT_HAS_EXPIRED' || code === 'CERT_NOT_YET_VALID') state.hasWrongDates = true
       session = undefined
       socket.destroy()
       throw error
@@ -34,6 +39,7 @@ export function createDialer({ kind, address, port, host }: ForwarderServer): Di
   }
 }
 
+const clockQuestion = 'is the clock of this machine right?'
 const unreachable = 'is unreachable from this network'
 const failures: Readonly<Record<string, string>> = {
   ABORT_ERR: silence,

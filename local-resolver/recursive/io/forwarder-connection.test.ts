@@ -1,11 +1,15 @@
 // Forwarders over TLS and HTTPS, on loopback: connections that end or fall silent, and the reasons of failures.
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
+import { mkdtempDisposable, writeFile } from 'node:fs/promises'
 import type { IncomingMessage, ServerResponse } from 'node:http'
 import { createSecureServer } from 'node:http2'
 import { createServer as createHttpsServer } from 'node:https'
 import { type AddressInfo, connect, createServer, type Server, type Socket } from 'node:net'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { describe, type TestContext, test } from 'node:test'
 import { createServer as createTlsServer, getCACertificates, setDefaultCACertificates } from 'node:tls'
 import { eventually } from '../../../base/io/eventually.ts'
@@ -159,6 +163,21 @@ describe('the connection to a forwarder', () => {
     for (const [server, url, reason] of rows) {
       const { ask, forwarder } = await open(t, server, url)
       assert.deepEqual([await ask(), forwarder.state.problem], [reason, reason])
+      assert.equal(forwarder.state.hasWrongDates, false)
     }
+  })
+  test('an expired certificate is noted until a connection succeeds', async t => {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'inxt-forwarder-'))
+    const old = createTestCertificate('dns.example')
+    const keyFile = join(folder.path, 'key.pem')
+    await writeFile(keyFile, old.key)
+    const expired = `${execFileSync('openssl', ['x509', '-signkey', keyFile, '-days', '0'], { input: old.chain })}`
+    const server = servers.TLS()
+    server.setSecureContext({ cert: expired, key: old.key })
+    const { ask, forwarder } = await open(t, server, 'tls://127.0.0.1:PORT#dns.example')
+    await eventually('the certificate has expired', async () => /expired certificate/.test(await ask()))
+    assert.equal(forwarder.state.hasWrongDates, true)
+    server.setSecureContext({ cert, key })
+    assert.deepEqual([await ask(), forwarder.state.hasWrongDates], ['answer', false])
   })
 })

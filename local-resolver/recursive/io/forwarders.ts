@@ -28,6 +28,8 @@ export class ForwarderState {
   failure: string | undefined
   /** Why the last probe found the forwarder useless although it answers, as a predicate. */
   defect: string | undefined
+  /** Whether a certificate was expired or not valid yet, and no connection has succeeded since. */
+  hasWrongDates = false
   /** Duration of the last query that was answered. */
   ms: number | undefined
   /** Time of the last reply, also to a probe. */
@@ -90,7 +92,7 @@ function openTransport(text: string, lookUp: LookUpHost, state: ForwarderState):
   const target = parseForwarder(text)
   if (target.kind === 'file')
     return fileForwarder(target.file, address => openTransport(urlHost(address), lookUp, state))
-  if (isAddress(target.address)) return openServer(target)
+  if (isAddress(target.address)) return openServer(target, state)
   const find = async (): Promise<readonly string[]> => {
     const addresses = await lookUp(target.address)
     // Without a certificate, another server could have the address in the next network.
@@ -101,13 +103,13 @@ function openTransport(text: string, lookUp: LookUpHost, state: ForwarderState):
   return namedForwarder(
     () => state.addresses,
     find,
-    address => openServer({ ...target, address }),
+    address => openServer({ ...target, address }, state),
   )
 }
 
-function openServer(server: ForwarderServer): Transport {
+function openServer(server: ForwarderServer, state: ForwarderState): Transport {
   if (server.kind === 'udp') return plainForwarder(server)
-  const dial = createDialer(server)
+  const dial = createDialer(server, state)
   return new ForwarderConnection(async () => {
     if (server.kind !== 'https') return streamConnection(await dial(['dot']))
     // HTTP/2 takes memory, and most resolvers have no such forwarder.

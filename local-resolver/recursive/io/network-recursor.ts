@@ -98,6 +98,7 @@ export class NetworkRecursor implements Pick<Recursor, 'resolve' | 'refusal'> {
   readonly #direct: Recursor
   readonly #sources = {
     resolve: (name: Name, type: number, wanted?: ResolveOptions) => this.#usual.resolve(name, type, wanted),
+    hasWrongDates: (name: Name) => this.#upstreams.hasWrongDates(name),
     lookUp: (host: string) => this.#upstreams.lookUp(host),
   }
   readonly #needsSignatures: boolean

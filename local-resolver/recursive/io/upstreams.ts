@@ -130,6 +130,11 @@ export class Upstreams {
     return this.forwarders.some(isSource) || this.fallbacks.some(isSource)
   }
 
+  hasWrongDates(name: Name): boolean {
+    const forwarders = closestDomain(this.rules, name)?.forwarders ?? [...this.forwarders, ...this.fallbacks]
+    return forwarders.some(({ state }) => state.hasWrongDates)
+  }
+
   of({ kind }: Route): Upstream {
     return this.#routes[kind === 'fallback' || kind === 'router' ? kind : 'first']
   }
