@@ -5,14 +5,14 @@ export interface ShownAnswer<Answer> {
   readonly question: string
   readonly answer: Answer | undefined
   /** Why the last attempt failed, or empty. */
-  readonly problem: string
+  readonly problem: Error | string
 }
 
 /** Keeps the last answer to the same question, whose view may contain a half-filled form or a running action. */
 export function afterFailure<Answer>(
   before: ShownAnswer<Answer>,
   question: string,
-  problem: string,
+  problem: Error | string,
 ): ShownAnswer<Answer> {
   return { question, answer: before.question === question ? before.answer : undefined, problem }
 }

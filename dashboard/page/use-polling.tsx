@@ -30,7 +30,7 @@ export function useAnswer<Answer>(
         const answer = await (action ? runAction<Answer>(action, fields) : ask<Answer>(path, fields))
         if (!isOver) setShown({ question, answer, problem: '' })
       } catch (error) {
-        if (!isOver) setShown(before => afterFailure(before, question, (error as Error).message))
+        if (!isOver) setShown(before => afterFailure(before, question, error as Error))
       }
       if (!isOver) timer = window.setTimeout(repeat, repeatMs)
     }

@@ -167,13 +167,25 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
   test('an error folds its advice for a terminal', async () => {
     const terminalHint = '`inxt status` lists the edges.'
     const error = { what: 'No edge answers.', meaning: '', hint: `Start one. ${terminalHint}`, terminalHint }
-    await owner.route('**/do/operation', route => route.fulfill({ body: `${JSON.stringify({ error })}\n` }))
-    await visit(owner, 'sites/shop/rules')
-    const alert = owner.getByRole('alert').filter({ hasText: 'If you use a terminal' }).first()
-    assert.match(await alert.innerText(), /answers\.\s+Start one\.\s+If you use a terminal\s+Try again/)
-    await alert.getByText('If you use a terminal').click()
-    await alert.getByText('inxt status').waitFor()
-    await owner.unroute('**/do/operation')
+    const pages = [
+      ['sites/shop/rules', 'operation'],
+      ['domains', 'operation'],
+      ['sites/shop/versions', 'site'],
+      ['sites/shop/logs/requests', 'operation'],
+    ] as const
+    for (const [page, action] of pages) {
+      await owner.route(`**/do/${action}`, route => route.fulfill({ body: `${JSON.stringify({ error })}\n` }))
+      await visit(owner, page)
+      const alert = owner
+        .getByRole('alert')
+        .filter({ hasText: /^No edge answers/ })
+        .first()
+      assert.match(await alert.innerText(), /answers\.\s+Start one\.\s+If you use a terminal\s+Try again/)
+      await alert.getByText('If you use a terminal').click()
+      await alert.getByText('inxt status').waitFor()
+      await owner.unroute(`**/do/${action}`)
+      await visit(owner, 'sites')
+    }
   })
 
   test('shows requests and traffic, and rolls a version back', async () => {

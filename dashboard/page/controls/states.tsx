@@ -1,6 +1,7 @@
 // What a part of the page shows in place of its content: that it waits, has nothing, or has failed.
 
 import type { RenderableProps } from 'preact'
+import type { ActionError } from '../api.ts'
 import { sentenceText } from '../format-text.ts'
 
 export function Loading({ text = 'Loading…' }: { readonly text?: string }) {
@@ -26,18 +27,24 @@ export function InTerminal({ children }: RenderableProps<object>) {
   )
 }
 
+/** An error is passed whole, because its message lacks the advice for a terminal. */
+export type ProblemText = ActionError | string
+
 interface ProblemProps {
-  readonly text: string | null | undefined
-  readonly terminalHint?: string | undefined
+  readonly text: ProblemText | null | undefined
+  /** What the failure affects, as a clause before the text. */
+  readonly effect?: string
   /** Repeats the request that failed. */
   readonly retry?: () => void
 }
 
-export function Problem({ text, terminalHint, retry }: ProblemProps) {
+export function Problem({ text, effect, retry }: ProblemProps) {
   if (!text) return null
+  const message = typeof text === 'string' ? text : text.message
+  const terminalHint = typeof text === 'string' ? '' : text.terminalHint
   return (
     <div class="notice problem wide" role="alert">
-      <Message text={sentenceText(text)} />
+      <Message text={sentenceText(effect ? `${effect}: ${message}` : message)} />
       {terminalHint && (
         <InTerminal>
           <Message text={terminalHint} />

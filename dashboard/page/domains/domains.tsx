@@ -23,7 +23,7 @@ export function Domains({ route }: { readonly route: readonly string[] }) {
   // A failed refresh must not close a dialog, or discard the results of an import.
   const last = useRef(result)
   last.current = result ?? last.current
-  if (last.current === undefined) return error ? <Problem text={error.message} retry={reload} /> : <Loading />
+  if (last.current === undefined) return error ? <Problem text={error} retry={reload} /> : <Loading />
 
   const { domains, released, warnings } = last.current
   const { rights } = visitor!
@@ -35,7 +35,7 @@ export function Domains({ route }: { readonly route: readonly string[] }) {
   const isImport = wanted === 'import'
   return (
     <OnChange reload={reload}>
-      <Problem text={error?.message ?? ''} retry={reload} />
+      <Problem text={error} retry={reload} />
       <Warnings texts={warnings} />
       {isImport && mayAdd && <ImportPage domains={domains} />}
       {(isImport ? !mayAdd : wanted === '') && (

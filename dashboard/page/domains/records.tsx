@@ -96,7 +96,7 @@ export function Records({ domain, choice }: ZoneProps & { readonly choice?: Comp
         }
         tools={tools}
       >
-        <Problem text={exporting.error?.message} />
+        <Problem text={exporting.error} />
         <Warnings texts={exportWarnings} />
         <Read of={list} what="records">
           {({ records, implied }) =>
@@ -117,7 +117,7 @@ export function Records({ domain, choice }: ZoneProps & { readonly choice?: Comp
         )}
       </Card>
       <Targets matches={target => target.domain === domain} />
-      {list.result && <Problem text={history.error?.message ?? ''} retry={history.reload} />}
+      {list.result && <Problem text={history.error} retry={history.reload} />}
       {history.result && history.result.changes.length > 0 && (
         <Card class="wide" title="History">
           <History domain={domain} changes={history.result.changes} />

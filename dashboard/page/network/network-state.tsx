@@ -20,7 +20,7 @@ export const useNetwork = (): NetworkState => useContext(NetworkContext)!
 export function useNetworkState(
   pollMs: number,
   isWanted: boolean,
-): { network: NetworkState | undefined; problem: string; retry: () => void } {
+): { network: NetworkState | undefined; problem: Error | string; retry: () => void } {
   const { answer: overview, ...failure } = useAnswer<NetworkOverview>(
     '/network',
     isWanted ? '' : undefined,

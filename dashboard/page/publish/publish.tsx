@@ -8,7 +8,7 @@ import { submitting } from '../controls/fields.tsx'
 import { Card, SiteLink } from '../controls/layout.tsx'
 import { Difference } from '../controls/lists.tsx'
 import { useOnChange } from '../controls/on-change.tsx'
-import { Loading, Problem, Warnings } from '../controls/states.tsx'
+import { Loading, Problem, type ProblemText, Warnings } from '../controls/states.tsx'
 import { Figures } from '../figure-row.tsx'
 import { inxtText } from '../format-amounts.ts'
 import { bytesText, countText } from '../format-text.ts'
@@ -41,7 +41,7 @@ export function Publish({ fixedName }: { readonly fixedName?: string }) {
   const [plan, setPlan] = useState<PlanOverview & { readonly folder: string }>()
   const [settings, setSettings] = useState(noSettings)
   const [state, setState] = useState('')
-  const [problem, setProblem] = useState('')
+  const [problem, setProblem] = useState<ProblemText>('')
 
   const { isEncrypted, makePublic, skipTrial } = settings
   const choose = (chosen: readonly SiteFile[]): void => {
@@ -59,7 +59,7 @@ export function Publish({ fixedName }: { readonly fixedName?: string }) {
       const request = { name, folder, isEncrypted, makePublic, edgeRules: edgeRules(settings) }
       setPlan({ ...(await runAction<PlanOverview>('plan', request)), folder })
     } catch (error) {
-      setProblem((error as Error).message)
+      setProblem(error as Error)
     }
     setState('')
   })

@@ -18,7 +18,7 @@ const formats = [
 export function ExportRequests({ search }: { readonly search: Omit<Input, 'format'> }) {
   const { act } = useVisitor()
   const [running, run] = useState<Input>()
-  const [state, setState] = useState<{ bytes?: number; result?: Result; problem?: string }>({})
+  const [state, setState] = useState<{ bytes?: number; result?: Result; problem?: Error }>({})
   useEffect(() => {
     if (running === undefined) return undefined
     const left = new AbortController()
@@ -41,12 +41,12 @@ export function ExportRequests({ search }: { readonly search: Omit<Input, 'forma
           download(name, new Blob(parts))
           setState({ result })
         },
-        ({ message }) => setState(left.signal.aborted ? {} : { problem: message }),
+        problem => setState(left.signal.aborted ? {} : { problem }),
       )
       .finally(() => run(undefined))
     return () => left.abort()
   }, [running])
-  const { bytes, result, problem = '' } = state
+  const { bytes, result, problem } = state
   return (
     <>
       <div class="toolbar">

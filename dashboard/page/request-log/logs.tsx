@@ -7,7 +7,7 @@ import type { RequestLogLine } from '../../../client/request-log/site-logs.ts'
 import type { InputOf, OperationName } from '../../server/operations/all-operations.ts'
 import { Search } from '../controls/fields.tsx'
 import { Card, Choice, Table } from '../controls/layout.tsx'
-import { Badge, Empty, Loading, Problem, Warnings } from '../controls/states.tsx'
+import { Badge, Empty, Loading, Problem, type ProblemText, Warnings } from '../controls/states.tsx'
 import { clockText, timeText } from '../format-text.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { useRound } from '../use-polling.tsx'
@@ -60,7 +60,7 @@ function useLog(name: string, kind: Kind, isFollowed: boolean) {
   const { act } = useVisitor()
   const [attempt, retry] = useRound()
   const [lines, setLines] = useState<readonly Line[]>([])
-  const [state, setState] = useState({ isReady: false, warning: '', problem: '' })
+  const [state, setState] = useState({ isReady: false, warning: '', problem: '' as ProblemText })
   useEffect(() => {
     if (!isFollowed) return undefined
     const left = new AbortController()
@@ -87,9 +87,7 @@ function useLog(name: string, kind: Kind, isFollowed: boolean) {
         },
         onWarning: warning => setState(before => ({ ...before, warning })),
       },
-    ).catch(
-      ({ message }) => left.signal.aborted || setState({ isReady: false, warning: '', problem: message }),
-    )
+    ).catch(problem => left.signal.aborted || setState({ isReady: false, warning: '', problem }))
     return () => {
       left.abort()
       clearInterval(timer)

@@ -28,7 +28,7 @@ export function Devices({ clients }: { readonly clients: Clients }) {
   return (
     <section class="wide" aria-label="Devices">
       <h2>Devices that use this resolver</h2>
-      <Problem text={[problem, ...(answer?.problems ?? [])].filter(Boolean).join('; ')} retry={retry} />
+      <Problem text={problem || answer?.problems.join('; ')} retry={retry} />
       <table>
         <thead>
           <tr>

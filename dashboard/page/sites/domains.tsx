@@ -47,7 +47,7 @@ export function Domains({ site: { name, domains } }: SiteProps) {
   return (
     <>
       <Card class="wide" title="Domains" note="A domain that you own can show this site." tools={add}>
-        <Problem text={error?.message ?? ''} retry={reload} />
+        <Problem text={error} retry={reload} />
         {!error && domains.length + others.length === 0 && <Empty title="No domain shows this site" />}
         {others.map(({ domain }) => (
           <p key={domain} class="breaks">

@@ -34,9 +34,7 @@ export function WithHealth({ children }: RenderableProps<object>) {
 export function HealthNotice() {
   const { result, error, reload } = useHealth()
   if (error || !hasBrowserWallet())
-    return (
-      <Problem text={error ? `The health of the sites is unknown: ${error.message}` : ''} retry={reload} />
-    )
+    return <Problem effect="The health of the sites is unknown" text={error} retry={reload} />
   return (
     <div class="notice info banner wide">
       <p>

@@ -98,10 +98,7 @@ function Cards({ sites }: { readonly sites: readonly ListedSite[] }) {
           </button>
         </div>
       )}
-      <Problem
-        text={traffic.error ? `The traffic is missing: ${traffic.error.message}` : ''}
-        retry={traffic.reload}
-      />
+      <Problem effect="The traffic is missing" text={traffic.error} retry={traffic.reload} />
       <ul class="sites">
         {sites.map(site => {
           const at = times && Object.hasOwn(times, site.name) ? times[site.name] : undefined

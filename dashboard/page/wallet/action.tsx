@@ -96,7 +96,7 @@ export function ActionSteps({ action }: { readonly action: ActionState }) {
       {isWaiting && hasBrowserWallet() && <p class="soft">Confirm the requests of your wallet.</p>}
       <Warnings texts={warnings} />
       {question && <QuestionView question={question} />}
-      <Problem text={error?.message} terminalHint={error?.terminalHint} />
+      <Problem text={error} />
     </div>
   )
 }

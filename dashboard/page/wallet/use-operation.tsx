@@ -96,8 +96,7 @@ export function Read<Result>({
   children,
 }: ReadProps<Result>) {
   if (isLocked) return <Locked what={what} unlock={reload} />
-  if (error !== undefined)
-    return <Problem text={error.message} terminalHint={error.terminalHint} retry={reload} />
+  if (error !== undefined) return <Problem text={error} retry={reload} />
   if (result === undefined) return <Loading text={`Reading the ${what}…`} />
   return (
     <>
