@@ -93,7 +93,7 @@ export async function setRole(request: RoleRequest): Promise<ChangedRole> {
   const wanted = isList ? await Promise.all(typed.map(labelOf)) : typed
   const sites = wanted === 'keep' ? undefined : wanted
   return withWallet(request, async (chain, wallet) => {
-    if (role === 'viewer' && domains !== undefined) await requireDomainInvitations(chain)
+    if (role === 'viewer' && domains !== undefined) await requireCurrentEdges(await edgesInRegistry(chain))
     const { block, ...change } = await roles.setRole(chain, wallet, { ...request, sites })
     if (block === undefined) return { ...change, isChanged: false }
     return {
