@@ -87,8 +87,12 @@ export async function edgeRestore(file: string | undefined, options: CommandOpti
 }
 
 async function readSeeds(file: string | undefined): Promise<string[]> {
+  if (file === undefined && !process.stdin.isTTY)
+    throw new Fault('input/invalid', 'There is no terminal to ask for the recovery key.', {
+      hint: 'Put the key into a file, and add --key FILE.',
+    })
   // An error about the file would quote the key.
-  if (file === undefined ? !process.stdin.isTTY : /AGE-SECRET-KEY-1/i.test(file))
+  if (file !== undefined && /AGE-SECRET-KEY-1/i.test(file))
     throw new Fault('input/invalid', '--key must name a file that contains the recovery key.')
   return seedsIn(
     await (file === undefined ? promptSecret('Recovery key: ') : readTextFile(file, fileLimits.secret)),
