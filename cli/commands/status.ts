@@ -3,6 +3,7 @@
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { sizeText } from '../../base/bytes.ts'
 import { isAlive } from '../../base/io/file.ts'
+import { addOnHint } from '../../base/io/native-addon.ts'
 import { counted } from '../../base/text/counted.ts'
 import { withoutKeys } from '../../base/text/endpoint-url.ts'
 import { printableText } from '../../base/text/printable-text.ts'
@@ -59,7 +60,9 @@ export async function status(options: StatusOptions): Promise<void> {
   if (chosen?.status && chosen.status.members.length > 1) printMembers(terminal, chosen.edge, chosen.status)
   printProblems(terminal, reports, 'names', expiryWarnings)
   printProblems(terminal, reports, 'add-ons', ({ missingAddOns = [] }) =>
-    missingAddOns.map(name => `${printableText(name)} is missing, so serving takes more CPU time`),
+    missingAddOns.length === 0
+      ? []
+      : [`Optional add-ons are not built (${printableText(missingAddOns.join(', '))}). ${addOnHint}`],
   )
   printProblems(terminal, reports, 'domains', ({ domains }) =>
     domains.problems.map(({ domain, site, what }) => `${domain}${site === '' ? '' : ` (${site})`} ${what}`),

@@ -58,7 +58,8 @@ export interface Sandboxed {
 }
 
 const restrictionFile = '/proc/sys/kernel/apparmor_restrict_unprivileged_userns'
-const installHint = 'Run `sudo apt-get install bubblewrap` on this machine. Restart an edge afterwards.'
+const installHint =
+  'Run `sudo apt-get install bubblewrap` on this machine. Then restart a running edge or devnet.'
 const namespacesHint =
   'Allow user namespaces, and restart the edge. For a container, see docs/operating/containers.md.'
 const appArmorHint =
