@@ -108,6 +108,7 @@ function routesOptions(
     },
     invite: inviterOf(context, network),
     siteBytesMax: settings['content.siteBytesMax'],
+    storeBytesMax: settings['store.bytesMax'],
     uploadTtlMs: settings['content.uploadTtlMs'],
     now: Date.now,
     steadyNow: realClock.now,

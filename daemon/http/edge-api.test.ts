@@ -37,7 +37,11 @@ const nothing = new Set<string>()
 const statusMs = 10
 
 /** One edge, whose clock stands at `at`, and what others hold. */
-function openEdge(bytesMax = 1_000_000, access = accessFor(() => [owner, delegate])) {
+function openEdge(
+  bytesMax = 1_000_000,
+  access = accessFor(() => [owner, delegate]),
+  storeBytesMax = bytesMax,
+) {
   const store = createMemoryStore({ bytesMax })
   const elsewhere = new Map<string, Block>()
   let fetchedBytes = 0
@@ -94,6 +98,7 @@ function openEdge(bytesMax = 1_000_000, access = accessFor(() => [owner, delegat
     store,
     replication,
     siteBytesMax,
+    storeBytesMax,
     uploadTtlMs: graceMs,
     blocks: store as unknown as Blocks,
     access,
@@ -183,10 +188,16 @@ describe('what one name may bring to an edge', () => {
     await publish(edge, 'one', first)
     await assert.rejects(publish(edge, 'two', await site(2, 9)), {
       code: 'store/full',
-      hint: /store.bytesMax/,
+      hint: /can raise store.bytesMax\. .*--drop-earlier.*content.uploadTtlMs/,
     })
     assert.equal(edge.refusals, 1)
     for (const { cid } of first.blocks.values()) assert.ok(await edge.store.has(cid))
+  })
+
+  test('a store that its disk has made smaller does not blame the setting', async () => {
+    const edge = openEdge(12_000, undefined, 1_000_000)
+    await publish(edge, 'one', await site(1, 9))
+    await assert.rejects(publish(edge, 'two', await site(2, 9)), { hint: /can free space on its disk\./ })
   })
 
   test('one root brings one site, in however many pieces', async () => {

@@ -3,12 +3,13 @@
 import type { Limit, LimitUse } from '../../base/limits/limit-monitor.ts'
 import { pinnedShareMax } from '../../content/replication/pinned-objects.ts'
 import type { BlockStore } from '../../content/store/block-store.ts'
+import { freeSpaceAdvice } from '../../content/store/free-space-advice.ts'
 import type { ServiceContext } from '../edge-context.ts'
 import { settingOfRefusal } from './refused-requests-log.ts'
 
 const blockStoreLimit = {
   name: 'store.bytesMax',
-  hint: 'Raise store.bytesMax, or remove sites and objects.',
+  hint: `Raise store.bytesMax, or remove sites and objects. ${freeSpaceAdvice}`,
 }
 
 const limitOfCounter = new Map<string, Limit>([

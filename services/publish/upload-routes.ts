@@ -17,6 +17,7 @@ import { deniedFault } from '../../content/deny/guard-blocks.ts'
 import type { Upload } from '../../content/replication/replicate-upload.ts'
 import type { ReplicationController } from '../../content/replication/replication-controller.ts'
 import type { BlockStore } from '../../content/store/block-store.ts'
+import { freeSpaceAdvice } from '../../content/store/free-space-advice.ts'
 import type { Blocks } from '../../content/store/get-block.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
@@ -41,6 +42,8 @@ export interface UploadsOptions extends GrantCheckOptions {
   /** Whether the operator refuses this name or root. */
   readonly isDenied?: (name: string, root: string) => boolean
   readonly siteBytesMax: number
+  /** The setting. The store lowers its own limit while the disk is short of space. */
+  readonly storeBytesMax: number
   /** Content that no name refers to yet is stored this long. */
   readonly uploadTtlMs: number
   readonly steadyNow: () => number
@@ -166,13 +169,19 @@ export function createUploadRoutes(options: UploadsOptions, check: GrantCheck): 
   return { ...missing, ...take, ...complete, ...hold, ...preview }
 }
 
-function refuseUpload({ store, onStoreFull }: UploadsOptions, name: string, cause: unknown): Fault {
+function refuseUpload(
+  { store, storeBytesMax, onStoreFull }: UploadsOptions,
+  name: string,
+  cause: unknown,
+): Fault {
   onStoreFull()
-  const what = `the block store of ${sizeText(store.usage().bytesMax)} has no space left for this version of ${name}`
+  const { bytesMax } = store.usage()
+  const remedy = bytesMax < storeBytesMax ? 'free space on its disk' : 'raise store.bytesMax'
+  const what = `the block store of ${sizeText(bytesMax)} has no space left for this version of ${name}`
   return new Fault('store/full', what, {
     cause,
     meaning: 'The edge has not stored the version. Published sites are not affected.',
-    hint: 'Its operator can raise store.bytesMax, or free space on the disk.',
+    hint: `The operator of the edge can ${remedy}. ${freeSpaceAdvice}`,
   })
 }
 

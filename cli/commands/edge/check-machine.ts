@@ -93,7 +93,7 @@ export class MachineCheck {
         : checkRunning(status, isEdgeUrls(settings['chain.rpc']), await this.#isLeftOut(status.address))),
       ...(await checkFirewall(settings)),
       ...(isReported('clock') ? [] : await this.checkClock()),
-      ...(isReported('disk') ? [] : [await attempt('disk', () => this.#checkDisk())]),
+      ...(isReported('disk') ? [] : [await attempt('disk', () => this.#checkDisk(status))]),
       ...(await this.#checkChain(status)),
       checkAddOns(status),
       ...(await checkSandbox(settings, status)),
@@ -172,7 +172,7 @@ export class MachineCheck {
     return ok(name, new Date().toISOString().slice(0, 19).replace('T', ' '))
   }
 
-  async #checkDisk(): Promise<CheckResult> {
+  async #checkDisk(status: EdgeStatus | undefined): Promise<CheckResult> {
     const { settings, folder } = this.#edge
     const name = 'disk'
     await mkdir(folder, { recursive: true })
@@ -185,11 +185,12 @@ export class MachineCheck {
     if (fault !== undefined && errorCodeOf(fault) !== 'EACCES')
       return failed(name, `the disk of ${folder} cannot be written (${fault.message})`, fault.hint)
     const wanted = settings['store.bytesMax']
+    const unusedBytes = wanted - (status?.content.bytes ?? 0)
     // A limit that follows from the size of the disk says nothing about the space that sites need.
-    if (free >= Math.min(wanted, contentSettings['store.bytesMax'].default))
+    if (free >= Math.min(unusedBytes, contentSettings['store.bytesMax'].default))
       return ok(name, `${gib(free)} free`)
-    const hint = `The edge stores less than store.bytesMax (${gib(wanted)}). This is not an error.`
-    return warning(name, `${gib(free)} free`, hint)
+    const hint = `The disk may be full before sites reach store.bytesMax (${gib(wanted)}).`
+    return warning(name, `${gib(free)} free`, `${hint} Free some space if they need more.`)
   }
 
   async #checkEndpoint(chain: OpenChain, status: EdgeStatus | undefined): Promise<CheckResult> {
