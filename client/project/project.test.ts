@@ -405,3 +405,14 @@ test('a Worker that has Vite only for its tests needs no build', async t => {
   assert.equal((await projectOf(t, files)).build, undefined)
   assert.equal((await projectOf(t, { ...files, 'index.html': '' })).build, 'vite build')
 })
+
+test('a _functions.json outside the published folder gets a note', async t => {
+  const hugo = { 'hugo.toml': '', 'public/index.html': '', '_functions.json': {} }
+  const notesOf = async (files: Files) => (await (await projectOf(t, files)).site()).notes.join('\n')
+  assert.match(
+    await notesOf(hugo),
+    /_functions\.json has no effect, because it is not in the published folder/,
+  )
+  assert.equal(await notesOf({ ...hugo, 'public/_functions.json': {} }), '')
+  assert.equal(await notesOf({ 'index.html': '', '_functions.json': {} }), '')
+})

@@ -321,6 +321,11 @@ export class Project {
     if (!draft.has(optionsFile)) await addServer(draft, this.framework)
     if (!draft.has(optionsFile) && !(wrangler ?? netlify ?? vercel))
       addApplicationFallback(draft, this.framework)
+    if (!isOwnLayout && [root, this.base].some(path => existsSync(join(path, optionsFile))))
+      draft.notes.push(
+        `${optionsFile} has no effect, because it is not in the published folder. ` +
+          'Move it and functions/ to the files that the build copies, such as static/ or public/',
+      )
     if (isOwnLayout && wrangler !== undefined)
       draft.notes.push(`${optionsFile} applies instead of ${wrangler.file}`)
     for (const file of [this.#hosts.wrangler?.file ?? [], vercel ? 'vercel.json' : []].flat())
