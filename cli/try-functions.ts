@@ -53,7 +53,11 @@ export async function tryFunctions(
   if (program === undefined) return
   const { secrets } = program.options
   if (secrets.length > 0)
-    printNote(terminal, `the functions need the secrets ${secrets.join(', ')}: see inxt secret --help\n`)
+    printNote(
+      terminal,
+      `the functions use the secrets ${secrets.join(', ')}. ` +
+        'This command does not check that they are set: see inxt secret list\n',
+    )
   const startedAt = performance.now()
   const running = await startWithSecrets(program, secretFolders, terminal, skipTrial ? Infinity : startCpuMs)
   if (isFault(running)) {

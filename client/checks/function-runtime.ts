@@ -11,7 +11,7 @@ export function checkFunctionRuntime(reports: readonly EdgeReport[]): CheckResul
   )
   if (live.length === 0 || !live.every(({ selfTest }) => selfTest?.isUnavailable)) return undefined
   const { address, selfTest } = live[0]!
-  const what = `no edge runs functions, so they answer 503 (${address}: ${selfTest!.what})`
+  const what = `no edge could run functions at its last check, so expect status 503 (${address}: ${selfTest!.what})`
   return warning(
     'functions',
     printableText(what),
