@@ -122,3 +122,15 @@ test('a clock that keeps jumping has a bounded history, and a small step is not 
   }
   assert.deepEqual([machine.history.saved().jumps.length, machine.history.recentJumpMs()], [1000, 0])
 })
+
+test('a jump ahead is not settled, also after a correction while the process was stopped', () => {
+  const machine = new Machine()
+  machine.run(dayMs)
+  machine.jump(-365 * dayMs)
+  machine.run(dayMs)
+  machine.restart(365 * dayMs)
+  machine.run(weekMs)
+  const right = machine.date
+  machine.jump(100 * dayMs)
+  assert.equal(machine.history.settledDate(), right)
+})

@@ -89,7 +89,12 @@ export class ClockHistory {
     let date = this.date()
     let endedAt = this.#runningMs
     let latest = -Infinity
-    for (const { at, byMs } of this.#jumps.filter(isLarge).reverse()) {
+    // The clock may have been corrected during long downtime, so earlier settings are unknown.
+    const begin = this.#jumps.findLastIndex(({ byMs, isDowntime }) => isDowntime && byMs >= largeMsMin)
+    for (const { at, byMs } of this.#jumps
+      .slice(begin + 1)
+      .filter(isLarge)
+      .reverse()) {
       if (endedAt - at >= hourMs) latest = Math.max(latest, date)
       date -= byMs
       endedAt = at
