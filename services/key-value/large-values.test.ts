@@ -4,13 +4,14 @@ import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { ProcessMemory } from '../process-memory.ts'
 import { TestClock } from '../testing-clock.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
 import { smallValueBytesMax, withLargeValues } from './large-values.ts'
 
 const mib = 1024 * 1024
 const value = new Uint8Array(16 * mib)
 
 /** Reading the value takes `readMib` of the free memory. */
-function serverWith(freeMib: number, readMib = 0, totalMib = 512) {
+function serverWith(freeMib: number, readMib = 0, totalMib = 512, storeMib = totalMib / 16) {
   const clock = new TestClock()
   const memory = new ProcessMemory(clock, () => ({
     totalBytes: totalMib * mib,
@@ -23,7 +24,7 @@ function serverWith(freeMib: number, readMib = 0, totalMib = 512) {
       server.freeMib -= readMib
       return { found: { value, metadata: undefined } }
     },
-    { memory, clock },
+    { memory, clock, settings: { ...settingsFrom([]), 'functions.storeBytesMax': storeMib * mib } },
   )
   const outcomes: string[] = []
   const read = (space = 'site'): void =>
@@ -72,4 +73,8 @@ test('an empty small server stores no value that it could not read when it is fu
   await assert.rejects(put(4 * mib + 1, 512), { code: 'store/full', message: /at most 4(\.0)? MiB/ })
   await put(4 * mib, 512)
   await put(16 * mib, 768)
+})
+
+test('a small server with the limits of an earlier release still stores a large value', async () => {
+  await serverWith(400, 0, 512, 64).run('site', { kind: 'put', key: 'a', value })
 })

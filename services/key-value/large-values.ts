@@ -4,6 +4,7 @@
 import { sizeText } from '../../base/bytes.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault } from '../../base/fault.ts'
+import { settingDefinitions } from '../../config/all-settings.ts'
 import type { Host } from '../host.ts'
 import { valueBytesMax } from './api/values.ts'
 import type { KeyRequest, KeyResult, StoreRequest } from './leader/store-messages.ts'
@@ -45,7 +46,12 @@ function tooLargeToRead(): Fault {
 }
 
 /** Adds Fault function/limited while memory is short, and store/full for a value that is too large for the server. */
-export function withLargeValues(run: Run, { memory, clock }: Pick<Host, 'memory' | 'clock'>): Run {
+export function withLargeValues(run: Run, host: Pick<Host, 'memory' | 'clock' | 'settings'>): Run {
+  const { memory, clock, settings } = host
+  // An edge of an earlier release keeps the general limit of a store, and with it the values that it has accepted.
+  const isSmallServer = (): boolean =>
+    memory.totalBytes < smallServer.memoryBytes &&
+    settings['functions.storeBytesMax'] < settingDefinitions['functions.storeBytesMax'].default
   const inOrder = createKeyedMutex()
   let refusal: { readonly bytes: number; readonly fault: Fault } | undefined
   const inTurn = <T>(space: string, bytes: number, move: () => Promise<T>): Promise<T> => {
@@ -77,8 +83,7 @@ export function withLargeValues(run: Run, { memory, clock }: Pick<Host, 'memory'
   return async (space, request) => {
     if (request.kind === 'put' && isLargeRequest(request)) {
       const bytes = request.value.length
-      if (memory.totalBytes < smallServer.memoryBytes && bytes > smallServer.valueBytesMax)
-        throw tooLargeToRead()
+      if (isSmallServer() && bytes > smallServer.valueBytesMax) throw tooLargeToRead()
       return inTurn(space, bytes, () => memory.admit(copies * bytes, () => run(space, request)))
     }
     if (request.kind !== 'get') return run(space, request)
