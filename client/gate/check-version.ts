@@ -6,11 +6,16 @@ import { formatCid, parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
 import { isEncrypted } from '../encryption/keep-encrypted.ts'
+import { compareVersions } from '../publish/compare-versions.ts'
 import { versionFiles } from '../smoke-test/version-files.ts'
+import { allowedPatterns } from './exceptions.ts'
 import type { Flaw } from './flaw.ts'
 import { type Finding, type GateOptions, passGate, withoutAllowed } from './gate.ts'
 import { type LiveSite, liveContenthash, liveHistoryOf } from './live-site.ts'
+import { findMissingIgnored } from './missing-ignored.ts'
 import { type CommitOptions, commitOf, findOlderCommit, type NextCommit } from './older-commit.ts'
+import { wasPublishedHere } from './published-here.ts'
+import { findRolledBack } from './rolled-back.ts'
 import { hasStartPage } from './start-page.ts'
 
 interface Version {
@@ -27,16 +32,27 @@ export async function checkFiles(
   site: LiveSite,
   next: Version,
   isLive: boolean,
-  options: GateOptions,
+  options: CommitOptions,
 ): Promise<void> {
   const findings = await compareFiles(site, next, isLive, options)
+  if (isLive) findings.push(...(await compareIgnored(site, next, options)))
   if (isLive && !next.isDryRun) for (const { loss } of next.flaws ?? []) await loss?.forget()
   await passGate(findings, options)
 }
 
 /** May run during the upload, because an older commit discloses nothing. Faults: publish/*, chain/*. */
-export async function checkCommit(site: LiveSite, next: NextCommit, options: CommitOptions): Promise<void> {
-  await passGate(await findOlderCommit(liveHistoryOf(site), next, options.repository), options)
+export async function inspectCommit(
+  site: LiveSite,
+  next: NextCommit,
+  { repository }: CommitOptions,
+): Promise<Finding[]> {
+  let notes: ReturnType<LiveSite['notes']> | undefined
+  const history = { ...liveHistoryOf(site), notes: () => (notes ??= site.notes()) }
+  const findings = await Promise.all([
+    findOlderCommit(history, next, repository),
+    findRolledBack(history, next, repository),
+  ])
+  return findings.flat()
 }
 
 /** Returns the version's commit. Its folder was inspected before the upload. Faults: publish/stopped, chain/*. */
@@ -51,11 +67,8 @@ export async function checkPromotion(
   const previewedAt = notes.find(({ isPreview, versions }) => isPreview && versions[0]?.root === root)?.at
   const findings = await Promise.all([
     compareFiles(site, next, true, options),
-    findOlderCommit(
-      { ...liveHistoryOf(site), notes: async () => notes },
-      { root, commit, previewedAt },
-      options.repository,
-    ),
+    compareIgnored(site, next, options),
+    inspectCommit({ ...site, notes: async () => notes }, { root, commit, previewedAt }, options),
   ])
   await passGate(findings.flat(), options)
   return commit
@@ -86,6 +99,23 @@ async function compareFiles(
       advice: 'Check that the build is complete, and that the folder has an index.html.',
     })
   return findings
+}
+
+/** A live version that cannot be read must not keep its repair from going live. */
+async function compareIgnored(
+  site: LiveSite,
+  next: Version,
+  { allow = [], repository }: CommitOptions,
+): Promise<Finding[]> {
+  const patterns = allowedPatterns(allow, 'ignored-files')
+  const root = patterns.length > 0 ? await liveRootOf(site) : undefined
+  // An encrypted version hides its paths.
+  if (root === undefined || (await isEncrypted(next.root, next.get))) return []
+  const changes = await compareVersions({ root, get: site.get }, next).catch(withoutFault)
+  return findMissingIgnored(changes ?? [], patterns, async () => {
+    const live = { root: formatCid(root), commit: commitOf(await site.notes(), formatCid(root)) }
+    return repository !== undefined && wasPublishedHere(repository, site.name, live)
+  })
 }
 
 async function liveRootOf({ edges, name, rights }: LiveSite): Promise<CID | undefined> {

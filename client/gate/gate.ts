@@ -6,7 +6,7 @@ import ignorePackage from 'ignore'
 import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
-import type { Ask, ConsentQuestion } from '../operations/question.ts'
+import type { Ask, AsksFirst, ConsentQuestion } from '../operations/question.ts'
 import { allowedPatterns, type Check, exceptionErrors, exceptionFor } from './exceptions.ts'
 
 export interface Finding {
@@ -19,9 +19,13 @@ export interface Finding {
   readonly advice: string
   /** Set if the live version has the same flaw, or if the evidence is too weak to stop. */
   readonly isWarning?: boolean
+  /** Set if only a person can judge it. Where nobody can be asked, it is a warning. */
+  readonly isQuestion?: boolean
+  /** Set if an exception should hold for one command only. */
+  readonly isTemporary?: boolean
 }
 
-export interface GateOptions {
+export interface GateOptions extends AsksFirst {
   /** Exceptions to the checks before going live, as in `allow` of inxt.json. */
   readonly allow?: readonly string[] | undefined
   /** Called if a check would stop the version. Without it, the answer is no. */
@@ -43,17 +47,19 @@ const kinds: Readonly<Record<Check, string>> = {
 }
 const inWorkflow = 'To pass an option, start this workflow by hand, and put it in PUBLISH_OPTIONS.'
 
-/** Faults: publish/stopped, and input/invalid for an unknown exception. */
+/** Faults: publish/stopped, input/declined, and input/invalid for an unknown exception. */
 export async function passGate(findings: readonly Finding[], options: GateOptions): Promise<void> {
-  const { allow = [], askToAllow, onWarning } = options
+  const { allow = [], askFirst, askToAllow, onWarning } = options
   const errors = exceptionErrors(allow)
   if (errors.length > 0) throw new Fault('input/invalid', errors.join('\n'))
   const open = findings.flatMap(finding => withoutAllowed(finding, allow) ?? [])
   for (const finding of open) if (finding.isWarning) onWarning?.(paragraphOf(finding))
-  const stops = open.filter(({ isWarning }) => !isWarning)
-  if (stops.length === 0) return
-  if (await askToAllow?.({ kind: 'consent', details: stops.map(paragraphOf), text: 'Publish it anyway?' }))
-    return
+  const stops = open.filter(({ isWarning, isQuestion }) => !isWarning && !isQuestion)
+  const questions = open.filter(({ isQuestion }) => isQuestion)
+  if (stops.length > 0 || !askFirst) for (const finding of questions) onWarning?.(paragraphOf(finding))
+  else if (questions.length > 0 && !(await askFirst(questionAbout(questions))))
+    throw new Fault('input/declined', 'The site stays as it is.')
+  if (stops.length === 0 || (await askToAllow?.(questionAbout(stops)))) return
   const advice = new Set(stops.map(finding => finding.advice))
   throw new Fault('publish/stopped', stops.map(headlineOf).join('\n'), {
     meaning: `The version seems to be ${kindsOf(stops)}, so the site stays as it is.`,
@@ -72,11 +78,19 @@ export function withoutAllowed<Found extends Finding>(
 ): Found | undefined {
   if (allow.includes(finding.check)) return undefined
   if (finding.paths === undefined) return finding
-  const allowed = ignorePackage
-    .default({ ignorecase: false, allowRelativePaths: true })
-    .add(allowedPatterns(allow, finding.check))
-  const paths = finding.paths.filter(path => !allowed.ignores(path))
+  const isAllowed = matcherOf(allowedPatterns(allow, finding.check))
+  const paths = finding.paths.filter(path => !isAllowed(path))
   return paths.length > 0 ? { ...finding, paths } : undefined
+}
+
+/** `patterns` have the syntax of .gitignore. */
+export function matcherOf(patterns: readonly string[]): (path: string) => boolean {
+  const list = ignorePackage.default({ ignorecase: false, allowRelativePaths: true }).add([...patterns])
+  return path => list.ignores(path)
+}
+
+function questionAbout(findings: readonly Finding[]): ConsentQuestion {
+  return { kind: 'consent', details: findings.map(paragraphOf), text: 'Publish it anyway?' }
 }
 
 function kindsOf(stops: readonly Finding[]): string {
@@ -92,14 +106,15 @@ function paragraphOf(finding: Finding): string {
 }
 
 /** Without paths, `leftover-files` is an interrupted build. */
-function isTemporary({ check, paths }: Finding): boolean {
+function isTemporary({ check, paths, isTemporary: isMarked }: Finding): boolean {
+  if (isMarked) return true
   return check === 'older-commit' || check === 'unfinished-merge' || (check === 'leftover-files' && !paths)
 }
 
 function howToAllow(stops: readonly Finding[]): string {
   // A permanent exception would let every later mistake through.
   if (stops.some(isTemporary))
-    return `If it is intended, add ${stops.map(({ check }) => `--allow ${check}`).join(' ')}.`
+    return `If it is intended, add ${[...new Set(stops.map(({ check }) => `--allow ${check}`))].join(' ')}.`
   const entries = stops.flatMap(({ check, paths }) => {
     if (paths === undefined) return check
     return paths.length > exceptionsShown ? `${check}:PATTERN` : paths.map(path => exceptionFor(check, path))

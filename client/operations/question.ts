@@ -27,6 +27,6 @@ export type Question = CostQuestion | ConsentQuestion
 export type Ask<Asked = Question> = (question: Asked) => Promise<boolean>
 
 export interface AsksFirst {
-  /** Called before a site goes offline, or loses its origin. Both can be undone, so without it the answer is yes. */
+  /** Called before a doubtful change that can be undone, such as unpublishing. Without it, the answer is yes. */
   readonly askFirst?: Ask<ConsentQuestion> | undefined
 }

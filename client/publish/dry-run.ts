@@ -10,7 +10,8 @@ import { readWalletAddress } from '../../registry-contract/io/wallet/wallet-file
 import { graceMs } from '../../registry-contract/names/name-expiry.ts'
 import { publishingRefusal, readRights, type SiteRights } from '../access/rights.ts'
 import { keepEncrypted } from '../encryption/keep-encrypted.ts'
-import { checkCommit, checkFiles } from '../gate/check-version.ts'
+import { checkFiles, inspectCommit } from '../gate/check-version.ts'
+import { passGate } from '../gate/gate.ts'
 import { readBlocksFrom } from '../io/read-blocks-from-edges.ts'
 import { openToRead } from '../network/open-to-read.ts'
 import { createSteps } from '../operations/progress.ts'
@@ -77,8 +78,10 @@ export async function planPublication(
     get: blocks.get,
     notes: () => readNotes(chain, edges, name),
   }
-  await checkFiles(site, next, isLive, request)
-  if (isLive) await checkCommit(site, { root: formatCid(next.root), commit: request.source?.commit }, request)
+  const unasked = { ...request, askFirst: undefined }
+  const commit = { root: formatCid(next.root), commit: request.source?.commit }
+  await checkFiles(site, next, isLive, unasked)
+  if (isLive) await passGate(await inspectCommit(site, commit, request), unasked)
   const changes = await compareVersions(
     { root: live === undefined ? undefined : parseCid(live), get: blocks.get },
     localTree(imported),

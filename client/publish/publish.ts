@@ -3,7 +3,8 @@
 // chain, wait until every live edge answers with the new CID. Another run continues where the last one stopped.
 
 import { formatCid } from '../../content/dag/cid.ts'
-import { checkCommit } from '../gate/check-version.ts'
+import { inspectCommit } from '../gate/check-version.ts'
+import { passGate } from '../gate/gate.ts'
 import { liveSiteOf } from '../gate/live-site.ts'
 import { notePublished } from '../gate/published-here.ts'
 import type { DataChanges } from '../key-value/sql/data-changes.ts'
@@ -34,10 +35,10 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
   using test = new PublicationTest(session, request, next)
   const originWarning = await replaced.keepOrigin(request)
   const commit = { root: formatCid(root), commit: source?.commit, liveBeforeBuild, startedAt }
-  const checking = checkCommit(liveSiteOf(session, owned.label), commit, request)
-  checking.catch(() => {})
+  const inspecting = inspectCommit(liveSiteOf(session, owned.label), commit, request)
+  inspecting.catch(() => {})
   const summary = await upload()
-  await checking
+  await passGate(await inspecting, request)
   const live = await test.deploy({
     holders: summary.holders,
     changes,

@@ -77,6 +77,44 @@ describe('the gate', () => {
     outputOf(await inxt(folder, 'publish'), 'publish')
   })
 
+  test('a clone without the ignored videos does not take them off the site', async () => {
+    const { name, folder, options, clone, takeWarnings } = siteCalled('gate-films')
+    const allowing = { ...options, allow: ['ignored-files:/video/'] }
+    commit(folder, { ...page('1'), 'old.html': '', '.gitignore': 'video', 'video/a.mp4': 'a'.repeat(3e6) })
+    await publish(folder, name, allowing)
+    const other = clone('without-videos')
+    await rm(join(other, 'old.html'))
+    commit(other, page('2'))
+    const lost = { ...stopped(/kept out of git: video\/a.mp4$/), hint: /add --allow leftover-files\.$/ }
+    for (const run of [publish, planPublish]) await assert.rejects(run(other, name, allowing), lost)
+    const { cid } = await publishPreview(other, name, allowing)
+    await assert.rejects(promote({ ...allowing, repository: other, version: cid }), lost)
+    await planPublish(other, name, { ...options, allow: [...allowing.allow, 'leftover-files'] })
+    assert.equal(takeWarnings(), '')
+    await rm(join(folder, 'video/a.mp4'))
+    await publish(folder, name, allowing)
+    assert.match(takeWarnings(), /kept out of git: video\/a.mp4/)
+  })
+
+  test('a commit that was rolled back does not return unnoticed', async () => {
+    const { name, folder, options, live, takeWarnings } = siteCalled('gate-phone')
+    const declining = { ...options, askFirst: async () => false }
+    for (const text of ['good', 'private']) {
+      commit(folder, page(text))
+      await publish(folder, name, declining)
+    }
+    assert.match((await inxt(folder, `rollback ${name}`)).stdout, /the next publication brings it back/)
+    commit(folder, { 'about.html': 'corrected' })
+    await assert.rejects(publish(folder, name, declining), { code: 'input/declined' })
+    assert.equal(await live(), 'good')
+    for (const run of [() => planPublish(folder, name, declining), () => publish(folder, name, options)]) {
+      await run()
+      assert.match(takeWarnings(), /contains commit \w{7}, which was rolled back/)
+    }
+    commit(folder, page('later'))
+    await publish(folder, name, declining)
+  })
+
   test('a site keeps its start page, and may go on without one', async () => {
     const { name, folder, options, live, takeWarnings } = siteCalled('gate-shop')
     const output = join(folder, 'dist')

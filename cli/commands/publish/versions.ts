@@ -112,11 +112,16 @@ export async function rollback(
   })
   const about = first && [timeText(first.at), (await sourceTexts([first]))[0]].filter(Boolean).join(', ')
   await printSwitch(changed, network, options, `Rolled ${name} back${about ? ` to ${about}` : ''}`)
+  if (options.json) return
+  const { line } = createTerminal()
+  if (changed.transaction !== undefined) {
+    line('\n  A rollback changes neither your folder nor the commits in git.')
+    line('  Correct the mistake there, or the next publication brings it back.')
+  }
   const replacedUrl = browserUrl(changed.replacedUrls ?? [], network)
-  if (replacedUrl === undefined || options.json) return
+  if (replacedUrl === undefined) return
   const id = versionId(changed.root)
   const drop = commandText(['rollback', name, id, '--if-live', id, '--drop-earlier'], options)
-  const { line } = createTerminal()
   line(`\n  The replaced version is still online at ${replacedUrl}`)
   line(`  To take it and all earlier versions offline: ${drop}`)
 }
