@@ -85,6 +85,22 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.equal(await page(), 'draft')
   })
 
+  test('at a terminal, a build for the address of a preview is promoted only with consent', async () => {
+    const before = await page()
+    await publish('<a href=//review--shop.ipfs.cdn.test/>', '--preview')
+    assert.match((await run('promote shop', 'n')).stdout, /Promote this build anyway\?/)
+    assert.equal(await page(), before)
+  })
+
+  test('a staging site has its password from the first publication', async () => {
+    await writeFile(join(network.folder, 'password'), 'correct horse battery\n')
+    await succeed('name register staging')
+    await succeed('rule add staging password < password')
+    await succeed('publish site staging')
+    for (const edge of network.edges)
+      assert.equal((await fetchSite(edge, 'staging.cdn.test', '/')).status, 401)
+  })
+
   test('unpublish asks only at a terminal, and can be undone', async () => {
     const declined = await run('unpublish shop', 'n')
     assert.match(declined.stdout, /Take shop offline\?.*Nothing was changed/s)
