@@ -171,7 +171,7 @@ function edgesResult(
 }
 
 async function storageResult(
-  [edge]: readonly NetworkEdge[],
+  [edge, ...others]: readonly NetworkEdge[],
   root: string,
   site: string,
   needed: number,
@@ -182,6 +182,7 @@ async function storageResult(
     return notChecked('storage', `${edge!.address} does not say which edges store the files`)
   const what = holders.length === 1 ? '1 edge stores all files' : `${holders.length} edges store all files`
   if (holders.length >= needed) return ok('storage', what)
-  const hint = `Publish the site again: inxt publish FOLDER ${site}`
+  const publish = 1 + others.length < needed ? 'When more edges work, publish' : 'Publish'
+  const hint = `${publish} the site again: inxt publish FOLDER ${site}`
   return (holders.length === 0 ? failed : warning)('storage', what, hint)
 }

@@ -115,7 +115,7 @@ function reportsOf(
       domains: { problems: [] },
       members: serving.map(host => ({ host, standing: 'alive' })),
       problems: edge.problem ? [{ kind: edge.problem, what: edge.problem, hint: '' }] : [],
-      chain: edge.isEarlier ? {} : { sequencer: '192.0.2.1', obstacle },
+      chain: edge.isEarlier ? {} : { sequencer: '192.0.2.1', obstacle, healthy: true },
     }
     return { edge: edgeAt(address), status: (status ?? undefined) as EdgeStatus | undefined }
   })
@@ -141,6 +141,12 @@ test('changes fail exactly if no edge accepts them', () => {
     const { changes } = verdictOf([checkChanges(reportsOf(...edges), true)])
     assert.equal(changes.state === 'ok' ? 'ok' : changes.what, expected)
   }
+})
+
+test('in an open network, a publisher is told how to publish with too few edges', () => {
+  const { hint } = withoutRepairs(checkChanges(reportsOf({}, null), false), undefined)
+  assert.equal(hint, 'Another edge must come back or join. To publish anyway, add --copies 1.')
+  assert.match(checkChanges(reportsOf({}, null), true).hint, /systemctl start/)
 })
 
 test('an edge that is too old for this release is named, and one that does not answer is not', () => {

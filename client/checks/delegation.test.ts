@@ -68,19 +68,21 @@ test('an internal suffix needs no delegation', () => {
   )
 })
 
-test('an edge is the last name server if the others in the parent zone have left', () => {
+test('an edge is the last name server if the others in the parent zone have left or do not answer', async () => {
   const edgeOf = (n: number) => ({
     peerKey: `0x${`${n}`.repeat(64)}`,
     addresses: [`192.0.2.${n}`],
     dnsPort: 53,
   })
-  const isLast = (delegated: number[]): boolean => {
+  const isLast = (delegated: number[], answers = true): Promise<boolean> => {
     const servers = nameServersOf('cdn.example', delegated.map(edgeOf))
     const hosts = servers.map(({ host, addresses }) => ({ name: parseName(host), addresses }))
     const parent = { kind: 'delegated', hosts, ttlS: 60, ds: [] } as const
-    return isLastNameServer('cdn.example', [1, 2].map(edgeOf), edgeOf(1).peerKey, parent)
+    return isLastNameServer('cdn.example', [1, 2].map(edgeOf), edgeOf(1).peerKey, parent, async () => answers)
   }
-  assert.deepEqual([[1], [1, 3], [1, 2], [2], [3]].map(isLast), [true, true, false, false, false])
+  const zones = [[1], [1, 3], [1, 2], [2], [3]]
+  assert.deepEqual(await Promise.all(zones.map(one => isLast(one))), [true, true, false, false, false])
+  assert.deepEqual(await Promise.all(zones.map(one => isLast(one, false))), [true, true, true, false, false])
 })
 
 test('a parent zone at the edges needs glue, and no records for the suffix', () => {

@@ -24,6 +24,8 @@ export interface DelegationCheck {
   readonly isCutOff?: boolean
   /** Number of name servers in the parent zone that answer. Only an open network has it. */
   readonly workingCount?: number
+  /** Addresses of name servers that have left the network and still answer. Set only if no other one works. */
+  readonly leftServers?: readonly string[]
   /** Set if the edges serve the parent zone. They keep its records themselves, so only its glue can be wrong. */
   readonly ownParent?: {
     readonly domain: string
@@ -102,6 +104,12 @@ export function delegationRecords(suffix: string, servers: readonly NameServer[]
 export function tooFewText(suffix: string, workingCount: number): string {
   return `the parent zone of ${suffix} lists ${workingCount === 0 ? 'no' : 'only one'} name server that works`
 }
+
+export function onlyLeftText(suffix: string, addresses: readonly string[]): string {
+  return `only name servers that have left the network answer for ${suffix}: ${addresses.join(', ')}`
+}
+
+export const keepRunningHint = 'Keep them running until the parent zone lists an edge that works.'
 
 /** Queries the parent zone's servers directly, starting at the `roots`, so that no cache delays the result. */
 export async function checkDelegation(
@@ -212,15 +220,19 @@ export function compareDelegation(
   }
 }
 
-/** Whether the parent zone leads resolvers to the edge with this key, and to no other. */
-export function isLastNameServer(
+/** Whether the parent zone leads resolvers to the edge with this key, and to no other that `answers`. */
+export async function isLastNameServer(
   suffix: string,
   edges: readonly Edge[],
   peerKey: string,
   parent: SuffixParent,
-): boolean {
+  answers: (address: string) => Promise<boolean>,
+): Promise<boolean> {
   const isCutOff = (some: readonly Edge[]) => compareDelegation(suffix, some, parent).isCutOff === true
-  return !isCutOff(edges) && isCutOff(edges.filter(edge => edge.peerKey !== peerKey))
+  const others = edges.filter(edge => edge.peerKey !== peerKey)
+  if (!isCutOff([]) || isCutOff(edges.filter(edge => !others.includes(edge)))) return false
+  const delegated = others.filter(edge => !isCutOff([edge])).flatMap(edge => edge.addresses)
+  return !(await Promise.all(delegated.map(answers))).includes(true)
 }
 
 /** A suffix of one label or an internal one has no parent zone, and resolvers ask no other port than 53. */
@@ -241,7 +253,7 @@ export async function isResolvedInternally(
 
 export function delegationResult(
   suffix: string,
-  { missing, outdated, unclear, isCutOff, workingCount, ownParent }: DelegationCheck,
+  { missing, outdated, unclear, isCutOff, workingCount, leftServers = [], ownParent }: DelegationCheck,
 ): CheckResult {
   const name = 'delegation'
   if (ownParent !== undefined) {
@@ -265,6 +277,8 @@ export function delegationResult(
       changes.length > 0
         ? [`The holder of ${suffix} must change that zone:`, ...changes]
         : ['The network needs more edges.']
+    if (leftServers.length > 0)
+      return warning(name, onlyLeftText(suffix, leftServers), [keepRunningHint, ...advice].join('\n'))
     return (isCutOff ? failed : warning)(name, tooFewText(suffix, workingCount), advice.join('\n'))
   }
   if (changes.length === 0) return ok(name, `the parent zone of ${suffix} lists the edges`)

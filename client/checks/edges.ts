@@ -134,7 +134,7 @@ export function checkChanges(reports: readonly EdgeReport[], isPrivate: boolean)
   const obstacle = isPrivate
     ? chainObstacle(live)
     : (laggingEdges(live, copiesNeeded(reports.length)) ?? followerObstacle(live))
-  const { what, hint } = obstacle ?? storageObstacle(live, reports) ?? {}
+  const { what, hint } = obstacle ?? storageObstacle(live, reports, isPrivate) ?? {}
   if (what === undefined) return ok(name, 'a publication would be stored and confirmed')
   return changesFail(name, printableText(what), printableText(hint!))
 }
@@ -176,7 +176,11 @@ const publicationBytesMin = 1024 * 1024
 const hasFullStore = ({ content: { pinnedBytes = 0, bytesMax } }: EdgeStatus): boolean =>
   pinnedBytes + publicationBytesMin > bytesMax
 
-function storageObstacle(live: readonly EdgeStatus[], reports: readonly EdgeReport[]): Obstacle | undefined {
+function storageObstacle(
+  live: readonly EdgeStatus[],
+  reports: readonly EdgeReport[],
+  isPrivate: boolean,
+): Obstacle | undefined {
   const needed = copiesNeeded(reports.length)
   const unwritable = live.filter(status => problemOf(status, 'disk'))
   const atLimit = live
@@ -198,5 +202,11 @@ function storageObstacle(live: readonly EdgeStatus[], reports: readonly EdgeRepo
     return { what, hint: `The block store is full. Raise store.bytesMax on ${atLimit.join(', ')}.` }
   if (untimely.length > 0) return { what, hint: `Start a time service on ${untimely.join(', ')}.` }
   const silent = reports.find(({ status }) => status === undefined)
-  return { what, hint: startHint(silent?.edge.address ?? 'the other servers', (silent?.edge.pid ?? 0) !== 0) }
+  const isDevnet = (silent?.edge.pid ?? 0) !== 0
+  if (isPrivate || isDevnet)
+    return { what, hint: startHint(silent?.edge.address ?? 'the other servers', isDevnet) }
+  return {
+    what,
+    hint: `Another edge must come back or join. To publish anyway, add --copies ${storing.size}.`,
+  }
 }

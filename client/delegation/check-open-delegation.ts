@@ -10,7 +10,15 @@ import {
   type SuffixParent,
 } from '../checks/delegation.ts'
 import type { Candidate } from './choose-name-servers.ts'
-import { canServe, countWorking, delegationOf, findWorking, planDelegation } from './plan-delegation.ts'
+import {
+  canServe,
+  countWorking,
+  delegationOf,
+  findWorking,
+  glueOf,
+  planDelegation,
+} from './plan-delegation.ts'
+import { answersFor, filter } from './probe-name-servers.ts'
 import { readCandidates } from './read-candidates.ts'
 
 interface OpenCheck {
@@ -47,7 +55,10 @@ export async function checkOpenDelegation(
     present,
     working.map(({ address }) => address),
   )
-  return { ...changes, workingCount, isCutOff: workingCount === 0 }
+  if (workingCount > 0) return { ...changes, workingCount, isCutOff: false }
+  const left = glueOf(present).filter(one => !registered.some(({ addresses }) => addresses.includes(one)))
+  const leftServers = await filter(left, address => answersFor(present, address))
+  return { ...changes, workingCount, leftServers, isCutOff: leftServers.length === 0 }
 }
 
 function withoutAge(edge: RegisteredEdge, entry: number): Candidate {

@@ -35,6 +35,8 @@ export function delegationOf(suffix: string, parent: LookupResult): Delegation {
   return { suffix, servers, ttlS: parent.ttlS || openTtlS, ds: parent.ds ?? [] }
 }
 
+export const glueOf = ({ servers }: Delegation): string[] => servers.flatMap(({ addresses }) => addresses)
+
 /** Counts the name servers that lead to one of `addresses`. A host of another zone may do so without glue. */
 export function countWorking({ suffix, servers }: Delegation, addresses: readonly string[]): number {
   const works = ({ host, addresses: glue }: NameServer): boolean =>

@@ -91,8 +91,7 @@ export async function checkOpenNetwork(
   if (count >= 2) return
   const effect = count === 0 ? 'Visitors cannot find this site' : 'Visitors lose this site if that one fails'
   onWarning(
-    `At the last check, ${tooFewText(suffix, count)}. ${effect}. ` +
-      `\`inxt doctor\` shows what the holder of ${suffix} must change.`,
+    `At the last check, ${tooFewText(suffix, count)}. ${effect}. \`inxt doctor\` shows what must change.`,
   )
 }
 

@@ -21,7 +21,7 @@ export async function fundWallet(
       meaning: 'Only test networks give away funds.',
       hint: network.addresses?.builtIn
         ? 'Nothing to do: a private network costs nothing.'
-        : 'Ask its operator how to obtain INXT. ETH for the fees comes from the chain.',
+        : 'Send ETH to your wallet. If `inxt shop` shows a shop, buy INXT there. Otherwise, ask the operator for INXT.',
     })
   }
   const address = await addressOf(request)

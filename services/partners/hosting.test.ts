@@ -176,7 +176,10 @@ test('the host must register its name server only for a domain of the same regis
   const edges = [{ address: '192.0.2.2', ipv6: '', httpPort: 80, httpsPort: 443, peerKey: '' }]
   const domains = ['shop.com', 'shop.de']
   const owned: Owned = { type: 'owner', id: '', version: 0, seed: '', name: 'cdn.host.com', edges, domains }
-  assert.match(advice.additions(owned, domains)[0]!, /Register a.ns.cdn.host.com \(192.0.2.2\) as a host/)
+  assert.match(
+    advice.additions(owned, domains)[0]!,
+    /must register a.ns.cdn.host.com \(192.0.2.2\) as a host/,
+  )
   assert.equal(advice.additions(owned, ['shop.de']).length, 1)
 })
 

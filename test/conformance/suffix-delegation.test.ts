@@ -270,6 +270,23 @@ zone "example.org" { type primary; file "bind.zone"; ${policy} };\n`,
     await stop(2)
   })
 
+  test('visitors do not count as lost while a name server that has left still answers', async () => {
+    const all = await edgesOn(chain.rpc, chain.addresses)
+    const registered = all.filter(({ addresses }) => addresses[0] !== addressOf(8))
+    await start(8)
+    const options = { suffix, chain: undefined, registered, serving: [] }
+    const check = await checkOpenDelegation(await readParent(suffix, [knot]), options)
+    const ofEdge = await checkSuffix(suffix, registered, [knot], { isPrivate: false, address: addressOf(3) })
+    await stop(8)
+    const { state, what, hint } = delegationResult(suffix, check)
+    assert.match(`${state}: ${what}`, /^warning: only name servers that have left .*: 127\.0\.9\.8$/)
+    assert.match(hint, /^Keep them running.*^add .* A 127\.0\.9\.3$/ms)
+    assert.deepEqual(
+      ofEdge?.map(({ cause, isFailing }) => [cause, isFailing]),
+      [[what, false]],
+    )
+  })
+
   test('a single working edge is added, and no name server is removed', async () => {
     const before = await zoneAt(bind)
     assert.match((await update(bind)).stderr, /only 127\.0\.9\.3 works/)

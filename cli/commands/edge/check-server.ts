@@ -55,7 +55,6 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
     ...services,
     ...(hasStarted ? [] : [notStarted]),
   ]
-  const others = (network ?? []).filter(({ what }) => !own.some(one => one.what === what))
   // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
   if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
     const cause = own.find(
@@ -71,9 +70,13 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
     ]
     return [...(cause === undefined ? checks : causedBy(cause, checks)), ...backups]
   }
+  // The check of the network has read the parent zone just now, and knows what must change there.
+  const kept = own.filter(
+    one => one.name !== 'delegation' || !isAmong(network ?? [], one, settings['edge.address']),
+  )
   return [
-    ...own.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
-    ...others,
+    ...kept.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
+    ...(network ?? []).filter(({ what }) => !kept.some(one => one.what === what)),
   ]
 }
 

@@ -5,10 +5,12 @@ import {
   delegationResult,
   isDelegable,
   isResolvedInternally,
+  keepRunningHint,
+  onlyLeftText,
   readParent,
   tooFewText,
 } from '../../../client/checks/delegation.ts'
-import { countWorking, delegationOf } from '../../../client/delegation/plan-delegation.ts'
+import { countWorking, delegationOf, glueOf } from '../../../client/delegation/plan-delegation.ts'
 import { answersFor, filter } from '../../../client/delegation/probe-name-servers.ts'
 import type { CheckSuffix } from '../../../services/monitoring/io/watch.ts'
 
@@ -21,14 +23,26 @@ export const checkSuffix: CheckSuffix = async (suffix, edges, roots, own) => {
   if (check.unclear !== undefined) return undefined
   if (!own.isPrivate && check.ownParent === undefined) {
     const present = delegationOf(suffix, parent)
-    const glue = present.servers.flatMap(server => server.addresses).filter(one => addresses.includes(one))
+    const glue = glueOf(present).filter(one => addresses.includes(one))
     // Behind a router, an edge may not reach its own public address.
     const works = async (address: string) => address === own.address || (await answersFor(present, address))
     const count = countWorking(present, await filter(glue, works))
-    const hint = `Tell the holder of ${suffix}. \`inxt network delegation --check\` prints what must change.`
-    return count < 2
-      ? [{ subject: suffix, cause: tooFewText(suffix, count), hint, isFailing: count === 0 }]
-      : []
+    if (count >= 2) return []
+    const hint =
+      `\`inxt network delegation --check\` prints the records that the holder of ${suffix} must change. ` +
+      'If there are none, the network needs more edges.'
+    const unregistered = glueOf(present).filter(one => !addresses.includes(one))
+    const left = count === 0 ? await filter(unregistered, works) : []
+    return left.length > 0
+      ? [
+          {
+            subject: suffix,
+            cause: onlyLeftText(suffix, left),
+            hint: `${keepRunningHint} ${hint}`,
+            isFailing: false,
+          },
+        ]
+      : [{ subject: suffix, cause: tooFewText(suffix, count), hint, isFailing: count === 0 }]
   }
   const { state, what } = delegationResult(suffix, check)
   const hint = '`inxt network delegation` prints the records that must change.'

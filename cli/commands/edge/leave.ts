@@ -13,6 +13,8 @@ import { realClock } from '../../../base/io/clock.ts'
 import { writeWhole } from '../../../base/io/file.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { isDelegable, isLastNameServer, readParent } from '../../../client/checks/delegation.ts'
+import { delegationOf } from '../../../client/delegation/plan-delegation.ts'
+import { answersFor } from '../../../client/delegation/probe-name-servers.ts'
 import { countedEdges } from '../../../client/edges/registry-from-edges.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { collectLastEarnings } from '../../../client/payments/last-earnings.ts'
@@ -128,9 +130,12 @@ export async function requireNotSequencer({ rpc }: OpenChain, wallet: Wallet): P
 async function warnOfLastNameServer(chain: OpenChain, peerKey: string, roots: string[]): Promise<void> {
   const { suffix } = chain.addresses
   const edges = (await countedEdges(chain).catch(withoutFault)) ?? []
-  if (isDelegable(suffix, edges) && isLastNameServer(suffix, edges, peerKey, await readParent(suffix, roots)))
+  if (!isDelegable(suffix, edges)) return
+  const parent = await readParent(suffix, roots)
+  const answers = (address: string) => answersFor(delegationOf(suffix, parent), address)
+  if (await isLastNameServer(suffix, edges, peerKey, parent, answers))
     printWarning(
-      `The parent zone lists no other edge as a name server, so all names under ${suffix} fail without this one. ` +
+      `The parent zone lists no other name server that works, so all names under ${suffix} fail without this one. ` +
         'Keep it running until that zone has the records from `inxt network delegation`.',
     )
 }
@@ -160,7 +165,7 @@ function print(before: EdgeState, after: EdgeState, owner: string, data: string,
       `  The same command returns its stake of ${inxt} after ${due} UTC. --undo puts the edge back before that.`,
     )
     line(
-      '  Stop its process when the TTL of its addresses has expired, and the parent zone lists other edges.',
+      '  Stop its process when the TTL of its addresses has expired, and the parent zone lists another working edge.',
     )
     line('  Keep its data folder: that command needs it to collect the last earnings.')
   }

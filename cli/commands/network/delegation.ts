@@ -6,7 +6,7 @@ import { printGlueChanges } from '../domains/print-servers.ts'
 
 export function printDelegation(terminal: Terminal, suffix: string, check: DelegationCheck): void {
   const { line, paint } = terminal
-  const { missing, outdated, unclear, ownParent } = check
+  const { missing, outdated, unclear, workingCount = 2, ownParent } = check
   if (ownParent !== undefined) {
     const { domain, glue, fault } = ownParent
     line(`\n  The edges keep the records of ${suffix} in ${domain} themselves.`)
@@ -22,7 +22,11 @@ export function printDelegation(terminal: Terminal, suffix: string, check: Deleg
   }
   if (unclear !== undefined) line(`\n  The parent zone of ${suffix} could not be read: ${unclear}.`)
   else if (missing.length + outdated.length === 0)
-    line(`\n  The parent zone of ${suffix} has all required records.`)
+    line(
+      workingCount < 2
+        ? `\n  The network needs more edges. Until then, the parent zone of ${suffix} needs no change.`
+        : `\n  The parent zone of ${suffix} has all required records.`,
+    )
   const condition = unclear === undefined ? '' : ', unless it has them'
   print(`Add these records to the parent zone of ${suffix}${condition}:`, missing)
   print(`Remove these records from the parent zone of ${suffix}:`, outdated)

@@ -3,7 +3,7 @@
 import { Fault } from '../../../base/fault.ts'
 import { parseListenAddress } from '../../../base/io/listen-address.ts'
 import { isPublicName } from '../../../base/name-server-pair.ts'
-import { recordLine } from '../../../client/checks/delegation.ts'
+import { hostOf, recordLine } from '../../../client/checks/delegation.ts'
 import { usualRoots } from '../../../client/checks/diagnose.ts'
 import { ZonePath } from '../../../client/checks/zone-path.ts'
 import type { Candidate } from '../../../client/delegation/choose-name-servers.ts'
@@ -91,7 +91,11 @@ function noneWorks({ suffix, ds }: Delegation): string {
 
 async function requireWorking(chain: OpenChain, present: Delegation): Promise<Candidate[]> {
   const working = await findWorking(present, await readCandidates(chain, present.servers))
-  if (working.length === 1) printWarning(`only ${working[0]!.address} works, so the other name servers stay.`)
+  if (working.length === 1) {
+    const hasOthers = present.servers.some(({ host }) => host !== hostOf(present.suffix, working[0]!))
+    const effect = hasOthers ? 'the other name servers stay' : 'the network needs more edges'
+    printWarning(`only ${working[0]!.address} works, so ${effect}.`)
+  }
   if (working.length > 0) return working
   throw new Fault('net/unreachable', noneWorks(present), {
     meaning:

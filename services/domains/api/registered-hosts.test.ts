@@ -10,7 +10,10 @@ const hintsFor = (...domains: string[]) => registrationHints(domains.map(domain 
 
 test('domains in the registry of the suffix get one hint together, and others none', () => {
   const [hint, ...more] = hintsFor('shop.com', 'blog.com', 'shop.net')
-  assert.match(hint!, /a\.ns\.cdn\.example\.com \(192\.0\.2\.1\) and b\..* registrar of example\.com,/)
+  assert.match(
+    hint!,
+    /holder of example\.com must register a\.ns\.cdn\.example\.com \(192\.0\.2\.1\) and b\./,
+  )
   assert.deepEqual(more, [])
   assert.deepEqual(hintsFor('shop.net'), [hint])
   assert.deepEqual(hintsFor('shop.org', 'example.com', 'dev.shop.com', 'dev.example.com', 'com'), [])

@@ -31,8 +31,8 @@ export function registrationHints(
     const hosts = siblings.map(({ host, addresses }) => `${host} (${addresses.join(', ')})`).join(' and ')
     const [kind, them] = siblings.length === 1 ? ['a host', 'it'] : ['hosts', 'them']
     return (
-      `Most registries accept name servers within their own domains only with addresses. Register ${hosts} ` +
-      `as ${kind} at the registrar of ${holder}, and update ${them} when a server changes.`
+      `Most registries accept name servers within their own domains only with addresses. The holder of ${holder} ` +
+      `must register ${hosts} as ${kind} at its registrar, and update ${them} when a server changes.`
     )
   })
   return [...new Set(hints)]
