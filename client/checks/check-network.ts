@@ -77,7 +77,12 @@ export async function checkNetwork(options: NetworkCheckOptions): Promise<Networ
   const needsPage = site !== undefined
   const delegable = agreedServing(reports.map(({ status }) => status))
   const isPrivate = isEdgeUrls(network.rpc)
-  const open = { suffix, chain: isFault(chain) ? undefined : chain, serving: delegable }
+  const open = {
+    suffix,
+    chain: isFault(chain) ? undefined : chain,
+    serving: delegable,
+    roots: viewpoint.roots,
+  }
   const reader = new VisitorPath({
     suffix,
     edges,

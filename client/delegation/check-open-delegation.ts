@@ -15,8 +15,8 @@ import {
   countWorking,
   delegationOf,
   findWorking,
-  glueOf,
   planDelegation,
+  unregisteredGlue,
 } from './plan-delegation.ts'
 import { answersFor, filter } from './probe-name-servers.ts'
 import { readCandidates } from './read-candidates.ts'
@@ -28,11 +28,12 @@ interface OpenCheck {
   readonly registered: readonly RegisteredEdge[]
   /** Addresses that the edges list in DNS. They count if no query from this machine is answered. */
   readonly serving: readonly string[]
+  readonly roots: readonly string[]
 }
 
 export async function checkOpenDelegation(
   parent: SuffixParent,
-  { suffix, chain, registered, serving }: OpenCheck,
+  { suffix, chain, registered, serving, roots }: OpenCheck,
 ): Promise<DelegationCheck> {
   if (parentAtEdges(suffix, registered, parent)) return compareDelegation(suffix, registered, parent, serving)
   const present = delegationOf(suffix, parent)
@@ -56,7 +57,11 @@ export async function checkOpenDelegation(
     working.map(({ address }) => address),
   )
   if (workingCount > 0) return { ...changes, workingCount, isCutOff: false }
-  const left = glueOf(present).filter(one => !registered.some(({ addresses }) => addresses.includes(one)))
+  const left = unregisteredGlue(
+    present,
+    registered.flatMap(edge => edge.addresses),
+    roots,
+  )
   const leftServers = await filter(left, address => answersFor(present, address))
   return { ...changes, workingCount, leftServers, isCutOff: leftServers.length === 0 }
 }

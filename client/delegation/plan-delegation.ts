@@ -1,6 +1,7 @@
 // Compares the delegation of an open network's suffix with the edges that work now.
 
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
+import { allowedServers } from '../../resolver/delegation/io/allowed-servers.ts'
 import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts'
 import { nameText } from '../../resolver/wire/name.ts'
 import { type DelegationRecord, hostOf, recordsOf } from '../checks/delegation.ts'
@@ -36,6 +37,16 @@ export function delegationOf(suffix: string, parent: LookupResult): Delegation {
 }
 
 export const glueOf = ({ servers }: Delegation): string[] => servers.flatMap(({ addresses }) => addresses)
+
+/** Returns the glue that is none of the `registered` addresses, and that a look-up from `roots` may query. */
+export function unregisteredGlue(
+  present: Delegation,
+  registered: readonly string[],
+  roots: readonly string[],
+): string[] {
+  const isAllowed = allowedServers(roots)
+  return glueOf(present).filter(address => !registered.includes(address) && isAllowed(address))
+}
 
 /** Counts the name servers that lead to one of `addresses`. A host of another zone may do so without glue. */
 export function countWorking({ suffix, servers }: Delegation, addresses: readonly string[]): number {

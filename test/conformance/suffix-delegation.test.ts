@@ -258,6 +258,7 @@ zone "example.org" { type primary; file "bind.zone"; ${policy} };\n`,
       chain: { ...chain, endpoints: [chain.rpc], edges: [] },
       registered,
       serving: [],
+      roots: [knot],
     }
     await start(2)
     const { state, hint } = delegationResult(
@@ -274,7 +275,7 @@ zone "example.org" { type primary; file "bind.zone"; ${policy} };\n`,
     const all = await edgesOn(chain.rpc, chain.addresses)
     const registered = all.filter(({ addresses }) => addresses[0] !== addressOf(8))
     await start(8)
-    const options = { suffix, chain: undefined, registered, serving: [] }
+    const options = { suffix, chain: undefined, registered, serving: [], roots: [knot] }
     const check = await checkOpenDelegation(await readParent(suffix, [knot]), options)
     const ofEdge = await checkSuffix(suffix, registered, [knot], { isPrivate: false, address: addressOf(3) })
     await stop(8)

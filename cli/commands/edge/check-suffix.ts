@@ -10,7 +10,12 @@ import {
   readParent,
   tooFewText,
 } from '../../../client/checks/delegation.ts'
-import { countWorking, delegationOf, glueOf } from '../../../client/delegation/plan-delegation.ts'
+import {
+  countWorking,
+  delegationOf,
+  glueOf,
+  unregisteredGlue,
+} from '../../../client/delegation/plan-delegation.ts'
 import { answersFor, filter } from '../../../client/delegation/probe-name-servers.ts'
 import type { CheckSuffix } from '../../../services/monitoring/io/watch.ts'
 
@@ -31,8 +36,7 @@ export const checkSuffix: CheckSuffix = async (suffix, edges, roots, own) => {
     const hint =
       `\`inxt network delegation --check\` prints the records that the holder of ${suffix} must change. ` +
       'If there are none, the network needs more edges.'
-    const unregistered = glueOf(present).filter(one => !addresses.includes(one))
-    const left = count === 0 ? await filter(unregistered, works) : []
+    const left = count === 0 ? await filter(unregisteredGlue(present, addresses, roots), works) : []
     return left.length > 0
       ? [
           {

@@ -25,6 +25,7 @@ export const edgeOperations = {
       const registered = await edgesOn(chain.rpc, chain.addresses)
       if (builtIn || !isDelegable(suffix, registered)) return await checkDelegation(suffix, registered, roots)
       return await checkOpenDelegation(await readParent(suffix, roots), {
+        roots,
         suffix,
         chain,
         registered,
