@@ -183,6 +183,15 @@ test('in an open network, only its operator is told to repair a server', () => {
   assert.equal(withoutRepairs(ofHolder, undefined), ofHolder)
 })
 
+test('a restore is suggested only if no server may be left', () => {
+  const suggests = (...args: Parameters<typeof checkEdges>) =>
+    /edge restore/.test(checkEdges(...args)[0]!.hint)
+  assert.equal(suggests(reportsOf(null), false), true)
+  assert.equal(suggests(reportsOf({}, null), false), false)
+  assert.equal(suggests(reportsOf(null), false, '192.0.2.1'), false)
+  assert.equal(suggests(reportsOf(null), true), false)
+})
+
 test('a dead follower is a warning, and only a devnet hears of devnets', () => {
   const checks = checkEdges(reportsOf({}, {}, null), false)
   assert.partialDeepStrictEqual(checks, [{ state: 'warning', what: '2 of 3 edges answer; not 192.0.2.3' }])

@@ -33,6 +33,10 @@ export function startHint(address: string, isDevnet: boolean): string {
   )
 }
 
+const restoreHint =
+  'If no server is left, run `sudo inxt edge restore FILE` with a backup on a new one, ' +
+  'or `sudo inxt edge restore --partner NAME`.'
+
 /** In an open network, nobody can repair the server of another operator. */
 export function withoutRepairs(result: CheckResult, ownAddress: string | undefined): CheckResult {
   const { name, hint, edge } = result
@@ -72,8 +76,11 @@ export function checkEdges(
 ): Checks {
   const name = 'edges'
   const silent = reports.flatMap(({ edge, status }) => (status === undefined ? edge.address : []))
-  if (silent.length === reports.length)
-    return [visitorsFail(name, 'no edge answers', startHint(silent.join(', ') || 'the servers', isDevnet))]
+  if (silent.length === reports.length) {
+    const start = startHint(silent.join(', ') || 'the servers', isDevnet)
+    const mayBeLost = !isDevnet && ownAddress === undefined
+    return [visitorsFail(name, 'no edge answers', mayBeLost ? `${start} ${restoreHint}` : start)]
+  }
   const results = statusesOf(reports).flatMap((status, _, all) => {
     const problems = status.problems?.filter(
       one => !alsoCovered.includes(one.kind) && !isOfOtherSites(one, site),

@@ -186,10 +186,10 @@ function checkPage(alike: readonly Visit[], needsPage: boolean, worksElsewhere: 
     return [warning(name, `${host} is in maintenance`, 'To end it: inxt rule remove SITE maintenance')]
   // An origin may ask for payment too, so this is no proof of an unpaid site.
   if (status === 402 && !needsPage)
-    return [warning(name, `${host} has status 402 at ${address}`, pageHint(status, edge.address, false))]
+    return [warning(name, `${host} has status 402 at ${address}`, pageHint(page, edge.address, false))]
   if (status < (needsPage ? 400 : 500) || keepsOut.includes(status)) return [ok(name, host)]
   const what = `${host} has status ${status} at ${address}${about && ` (${about})`}`
-  return [visitorsFail(name, what, originHint(page) ?? pageHint(status, edge.address, worksElsewhere))]
+  return [visitorsFail(name, what, originHint(page) ?? pageHint(page, edge.address, worksElsewhere))]
 }
 
 const siteHint = 'Check the origin, function or application of the site. `inxt logs SITE` shows its errors.'
@@ -197,11 +197,14 @@ const siteHint = 'Check the origin, function or application of the site. `inxt l
 /** Statuses sent by a site's access rules. */
 const keepsOut = [401, 403, 429]
 
-function pageHint(status: number, address: string, worksElsewhere: boolean): string {
+function pageHint({ status, lacksFiles }: PageAnswer, address: string, worksElsewhere: boolean): string {
   if (status === 402) return 'If the edge is not paid for the site, `inxt account show` tells its owner why.'
   if (status === 404) return 'Does the site have an index.html?'
   if (status === 451)
     return "Status 451: the page is on the operator's deny list, unless a rule of the site sends this status."
-  if (status >= 500 && worksElsewhere) return `Other edges serve the page. ${doctorHint(address)}`
+  if (status !== null && status >= 500 && worksElsewhere)
+    return `Other edges serve the page. ${doctorHint(address)}`
+  if (lacksFiles)
+    return 'The edges lack files of the site. Publish it again, or go back with `inxt rollback SITE`.'
   return siteHint
 }

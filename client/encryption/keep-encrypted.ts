@@ -79,19 +79,23 @@ export async function keepEncrypted(
   if (wasEncrypted === false || (makePublic && wasEncrypted === undefined)) return
   if (last && sameKey) await requireSameKey(host, sameKey, parseCid(last), stored.get)
   if (await isEncrypted(root, folder === undefined ? stored.get : localTree(folder).get)) return
+  const encrypt = await howToEncrypt(host)
   if (makePublic) {
     const who = rights.roster ? 'a member with a right to it' : `its owner ${owner}`
     throw new Fault('publish/discloses', `${name} is encrypted, and only ${who} can make it public`, {
-      hint: `${await howToEncrypt(host)} Or use the ${rights.roster ? 'key of such a member' : 'wallet of the owner'}.`,
+      hint:
+        `To keep the site private, ${encrypt}. ` +
+        `Or use the ${rights.roster ? 'key of such a member' : 'wallet of the owner'}.`,
     })
   }
   const what = wasEncrypted
     ? `${name} is encrypted, and this version is not`
     : `no edge has the last version of ${name}, so it may have been encrypted`
+  const hint = wasEncrypted
+    ? `To keep the site private, ${encrypt}. To open the site to everybody, add --make-public.`
+    : `If everybody may read the site, add --make-public. Otherwise, ${encrypt}.`
   throw new Fault('publish/discloses', what, {
-    hint:
-      `${await howToEncrypt(host)} To open the site to everybody, add --make-public. ` +
-      'The dashboard has both under Settings.',
+    hint: folder === undefined ? hint : `${hint} The dashboard has both under Settings.`,
   })
 }
 
@@ -100,9 +104,10 @@ function howToBringKey(host: string): string {
   return `${copy}, or give its link or passphrase with --reader-passphrase-file`
 }
 
+/** Names the command, because `rollback`, `promote`, `proxy` and the others have no --encrypt. */
 async function howToEncrypt(host: string): Promise<string> {
-  const add = 'To keep the site private, add --encrypt'
-  return (await hasSiteKey(host)) ? `${add}.` : `${add}, and ${howToBringKey(host)}.`
+  const publish = 'use `inxt publish` with --encrypt'
+  return (await hasSiteKey(host)) ? publish : `${publish}, and ${howToBringKey(host)}`
 }
 
 /** If no edge has the last version, a key that existed before is taken to be its key. */

@@ -89,7 +89,7 @@ test('doctor considers that a name server which refuses a zone belongs to a part
 test('a site that leaves a partner causes a warning', () => {
   assert.deepEqual(withdrawalWarnings('shop', { left: [], unreached: [] }), [])
   const [left, unreached] = withdrawalWarnings('shop', { left: ['a.example'], unreached: ['b.example'] })
-  assert.match(left!, /a.example no longer serves shop/)
+  assert.match(left!, /a.example does not serve shop/)
   assert.match(unreached!, /b.example could not be reached/)
 })
 

@@ -19,7 +19,7 @@ interface NextVersion {
 
 const timeoutMs = 15_000
 
-/** Warns if a partner had the site, or cannot be updated. For a static version, no partner is contacted. */
+/** Warns if a partner may have had the site, or cannot be updated. For a static version, no partner is contacted. */
 export async function leavePartners(
   { name, root, wallet, reports }: NextVersion,
   onWarning: ((text: string) => void) | undefined,
@@ -48,8 +48,8 @@ export function withdrawalWarnings(site: string, { left, unreached, readers = []
   )
   if (left.length > 0)
     warnings.push(
-      `The partner ${listed(left)} no longer serves ${site}. ` +
-        'The site now needs your own servers. `inxt partner list` gives the reason.',
+      `The partner ${listed(left)} does not serve ${site}. ` +
+        'The site needs your own servers. `inxt partner list` gives the reason.',
     )
   if (unreached.length > 0)
     warnings.push(

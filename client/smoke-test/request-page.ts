@@ -2,6 +2,7 @@
 
 import type { Duplex } from 'node:stream'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
+import { faultCodes } from '../../base/fault.ts'
 import { keepAliveClock } from '../../base/io/clock.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
@@ -31,6 +32,8 @@ export interface PageAnswer {
   readonly failure?: PageFailure
   /** Set if status 503 comes from a maintenance rule, and so is not a failure. */
   readonly isMaintenance?: true
+  /** Set if status 502 comes from an edge that cannot get the files of the site. */
+  readonly lacksFiles?: true
   /** Whether the time limit has passed without a whole answer. */
   readonly isLate?: boolean
   readonly location?: string
@@ -132,10 +135,13 @@ export function answerOf({ failure, status, headers, body, error }: PageVisit, t
   const location = headerOf(headers, 'location')
   const about =
     location ?? cause ?? part(/<title[^>]{0,200}>([^<]{1,100})</i) ?? headerOf(headers, 'content-type')
+  const [missingMeaning] = faultCodes['content/missing']
+  const lacksFiles = status === 502 && `${body}`.includes(`<dd>${missingMeaning}</dd>`)
   return {
     status,
     about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity),
     ...(failure && { failure }),
+    ...(lacksFiles && { lacksFiles }),
     ...(location !== undefined && status >= 300 && status < 400 && { location }),
   }
 }

@@ -402,6 +402,6 @@ describe('two teams keep each other online', () => {
       new RegExp(`Add the name server ${partnerServer(north)}`),
     )
     const rule = `rule add shop password --yes --data ${north.data} 2>&1`
-    assert.match(await teams.on(north, rule, hiddenOf(north).password), /no longer serves shop/)
+    assert.match(await teams.on(north, rule, hiddenOf(north).password), /does not serve shop/)
   })
 })

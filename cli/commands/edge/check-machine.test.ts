@@ -1,6 +1,10 @@
 import assert from 'node:assert/strict'
+import { mkdtemp, rm } from 'node:fs/promises'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
 import { test } from 'node:test'
 import { Fault } from '../../../base/fault.ts'
+import { lockFolder } from '../../../base/io/folder-lock.ts'
 import { silentLog } from '../../../base/io/log.ts'
 import { checkChanges, checkEdges } from '../../../client/checks/edges.ts'
 import { verdictOf } from '../../../client/checks/verdict.ts'
@@ -26,6 +30,15 @@ test('the clock of an only server gets a tick only if a chain of others was comp
   ])
   assert.partialDeepStrictEqual(await check(openChain(0)), [{ state: 'ok' }])
   assert.partialDeepStrictEqual(await check(openChain(3600)), [{ state: 'failed' }])
+})
+
+test('an edge that is starting is not taken for another program at its ports', async t => {
+  const folder = await mkdtemp(join(tmpdir(), 'inxt-starting-'))
+  t.after(() => rm(folder, { recursive: true }))
+  await lockFolder(folder)
+  const [result] = await new MachineCheck({ folder } as CheckedEdge).checkSilentEdge()
+  assert.equal(result!.what, `process ${process.pid} uses ${folder}, but the edge does not answer`)
+  assert.match(result!.hint, /may still be starting/)
 })
 
 test('applications are not checked if the edge does not say whether it accepts them', async t => {

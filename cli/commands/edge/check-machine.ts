@@ -12,6 +12,7 @@ import { type Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { tryWrite } from '../../../base/io/disk-check.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { errorCodeOf } from '../../../base/io/file.ts'
+import { lockOwner } from '../../../base/io/folder-lock.ts'
 import { isMissingIpv6 } from '../../../base/io/missing-address.ts'
 import { addOnHint, missingAddOns } from '../../../base/io/native-addon.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
@@ -71,6 +72,8 @@ export interface CheckedEdge {
 /** Only a clock that is behind the chain can be detected, because the newest block of an idle chain is old. */
 const behindChainMsMax = 60_000
 
+export const processCheck = 'process'
+
 export class MachineCheck {
   readonly #edge: CheckedEdge
   /** Set by the check of the funds. */
@@ -82,14 +85,14 @@ export class MachineCheck {
 
   /** Runs all checks, in the order in which an operator would fix their problems. */
   async run(): Promise<CheckResult[]> {
-    const { settings, others } = this.#edge
+    const { settings } = this.#edge
     const own = ownEndpoint(settings)
     const status = await callEdge(own, edgeApi.status, { timeoutMs: 3000 }).catch(() => undefined)
     const isReported = (kind: ProblemKind) => status?.problems?.some(problem => problem.kind === kind)
     const checks = [
       await this.#checkAddress(),
       ...(status === undefined
-        ? [...(await checkFiles(settings)), ...(await checkPorts(settings, others))]
+        ? [...(await checkFiles(settings)), ...(await this.checkSilentEdge())]
         : checkRunning(status, isEdgeUrls(settings['chain.rpc']), await this.#isLeftOut(status.address))),
       ...(await checkFirewall(settings)),
       ...(isReported('clock') ? [] : await this.checkClock()),
@@ -103,6 +106,17 @@ export class MachineCheck {
     const hasLeft = this.#isUnbonding || isWithdrawn(this.#edge.folder)
     const isExplained = hasLeft && checks.some(({ name, state }) => name === 'funds' && state === 'failed')
     return isExplained ? checks.filter(({ name }) => name !== 'reachability') : checks
+  }
+
+  /** Tries the ports only if no edge runs, because one that is starting has them or is about to open them. */
+  async checkSilentEdge(): Promise<readonly CheckResult[]> {
+    const { settings, others, folder } = this.#edge
+    // Other users may not read the lock.
+    const pid = await lockOwner(folder).catch(() => undefined)
+    if (pid === undefined) return checkPorts(settings, others)
+    const hint =
+      'The edge may still be starting: run this command again in a minute. If nothing changes, read its log.'
+    return [failed(processCheck, `process ${pid} uses ${folder}, but the edge does not answer`, hint)]
   }
 
   async #isLeftOut(address: string): Promise<boolean> {

@@ -19,7 +19,7 @@ import { readSuccessor, replacedBy } from '../../../services/partners/epochs/epo
 import { promptFor } from '../../open-chain.ts'
 import { checkWebServer, webServerCheck } from '../../web-server/check-web-server.ts'
 import { checkBackups, checkPartnerBackups } from '../backups/check-backups.ts'
-import { MachineCheck } from './check-machine.ts'
+import { MachineCheck, processCheck } from './check-machine.ts'
 import { checkEdgeServices } from './check-services.ts'
 import { checkUnit } from './check-unit.ts'
 
@@ -58,7 +58,7 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
   // In a private network, other edges make up for this one. Elsewhere, an operator is responsible for it alone.
   if (network !== undefined && isEdgeUrls(opened.network.rpc)) {
     const cause = own.find(
-      ({ name, state }) => ['address', webServerCheck].includes(name) && state === 'failed',
+      ({ name, state }) => ['address', processCheck, webServerCheck].includes(name) && state === 'failed',
     )
     const additional = own.filter(one => one !== cause && !isAmong(network, one, settings['edge.address']))
     const checks = [...network, ...additional.map(asWarning)]

@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import type { FileChange } from '../../../client/publish/compare-versions.ts'
 import { summarizeChanges } from '../../../client/publish/replaced-version.ts'
 import { privateIndexFile, privatePathOf } from '../../../content/private-files.ts'
-import { changesText } from './print-outcome.ts'
+import { changesText, unchangedText } from './print-outcome.ts'
 
 const file = (path: string, change: FileChange['change']) => ({ path, change, bytes: 1, bytesBefore: 1 })
 
@@ -22,4 +22,9 @@ test('the headline counts no internal files of functions, while the numbers of t
 
 test("an author's own file in a folder _private is counted", () => {
   assert.equal(changesText(summarizeChanges([file('_private/a', 'added')])), '1 file added (_private/a)')
+})
+
+test('the headline says when the live version was uploaded again', () => {
+  assert.match(unchangedText({ name: 'shop', uploadedBlocks: 0 }), /is live already$/)
+  assert.match(unchangedText({ name: 'shop', uploadedBlocks: 2 }), /was uploaded again$/)
 })

@@ -72,12 +72,21 @@ export function printLiveOutcome(
   const versionUrl = browserUrl(versionUrls, network)
   // The fragment has the key of an encrypted site.
   const fragment = liveUrl === undefined ? '' : new URL(liveUrl).hash
-  const unchanged = `No file changed: this version of ${name} is live already`
-  printOutcome(terminal, transaction === undefined ? unchanged : outcome.headline, {
+  printOutcome(terminal, transaction === undefined ? unchangedText(outcome.version) : outcome.headline, {
     Live: liveUrl,
     Version: versionUrl === undefined ? root : versionUrl + fragment,
     Undo: undoArgs && commandText(undoArgs, options),
   })
+}
+
+/** An upload of the live version repairs a site whose files the edges have lost. */
+export function unchangedText({
+  name,
+  uploadedBlocks,
+}: Pick<SwitchedVersion, 'name' | 'uploadedBlocks'>): string {
+  return uploadedBlocks > 0
+    ? `No file changed, but the live version of ${name} was uploaded again`
+    : `No file changed: this version of ${name} is live already`
 }
 
 function warnOfEdges(terminal: Terminal, version: SwitchedVersion): void {
