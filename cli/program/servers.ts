@@ -341,7 +341,10 @@ function addBackup(edge: Command): void {
     .option('--key <file>', 'file with the recovery key (default with --partner: a prompt)')
     .option('--skip <count>', 'pass over this many of the newest backups at the partner', wholeNumber)
     .option('--yes', 'has no effect; accepted for scripts of release 0.7.0')
-    .option('--weaken-protection', 'with --partner: continue even if removed members and keys may come back')
+    .option(
+      '--weaken-protection',
+      'continue even if a partner knows of later changes, such as removed members and keys',
+    )
     .option(
       '--original-is-gone',
       'confirm that this is not a test restore; without a file, for an earlier restore or a replaced server',

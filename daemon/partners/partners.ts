@@ -21,6 +21,7 @@ import type { Network } from '../../services/live-network.ts'
 import { callReceiver } from '../../services/notifications/io/call-receiver.ts'
 import { webhookRequest } from '../../services/notifications/webhook-request.ts'
 import type { BackUp } from '../../services/partners/backups/backup-schedule.ts'
+import { readEpochState } from '../../services/partners/epochs/epoch-file.ts'
 import type { HostSideOptions } from '../../services/partners/host-side.ts'
 import { openWire } from '../../services/partners/io/open-wire.ts'
 import { partnerAddresses } from '../../services/partners/io/partner-addresses.ts'
@@ -66,6 +67,7 @@ export async function openPartners(host: BaseHost, parts: Parts): Promise<Partne
         () => outsideFiles(backUp.config, host.settings, host.folder),
       ),
       storedFor: id => new StoredBackups(host.folder, id),
+      restoredFrom: (await readEpochState(host.folder)).restoredFrom,
       newSeed: () => randomBytes(32).toString('hex'),
     },
   })

@@ -76,6 +76,8 @@ export class Partners {
   static async open(options: PartnersOptions): Promise<Partners> {
     const { host } = options
     const partnerships = await Partnerships.open(host)
+    for (const [id, date] of Object.entries(options.backups?.restoredFrom ?? {}))
+      await partnerships.setList(id, 'restored from', [`${date}`]).catch(withoutFault)
     const hosting = await HostSide.open({ ...options, partnerships, isInCharge: () => isInCharge(host) })
     return new Partners(options, partnerships, hosting)
   }

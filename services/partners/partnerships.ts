@@ -73,6 +73,8 @@ type ListName =
   | 'former holders'
   | 'first seed'
   | 'new key'
+  | 'restored from'
+  | 'paused at'
   | 'offers without epoch'
   | 'last backup'
   | `rules ${string}`

@@ -211,12 +211,21 @@ await prints(empty, 'inxt doctor', /Visitors are served[\s\S]*a backup has left 
 // After a restore from a file, Knot gives up records that are newer than the file.
 await run(empty, 'inxt edge backup own.tar.gz')
 for (const text of ['third', 'fourth', 'fifth']) await setNote(empty, text)
+await untilPartnerHasAll(empty)
 for (const server of [host, knot]) await hasNote(server, 'fifth')
 await destroy(empty)
-assert.match(await run(empty, 'inxt edge restore own.tar.gz'), /Newer at \S+: the zone shop.example.org/)
+assert.match(
+  await run(empty, '! inxt edge restore own.tar.gz'),
+  /has a newer state than this file[\s\S]*Nothing was restored/,
+)
+assert.match(
+  await run(empty, 'inxt edge restore own.tar.gz --weaken-protection'),
+  /Newer at \S+: the zone shop.example.org/,
+)
 await hasNote(knot, 'second')
 await prints(empty, `inxt partner take ${partner} --yes`, /zone shop.example.org: taken/)
 await hasNote(knot, 'fifth')
+await prints(empty, 'inxt partner list', /has newer ones than this network was restored from/)
 
 // The team adds a server, and then loses both.
 await run(lost, `inxt edge join ${await inviteAs(empty, 'edge')} ${settings}`)

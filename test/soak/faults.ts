@@ -8,7 +8,7 @@ import { clockFaults } from './clock-faults.ts'
 import { damageFaults } from './damage.ts'
 import { fillDisk } from './disk.ts'
 import type { Host } from './host.ts'
-import { discardNewerCopies } from './partner.ts'
+import { discardNewerCopies, resumeBackups } from './partner.ts'
 import { readOnlyDiskFaults } from './read-only-disk.ts'
 import { impossible, type Soak, type Steps } from './soak.ts'
 import { alone, away, forServer, suffer } from './suffer.ts'
@@ -111,8 +111,9 @@ export const faults: Steps = {
     if (edges.length === 1 || !soak.backups.has(server)) await backUp(soak, server)
     await loseDisk(soak, server, 'is restored from its backup', async () => {
       await server.install()
-      await soak.insist(() => soak.on(server, `edge restore ${soak.backups.get(server)}`))
+      await soak.insist(() => soak.on(server, `edge restore ${soak.backups.get(server)} --weaken-protection`))
     })
+    if (soak.network.hasPartner) resumeBackups(soak)
   }),
 }
 

@@ -244,6 +244,12 @@ export function discardNewerCopies(soak: Soak): void {
   soak.later(async () => void (await soak.insist(discard)))
 }
 
+/** Backups pause after a restore from a file that is older than the state at the partner. */
+export function resumeBackups(soak: Soak): void {
+  const backUp = () => soak.on(soak.network.sequencer, `edge backup --partner ${partnerSuffix}`)
+  soak.later(async () => void (await soak.insist(backUp)), 'partner')
+}
+
 function within(ms: number, what: string, probe: () => Promise<true | undefined>): Promise<true> {
   return until(what, ms, probe).catch(({ message }: Error) => Promise.reject(new Violation(20, message)))
 }

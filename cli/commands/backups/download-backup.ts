@@ -1,22 +1,19 @@
 // Fetches a backup from a partner with nothing but its name and the recovery key. The partner is not trusted.
 
-import { hash } from 'node:crypto'
 import { lookup } from 'node:dns/promises'
 import { writeFile } from 'node:fs/promises'
 import { isIP } from 'node:net'
 import { join } from 'node:path'
-import { buffer } from 'node:stream/consumers'
 import { inTurn } from '../../../base/concurrency/in-turn.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { keyAt } from '../../../base/io/pinned/dial.ts'
-import { retry } from '../../../base/io/poll.ts'
 import { pairHosts } from '../../../base/name-server-pair.ts'
 import type { ScratchFolder } from '../../../services/backups/io/scratch-folder.ts'
-import { openSeries, type TeamState } from '../../../services/backups/state-changes.ts'
+import type { TeamState } from '../../../services/backups/state-changes.ts'
 import { type BackupLabel, partnerApi, partnerLimits } from '../../../services/partners/api.ts'
 import { genuineLabels, genuineState, newestFirst } from '../../../services/partners/backups/backup-label.ts'
-import { recoveryKeyOf } from '../../../services/partners/backups/recovery-key.ts'
+import { partsOf, stateAtEdge } from '../../../services/partners/io/download-parts.ts'
 import { sha256Of } from '../../../services/partners/io/stored-backups.ts'
 import { PartnerKey } from '../../../services/partners/partner-key.ts'
 import { type AccessList, openAccessLists } from '../../../services/recovery/io/access-list.ts'
@@ -32,6 +29,7 @@ interface Wanted {
 
 interface Download {
   readonly file: string
+  readonly seed: string
   /** Whether the owner had stopped sending changes, so that neither the state nor the backup is its last one. */
   readonly isStalled: boolean
   /** Without it and without `whyNoState`, the newest backup is later than the state. */
@@ -78,6 +76,7 @@ export async function downloadBackup(
   await inTurn(holders, download, { isPassedOver: error => isFault(error), nobody })
   return {
     file,
+    seed,
     isStalled: lists.some(({ keepsState, sendsState }) => keepsState && !sendsState),
     accessLists: openAccessLists(key, lists),
     ...(await downloadState(lists, labels[0]!, seed)),
@@ -95,13 +94,10 @@ async function downloadState(
       ? { whyNoState: 'the partner has no changes for this key, and an edge of release 0.7.0 sends none' }
       : { whyNoState: 'the partner needs a release after 0.7.0 to keep the changes since a backup' }
   if (label.number < backup.number && label.createdAt < backup.createdAt) return {}
-  const download = async ({ edge, state }: Listed): Promise<TeamState> => {
-    const read = (offset: number) => callEdge(edge, partnerApi.readState, { body: { offset }, timeoutMs })
-    const series = (await buffer(partsOf(state!, read))).subarray(0, state!.bytes)
-    if (hash('sha256', series) !== state!.sha256)
-      throw new Fault('content/mismatch', `the changes at ${edge.address} are damaged or altered`)
-    return { createdAt: state!.createdAt, files: await openSeries(series, recoveryKeyOf(seed)) }
-  }
+  const download = ({ edge, state }: Listed): Promise<TeamState> =>
+    stateAtEdge(edge.address, state!, seed, offset =>
+      callEdge(edge, partnerApi.readState, { body: { offset }, timeoutMs }),
+    )
   // Each edge gets a series of its own, so the next newest stands in for a damaged one.
   const holders = lists
     .filter(({ state }) => state?.number === label.number)
@@ -144,15 +140,4 @@ async function listAt(server: EdgeEndpoint, key: PartnerKey) {
   })
   const { state, keepsState, sendsState, accessList } = await answer
   return { edge, backups, state: genuineState(key, state), keepsState, sendsState, accessList }
-}
-
-async function* partsOf(
-  label: BackupLabel,
-  readAt: (offset: number) => Promise<{ part: string }>,
-): AsyncGenerator<Uint8Array> {
-  for (let offset = 0; offset < label.bytes; offset += partnerLimits.partBytes) {
-    const read = () => readAt(offset)
-    const isPassing = (error: unknown): boolean => isFault(error, 'net/unreachable')
-    yield Buffer.from((await retry({ withinMs: 120_000, pauseMs: 2000 }, read, isPassing)).part, 'base64')
-  }
 }

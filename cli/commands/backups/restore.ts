@@ -73,7 +73,7 @@ export async function edgeRestore(file: string | undefined, options: CommandOpti
   const source: Source =
     file === undefined
       ? partnerSource(partner!, seeds!, options)
-      : use => use({ file, keys: seeds?.map(recoveryKeyOf) })
+      : use => use({ file, keys: seeds?.map(recoveryKeyOf), confirm: one => confirmFile(one, options) })
   const restored = await restoreFiles(stage, options, source)
   if (partner !== undefined)
     await recordDestination(
@@ -112,6 +112,12 @@ function partnerSource(partner: string, seeds: readonly string[], options: Comma
     const confirm = (unpacked: Unpacked) => confirmOlderState(unpacked, options)
     return await use({ file, keys: seeds.map(recoveryKeyOf), atPartner, confirm })
   }
+}
+
+async function confirmFile(unpacked: Unpacked, options: CommandOptions): Promise<void> {
+  for (const doubt of unpacked.doubts ?? []) printWarning(printableText(doubt))
+  // The notes on zones and sites are left for the report, so that they do not hide the advice.
+  if (unpacked.lostChanges !== undefined) await confirmOlderState({ ...unpacked, partnerNotes: [] }, options)
 }
 
 /** A script needs the option only to start the service, because nothing is served before that. */

@@ -15,6 +15,14 @@ export const labelText = ({ number, createdAt, bytes, sha256 }: Facts): string =
 export const newestFirst = (a: BackupLabel, b: BackupLabel): number =>
   b.number - a.number || b.createdAt - a.createdAt
 
+/** Whether a host has got a backup or a change after `date`. */
+export function isNewerThan(
+  { backups, state }: { readonly backups: readonly BackupLabel[]; readonly state: BackupLabel | undefined },
+  date: number,
+): boolean {
+  return [backups[0], state].some(label => label !== undefined && label.createdAt > date)
+}
+
 export function labelFor(key: PartnerKey, facts: Facts, kind: 'backup' | 'state' = 'backup'): BackupLabel {
   return { ...facts, mac: key.mac(`${kind} ${labelText(facts)}`) }
 }

@@ -7,7 +7,7 @@ import { type BackupLabel, type Partner, type PartnerEdge, partnerApi } from '..
 import { PartnerKey } from '../partner-key.ts'
 import { callPartner, type PartnerWire } from '../partner-wire.ts'
 import type { Owned, Partnerships } from '../partnerships.ts'
-import { genuineLabels, genuineState, lastBackupItem, newestFirst } from './backup-label.ts'
+import { genuineLabels, genuineState, isNewerThan, lastBackupItem, newestFirst } from './backup-label.ts'
 import { formerHoldersItem, holdersItem } from './recovery-key.ts'
 
 /** Makes a backup, and stores it at the host of a partnership. Returns why that has failed. */
@@ -87,8 +87,8 @@ export class BackupSchedule {
   async round(owned: Owned): Promise<void> {
     const { host, partnerships, backUp, isReady } = this.#options
     if (this.#askAt <= host.clock.now()) await this.refresh(owned)
-    if (!isReady() || !partnerships.sent(owned.id, holdersItem(owned.seed)) || this.isBehindHost(owned))
-      return
+    if (isReady()) await this.#compareRestore(owned).catch(withoutFault)
+    if (!isReady() || !partnerships.sent(owned.id, holdersItem(owned.seed)) || !this.mayReplace(owned)) return
     await this.storeNumber(owned).catch(withoutFault)
     if (partnerships.list(owned.id, formerHoldersItem).length > 0) return
     if (!this.#isOlderThan(periodMs) || this.#retryAt > host.clock.now()) return
@@ -124,8 +124,34 @@ export class BackupSchedule {
     return Number(this.#options.partnerships.sent(id, lastBackupItem)?.content ?? 0)
   }
 
-  /** Each backup contains the number of the one before it, so a larger gap reveals a restore from an older archive. */
+  /** Returns the date of the restored data, until that was compared with what the host has. */
+  #restoredFrom({ id }: Owned): number | undefined {
+    return this.#options.partnerships.list(id, 'restored from').map(Number)[0]
+  }
+
+  /** If the host has anything newer than a restore, backups pause until somebody makes one by hand. */
+  async #compareRestore(owned: Owned): Promise<void> {
+    const { partnerships } = this.#options
+    if (this.#restoredFrom(owned) === undefined) return
+    // The original may have sent changes while this edge was a test restore.
+    await this.refresh(owned)
+    if (this.#stored.length === 0) return
+    const number = this.#labels()?.[0]?.number ?? 0
+    await partnerships.setList(owned.id, 'paused at', this.#lacksChanges(owned) ? [`${number}`] : [])
+    await partnerships.setList(owned.id, 'restored from', [])
+  }
+
+  #lacksChanges(owned: Owned): boolean {
+    const date = this.#restoredFrom(owned)
+    if (date !== undefined) return [...this.listings.values()].some(listing => isNewerThan(listing, date))
+    const numbers = [...this.listings.values()].flatMap(({ backups }) => backups[0]?.number ?? [])
+    const [pausedAt] = this.#options.partnerships.list(owned.id, 'paused at')
+    return pausedAt !== undefined && numbers.length > 0 && Math.max(...numbers) <= Number(pausedAt)
+  }
+
   isBehindHost(owned: Owned): boolean {
+    if (this.#lacksChanges(owned)) return true
+    // Each backup contains the number of the one before it, so a larger gap reveals older data, such as a snapshot.
     const [newest] = this.#labels() ?? []
     return (
       newest !== undefined &&
@@ -134,16 +160,21 @@ export class BackupSchedule {
     )
   }
 
+  /** Whether this network may send a state or a backup without being told to. */
+  mayReplace(owned: Owned): boolean {
+    return this.#restoredFrom(owned) === undefined && !this.isBehindHost(owned)
+  }
+
   #problem(owned: Owned): string | undefined {
     const { id, name } = owned
     if (this.#refusal !== undefined)
       return `${name} lists no backups: ${printableText(this.#refusal.message)}`
     if (!this.#options.partnerships.sent(id, holdersItem(owned.seed)))
       return `${name} gets no daily backup until you have the recovery key: run \`inxt partner key ${name}\``
-    if (this.isBehindHost(owned) && this.#isOlderThan(periodMs))
+    if (this.#lacksChanges(owned) || (this.isBehindHost(owned) && this.#isOlderThan(periodMs)))
       return (
-        `the daily backups have stopped, because ${name} has newer ones than this network was restored from: ` +
-        `\`sudo inxt edge backup --partner ${name}\` resumes them, and may replace those`
+        `the backups have stopped, because ${name} has newer ones than this network was restored from: ` +
+        `\`sudo inxt edge backup --partner ${name}\` resumes them, and replaces the newer state there`
       )
     if (this.#failure !== undefined) return `the backup at ${name} failed: ${printableText(this.#failure)}`
     return this.#isOlderThan(periodMs + graceMs) ? `${name} has no backup of the last day` : undefined

@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test'
 import { logWith } from '../../../resolver/changes/testing-changes.ts'
 import { openSeries, type StateSource } from '../../backups/state-changes.ts'
 import { partnerApi, partnerLimits } from '../api.ts'
+import { compareWithPartners } from '../io/newer-state.ts'
 import { backupsFolder, StoredBackups } from '../io/stored-backups.ts'
 import { uploadBackup } from '../io/upload-backup.ts'
 import { PartnerKey, parseInvitation } from '../partner-key.ts'
@@ -416,6 +417,85 @@ test('a network that was restored from an older archive replaces no backup until
   assert.equal((await pass(10)).problem, undefined)
   world.skip(dayMs)
   assert.deepEqual([(await pass(10)).problem, made.count], [undefined, 4])
+})
+
+/** The owner makes an archive, changes a rule if `isChanged`, and returns with the archive while its host is silent. */
+async function restoredFromFile(t: TestContext, isChanged: boolean) {
+  const all = await partners(t)
+  const { world, owner, host, id, files, showKey, stateAt, pass } = all
+  const seed = await showKey()
+  await pass(70)
+  const [restore, createdAt] = [owner.network.snapshotOfFiles(), world.date()]
+  if (isChanged) files.set('rule', 'a password')
+  await pass(30)
+  const before = await stateAt(seed)
+  await owner.stop()
+  restore()
+  files.delete('rule')
+  host.isReachable = false
+  const usual = owner.backups!
+  owner.backups = { ...usual, restoredFrom: { [id]: createdAt } }
+  await owner.start()
+  await world.pass(10)
+  // Only the first start knows of the restore.
+  owner.backups = usual
+  await owner.stop()
+  await owner.start()
+  host.isReachable = true
+  return { ...all, seed, before }
+}
+
+test('a restore from a file learns what it would lose, or that the partner may know more', async t => {
+  const { world, owner, host, edge, files, showKey, pass } = await partners(t)
+  const stage = await fs.mkdtemp(join(tmpdir(), 'inxt-stage-'))
+  t.after(() => fs.rm(stage, { recursive: true, force: true }))
+  await fs.mkdir(join(stage, 'data'))
+  const saved = [{ name: host.suffix, seed: await showKey(), edges: [edge] }]
+  await pass(70)
+  const createdAt = world.date()
+  const compare = () => compareWithPartners(owner.wire, saved, stage, createdAt)
+  assert.deepEqual(await compare(), { lostChanges: undefined, doubts: [] })
+  files.set('statements/rules.json', 'a password')
+  await pass(30)
+  assert.match(
+    (await compare()).lostChanges!,
+    /since: the rules\. `inxt edge restore --partner cdn.team2.org`/,
+  )
+  host.isReachable = false
+  const { lostChanges, doubts } = await compare()
+  assert.equal(lostChanges, undefined)
+  assert.match(`${doubts}`, /may have a newer state/)
+  host.isReachable = true
+  await showKey(true)
+  await pass(30)
+  assert.match((await compare()).lostChanges!, /for a newer recovery key/)
+})
+
+test('a network that was restored from a file replaces no newer state until it is told to', async t => {
+  const { world, owner, files, made, seed, before, showKey, stateAt, isOutdated, upload, pass } =
+    await restoredFromFile(t, true)
+  const { problem } = await pass(70)
+  assert.deepEqual(await stateAt(seed), before)
+  assert.match(problem!, /has newer ones than this network was restored from/)
+  assert.deepEqual(await isOutdated(seed), [true, true])
+  await assert.rejects(showKey(true), { code: 'input/declined' })
+  await owner.stop()
+  world.skip(dayMs)
+  await owner.start()
+  await pass(70)
+  assert.deepEqual([await stateAt(seed), made.count], [before, 1])
+  await upload()
+  assert.equal((await pass(30)).problem, undefined)
+  assert.deepEqual((await stateAt(seed))!.files, files)
+})
+
+test('a network that was restored from a file with all changes goes on sending them', async t => {
+  const { files, seed, stateAt, pass } = await restoredFromFile(t, false)
+  for (const rule of ['a rule', 'another rule']) {
+    files.set('rule', rule)
+    assert.equal((await pass(70)).problem, undefined)
+    assert.deepEqual((await stateAt(seed))!.files, files)
+  }
 })
 
 test('a new key gives up newer backups only with consent', async t => {

@@ -19,6 +19,8 @@ export interface BackupParts {
   readonly storedFor: (id: string) => StoredBackups
   readonly backUp: BackUp
   readonly state: StateSource
+  /** Set after a restore: the date of the restored data, by partnership. */
+  readonly restoredFrom?: Readonly<Record<string, number>> | undefined
   /** Must not derive it from a secret of the network, because older backups contain those. */
   readonly newSeed: () => string
 }
@@ -215,7 +217,7 @@ export class Backups {
       isReady() &&
       this.#active().some(one => one.seed === seed) &&
       this.#replacement.formerHolders(owned).length === 0 &&
-      !schedule.isBehindHost(owned)
+      schedule.mayReplace(owned)
     return edges.map(edge => {
       const name = `${seed} ${JSON.stringify(edge)}`
       const listing = () => schedule.listings.get(edge.peerKey)

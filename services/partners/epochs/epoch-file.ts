@@ -11,6 +11,8 @@ import { type Epoch, epoch } from '../api.ts'
 const schema = v.object({
   /** Set by a restore, until the edge has signed its epoch. */
   isDue: v.optional(v.boolean()),
+  /** The date of the restored data, by partnership. The edge moves it to its table of partners. */
+  restoredFrom: v.optional(v.record(v.string(), wholeNumber)),
   own: v.optional(epoch),
   /** The number of the highest epoch in the team. */
   team: v.optional(wholeNumber),
@@ -32,8 +34,8 @@ export function writeEpochState(folder: string, state: EpochState): Promise<void
 }
 
 /** Makes the edge raise its epoch as soon as it runs and is no test restore. */
-export async function requestEpoch(folder: string): Promise<void> {
-  await writeEpochState(folder, { ...(await readEpochState(folder)), isDue: true })
+export async function requestEpoch(folder: string, more?: Pick<EpochState, 'restoredFrom'>): Promise<void> {
+  await writeEpochState(folder, { ...(await readEpochState(folder)), ...more, isDue: true })
 }
 
 /** Returns the epoch that keeps the edge of a folder from starting. */

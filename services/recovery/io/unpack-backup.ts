@@ -25,7 +25,9 @@ import type { TeamState } from '../../backups/state-changes.ts'
 import { type Original, writeRestoreMark } from '../../chain/restore-mark.ts'
 import { decodeRoot } from '../../live-network.ts'
 import { requestEpoch } from '../../partners/epochs/epoch-file.ts'
+import { compareWithPartners } from '../../partners/io/newer-state.ts'
 import { openWire } from '../../partners/io/open-wire.ts'
+import type { PartnerWire } from '../../partners/partner-wire.ts'
 import { labelOfTenure } from '../../tenures.ts'
 import { type AccessList, newerInLists } from './access-list.ts'
 import { placeNamedFiles } from './fit-settings.ts'
@@ -35,6 +37,8 @@ import { readSavedNames } from './saved-names.ts'
 
 /** What the partner that has the archive knows of later changes. */
 interface AtPartner {
+  /** The key that has fetched the archive. */
+  readonly seed?: string
   readonly state?: TeamState
   readonly whyNoState?: string
   readonly isNewestBackup: boolean
@@ -75,6 +79,8 @@ export interface Unpacked extends Pick<Manifest, 'without' | 'lost'> {
   readonly stateAt?: string | undefined
   /** Says what has changed since the restored time, or why the partner cannot tell. */
   readonly lostChanges?: string | undefined
+  /** Sentences on partners that a restore from a file could not ask. */
+  readonly doubts?: readonly string[]
   /** Settings that differ from those in the backup. */
   readonly changes: Readonly<Record<string, string>>
   /** Applications whose volumes were restored. */
@@ -96,17 +102,31 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
   const original = { ...publicEdgeAddress(settings), wasRunning: false }
   await machine.admit(unpacked, original, settings, manifest)
+  await using stack = new AsyncDisposableStack()
+  const wire = openWire({ settings, folder: unpacked, stack })
+  // The edge reports a damaged table.
+  const partners = (await machine.partnersIn(unpacked).catch(withoutFault)) ?? {
+    active: [],
+    rowOf: () => undefined,
+  }
+  const later =
+    request.atPartner === undefined
+      ? await compareWithPartners(wire, partners.active, stage, Date.parse(createdAt))
+      : { lostChanges }
   const paths = await placeNamedFiles(settings, manifest, stage, request.data)
   const placed = withSettings(await readTextFile(join(stage, 'edge.json')), paths)
   const { text, changes, privateNetwork } = await machine.readdress(unpacked, placed, settings)
   await rm(join(unpacked, 'edge.json'), { force: true })
   await writeRestoreMark(unpacked, request.originalIsGone ? undefined : original)
-  await requestEpoch(unpacked)
+  // Partners get the same change at different times, so the newest state of one is not compared with the others.
+  const compared = partners.active.filter(({ seed }) => !stateAt || seed === request.atPartner?.seed)
+  const date = Math.max(Date.parse(createdAt) || 0, stateAt ? Date.parse(stateAt) : 0)
+  await requestEpoch(unpacked, { restoredFrom: Object.fromEntries(compared.map(({ id }) => [id, date])) })
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
   const restored: Unpacked = {
     createdAt,
     stateAt,
-    lostChanges,
+    ...later,
     changes: { ...paths, ...changes },
     volumes: manifest.volumes.map(({ tenure }) => labelOfTenure(tenure)),
     without,
@@ -120,8 +140,12 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   // A backup whose chain cannot be read here still restores.
   const saved = lists.length > 0 && (await readSavedNames(unpacked, privateNetwork).catch(withoutFault))
   const newer = saved ? await newerInLists(lists, unpacked, saved) : []
-  const allLost = [lostChanges, ...newer].filter(Boolean).join('; ') || undefined
-  const ofTeam = await restoreTeam(unpacked, privateNetwork, settings, restored, machine)
+  const allLost = [later.lostChanges, ...newer].filter(Boolean).join('; ') || undefined
+  const ofTeam = await restoreTeam(unpacked, privateNetwork, settings, restored, {
+    ...machine,
+    wire,
+    partners,
+  })
   return { text, restored: { ...restored, ...ofTeam, lostChanges: allLost } }
 }
 
@@ -156,20 +180,17 @@ async function restoreTeam(
   addresses: Addresses,
   settings: Settings,
   { createdAt, stateAt, changes }: Unpacked,
-  machine: Machine,
+  {
+    passphraseOf,
+    wire,
+    partners,
+  }: Machine & { readonly wire: PartnerWire; readonly partners: SavedPartners },
 ): Promise<Pick<Unpacked, 'missingVersions' | 'oldRecords' | 'partnerNotes'>> {
   const network = networkIdOf(addresses)
-  await raiseSerials(data, network, Date.now(), serverAuthor(data, addresses, machine.passphraseOf))
+  await raiseSerials(data, network, Date.now(), serverAuthor(data, addresses, passphraseOf))
   const old = (['edge.address', 'edge.ipv6'] as const).flatMap(name =>
     name in changes && settings[name] ? settings[name].toLowerCase() : [],
   )
-  await using stack = new AsyncDisposableStack()
-  const wire = openWire({ settings, folder: data, stack })
-  // The edge reports a damaged table.
-  const partners = (await machine.partnersIn(data).catch(withoutFault)) ?? {
-    active: [],
-    rowOf: () => undefined,
-  }
   const missingVersions: { site: string; root: string }[] = []
   const names = stateAt === undefined ? [] : (await readSavedNames(data, addresses)).registry.names()
   for (const { label: site, contenthash } of names) {
