@@ -113,6 +113,9 @@ async function compareIgnored(
   if (root === undefined || (await isEncrypted(next.root, next.get))) return []
   const changes = await compareVersions({ root, get: site.get }, next).catch(withoutFault)
   return findMissingIgnored(changes ?? [], patterns, async () => {
+    // Each job has a new clone, so its token stands for it.
+    const by = await liveHistoryOf(site).publisher()
+    if (by?.isKey && by.isOwn) return true
     const live = { root: formatCid(root), commit: commitOf(await site.notes(), formatCid(root)) }
     return repository !== undefined && wasPublishedHere(repository, site.name, live)
   })

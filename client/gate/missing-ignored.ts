@@ -3,7 +3,7 @@
 import type { FileChange } from '../publish/compare-versions.ts'
 import { type Finding, matcherOf } from './gate.ts'
 
-/** `patterns` are the exceptions to `ignored-files`. `isOwn` tells whether this clone published the live version. */
+/** `patterns` are the exceptions to `ignored-files`. `isOwn` tells whether this clone or token published the site. */
 export async function findMissingIgnored(
   changes: readonly FileChange[],
   patterns: readonly string[],

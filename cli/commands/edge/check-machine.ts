@@ -115,7 +115,7 @@ export class MachineCheck {
     const pid = await lockOwner(folder).catch(() => undefined)
     if (pid === undefined) return checkPorts(settings, others)
     const hint =
-      'The edge may still be starting: run this command again in a minute. If nothing changes, read its log.'
+      'The edge may still be starting: run this command again in a minute. Otherwise, read its log, and restart it.'
     return [failed(processCheck, `process ${pid} uses ${folder}, but the edge does not answer`, hint)]
   }
 

@@ -116,7 +116,7 @@ export async function rollback(
   const { line } = createTerminal()
   if (changed.transaction !== undefined) {
     line('\n  A rollback changes neither your folder nor the commits in git.')
-    line('  Correct the mistake there, or the next publication brings it back.')
+    line('  If the mistake is there, correct it, or the next publication brings it back.')
   }
   const replacedUrl = browserUrl(changed.replacedUrls ?? [], network)
   if (replacedUrl === undefined) return
