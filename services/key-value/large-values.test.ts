@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { settingsFrom } from '../../config/merge-settings.ts'
 import { ProcessMemory } from '../process-memory.ts'
 import { TestClock } from '../testing-clock.ts'
-import { settingsFrom } from '../../config/merge-settings.ts'
 import { smallValueBytesMax, withLargeValues } from './large-values.ts'
 
 const mib = 1024 * 1024

@@ -64,7 +64,7 @@ export function printLiveOutcome(
   options: PublishingOptions,
   outcome: LiveOutcome,
 ): void {
-  const { name, root, transaction, urls, versionUrls, undoArgs, droppedEarlier } = outcome.version
+  const { root, transaction, urls, versionUrls, undoArgs, droppedEarlier } = outcome.version
   if (options.verbose) printDetails(terminal, network, outcome)
   if (droppedEarlier) printNote(terminal, 'the earlier versions are no longer served at their own addresses')
   warnOfEdges(terminal, outcome.version)
