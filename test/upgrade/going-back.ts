@@ -31,6 +31,7 @@ export async function goBackAndReturn(earlier: string, stack: AsyncDisposableSta
     writeFileSync(join(servers.folder, 'corp', file), file)
   mkdirSync(join(servers.folder, 'app'))
   writeFileSync(join(servers.folder, 'app', '_proxy.json'), JSON.stringify({ origins }))
+  writeFileSync(join(servers.folder, 'app', '_redirects'), '/* https://origin.example/:splat 200')
   await ada(earlier, 'publish corp corp --yes')
   const earlierRule = await ada(earlier, block('earlier'))
   await ada(earlier, 'rule add corp limit 6000/min --ban 1h --yes')
