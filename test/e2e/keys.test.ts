@@ -97,6 +97,15 @@ describe('keys for programs', { skip: toolsMissing('bwrap', 'curl') }, () => {
     assert.match(await succeed('bob', 'inxt sites'), /mysite/)
   })
 
+  test('a job removes the ignored files of its own token, but not those of a person', async () => {
+    const publishing = 'inxt publish mysite mysite --allow ignored-files:/video/'
+    const withVideo = `mkdir -p mysite/video && echo film > mysite/video/a.mp4 && ${publishing}`
+    await publish('bob', `${withVideo} && rm -r mysite/video`)
+    await refuse('ci', publishing, /kept out of git: video\/a.mp4/)
+    await publish('ci', withVideo)
+    await publish('ci', `rm -r mysite/video && ${publishing}`)
+  })
+
   test('a key has only its sites and scopes, and makes no keys', async () => {
     await refuse('ci', 'inxt publish mysite other', /the key ci is not for other/)
     await refuse('ci', 'echo x | inxt secret set A mysite', /the key ci lacks the scope "secrets"/)
