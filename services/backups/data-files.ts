@@ -155,8 +155,8 @@ const daily = [
   'health.json',
 ]
 
-/** Files of the state that note answers from DNS. They are sent with the next change, so an idle edge sends nothing. */
-export const incidentalFiles = ['domains.json', 'aliases.json', 'edge-addresses.json']
+/** Files of the state that an idle edge rewrites. They are sent only with the next change. */
+export const incidentalFiles = ['domains.json', 'aliases.json', 'edge-addresses.json', 'backup-schedule.json']
 
 /** Rebuildable files that a backup leaves out. */
 const leftOut = [

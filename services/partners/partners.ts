@@ -76,8 +76,10 @@ export class Partners {
   static async open(options: PartnersOptions): Promise<Partners> {
     const { host } = options
     const partnerships = await Partnerships.open(host)
-    for (const [id, date] of Object.entries(options.backups?.restoredFrom ?? {}))
-      await partnerships.setList(id, 'restored from', [`${date}`]).catch(withoutFault)
+    for (const [id, date] of Object.entries(options.backups?.restoredFrom ?? {})) {
+      const oldest = Math.min(date, ...partnerships.list(id, 'restored from').map(Number))
+      await partnerships.setList(id, 'restored from', [`${oldest}`]).catch(withoutFault)
+    }
     const hosting = await HostSide.open({ ...options, partnerships, isInCharge: () => isInCharge(host) })
     return new Partners(options, partnerships, hosting)
   }

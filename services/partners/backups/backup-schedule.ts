@@ -137,7 +137,8 @@ export class BackupSchedule {
     await this.refresh(owned)
     if (this.#stored.length === 0) return
     const number = this.#labels()?.[0]?.number ?? 0
-    await partnerships.setList(owned.id, 'paused at', this.#lacksChanges(owned) ? [`${number}`] : [])
+    // The pause of an earlier restore stays, because its archives are newer by their date only.
+    if (this.#lacksChanges(owned)) await partnerships.setList(owned.id, 'paused at', [`${number}`])
     await partnerships.setList(owned.id, 'restored from', [])
   }
 

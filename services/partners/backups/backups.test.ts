@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test'
 import { logWith } from '../../../resolver/changes/testing-changes.ts'
 import { openSeries, type StateSource } from '../../backups/state-changes.ts'
 import { partnerApi, partnerLimits } from '../api.ts'
-import { compareWithPartners } from '../io/newer-state.ts'
+import { compareWithPartners, findNewerStates } from '../io/newer-state.ts'
 import { backupsFolder, StoredBackups } from '../io/stored-backups.ts'
 import { uploadBackup } from '../io/upload-backup.ts'
 import { PartnerKey, parseInvitation } from '../partner-key.ts'
@@ -457,6 +457,11 @@ test('a restore from a file learns what it would lose, or that the partner may k
   assert.deepEqual(await compare(), { lostChanges: undefined, doubts: [] })
   files.set('statements/rules.json', 'a password')
   await pass(30)
+  assert.deepEqual(await findNewerStates(owner.wire, saved, stage, createdAt), saved)
+  await fs.mkdir(join(stage, 'data', 'statements'))
+  await fs.writeFile(join(stage, 'data', 'statements', 'rules.json'), 'a password')
+  assert.deepEqual(await findNewerStates(owner.wire, saved, stage, createdAt), [], 'only the date is later')
+  await fs.rm(join(stage, 'data', 'statements', 'rules.json'))
   assert.match(
     (await compare()).lostChanges!,
     /since: the rules\. `inxt edge restore --partner cdn.team2.org`/,
@@ -488,6 +493,17 @@ test('a network that was restored from a file replaces no newer state until it i
   assert.equal((await pass(30)).problem, undefined)
   assert.deepEqual((await stateAt(seed))!.files, files)
 })
+
+for (const seconds of [0, 70])
+  test(`an archive made ${seconds} s after such a restore replaces no newer state either`, async t => {
+    const { world, owner, id, seed, before, stateAt, pass } = await restoredFromFile(t, true)
+    await world.pass(seconds)
+    await owner.stop()
+    owner.backups = { ...owner.backups!, restoredFrom: { [id]: world.date() } }
+    await owner.start()
+    assert.match((await pass(70)).problem!, /has newer ones/)
+    assert.deepEqual(await stateAt(seed), before)
+  })
 
 test('a network that was restored from a file with all changes goes on sending them', async t => {
   const { files, seed, stateAt, pass } = await restoredFromFile(t, false)

@@ -1,4 +1,4 @@
-// Finds out what a restore from a file would undo, by asking the partners that the file names.
+// Finds out what a restore would undo, by asking the partners that the restored data names.
 
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { listed } from '../../../base/text/counted.ts'
@@ -47,6 +47,27 @@ export async function compareWithPartners(
       doubts.push(`${name} could not be asked, and may have a newer state than this file. If so, ${advice}.`)
   }
   return { lostChanges: lost.join(' ') || undefined, doubts }
+}
+
+/**
+ * Returns the partners that have changes which the state in `stage` lacks. A later date alone says nothing, because
+ * partners get the same change at different times.
+ */
+export async function findNewerStates<Partner extends Pick<Owned, 'seed' | 'edges'>>(
+  wire: PartnerWire,
+  partners: readonly Partner[],
+  stage: string,
+  stateAt: number,
+): Promise<Partner[]> {
+  const hasChanges = async (edge: PartnerEdge, seed: string): Promise<boolean> => {
+    const list = await listAt(wire, edge, seed)
+    if (list instanceof Fault) return false
+    return ((await changesAt(wire, list, seed, stage, stateAt).catch(withoutFault)) ?? []).length > 0
+  }
+  const newer = new Set<Partner>()
+  for (const partner of partners)
+    for (const edge of partner.edges) if (await hasChanges(edge, partner.seed)) newer.add(partner)
+  return [...newer]
 }
 
 async function listAt(wire: PartnerWire, edge: PartnerEdge, seed: string) {

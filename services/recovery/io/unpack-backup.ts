@@ -25,7 +25,7 @@ import type { TeamState } from '../../backups/state-changes.ts'
 import { type Original, writeRestoreMark } from '../../chain/restore-mark.ts'
 import { decodeRoot } from '../../live-network.ts'
 import { requestEpoch } from '../../partners/epochs/epoch-file.ts'
-import { compareWithPartners } from '../../partners/io/newer-state.ts'
+import { compareWithPartners, findNewerStates } from '../../partners/io/newer-state.ts'
 import { openWire } from '../../partners/io/open-wire.ts'
 import type { PartnerWire } from '../../partners/partner-wire.ts'
 import { labelOfTenure } from '../../tenures.ts'
@@ -113,14 +113,15 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
     request.atPartner === undefined
       ? await compareWithPartners(wire, partners.active, stage, Date.parse(createdAt))
       : { lostChanges }
+  const others = stateAt ? partners.active.filter(({ seed }) => seed !== request.atPartner?.seed) : []
+  const date = Math.max(Date.parse(createdAt) || 0, stateAt ? Date.parse(stateAt) : 0)
+  const ahead = await findNewerStates(wire, others, stage, date)
   const paths = await placeNamedFiles(settings, manifest, stage, request.data)
   const placed = withSettings(await readTextFile(join(stage, 'edge.json')), paths)
   const { text, changes, privateNetwork } = await machine.readdress(unpacked, placed, settings)
   await rm(join(unpacked, 'edge.json'), { force: true })
   await writeRestoreMark(unpacked, request.originalIsGone ? undefined : original)
-  // Partners get the same change at different times, so the newest state of one is not compared with the others.
-  const compared = partners.active.filter(({ seed }) => !stateAt || seed === request.atPartner?.seed)
-  const date = Math.max(Date.parse(createdAt) || 0, stateAt ? Date.parse(stateAt) : 0)
+  const compared = partners.active.filter(one => !others.includes(one) || ahead.includes(one))
   await requestEpoch(unpacked, { restoredFrom: Object.fromEntries(compared.map(({ id }) => [id, date])) })
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
   const restored: Unpacked = {
@@ -140,7 +141,8 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   // A backup whose chain cannot be read here still restores.
   const saved = lists.length > 0 && (await readSavedNames(unpacked, privateNetwork).catch(withoutFault))
   const newer = saved ? await newerInLists(lists, unpacked, saved) : []
-  const allLost = [later.lostChanges, ...newer].filter(Boolean).join('; ') || undefined
+  const elsewhere = ahead.map(({ name }) => `${name} has a newer state, so restore from that partner instead`)
+  const allLost = [later.lostChanges, ...newer, ...elsewhere].filter(Boolean).join('; ') || undefined
   const ofTeam = await restoreTeam(unpacked, privateNetwork, settings, restored, {
     ...machine,
     wire,
