@@ -38,14 +38,18 @@ export function delegationOf(suffix: string, parent: LookupResult): Delegation {
 
 export const glueOf = ({ servers }: Delegation): string[] => servers.flatMap(({ addresses }) => addresses)
 
-/** Returns the glue that is none of the `registered` addresses, and that a look-up from `roots` may query. */
+/**
+ * Returns the glue of edges that is none of the `registered` addresses, and that a look-up from `roots` may query. The
+ * name server of another provider may answer for the suffix too, but has none of its sites.
+ */
 export function unregisteredGlue(
   present: Delegation,
   registered: readonly string[],
   roots: readonly string[],
 ): string[] {
   const isAllowed = allowedServers(roots)
-  return glueOf(present).filter(address => !registered.includes(address) && isAllowed(address))
+  const servers = present.servers.filter(({ host }) => host.endsWith(`.ns.${present.suffix}`))
+  return glueOf({ ...present, servers }).filter(one => !registered.includes(one) && isAllowed(one))
 }
 
 /** Counts the name servers that lead to one of `addresses`. A host of another zone may do so without glue. */
