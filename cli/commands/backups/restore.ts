@@ -109,13 +109,20 @@ function partnerSource(partner: string, seeds: readonly string[], options: Comma
       nobody: new Fault('input/invalid', 'the recovery key is missing'),
     })
     const atPartner = { ...later, isNewestBackup: skip === 0 }
-    const confirm = (unpacked: Unpacked) => confirmOlderState(unpacked, options)
+    const confirm = (unpacked: Unpacked) => {
+      printDoubts(unpacked)
+      return confirmOlderState(unpacked, options)
+    }
     return await use({ file, keys: seeds.map(recoveryKeyOf), atPartner, confirm })
   }
 }
 
+function printDoubts({ doubts = [] }: Unpacked): void {
+  for (const doubt of doubts) printWarning(printableText(doubt))
+}
+
 async function confirmFile(unpacked: Unpacked, options: CommandOptions): Promise<void> {
-  for (const doubt of unpacked.doubts ?? []) printWarning(printableText(doubt))
+  printDoubts(unpacked)
   // The notes on zones and sites are left for the report, so that they do not hide the advice.
   if (unpacked.lostChanges !== undefined) await confirmOlderState({ ...unpacked, partnerNotes: [] }, options)
 }

@@ -132,11 +132,13 @@ export class BackupSchedule {
   /** If the host has anything newer than a restore, backups pause until somebody makes one by hand. */
   async #compareRestore(owned: Owned): Promise<void> {
     const { partnerships } = this.#options
-    if (this.#restoredFrom(owned) === undefined) return
+    if (this.#restoredFrom(owned) === undefined || this.#stored.length === 0) return
     // The original may have sent changes while this edge was a test restore.
     await this.refresh(owned)
     if (this.#stored.length === 0) return
     const number = this.#labels()?.[0]?.number ?? 0
+    // The backup that ends the pause needs a higher number, even if the host loses its own meanwhile.
+    await this.storeNumber(owned)
     // The pause of an earlier restore stays, because its archives are newer by their date only.
     if (this.#lacksChanges(owned)) await partnerships.setList(owned.id, 'paused at', [`${number}`])
     await partnerships.setList(owned.id, 'restored from', [])

@@ -420,13 +420,14 @@ test('a network that was restored from an older archive replaces no backup until
 })
 
 /** The owner makes an archive, changes a rule if `isChanged`, and returns with the archive while its host is silent. */
-async function restoredFromFile(t: TestContext, isChanged: boolean) {
+async function restoredFromFile(t: TestContext, isChanged: boolean, laterBackups = 0) {
   const all = await partners(t)
-  const { world, owner, host, id, files, showKey, stateAt, pass } = all
+  const { world, owner, host, id, files, showKey, stateAt, upload, pass } = all
   const seed = await showKey()
   await pass(70)
   const [restore, createdAt] = [owner.network.snapshotOfFiles(), world.date()]
   if (isChanged) files.set('rule', 'a password')
+  for (let i = 0; i < laterBackups; i++) await upload()
   await pass(30)
   const before = await stateAt(seed)
   await owner.stop()
@@ -446,7 +447,7 @@ async function restoredFromFile(t: TestContext, isChanged: boolean) {
 }
 
 test('a restore from a file learns what it would lose, or that the partner may know more', async t => {
-  const { world, owner, host, edge, files, showKey, pass } = await partners(t)
+  const { world, owner, host, edge, files, showKey, upload, pass } = await partners(t)
   const stage = await fs.mkdtemp(join(tmpdir(), 'inxt-stage-'))
   t.after(() => fs.rm(stage, { recursive: true, force: true }))
   await fs.mkdir(join(stage, 'data'))
@@ -457,16 +458,20 @@ test('a restore from a file learns what it would lose, or that the partner may k
   assert.deepEqual(await compare(), { lostChanges: undefined, doubts: [] })
   files.set('statements/rules.json', 'a password')
   await pass(30)
-  assert.deepEqual(await findNewerStates(owner.wire, saved, stage, createdAt), saved)
+  const find = () => findNewerStates(owner.wire, saved, stage, createdAt)
+  assert.deepEqual(await find(), { ahead: saved, silent: [] })
   await fs.mkdir(join(stage, 'data', 'statements'))
   await fs.writeFile(join(stage, 'data', 'statements', 'rules.json'), 'a password')
-  assert.deepEqual(await findNewerStates(owner.wire, saved, stage, createdAt), [], 'only the date is later')
+  assert.deepEqual(await find(), { ahead: [], silent: [] }, 'only the date is later')
   await fs.rm(join(stage, 'data', 'statements', 'rules.json'))
   assert.match(
     (await compare()).lostChanges!,
-    /since: the rules\. `inxt edge restore --partner cdn.team2.org`/,
+    /since: the rules\. `inxt edge restore --partner cdn.team2.org`.* But keep the file, because its databases/,
   )
+  await upload()
+  assert.doesNotMatch((await compare()).lostChanges!, /keep the file/)
   host.isReachable = false
+  assert.deepEqual(await find(), { ahead: [], silent: saved })
   const { lostChanges, doubts } = await compare()
   assert.equal(lostChanges, undefined)
   assert.match(`${doubts}`, /may have a newer state/)
@@ -492,6 +497,15 @@ test('a network that was restored from a file replaces no newer state until it i
   await upload()
   assert.equal((await pass(30)).problem, undefined)
   assert.deepEqual((await stateAt(seed))!.files, files)
+})
+
+test('the next backup ends the pause, also if the host has lost its backups meanwhile', async t => {
+  const { opened, id, stored, upload, pass } = await restoredFromFile(t, true, 3)
+  assert.match((await pass(70)).problem!, /has newer ones/)
+  await fs.rm(stored, { recursive: true })
+  const partnerships = await opened.mock.calls.at(-1)!.result!
+  await upload(Number(partnerships.list(id, 'last backup')))
+  assert.equal((await pass(70)).problem, undefined)
 })
 
 for (const seconds of [0, 70])

@@ -11,6 +11,9 @@ import type { Owned } from '../partnerships.ts'
 import { stateAtEdge } from './download-parts.ts'
 
 const timeoutMs = 60_000
+const keepFile =
+  'But keep the file, because its databases, buckets and volumes are newer than those at the partner: ' +
+  '`inxt edge extract` gets them out. Its newer stored values return only if you restore the file.'
 
 /**
  * `stage` has the unchanged archive that was made at `createdAt`. `lostChanges` is set if a partner has something
@@ -39,7 +42,9 @@ export async function compareWithPartners(
       const pause =
         'If you continue, the partner keeps its state, and gets no backups until you replace it with ' +
         `\`sudo inxt edge backup --partner ${name}\`.`
-      lost.push(`${name} has a newer state than this file.${undone} ${advice}. ${pause}`)
+      const hasNewerBackup = lists.some(({ backups }) => (backups[0]?.createdAt ?? 0) >= createdAt)
+      const keep = hasNewerBackup ? '' : ` ${keepFile}`
+      lost.push(`${name} has a newer state than this file.${undone} ${advice}.${keep} ${pause}`)
     } else if (faults.some(({ code }) => code === 'input/invalid'))
       // A host revokes a key only after it has got a backup for the next one.
       lost.push(`${name} has a newer state than this file, for a newer recovery key. ${advice}.`)
@@ -50,24 +55,29 @@ export async function compareWithPartners(
 }
 
 /**
- * Returns the partners that have changes which the state in `stage` lacks. A later date alone says nothing, because
- * partners get the same change at different times.
+ * Returns the partners that have changes which the state in `stage` lacks, and those that have not told. A later date
+ * alone says nothing, because partners get the same change at different times.
  */
 export async function findNewerStates<Partner extends Pick<Owned, 'seed' | 'edges'>>(
   wire: PartnerWire,
   partners: readonly Partner[],
   stage: string,
   stateAt: number,
-): Promise<Partner[]> {
-  const hasChanges = async (edge: PartnerEdge, seed: string): Promise<boolean> => {
+): Promise<{ ahead: Partner[]; silent: Partner[] }> {
+  const changesOf = async (edge: PartnerEdge, seed: string): Promise<string[] | undefined> => {
     const list = await listAt(wire, edge, seed)
-    if (list instanceof Fault) return false
-    return ((await changesAt(wire, list, seed, stage, stateAt).catch(withoutFault)) ?? []).length > 0
+    if (list instanceof Fault) return undefined
+    return await changesAt(wire, list, seed, stage, stateAt).catch(withoutFault)
   }
-  const newer = new Set<Partner>()
-  for (const partner of partners)
-    for (const edge of partner.edges) if (await hasChanges(edge, partner.seed)) newer.add(partner)
-  return [...newer]
+  const ahead: Partner[] = []
+  const silent: Partner[] = []
+  for (const partner of partners) {
+    const answers: (string[] | undefined)[] = []
+    for (const edge of partner.edges) answers.push(await changesOf(edge, partner.seed))
+    if (answers.some(changes => changes?.length)) ahead.push(partner)
+    else if (answers.includes(undefined)) silent.push(partner)
+  }
+  return { ahead, silent }
 }
 
 async function listAt(wire: PartnerWire, edge: PartnerEdge, seed: string) {

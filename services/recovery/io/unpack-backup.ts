@@ -79,7 +79,7 @@ export interface Unpacked extends Pick<Manifest, 'without' | 'lost'> {
   readonly stateAt?: string | undefined
   /** Says what has changed since the restored time, or why the partner cannot tell. */
   readonly lostChanges?: string | undefined
-  /** Sentences on partners that a restore from a file could not ask. */
+  /** Sentences on partners that could not be asked. */
   readonly doubts?: readonly string[]
   /** Settings that differ from those in the backup. */
   readonly changes: Readonly<Record<string, string>>
@@ -112,22 +112,23 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   const later =
     request.atPartner === undefined
       ? await compareWithPartners(wire, partners.active, stage, Date.parse(createdAt))
-      : { lostChanges }
+      : { lostChanges, doubts: [] }
   const others = stateAt ? partners.active.filter(({ seed }) => seed !== request.atPartner?.seed) : []
   const date = Math.max(Date.parse(createdAt) || 0, stateAt ? Date.parse(stateAt) : 0)
-  const ahead = await findNewerStates(wire, others, stage, date)
+  const { ahead, silent } = await findNewerStates(wire, others, stage, date)
   const paths = await placeNamedFiles(settings, manifest, stage, request.data)
   const placed = withSettings(await readTextFile(join(stage, 'edge.json')), paths)
   const { text, changes, privateNetwork } = await machine.readdress(unpacked, placed, settings)
   await rm(join(unpacked, 'edge.json'), { force: true })
   await writeRestoreMark(unpacked, request.originalIsGone ? undefined : original)
-  const compared = partners.active.filter(one => !others.includes(one) || ahead.includes(one))
+  const compared = [...partners.active.filter(one => !others.includes(one)), ...ahead, ...silent]
   await requestEpoch(unpacked, { restoredFrom: Object.fromEntries(compared.map(({ id }) => [id, date])) })
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
   const restored: Unpacked = {
     createdAt,
     stateAt,
-    ...later,
+    lostChanges: later.lostChanges,
+    doubts: [...later.doubts, ...silent.map(({ name }) => unasked(name))],
     changes: { ...paths, ...changes },
     volumes: manifest.volumes.map(({ tenure }) => labelOfTenure(tenure)),
     without,
@@ -150,6 +151,10 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   })
   return { text, restored: { ...restored, ...ofTeam, lostChanges: allLost } }
 }
+
+const unasked = (partner: string): string =>
+  `${partner} could not be asked, and may have a newer state. If so, it keeps that state, and ` +
+  '`inxt partner list` says that its backups have stopped.'
 
 const stalled =
   'the partner got no later changes: an administrator who had the recovery key was removed, the key was being ' +
