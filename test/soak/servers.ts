@@ -1,5 +1,7 @@
 // What an operator does with servers, by the guide: found the network, add a server, and retire one.
 
+import { until } from '../harness/processes.ts'
+import { lookUp } from '../harness/visitor.ts'
 import type { Host } from './host.ts'
 import { requireReadyWhenNamed } from './name-servers.ts'
 import { type NameServer, type Network, suffix } from './network.ts'
@@ -13,6 +15,11 @@ export async function found(soak: Soak): Promise<void> {
   await soak.insist(() => soak.on(server, createArgs(network)))
   network.edges = [server]
   await updateDelegation(soak)
+  // The resolver remembers that the suffix did not exist, and a lone edge first searches for other edges.
+  await until('the new network works', 60_000, async () => {
+    const addresses = await lookUp(network.world.resolver, suffix, 'A')
+    return (addresses.length > 0 && (await server.status()).chain.obstacle === undefined) || undefined
+  })
 }
 
 export function createArgs({ world, setUpOptions }: Network, domain = suffix): string {
