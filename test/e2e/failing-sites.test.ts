@@ -9,6 +9,7 @@ import { type AddressInfo, connect as dial } from 'node:net'
 import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
+import type { EdgeStatus } from '../../base/api/edge.ts'
 import { delay } from '../../base/io/clock.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import * as inxt from '../../client/inxt.ts'
@@ -199,6 +200,19 @@ describe('sites whose visits fail', () => {
 
   test('health checks have requested only the start page, and in the name of no client', () => {
     assert.deepEqual([...checks], ['HEAD / for no address'])
+  })
+
+  test('a restarted edge lists the problem of a failing origin from the start', async () => {
+    const edge = team.edges[0]!
+    const hasProblem = async () => {
+      const response = await fetch(`http://${edge.address}:${edge.httpPort}/inxt/status`)
+      const { problems } = (await response.json()) as EdgeStatus
+      return problems?.some(({ kind }) => kind === 'origin') || undefined
+    }
+    await until('an origin is a problem', 60_000, hasProblem)
+    await team.kill(edge)
+    await team.restart(edge)
+    assert.ok(await hasProblem())
   })
 
   test('the sites are live again when their origins work', async () => {

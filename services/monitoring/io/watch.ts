@@ -115,6 +115,8 @@ export class Watch {
     every(slowLookMs, () => this.#checkSuffix())
     if (!isPrivate) return
     every(lookMs, async () => this.#checkEdges())
+    // The saved failures of the last run still count.
+    this.#checkTargets()
     every(targetLookMs, async () => this.#checkTargets())
     every(slowLookMs, () => this.#checkDomains(wrongDomains()))
   }
