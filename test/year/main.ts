@@ -155,6 +155,7 @@ describe('a year of an open network', () => {
     const relayWords = [relayProgram, chainAddress, `${relayPort}`, chainAddress, '8545']
     const relay = await world.lab.namespace.start('relay', process.execPath, relayWords)
     const edge = await join(newcomer, suffix, [`chain.rpc=http://${chainAddress}:${relayPort}`])
+    await until('the new edge has read the draw', 60_000, async () => (await edge.hasDraw()) || undefined)
     await stopProcess(relay)
 
     await world.newWallet('stranger')

@@ -1,5 +1,6 @@
 // An operator of an open network, who has a server and some ETH, and knows nobody.
 
+import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../base/api/edge.ts'
 import { authorityUrl } from '../e2e/https-lab.ts'
@@ -55,6 +56,11 @@ export class Operator implements AsyncDisposable {
   async switchOff(): Promise<void> {
     if (this.#edge === undefined) return
     await stopProcess(this.#edge.child, 'SIGKILL')
+  }
+
+  /** Whether the edge has saved the daily draw, which names its attesters. */
+  async hasDraw(): Promise<boolean> {
+    return JSON.parse(await readFile(join(this.#data, 'proved-names.json'), 'utf8')).draw.seed !== ''
   }
 
   async status(): Promise<EdgeStatus> {
