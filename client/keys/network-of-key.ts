@@ -61,7 +61,7 @@ async function askNetwork({ suffix, edges }: KeyToken): Promise<Network> {
   }
   throw new Fault(
     'net/unreachable',
-    [`the network .${suffix} of the key cannot be found`, ...problems].join('\n'),
+    [`the network ${suffix} of the key cannot be found`, ...problems].join('\n'),
     {
       meaning: 'This machine has no profile of it, and none of its edges answered.',
       hint:

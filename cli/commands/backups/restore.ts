@@ -158,6 +158,9 @@ async function reportRunning(paths: ServicePaths, json: boolean): Promise<void> 
   if (json) return printJson({ data: paths.data, isStarted: true, partnerNotes, recovery })
   const terminal = createTerminal()
   terminal.line(`\n  The edge in ${paths.data} runs already, so no backup was unpacked.`)
+  terminal.line(
+    "  To replace its data with the partner's, stop it, move that folder away, and repeat this command.",
+  )
   if (recovery !== undefined) printRecordChanges(terminal, recovery.suffix, recovery.records)
   for (const note of partnerNotes) terminal.line(`  ${printableText(note)}`)
 }

@@ -177,7 +177,8 @@ export class BackupSchedule {
     if (this.#lacksChanges(owned) || (this.isBehindHost(owned) && this.#isOlderThan(periodMs)))
       return (
         `the backups have stopped, because ${name} has newer ones than this network was restored from: ` +
-        `\`sudo inxt edge backup --partner ${name}\` resumes them, and replaces the newer state there`
+        `\`sudo inxt edge backup --partner ${name}\` resumes them, and replaces the newer state there. To get that ` +
+        `state instead, stop this edge, move its data folder away, and run \`sudo inxt edge restore --partner ${name}\``
       )
     if (this.#failure !== undefined) return `the backup at ${name} failed: ${printableText(this.#failure)}`
     return this.#isOlderThan(periodMs + graceMs) ? `${name} has no backup of the last day` : undefined

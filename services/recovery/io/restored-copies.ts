@@ -71,7 +71,7 @@ export async function newerAtPartners(
       .map(copy => `the ${itemKey(copy)}`)
     return [
       (label?.createdAt ?? 0) > createdAt &&
-        `${name} has a newer backup, which \`inxt edge restore --partner\` takes without --skip.`,
+        `${name} has a newer backup, which \`inxt edge restore --partner ${name}\` would take.`,
       holdings === undefined && `${name} may have newer sites and records. \`inxt partner list\` names them.`,
       newer.length > 0 &&
         `Newer at ${name}: ${listed(newer)}. When the edge runs, take them with: inxt partner take ${id}`,
