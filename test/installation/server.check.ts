@@ -162,7 +162,7 @@ describe(`a server with the archive of release ${oldFormat.version}`, () => {
     await follow('From release 0.5.0 or earlier', line => checksApplications(guest, line), /edge upgrade/)
     assert.equal((await status()).version, next)
     await keepsNotes(notes)
-    await refuses('inxt edge upgrade /opt/inxt/previous', /cannot open the newer data/)
+    await refuses('inxt edge upgrade /opt/inxt/previous', /0\.4\.0 .* is too old to go back to/)
     await follow('Go back', guest.run)
     assert.ok(oldFormat.commit.startsWith((await status()).commit))
     await guest.run('test -s /var/lib/inxt/.backup-upgrade/after-*/stores.sqlite')
