@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
+import type { Place } from '../../base/geography/globe.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { publisherApi, type UsageResponse } from '../publish/api/publisher.ts'
 import { createUsageRoute } from './usage-route.ts'
@@ -28,4 +29,26 @@ test('the statistics have paths only for those who may read the logs, and no row
     undefined,
   ])
   assert.deepEqual(await unitsFor('statistics'), [['requests', 'status 200'], true])
+})
+
+test('an edge reports its place, and round trips only to the countries of the site', async () => {
+  const units = ['requests', 'requests-DE', 'requests-JP']
+  const usage = {
+    days: () => ['2026-01-01', '2026-01-02'],
+    readVisitors: () => undefined,
+    read: () => units.map(unit => ({ service: 'traffic', site: 'shop', unit, amount: 5 })),
+  }
+  const measured = new Map(Object.entries({ DE: 12, BR: 190 }))
+  const ask = async (place: Place | undefined) => {
+    const geography = { place: () => place, roundTripTo: (country: string) => measured.get(country) }
+    const options = { usage, trafficDetails: { *readInSteps() {} }, geography }
+    const granted = { caller: 'publisher', check: () => ({ isValid: () => true }) }
+    const routes = createUsageRoute(options as never, granted as never)
+    const call = { params: { name: 'shop' }, query: 'days=2' }
+    const response = (await callRoute(routes, publisherApi.usage, call)) as UsageResponse
+    return [response.roundTripsMs, response.place]
+  }
+  const place = { latitude: 50, longitude: 9 }
+  assert.deepEqual(await ask({ ...place, radiusKm: 100 }), [{ DE: 12 }, place])
+  assert.deepEqual(await ask(undefined), [{ DE: 12 }, undefined])
 })

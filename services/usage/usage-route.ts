@@ -2,6 +2,7 @@
 // competitors how well the site does.
 
 import { withoutFault } from '../../base/fault.ts'
+import type { Place } from '../../base/geography/globe.ts'
 import { runInSlices } from '../../base/io/yield.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
@@ -17,6 +18,13 @@ export interface UsageRouteOptions {
   readonly trafficDetails: UsageReader & Pick<UsageStore, 'readInSteps'>
   /** Resolves when the workers have reported what they have counted. */
   readonly collectUsage?: () => Promise<unknown>
+  readonly geography?: EdgeGeography
+}
+
+export interface EdgeGeography {
+  readonly place: () => Place | undefined
+  /** Returns the median round trip in ms between this edge and the visitors of all sites from a country. */
+  readonly roundTripTo: (country: string) => number | undefined
 }
 
 /** The details for smoke tests are in neither list, because they repeat the paths. */
@@ -32,7 +40,7 @@ export async function maySeePaths(
 }
 
 export function createUsageRoute(options: UsageRouteOptions, granted: GrantCheck): Routes {
-  const { usage, trafficDetails, collectUsage } = options
+  const { usage, trafficDetails, collectUsage, geography } = options
   return serve(publisherApi.usage, granted, async ({ params, query, caller }) => {
     const hidesPaths = query.details !== undefined && !(await maySeePaths(options, caller))
     await collectUsage?.()
@@ -57,6 +65,22 @@ export function createUsageRoute(options: UsageRouteOptions, granted: GrantCheck
       const sketch = usage.readVisitors(day, params.name)
       return sketch === undefined ? [] : { day, sketch: Buffer.from(sketch).toString('base64') }
     })
-    return { usage: rows, visitors, ...(hidesPaths && { hidesPaths }) }
+    return {
+      usage: rows,
+      visitors,
+      ...(hidesPaths && { hidesPaths }),
+      ...(geography && geographyOf(geography, rows)),
+    }
   })
+}
+
+/** Names only the countries of this site, because the others would tell where the visitors of other sites are. */
+function geographyOf({ place, roundTripTo }: EdgeGeography, rows: readonly { unit: string }[]) {
+  const roundTripsMs: Record<string, number> = {}
+  for (const country of new Set(rows.flatMap(({ unit }) => /^requests-([A-Z]{2})$/.exec(unit)?.[1] ?? []))) {
+    const ms = roundTripTo(country)
+    if (ms !== undefined) roundTripsMs[country] = ms
+  }
+  const own = place()
+  return { roundTripsMs, ...(own && { place: { latitude: own.latitude, longitude: own.longitude } }) }
 }

@@ -2,7 +2,7 @@
 
 import * as v from 'valibot'
 import { defineRoutes, numberParameter, type ResponseOf } from '../../../base/api/route.ts'
-import { about, type Infer, nonNegative, wholeNumber } from '../../../base/schema.ts'
+import { about, type Infer, nonNegative, recordOf, wholeNumber } from '../../../base/schema.ts'
 import { versionNote } from '../../../registry-contract/signed/noted-versions.ts'
 import { missingMigrations } from '../../key-value/api/missing-migrations.ts'
 import { sketchBytesMax } from '../../usage/api/visitor-sketch.ts'
@@ -24,6 +24,8 @@ const triedPage = v.object({
 })
 
 export type TriedPage = Infer<typeof triedPage>
+
+const degrees = (max: number) => v.pipe(v.number(), v.minValue(-max), v.maxValue(max))
 
 export const publisherApi = defineRoutes({
   missing: {
@@ -233,6 +235,14 @@ export const publisherApi = defineRoutes({
           ),
         ),
         'The HyperLogLog sketch of the visitors of each day, in base64. Edges of 0.5.0 lack it.',
+      ),
+      roundTripsMs: about(
+        v.optional(recordOf(v.string(), nonNegative)),
+        'The median round trip to each measured country of `usage`, over all sites. Edges of 0.8.0 lack it.',
+      ),
+      place: about(
+        v.optional(v.object({ latitude: degrees(90), longitude: degrees(180) })),
+        'The place of the edge, if it is known. Edges of 0.8.0 lack it.',
       ),
     }),
   },
