@@ -172,6 +172,7 @@ export type { OriginRequest, ProxyRequest } from './proxy/site-origin.ts'
 export type { ExportedRequests, ExportRequest } from './request-log/export-requests.ts'
 export type { EdgeLogState, PastRequests, RequestQuery, TopEntry } from './request-log/read-requests.ts'
 export type { FollowRequest, RequestLogLine } from './request-log/site-logs.ts'
+export type { CountryEdge, CountryTraffic } from './usage/country-traffic.ts'
 export type { DayStatistics, Referrer, SiteStatistics, TrafficRequest } from './usage/site-statistics.ts'
 
 // ## Rules

@@ -15,6 +15,7 @@ import { addressesOf } from '../network/network-profile.ts'
 import { labelOf, openWayToEdges, type SignedRequest } from '../operations/signed-request.ts'
 import { type SiteRequest, siteOf } from '../operations/site-request.ts'
 import { assetNote } from '../proxy/uncached-assets.ts'
+import { type CountryTraffic, trafficByCountry } from './country-traffic.ts'
 import { collectFigures, requireDays } from './edge-figures.ts'
 
 export interface Traffic {
@@ -83,8 +84,13 @@ export interface SiteStatistics {
   readonly days: readonly DayStatistics[]
   /** The referrers of all these days, most frequent first. */
   readonly referrers: readonly Referrer[]
-  /** Traffic per edge. DNS returns an edge near the visitor, so this shows where visitors are. */
-  readonly edges: readonly (Traffic & { readonly address: string })[]
+  /** Traffic per edge, and its place in degrees if it reports one. */
+  readonly edges: readonly (Traffic & {
+    readonly address: string
+    readonly place?: { readonly latitude: number; readonly longitude: number }
+  })[]
+  /** The edges that served each country. The country with most requests is first. */
+  readonly countries: readonly CountryTraffic[]
   /** Edges whose figures are missing in the sums. */
   readonly missingEdges: readonly { readonly address: string; readonly why: string }[]
   /** Sentences that say what the figures of the other edges lack, and what the edges could cache. */
@@ -179,6 +185,7 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
   )
   if (fault !== undefined) throw fault
   const valid = answers.map(({ address, figures }) => ({
+    ...figures,
     address,
     usage: figures.usage.filter(({ day }) => dates.includes(day)),
   }))
@@ -203,7 +210,18 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
       }
     }),
     referrers: referrersOf(all),
-    edges: valid.map(({ address, usage }) => ({ address, ...trafficOf(usage) })),
+    edges: valid.map(({ address, usage, place }) => ({
+      address,
+      ...trafficOf(usage),
+      ...(place && { place }),
+    })),
+    countries: trafficByCountry(
+      valid.map(({ address, usage, roundTripsMs }) => ({
+        address,
+        countries: countriesOf(usage),
+        roundTripsMs,
+      })),
+    ),
     missingEdges,
     notes: [
       ...valid.flatMap(({ address, usage }) => noteOn(address, usage) ?? []),

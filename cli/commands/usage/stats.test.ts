@@ -1,5 +1,7 @@
 import assert from 'node:assert/strict'
-import { test } from 'node:test'
+import { PassThrough } from 'node:stream'
+import { type TestContext, test } from 'node:test'
+import { stripVTControlCharacters } from 'node:util'
 import { Wallet } from 'ethers'
 import * as v from 'valibot'
 import { isFault } from '../../../base/fault.ts'
@@ -16,6 +18,8 @@ import type { UsageResponse } from '../../../services/publish/api/publisher.ts'
 import { publisherApi } from '../../../services/publish/api/publisher.ts'
 import type { Usage } from '../../../services/usage/api/usage.ts'
 import { createUsageRoute, type UsageRouteOptions } from '../../../services/usage/usage-route.ts'
+import { createTerminal } from '../../terminal.ts'
+import { printCountries } from './stats.ts'
 
 const now = Date.UTC(2026, 11, 23, 12)
 const owner = Wallet.createRandom()
@@ -66,24 +70,28 @@ function lying(answer: unknown): Routes {
 const lie = (unit: string, amount: unknown, day = '2026-12-23'): UsageResponse =>
   ({ usage: [{ day, service: 'traffic', unit, amount }] }) as UsageResponse
 
+const address = '127.0.0.1'
+
+async function openEdge(t: TestContext, routes: Routes) {
+  const ingress = createIngress({
+    suffixes: ['inxt'],
+    ownHosts: [address],
+    routes,
+    meter: createMeter(),
+    sites: { find: () => 'unknown' as const },
+    content: {} as Content,
+  })
+  const server = await serveHttp({ address, port: 0, ingress, log: silentLog, meter: createMeter() })
+  t.after(() => server.close(0))
+  return { number: 1, address, httpPort: server.port, httpsPort: 0, dnsPort: 0, overlayPort: 0, pid: 0 }
+}
+
 test('sums the statistics of all edges for the owner, and names edges that cannot be counted', async t => {
-  const address = '127.0.0.1'
-  const open = async (routes: Routes) => {
-    const ingress = createIngress({
-      suffixes: ['inxt'],
-      ownHosts: [address],
-      routes,
-      meter: createMeter(),
-      sites: { find: () => 'unknown' as const },
-      content: {} as Content,
-    })
-    const server = await serveHttp({ address, port: 0, ingress, log: silentLog, meter: createMeter() })
-    t.after(() => server.close(0))
-    return { number: 1, address, httpPort: server.port, httpsPort: 0, dnsPort: 0, overlayPort: 0, pid: 0 }
-  }
   const liars = [null, { usage: 5 }, { usage: [null] }, lie('requests', -1), lie('requests', '7')]
   liars.push(lie('errors', 3), lie('requests', 1, '2027-01-01'), lie('requests', null))
-  const edges = await Promise.all([honest, honest, ...liars.map(lying)].map(open))
+  for (const wrong of [{ roundTripsMs: { DE: -1 } }, { place: { latitude: 91, longitude: 0 } }])
+    liars.push({ usage: [], ...wrong })
+  const edges = await Promise.all([honest, honest, ...liars.map(lying)].map(routes => openEdge(t, routes)))
   // Nothing listens on the port of a closed server.
   const gone = await serveHttp({
     address,
@@ -133,4 +141,58 @@ test('sums the statistics of all edges for the owner, and names edges that canno
   for (const { why } of missingEdges.slice(0, -1)) assert.match(why, /impossible|the response of/)
   const refused = siteStatistics({ ...request, wallet: signing(stranger), edges: edges.slice(0, 1) })
   await assert.rejects(refused, error => isFault(error, 'access/denied'))
+})
+
+test('shows the edges of each country with shares and round trips, also beside an edge of 0.8.0', async t => {
+  const rows = (day: string, countries: Record<string, number>) =>
+    Object.entries(countries).flatMap(([code, amount]) => lie(`requests-${code}`, amount, day).usage)
+  const place = { latitude: 50, longitude: 9 }
+  const current = {
+    usage: [
+      ...rows('2026-11-01', { FR: 7 }),
+      ...rows('2026-12-22', { DE: 10 }),
+      ...rows('2026-12-23', { DE: 20, JP: 5 }),
+    ],
+    roundTripsMs: { DE: 0.3, JP: 231.6, FR: 20, BR: 190 },
+    place,
+  }
+  const earlier = { usage: rows('2026-12-23', { DE: 10, JP: 45, AT: 0, '\u001b[': 9 }) }
+  const edges = await Promise.all([current, earlier].map(answer => openEdge(t, lying(answer))))
+  const found = await siteStatistics({ wallet: signing(owner), edges, name: 'mysite', days: 3, now })
+  assert.deepEqual(
+    found.edges.map(edge => edge.place),
+    [place, undefined],
+  )
+  assert.deepEqual(found.countries, [
+    {
+      country: 'JP',
+      requests: 50,
+      edges: [
+        { address, requests: 45, share: 0.9 },
+        { address, requests: 5, share: 0.1, roundTripMs: 231.6 },
+      ],
+    },
+    {
+      country: 'DE',
+      requests: 40,
+      edges: [
+        { address, requests: 30, share: 0.75, roundTripMs: 0.3 },
+        { address, requests: 10, share: 0.25 },
+      ],
+    },
+  ])
+  const printed = (countMax: number): string => {
+    const stream = new PassThrough()
+    printCountries(createTerminal(stream as never), found.countries, countMax)
+    return stripVTControlCharacters(String(stream.read()))
+  }
+  assert.deepEqual(printed(2).split('\n').slice(1, -1), [
+    '  country  requests  edge       share  median round trip',
+    '  JP       50        127.0.0.1  90 %   not measured',
+    '                     127.0.0.1  10 %   232 ms',
+    '  DE       40        127.0.0.1  75 %   1 ms',
+    '                     127.0.0.1  25 %   not measured',
+    '  Round trips are those of the last weeks, over all sites.',
+  ])
+  assert.match(printed(1), /232 ms\n.* --details lists all 2 countries/)
 })

@@ -4,6 +4,7 @@ import { sizeText } from '../../../base/bytes.ts'
 import { counted } from '../../../base/text/counted.ts'
 import { shareText } from '../../../base/text/share-text.ts'
 import { siteLabel } from '../../../client/project/read-project.ts'
+import type { CountryTraffic } from '../../../client/usage/country-traffic.ts'
 import { requireDays } from '../../../client/usage/edge-figures.ts'
 import {
   type DayStatistics,
@@ -50,7 +51,6 @@ function printDetails(terminal: Terminal, details: TrafficDetails, referrers: re
     hour: hours,
     status: details.statuses,
     'cache result': details.cacheResults,
-    country: details.countries.slice(0, rowsShown),
     path: details.paths.slice(0, rowsShown),
     'not found': details.missingPaths.slice(0, rowsShown),
   }
@@ -88,7 +88,7 @@ function printVisitors(terminal: Terminal, days: readonly DayStatistics[]): void
 }
 
 function print(terminal: Terminal, statistics: SiteStatistics): void {
-  const { name, days, edges, missingEdges, notes, services } = statistics
+  const { name, days, edges, countries, missingEdges, notes, services, details } = statistics
   const busiest = Math.max(...days.map(({ requests }) => requests))
   terminal.line()
   if (busiest === 0) terminal.line(`  ${name} had no HTTP requests in ${counted(days.length, 'day')}`)
@@ -111,6 +111,7 @@ function print(terminal: Terminal, statistics: SiteStatistics): void {
       ['edge', ...columns],
       edges.map(edge => [edge.address, ...cells(edge)]),
     )
+    printCountries(terminal, countries, details === undefined ? rowsShown : countries.length)
   }
   if (services.length > 0) {
     terminal.line()
@@ -125,6 +126,32 @@ function print(terminal: Terminal, statistics: SiteStatistics): void {
   for (const { address, why } of missingEdges) printNote(terminal, `without edge ${address}: ${why}`)
   for (const note of notes) printNote(terminal, note)
   terminal.line()
+}
+
+export function printCountries(
+  terminal: Terminal,
+  countries: readonly CountryTraffic[],
+  countMax: number,
+): void {
+  if (countries.length === 0) return
+  terminal.line()
+  terminal.table(
+    ['country', 'requests', 'edge', 'share', 'median round trip'],
+    countries
+      .slice(0, countMax)
+      .flatMap(({ country, requests: total, edges }) =>
+        edges.map(({ address, requests, roundTripMs }, i) => [
+          ...(i === 0 ? [country, numberText(total)] : ['', '']),
+          address,
+          shareText(requests, total),
+          roundTripMs === undefined ? 'not measured' : `${Math.max(1, Math.round(roundTripMs))} ms`,
+        ]),
+      ),
+  )
+  const more = countries.length > countMax ? ` --details lists all ${countries.length} countries.` : ''
+  terminal.line(
+    `  ${terminal.paint('dim', `Round trips are those of the last weeks, over all sites.${more}`)}`,
+  )
 }
 
 const columns = ['requests', 'sent', 'from cache', 'functions', 'blocked', 'errors', '5xx']
