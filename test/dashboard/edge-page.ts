@@ -3,6 +3,7 @@
 // biome-ignore-all lint/performance/useDomNodeTextContent: folded text must not count as shown
 
 import assert from 'node:assert/strict'
+import { execFileSync } from 'node:child_process'
 import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { mkdir, readFile, rm, writeFile } from 'node:fs/promises'
@@ -24,7 +25,8 @@ import {
 import { startInxt } from '../harness/launcher.ts'
 import { temporaryFolder } from '../harness/place.ts'
 import { until } from '../harness/processes.ts'
-import { fetchSite } from '../harness/visitor.ts'
+import { fetchSite, loadPage } from '../harness/visitor.ts'
+import { isNetworkPrivate } from '../private-network.ts'
 import { toolsMissing } from '../tools.ts'
 
 const edge = { address: '127.0.77.2', httpPort: 18_080 }
@@ -210,6 +212,25 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
     await confirm(owner, 'Roll back', {}, 'Roll back', '~ index.html')
     await owner.getByText('Restored').waitFor()
     assert.equal(await textAt('shop'), 'one')
+  })
+
+  test('shows the edges that served each country, on a map and in a table', async () => {
+    assert.ok(isNetworkPrivate(), 'the visitors need addresses in a network namespace')
+    execFileSync('ip', ['address', 'add', '53.1.1.0/24', 'dev', 'lo'])
+    const request = { address: edge.address, port: edge.httpPort, host: 'shop.cdn.test', path: '/' }
+    await visit(owner, 'sites/shop/traffic')
+    const card = owner.locator('section', { has: owner.getByRole('heading', { name: 'Countries' }) })
+    // The edge reads its country database only after the first visitor from the internet.
+    await until('the table has the country', 60_000, async () => {
+      for (let i = 1; i <= 10; i++) await loadPage({ ...request, localAddress: `53.1.1.${i}` })
+      await click('Refresh')
+      await card.getByRole('row', { name: /^Germany \d+/ }).waitFor({ timeout: 5000 })
+      return true
+    })
+    await card.getByRole('row', { name: /127\.0\.77\.2 \d+ 100 %/ }).waitFor()
+    await card.getByText(`not on the map: ${edge.address}`).waitFor()
+    assert.deepEqual(await card.locator('.world circle').allTextContents(), ['Germany'])
+    await inspectWithPhone(owner, 'countries')
   })
 
   test('changes a record after showing the difference', async () => {

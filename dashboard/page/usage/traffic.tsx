@@ -11,7 +11,7 @@ import { Figures } from '../figure-row.tsx'
 import { bytesText, numberText } from '../format-text.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
-import { CountrySource } from './country-source.tsx'
+import { Countries } from './countries.tsx'
 import { Visitors } from './visitors.tsx'
 
 const periods = [
@@ -34,7 +34,6 @@ const cacheResults = new Map([
   ['edge', 'a redirect or an error of the edge'],
 ])
 const statusClasses = ['', 'interim', 'success', 'redirect or unchanged', 'client error', 'server error']
-const regions = new Intl.DisplayNames('en', { type: 'region' })
 
 export function useTraffic(name: string, days: number) {
   const reading = useOperation('site.statistics', { sites: [name], days, details: true }, { signs: true })
@@ -62,6 +61,7 @@ export function Traffic({ site: { name } }: SiteProps) {
       {traffic.result && sumOf(traffic.result, 'requests') > 0 && (
         <>
           <Visitors statistics={traffic.result} />
+          <Countries statistics={traffic.result} />
           <Breakdowns statistics={traffic.result} />
         </>
       )}
@@ -136,7 +136,7 @@ function Breakdowns({ statistics: { details, edges } }: { readonly statistics: S
     none = 'None so far.',
     noteOf?: (value: string) => string | undefined,
   ) => (
-    <Card title={title}>
+    <Card title={title} class={title === 'Edges' ? 'wide' : ''}>
       <Shares
         none={none}
         rows={rows.map(({ value, requests }) => ({
@@ -146,15 +146,11 @@ function Breakdowns({ statistics: { details, edges } }: { readonly statistics: S
           text: numberText(requests),
         }))}
       />
-      {title === 'Countries' && <CountrySource />}
     </Card>
   )
   const byEdge = edges
     .map(({ address, requests }) => ({ value: address, requests }))
     .sort((a, b) => b.requests - a.requests)
-  const countries = details?.countries
-    .filter(({ value }) => /^[A-Z]{2}$/.test(value))
-    .map(one => ({ ...one, value: regions.of(one.value) ?? one.value }))
   const rare = 'A path is listed after two requests on a day.'
   return (
     <>
@@ -162,7 +158,6 @@ function Breakdowns({ statistics: { details, edges } }: { readonly statistics: S
       {card('Not found', details?.missingPaths, rare)}
       {card('Status', details?.statuses, undefined, status => statusClasses[Number(status[0])])}
       {card('Cache result', details?.cacheResults, undefined, result => cacheResults.get(result))}
-      {card('Countries', countries, 'A country is listed after five visitors on a day.')}
       {card('Edges', byEdge)}
     </>
   )
