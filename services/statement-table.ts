@@ -28,7 +28,7 @@ export interface StatementKind<S> {
   judge(label: string, statement: S, known: S | undefined): Verdict
   /** Returns false for a statement that will never count again. */
   isNeeded(label: string, statement: S): boolean
-  onAdded?(label: string, statement: S): void
+  onAdded?(label: string, statement: S, replaced?: S): void
   /** Called for a valid, new statement of another edge that does not fit into the table. */
   onNoRoom?(label: string, statement: S): void
   /** Release 0.3.0 had a file for each kind. `parse` returns undefined for an unknown format. */
@@ -235,14 +235,15 @@ class KindRows<S> implements Statements<S> {
     const hasRoom = this.#hasRoom(row, this.#names.get(label)?.get(subject))
     const full = () => new Fault('store/full', `this edge has no room for more ${kind.name} of ${label}`)
     if (!hasRoom && onNoRoom === undefined) throw full()
-    const verdict = kind.judge(label, statement, this.get(label, subject))
+    const known = this.get(label, subject)
+    const verdict = kind.judge(label, statement, known)
     if (verdict === 'old' || (verdict === 'unproven' && !isVouched)) return verdict
     if (!hasRoom) {
       onNoRoom?.(label, statement)
       throw full()
     }
     this.#change(label, subject, row)
-    kind.onAdded?.(label, statement)
+    kind.onAdded?.(label, statement, known)
     return this.#index.get(row.id) === undefined ? 'old' : 'new'
   }
 

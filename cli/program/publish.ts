@@ -38,7 +38,7 @@ const verboseOption = ['--verbose', 'print every step, and the details of the re
 function selecting(command: Command): Command {
   return command
     .option(...verboseOption)
-    .option('--drop-earlier', 'stop serving the earlier versions at their own addresses', false)
+    .option('--drop-earlier', 'take the earlier versions offline, and delete their files', false)
     .option('--hidden', 'include names that begin with a dot, except those that may contain secrets', false)
     .option(...repeatable('--include <path>', 'always publish this file or folder'))
 }

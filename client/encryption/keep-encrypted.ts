@@ -143,9 +143,10 @@ export async function becomesEncrypted(
   if (!(await isEncrypted(root, get))) return false
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
   if (followsText(contenthash) !== undefined) return true
-  const present = cidOf(contenthash)
-  if (present === undefined || present === formatCid(root)) return false
-  return !(await isEncrypted(parseCid(present), stored.get))
+  const last =
+    cidOf(contenthash) ?? (await siteHistory(chain, name, versionsRead)).find(({ cid }) => cid)?.cid
+  if (!last || last === formatCid(root)) return false
+  return !(await isEncrypted(parseCid(last), stored.get))
 }
 
 /** Returns undefined if the root block is missing. Throws `ClocksDiffer`. */

@@ -24,7 +24,7 @@ import { keepsPrivate } from './preview-links.ts'
 import { type LocalVersion, openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { localTree } from './read-local-folder.ts'
 import { requireNotReserved } from './reserved-labels.ts'
-import type { StoredSite } from './store-copies.ts'
+import { copiesCheck, type StoredSite } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import type { VersionSource } from './version-notes.ts'
 
@@ -84,8 +84,10 @@ export interface PreparedUpload {
   readonly session: Session
   readonly owned: OwnedName
   readonly imported: ImportedSite
-  /** Resolves when edges store the folder. */
-  readonly upload: () => Promise<FolderSummary & StoredSite & StoredCode>
+  /** Resolves when edges store the folder. `ensureStored` uploads again what they have deleted since. */
+  readonly upload: () => Promise<
+    FolderSummary & StoredSite & StoredCode & { ensureStored: () => Promise<void> }
+  >
 }
 
 /**
@@ -126,7 +128,10 @@ export async function prepareUpload(
         ? owned.isNew && checkNewNetwork(session.reports, request)
         : checkOpenNetwork(session.reports, request),
     ])
-    return { ...summary, ...stored, ...(await storeCode(session, imported, name, grant)) }
+    const ensureStored = copiesCheck(session, root, async () =>
+      uploadMissingBlocks(session, imported, await signGrant(session.account.wallet, name, root)),
+    )
+    return { ...summary, ...stored, ...(await storeCode(session, imported, name, grant)), ensureStored }
   }
   return { session, owned, imported, upload }
 }

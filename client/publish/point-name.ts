@@ -87,6 +87,8 @@ export interface OwnedName {
   readonly contenthash: string
   /** Whether a separate transaction first takes the current version offline, so that no edge falls back to it. */
   readonly isClearedFirst: boolean
+  /** Whether an encrypted version follows a plain one, also if the site was offline in between. */
+  readonly becomesEncrypted?: boolean
   /** Whether this publication registered the name, which had no previous owner. */
   readonly isNew?: boolean
 }
@@ -179,7 +181,7 @@ export async function ownName(
       return false
     }
   })
-  return { label: name, contenthash: before, isClearedFirst, isNew }
+  return { label: name, contenthash: before, isClearedFirst, becomesEncrypted: clearsFirst, isNew }
 }
 
 interface NameChange {

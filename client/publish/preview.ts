@@ -44,7 +44,7 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
   const { session, owned, imported, upload } = await prepareUpload(request, false, stack)
   using stored = readBlocksFrom(session.monitor.live(), session.account.chain)
   using live = new ReplacedVersion(owned, stored.get, { ...localTree(imported), root: imported.root })
-  const { root: cid, ...summary } = await upload()
+  const { root: cid, ensureStored, ...summary } = await upload()
   const { name } = summary
   await request.onStored?.({ name, root: cid })
   const { suffix } = request.network
@@ -70,6 +70,7 @@ export async function previewFolder(request: FolderRequest): Promise<Preview> {
         hint: 'Use a name of at most 53 characters.',
       },
     )
+  await ensureStored()
   return await session.steps.step('every live edge serves the preview', async rename => {
     const version = { ...request.source, ...(branchName !== undefined && { branch: branchName }), root: cid }
     const note = { at: Date.now(), isPreview: true, versions: [version] }

@@ -25,7 +25,7 @@ import { confirmPreviewBuild } from './preview-build.ts'
 import { openSession, type Session, type SessionOptions } from './publication-session.ts'
 import { ReplacedVersion, type Replacement } from './replaced-version.ts'
 import { siteUrls } from './site-urls.ts'
-import { type StoredSite, storeCopies } from './store-copies.ts'
+import { copiesCheck, type StoredSite, storeCopies } from './store-copies.ts'
 import { confirmLaterVersion, type UndoOptions } from './undo.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 import { readAccess } from './version-access.ts'
@@ -71,9 +71,11 @@ export async function switchVersion(
   await requireProgress(session.account.chain, [], session.copies)
   const owned = await session.prepareName({ name, version: cid }, true)
   await confirmLaterVersion(request, session.account.chain, owned, contenthashOf(cid))
-  const grant = await signGrant(session.account.wallet, name, root)
-  const version = new StoredVersion(session, request, root, grant)
+  const granted = async () =>
+    new StoredVersion(session, request, root, await signGrant(session.account.wallet, name, root))
+  const version = await granted()
   const stored = await version.ensureStored()
+  const ensureStored = copiesCheck(session, root, async () => (await granted()).ensureStored())
   const { blocks } = session
   const next = { name: owned, root: cid, get: blocks.get }
   using test = isReturn ? undefined : new PublicationTest(session, request, next)
@@ -88,7 +90,8 @@ export async function switchVersion(
   using compared = readBlocksFrom(session.monitor.live(), session.account.chain)
   using replaced = new ReplacedVersion(owned, compared.get, cid)
   const originWarning = await replaced.keepOrigin(request)
-  const goLive = () => session.goLive(owned, cid, { dropEarlier: request.dropEarlier })
+  await ensureStored()
+  const goLive = () => session.goLive(owned, cid, ensureStored, { dropEarlier: request.dropEarlier })
   const live = test
     ? await test.deploy({ holders: stored.holders, goLive })
     : { ...(await goLive()), removedPages: [] }

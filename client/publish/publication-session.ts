@@ -64,7 +64,7 @@ export interface SessionOptions extends AsksFirst {
   readonly ask?: Ask<ConsentQuestion>
   /** Allow a public version to replace an encrypted site. */
   readonly makePublic?: boolean | undefined
-  /** Disable the URLs of the site's earlier versions. */
+  /** Take the site's earlier versions offline, and delete their files. */
   readonly dropEarlier?: boolean | undefined
   /** Go live even if edges are too old for this release, and may ignore the version's access rules. */
   readonly allowEarlierEdges?: boolean | undefined
@@ -276,12 +276,13 @@ export class Session implements Delivery, AsyncDisposable {
   }
 
   /**
-   * Points the name to `cid`, and returns when every live edge answers with it. Faults: publish/conflict,
-   * publish/discloses, publish/timeout, chain/*, net/unreachable.
+   * Points the name to `cid`, and returns when every live edge answers with it. `ensureStored` is a `copiesCheck`.
+   * Faults: its own, publish/conflict, publish/discloses, publish/timeout, chain/*, net/unreachable.
    */
   async goLive(
     name: OwnedName,
     cid: CID,
+    ensureStored: () => Promise<void>,
     { isUndo, ...keeping }: Omit<NextLiveVersion, 'root'> & { readonly isUndo?: boolean } = {},
   ): Promise<LiveVersion> {
     const { account, monitor, edges, steps } = this
@@ -289,7 +290,11 @@ export class Session implements Delivery, AsyncDisposable {
     const { label } = name
     const root = formatCid(cid)
     await this.leavePartners(label, root)
-    const noting = this.#keepVersions(name, { ...keeping, root })
+    await ensureStored()
+    // A wallet may take long to sign the list. From then on, the list keeps the version.
+    const noting = this.#keepVersions(name, { ...keeping, root }).then(kept =>
+      ensureStored().then(() => kept),
+    )
     // It may fail before `pointName` awaits it.
     noting.catch(() => {})
     const { blockNumber, hasZone, ...pointed } = await steps.step(

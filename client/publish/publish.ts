@@ -37,13 +37,14 @@ export async function publishFolder(request: PublishRequest, changes?: DataChang
   const commit = { root: formatCid(root), commit: source?.commit, liveBeforeBuild, startedAt }
   const inspecting = inspectCommit(liveSiteOf(session, owned.label), commit, request)
   inspecting.catch(() => {})
-  const summary = await upload()
+  const { ensureStored, ...summary } = await upload()
   await passGate(await inspecting, request)
+  await ensureStored()
   const live = await test.deploy({
     holders: summary.holders,
     changes,
     prepare: () => request.onStored?.({ name: summary.name, root: summary.root }),
-    goLive: () => session.goLive(owned, root, { source, startedAt, dropEarlier: dropEarlier || newKey }),
+    goLive: () => session.goLive(owned, root, ensureStored, { source, startedAt, dropEarlier, newKey }),
   })
   await notePublished(request.repository, owned.label, commit)
   if (originWarning !== undefined) request.onWarning?.(originWarning)

@@ -8,6 +8,7 @@ import { formatCid, parseCid, rawCodec } from '../../content/dag/cid.ts'
 import { decodeNode } from '../../content/dag/decode-node.ts'
 import { ownName } from './point-name.ts'
 import { type LiveVersion, openSession, type SessionOptions } from './publication-session.ts'
+import { copiesCheck } from './store-copies.ts'
 import { signGrant, uploadMissingBlocks } from './upload-missing-blocks.ts'
 
 export interface ReplaceRequest extends SessionOptions {
@@ -37,6 +38,8 @@ export async function replaceFile(request: ReplaceRequest): Promise<LiveVersion 
   const { account, confirm, steps } = session
   const owned = await ownName(account, name, cid, confirm, steps)
   const root = formatCid(cid)
-  await uploadMissingBlocks(session, { root: cid, blocks }, await signGrant(account.wallet, name, root))
-  return { root, ...(await session.goLive(owned, cid)) }
+  const upload = async () =>
+    uploadMissingBlocks(session, { root: cid, blocks }, await signGrant(account.wallet, name, root))
+  await upload()
+  return { root, ...(await session.goLive(owned, cid, copiesCheck(session, root, upload))) }
 }

@@ -92,6 +92,29 @@ export async function storeCopies(
   throw new Fault('publish/too-few-copies', [what, ...reasons].join('\n'), advice)
 }
 
+/** Edges keep an upload for minutes, so a confirmation of this age saves a round trip. */
+const confirmedMsMax = 5000
+
+/**
+ * Returns a function that makes sure that the edges still store a version. They delete an upload that no name refers to,
+ * for example while a question waits for its answer. The system clock is used, because it counts a laptop's sleep.
+ */
+export function copiesCheck(
+  { monitor, copies }: Pick<Delivery, 'monitor' | 'copies'>,
+  root: string,
+  storeAgain: () => Promise<unknown>,
+  confirmedAt = Date.now(),
+): () => Promise<void> {
+  return async () => {
+    if (Math.abs(Date.now() - confirmedAt) < confirmedMsMax) return
+    const [edge] = monitor.live()
+    const call = { params: { cid: root }, timeoutMs: 3000 }
+    const { holders = [] } = (edge && (await callEdge(edge, edgeApi.holders, call).catch(withoutFault))) ?? {}
+    if (holders.filter(({ address }) => !monitor.hasFailed(address)).length < copies) await storeAgain()
+    confirmedAt = Date.now()
+  }
+}
+
 const noEdge = (): Fault => new Fault('net/unreachable', 'no edge answers')
 
 class Copies {

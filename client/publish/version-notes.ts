@@ -161,19 +161,21 @@ export interface NextLiveVersion {
   /** Without it, the version keeps what an earlier note says about it. */
   readonly source?: VersionSource | undefined
   readonly dropEarlier?: boolean | undefined
+  /** Takes the earlier versions offline, but keeps their files. */
+  readonly newKey?: boolean | undefined
   /** Dates the list, so that an overlapping job can tell which of the two started later. */
   readonly startedAt?: number | undefined
 }
 
 /**
- * Tells the edges which versions the site keeps. Call it before the name changes. The earlier versions are dropped if
- * the next one may keep out visitors whom they let in. Returns whether that happened. Faults: publish/conflict,
- * chain/*, wallet/*.
+ * Tells the edges which versions the site keeps. Call it before the name changes. The earlier versions go offline if
+ * the next one may keep out visitors whom they let in. Returns whether that happened. Their files are deleted only on
+ * request, or if the site becomes encrypted. Faults: publish/conflict, chain/*, wallet/*.
  */
 export async function keepVersions(
   session: NoteSession,
   name: OwnedName,
-  { root, source, dropEarlier, startedAt }: NextLiveVersion,
+  { root, source, dropEarlier, newKey, startedAt }: NextLiveVersion,
   { notes, listedAt, isEarly }: NoteList,
 ): Promise<SentNote & { readonly droppedEarlier: boolean }> {
   const live = cidOf(name.contenthash)
@@ -183,12 +185,13 @@ export async function keepVersions(
   const last = notes.find(note => !note.isPreview && note.versions.some(version => version.root === live))
   const kept = last?.versions ?? (live === undefined ? [] : [{ root: live }])
   const earlier = kept.filter(version => version.root !== root)
+  const isDeleted = dropEarlier === true || name.becomesEncrypted === true
   const isDropped =
-    earlier.length > 0 &&
-    (dropEarlier === true || name.isClearedFirst || (await addsGuard(session, live!, root)))
+    earlier.length > 0 && (isDeleted || newKey === true || (await addsGuard(session, live!, root)))
   const known = notes.flatMap(({ versions }) => versions).find(version => version.root === root)
   const { branch: _, ...first } = source === undefined ? { ...known, root } : { ...source, root }
-  const versions = [first, ...(isDropped ? [] : earlier)].slice(0, keptVersionsMax)
+  // See `deletesEarlier` for the repeated root.
+  const versions = [first, ...(isDeleted ? [{ root }] : isDropped ? [] : earlier)].slice(0, keptVersionsMax)
   const at = timeAfter([last?.at ?? 0, ...listedAt], startedAt ?? Date.now())
   const condition = isEarly ? { listedAt: Math.max(0, ...listedAt) } : {}
   const sent = await sendNote(session, name.label, { at, isPreview: false, versions }, condition).catch(

@@ -23,6 +23,8 @@ import {
   requirePointed,
 } from '../publish/point-name.ts'
 import type { LiveVersion, Session, SessionOptions } from '../publish/publication-session.ts'
+import { copiesCheck } from '../publish/store-copies.ts'
+import { signGrant, uploadMissingBlocks } from '../publish/upload-missing-blocks.ts'
 import { readProtection } from '../rules/keep-protection.ts'
 import { lostProtection, protectionOfFile } from '../rules/lost-protection.ts'
 import { choosePages, type Page, readVisits, urlOf, type Visits } from './choose-pages.ts'
@@ -273,7 +275,19 @@ export class PublicationTest implements Disposable {
     // The consent to the cost of the publication does not cover a second transaction.
     await ownName(account, name.label, name.contenthash, session.confirm, createSteps())
     const present = { label: name.label, contenthash: contenthashOf(root), isClearedFirst: false }
-    if (last !== undefined) return session.goLive(present, parseCid(last), { isUndo: true })
+    if (last !== undefined) {
+      // An undo is urgent, so one copy is enough.
+      const delivery = { ...session, copies: 1 }
+      const fetchLast = async () =>
+        uploadMissingBlocks(
+          delivery,
+          { root: parseCid(last), blocks: new Map() },
+          await signGrant(account.wallet, name.label, last),
+        )
+      return session.goLive(present, parseCid(last), copiesCheck(delivery, last, fetchLast, 0), {
+        isUndo: true,
+      })
+    }
     // The name followed a source.
     await pointName(account, present, name.contenthash)
     return undefined

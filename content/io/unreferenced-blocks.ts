@@ -17,7 +17,7 @@ export interface UnreferencedBlocksOptions {
   readonly store: Pick<DiskStore, 'unpinned' | 'delete'>
   /** Returns the canonical roots of names and zones. Other edges may be responsible, so they need not be pinned. */
   readonly named: () => Iterable<string>
-  /** Returns roots that stay until nothing else frees the disk, such as those of an offline site. */
+  /** Returns roots that stay until nothing else frees the disk, such as those of an expired name. */
   readonly spared: () => readonly string[]
   /** Whether the pins are right: all references are known, and nothing is arriving or incomplete. */
   readonly isSettled: () => boolean

@@ -54,6 +54,7 @@ const behindMsMax = 120_000
 /** Files that name versions to keep, with those of release 0.3.0. */
 const listsOfVersions = [
   'statements/versions.json',
+  'statements/past-versions.json',
   'statements/pins.json',
   'followed-roots.json',
   'kept-versions.json',

@@ -12,6 +12,7 @@ import type { Routes, Site } from '../../edge/dependencies.ts'
 import { serve } from '../../edge/serve-route.ts'
 import { splitVersionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import { agreedSenders } from '../../services/access/agreed-calls.ts'
 import type { Caller } from '../../services/access/key-check.ts'
@@ -26,6 +27,7 @@ import { copyRoutes } from '../../services/publish/copy-routes.ts'
 import { KeptVersions } from '../../services/publish/kept-versions.ts'
 import { historyFile, LiveHistory } from '../../services/publish/live-history.ts'
 import {
+  listSubject,
   type NoteRules,
   noteKind,
   type StoredNote,
@@ -67,7 +69,7 @@ interface Parts {
   readonly access: Pick<SiteAccess, 'caughtUp' | 'confirmRights'>
 }
 
-/** A name may use the space of this many sites of the largest size, beside its live version. */
+/** In an open network, a name may pin this many sites of the largest size, beside its live version. */
 const sitesMax = 3
 const askedAgainMs = 10_000
 /** Visitors choose the names, so only this many are asked for in `askedAgainMs`. */
@@ -152,9 +154,9 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
   const noteActions: (() => void)[] = []
   const pastLists = await openPastLists(rules, statements)
   const notes: SharedStatements<StoredNote> = await statements.open(
-    noteKind(rules, (label, added) => {
+    noteKind(rules, (label, added, replaced) => {
       trimNotes(rules, notes, label, added)
-      pastLists.keep(label, added)
+      pastLists.keep(label, added, replaced)
       makeDue(label)
       cancelChange ??= realClock.after(batchMs, changed)
       for (const action of noteActions) action()
@@ -165,11 +167,22 @@ export async function openKeptVersions(context: EdgeContext, parts: Parts): Prom
     ...rules,
     notes,
     wasLive: (label, root) => history.wasLive(label, root),
-    bytesMax: sitesMax * context.settings['content.siteBytesMax'],
+    bytesMax: isPrivateNetwork(parts.chain.addresses)
+      ? Number.POSITIVE_INFINITY
+      : sitesMax * context.settings['content.siteBytesMax'],
     sizeOf: root => pinnedSites.bytesOf(root),
   })
   const makeDue = readAhead(context, network, kept, history)
   network.addReferences(() => kept.roots())
+  // A reference would put an offline version online under its CID.
+  const offlineRoots = (label: string): string[] => {
+    const list = notes.get(label, listSubject)
+    return list ? pastLists.lastRoots(label, list).filter(root => !network.named.has(root)) : []
+  }
+  parts.content.referenceHolders.add({
+    isLoaded: () => true,
+    dormantRoots: () => kept.labels().flatMap(offlineRoots),
+  })
   parts.content.spareWhileThereIsRoom(() => kept.listedRoots())
   const asked = new LRUCache<string, Promise<void>>({ ttl: askedAgainMs, ttlAutopurge: true })
   let guard: PreviewGuard | undefined

@@ -30,3 +30,10 @@ export const versionNote = v.object({
 
 export type VersionNote = Infer<typeof versionNote>
 export type NotedVersion = VersionNote['versions'][number]
+
+/**
+ * Whether a list of kept versions has all that may stay on the disks. Such a list names its oldest version twice, which
+ * edges of every release accept and pass on.
+ */
+export const deletesEarlier = ({ versions }: VersionNote): boolean =>
+  versions.at(-1)!.root === versions.at(-2)?.root

@@ -164,7 +164,7 @@ export class KeptVersions {
     }
   }
 
-  /** Returns the roots of the last list of each name, also if it no longer counts. A rollback can bring them back. */
+  /** Returns the roots of the last list of each name, also of an expired one. A renewal brings them back. */
   listedRoots(): string[] {
     const lists = this.labels().flatMap(label => this.#options.notes.get(label, listSubject) ?? [])
     return lists.flatMap(({ note }) => note.versions.map(({ root }) => root))

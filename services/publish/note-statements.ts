@@ -55,7 +55,7 @@ export function storedNote(network: string, label: string, owner: string, note: 
 }
 
 /** `onAdded` must call `trimNotes`. */
-export function noteKind(rules: NoteRules, onAdded: (label: string, added: StoredNote) => void) {
+export function noteKind(rules: NoteRules, onAdded: NonNullable<StatementKind<StoredNote>['onAdded']>) {
   const { network, nameOf, now } = rules
   return {
     name: 'versions',

@@ -44,6 +44,30 @@ test('a hundred versions keep their messages, until the name is sold', async () 
   assert.deepEqual(past.of('shop'), [])
 })
 
+test('the last ten versions stay, online or not, until a list deletes the earlier ones', async () => {
+  const { name, past } = await start()
+  let present: StoredNote | undefined
+  let at = 0
+  /** Each letter is a version. */
+  const stayingAfter = (letters: string): string => {
+    const versions = [...letters].map(letter => ({ root: `b${letter.repeat(9)}` }))
+    const note = { at: ++at, isPreview: false, versions }
+    const signature = publisher.signMessageSync(noteText('test', 'shop', note))
+    const replaced = present
+    present = storedNote('test', 'shop', owner, { ...note, signature })
+    past.keep('shop', present, replaced)
+    return past
+      .lastRoots('shop', present)
+      .map(root => root[1])
+      .join('')
+  }
+  assert.deepEqual(['ba', 'c', 'dc', 'adc'].map(stayingAfter), ['ba', 'cba', 'dcba', 'adcb'])
+  assert.deepEqual(['ee', 'fee', 'ef', 'g'].map(stayingAfter), ['e', 'fe', 'ef', 'gef'])
+  assert.equal([...'hijklmnopqrs'].map(stayingAfter).at(-1), 'srqponmlkj')
+  name.owner = stranger.address.toLowerCase()
+  assert.deepEqual(past.lastRoots('shop', present!), [])
+})
+
 test('another edge cannot invent a list', async () => {
   const { table } = await start()
   const forged = listAfter(10, stranger)

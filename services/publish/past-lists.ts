@@ -1,10 +1,15 @@
-// Earlier lists of kept versions, so that a site's history has the messages and commits of versions that are offline.
+// Earlier lists of kept versions, which name the files, messages and commits of versions that are offline.
 //
-// An edge copies every tenth list with its publisher's signature. These lists keep no version online.
+// An edge copies every tenth list, and each list that a shorter one replaces, with its publisher's signature. These
+// lists keep no version online.
 
 import { Fault, unlessFault } from '../../base/fault.ts'
 import { isPlausibleTime } from '../../base/ordered-time.ts'
-import { keptVersionsMax, type VersionNote } from '../../registry-contract/signed/noted-versions.ts'
+import {
+  deletesEarlier,
+  keptVersionsMax,
+  type VersionNote,
+} from '../../registry-contract/signed/noted-versions.ts'
 import { signerOfNote } from '../../registry-contract/signed/version-note.ts'
 import type { StatementKind, Statements } from '../statement-table.ts'
 import { pastListsMax } from './api/publisher.ts'
@@ -19,9 +24,11 @@ import {
 
 export interface PastLists {
   /** Call it for each new note. */
-  keep(label: string, added: StoredNote): void
+  keep(label: string, added: StoredNote, replaced?: StoredNote): void
   /** Returns the newest first. */
   of(label: string): VersionNote[]
+  /** Returns the roots of the last ten versions, online or not. `present` is the list of kept versions. */
+  lastRoots(label: string, present: StoredNote): string[]
 }
 
 export async function openPastLists(
@@ -55,13 +62,28 @@ export async function openPastLists(
     },
   })
   return {
-    keep(label, added) {
+    keep(label, added, replaced) {
+      // A full or damaged table must not stop the publication.
+      const copy = (list: StoredNote) => unlessFault(() => lists.add(label, list, true))
+      if (!added.note.isPreview && replaced && leavesOut(added.note, replaced.note)) copy(replaced)
       const last = added.note.versions[keptVersionsMax - 1]
       if (added.note.isPreview || !(last?.commit ?? last?.message)) return
       const copied = listsOf(label).flatMap(({ note }) => note.versions.map(one => JSON.stringify(one)))
-      // A full or damaged table costs messages, and must not stop the publication.
-      if (!copied.includes(JSON.stringify(last))) unlessFault(() => lists.add(label, added, true))
+      if (!copied.includes(JSON.stringify(last))) copy(added)
     },
     of: label => listsOf(label).map(({ note }) => note),
+    lastRoots(label, present) {
+      const notes = counts(rules, label, present) ? [present, ...listsOf(label)].map(({ note }) => note) : []
+      const staying = notes.slice(0, notes.findIndex(deletesEarlier) + 1 || undefined)
+      return [...new Set(staying.flatMap(rootsOf))].slice(0, keptVersionsMax)
+    },
   }
+}
+
+const rootsOf = ({ versions }: VersionNote): string[] => versions.map(({ root }) => root)
+
+/** Whether the next list alone no longer tells which files stay. */
+function leavesOut(next: VersionNote, last: VersionNote): boolean {
+  if (deletesEarlier(next) || next.versions.length === keptVersionsMax) return false
+  return deletesEarlier(last) || !new Set(rootsOf(last)).isSubsetOf(new Set(rootsOf(next)))
 }

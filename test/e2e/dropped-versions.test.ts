@@ -2,11 +2,13 @@
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
+import { randomBytes } from 'node:crypto'
 import { existsSync, mkdirSync, statfsSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { writeWhole } from '../../base/io/file.ts'
+import { openKey, publish as publishSite } from '../../client/inxt.ts'
 import { cidOf, formatCid, rawCodec } from '../../content/dag/cid.ts'
 import { blockPathOf } from '../../content/io/block-files.ts'
 import { isDiskFull } from '../../content/io/disk-space.ts'
@@ -16,10 +18,17 @@ import { startTeamNetwork } from './team-network.ts'
 
 const pageOf = (name: string): string => `the page of ${name}\n`.repeat(100)
 const blockOf = (name: string): string => formatCid(cidOf(rawCodec, utf8(pageOf(name))))
-const spared = ['offline', 'kept', 'live', 'preview']
+/** Five times this size exceeds what a name may pin in an open network. */
+const film = randomBytes(900_000)
+const spared = ['offline', 'republished', 'unguarded', 'kept', 'live', 'preview']
 
 async function startEdges(count: number, stack: AsyncDisposableStack, place?: Place) {
-  const settings = ['content.unreferencedTtlMs=1s', 'content.uploadTtlMs=10s', 'content.replicas=2']
+  const settings = [
+    'content.unreferencedTtlMs=1s',
+    'content.uploadTtlMs=10s',
+    'content.replicas=2',
+    'content.siteBytesMax=1MiB',
+  ]
   const network = await startTeamNetwork(count, stack, Array(count).fill(settings), place)
   const inxt = (line: string) => network.json('ada', line)
   const publish = async (name: string, site: string, options = ''): Promise<void> => {
@@ -29,7 +38,11 @@ async function startEdges(count: number, stack: AsyncDisposableStack, place?: Pl
   const copiesOf = (name: string): number =>
     network.edges.filter(({ data }) => existsSync(blockPathOf(join(data, 'blocks'), blockOf(name)))).length
   const untilDeleted = () =>
-    until('the dropped version is deleted', 120_000, async () => copiesOf('dropped') === 0 || undefined)
+    until(
+      'the dropped version is deleted',
+      120_000,
+      async () => copiesOf('dropped') + copiesOf('plain') === 0 || undefined,
+    )
   await inxt(`network join ${network.invitation} --as ada`)
   return { network, inxt, publish, copiesOf, untilDeleted }
 }
@@ -39,6 +52,14 @@ async function dropVersion(count: number, stack: AsyncDisposableStack) {
   const { network, inxt, publish, copiesOf, untilDeleted } = await startEdges(count, stack)
   await publish('offline', 'blog')
   await inxt('unpublish blog --yes')
+  await publish('republished', 'wiki')
+  await inxt('unpublish wiki --yes')
+  await publish('unguarded', 'wiki')
+  await writeWhole(join(network.folder, 'guarded', '_proxy.json'), '{}')
+  await publish('guarded', 'wiki')
+  await publish('plain', 'diary')
+  await inxt('unpublish diary --yes')
+  await publish('secret', 'diary', ' --encrypt')
   await publish('dropped', 'shop')
   await publish('kept', 'shop', ' --drop-earlier')
   await publish('live', 'shop')
@@ -47,7 +68,7 @@ async function dropVersion(count: number, stack: AsyncDisposableStack) {
   return { network, inxt, copiesOf }
 }
 
-test('a dropped version is deleted and in no backup, but an offline site stays', async () => {
+test('a dropped version is deleted and in no backup, but offline versions stay', async () => {
   await using stack = new AsyncDisposableStack()
   const { network, inxt } = await dropVersion(1, stack)
   await inxt(`edge backup all.tar.gz --data ${network.edges[0]!.data}`)
@@ -57,6 +78,27 @@ test('a dropped version is deleted and in no backup, but an offline site stays',
     spared,
   )
   await inxt('rollback blog')
+  await inxt('rollback wiki')
+})
+
+test('an edge keeps every preview that it lists, and a late answer uploads a deleted version again', async () => {
+  await using stack = new AsyncDisposableStack()
+  const { network, publish, copiesOf, untilDeleted } = await startEdges(1, stack)
+  await publish('live', 'shop')
+  const previews = ['a', 'b', 'c', 'd', 'e']
+  for (const name of previews) {
+    await writeWhole(join(network.folder, name, 'film.mp4'), film)
+    await publish(name, 'shop', ' --preview')
+  }
+  await writeWhole(join(network.folder, 'dropped', 'index.html'), pageOf('dropped'))
+  const signer = await openKey(
+    (await network.json<{ token: string }>('ada', 'key new ci --site shop --yes')).token,
+  )
+  await publishSite(join(network.folder, 'dropped'), 'shop', {
+    ...signer,
+    onStored: async () => void (await untilDeleted()),
+  })
+  assert.deepEqual(['dropped', ...previews].map(copiesOf), [1, 1, 1, 1, 1, 1])
 })
 
 test('three edges delete a dropped version, and keep two copies of every other', async () => {
