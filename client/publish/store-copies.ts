@@ -96,7 +96,7 @@ export async function storeCopies(
 const confirmedMsMax = 5000
 
 /**
- * Returns a function that makes sure that the edges still store a version. They delete an upload that no name refers to,
+ * Returns a function that makes sure that the edges still store a version. They delete an upload without a name,
  * for example while a question waits for its answer. The system clock is used, because it counts a laptop's sleep.
  */
 export function copiesCheck(
