@@ -38,6 +38,15 @@ export const edgeSettings = {
     description: 'Country of the machine (ISO 3166-1). Owners can restrict their sites to certain countries.',
     advice: 'Set the real country: other edges compare it with measured distances.',
   },
+  'edge.location': {
+    default: '',
+    unit: 'label',
+    pattern: /^(-?([1-8]?\d(\.\d{1,15})?|90), ?-?((1[0-7]\d|[1-9]?\d)(\.\d{1,15})?|180))?$/,
+    expected: 'a latitude and a longitude in degrees, such as 50.1,8.7 or 40.7,-74, or empty',
+    description: 'Place of the machine, from which DNS estimates its distance to visitors.',
+    advice:
+      'Set it if `inxt doctor` asks for it. The default is `edge.country`, or the place of the address.',
+  },
   'edge.contact': {
     default: '',
     unit: 'label',

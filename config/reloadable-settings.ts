@@ -6,6 +6,7 @@ const reloadableSettings = [
   'log.level',
   'log.file',
   'edge.shutdownDelayMs',
+  'edge.location',
   'dns.certificateFile',
   'dns.keyFile',
   'dns.rrl.responsesPerS',

@@ -191,7 +191,7 @@ function createPeers({ network, content, reputation, clients, countries }: BaseP
     nearest: network.nearest,
     responsibleFor: network.responsibleEdges,
     rttMs: (peer, client) =>
-      client === undefined ? overlay.rttMs(peer) : clients.describe(client).distanceTo(peer).rttMs,
+      client === undefined ? overlay.rttMs(peer) : clients.distanceMs(clients.areaOf(client), peer),
     rttBetweenMs(from, to) {
       if (from === to) return 0
       const [a, b] = [overlay.coordinateOf(from), overlay.coordinateOf(to)]

@@ -138,14 +138,14 @@ async function startParts(
   const workers = startWorkers(context, { kind: 'edge' })
   context.addThreadMeters(workers.meters)
 
-  const core = await joinNetwork(context, control.bindChain)
+  const countryOfClient = await openCountries(context, context.folder)
+  const core = await joinNetwork(context, countryOfClient, control.bindChain)
   const { chain, overlay, network } = core
   const { problems } = core.health
   control.settingFiles.reportTo(problems)
 
   const early = await openEarlyServices(context, core)
   const naming = await openNaming(context, core, early, backUp)
-  const countryOfClient = await openCountries(context, context.folder)
   const reports = await openReports(context, { core, early, naming, countryOfClient, checkSuffix })
   reportToAdmin(context, lifecycle, core, reports.status)
   const notify = chain.builtIn && (await openNotify(context, core))

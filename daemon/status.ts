@@ -37,6 +37,7 @@ export interface PartStatus {
   readonly zoneSync: () => EdgeStatus['zoneSync']
   readonly zones: () => readonly ZoneStatus[]
   /** Undefined if HTTPS is off. */
+  readonly location: () => EdgeStatus['location']
   readonly certificates: (() => EdgeStatus['certificates']) | undefined
 }
 
@@ -83,6 +84,7 @@ export function createStatus(
       backup: parts.backup(),
       sandbox: parts.sandbox(),
       countries: parts.countries(),
+      location: parts.location(),
       missingAddOns: missing,
       linksAllSites: linksAllSites(edgeContext.settings),
       expiringNames: expiring.status(Date.now()),

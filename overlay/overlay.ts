@@ -43,6 +43,8 @@ export interface Overlay extends Omit<Gossip, 'membership' | 'coordinates'> {
   routable(): readonly Member[]
   /** Returns the coordinate of any peer, this one included, or undefined if no recent one is known. */
   coordinateOf(peer: PeerId): Coordinate | undefined
+  /** Returns the round trip from here, if it was measured recently. */
+  measuredMs(peer: PeerId): number | undefined
   readonly records: Records
   readonly channel: PeerChannel
   /**

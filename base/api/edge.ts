@@ -132,6 +132,25 @@ const namesFrom = about(
   'Set while the endpoints of the edge lag: `records` of the P-Grid with attested headers, or only its `disk`.',
 )
 
+const edgeLocation = v.object({
+  place: about(
+    v.optional(v.object({ latitude: v.number(), longitude: v.number(), radiusKm: v.number() })),
+    'Absent if neither the settings nor the country database give one.',
+  ),
+  isStated: about(v.boolean(), 'The place comes from `edge.location` or `edge.country`.'),
+  isContradicted: about(
+    v.boolean(),
+    'The round trips to other edges do not fit the place, so it is not used.',
+  ),
+  sharedCountry: about(
+    v.optional(v.pipe(v.string(), v.regex(/^[A-Z]{2}$/))),
+    'A distant edge is in this country too, and the database cannot tell their visitors apart.',
+  ),
+  lacksIpv6: about(v.boolean(), 'Only distant edges have an IPv6 address.'),
+})
+
+export type EdgeLocation = Infer<typeof edgeLocation>
+
 const countryDatabase = v.object({
   name: v.string(),
   builtAt: v.pipe(wholeNumber, v.maxValue(8.64e15)),
@@ -223,6 +242,10 @@ const edgeStatus = v.object({
     'The schedule of backups, and the time of the last complete one. Null without a schedule.',
   ),
   countries: about(v.optional(countryDatabase), 'The database that gives visitors their countries.'),
+  location: about(
+    v.optional(edgeLocation),
+    'The place of the edge. Absent if it makes no difference to DNS.',
+  ),
   missingAddOns: about(v.optional(v.array(v.string())), 'The edge runs without these native add-ons.'),
   linksAllSites: about(
     v.optional(v.boolean()),
@@ -396,13 +419,15 @@ export const edgeApi = defineRoutes({
     query: v.object({
       name: v.pipe(v.string(), v.minLength(1), v.maxLength(255)),
       client: about(v.optional(v.string()), 'An IP address. The default is the address of the caller.'),
+      country: about(v.optional(v.string()), 'Two capital letters, in place of `client`.'),
     }),
     response: v.object({
       name: v.string(),
-      client: about(v.string(), 'The network that decides, such as 198.51.100.0/24.'),
+      client: about(v.string(), 'The network that decides, such as 198.51.100.0/24, or the country.'),
+      area: about(v.optional(v.string()), 'The country of the client, or a part of it such as `US 30,-120`.'),
       source: about(
         v.string(),
-        'What locates the client: `map`, `measurements` or `distance from this edge`.',
+        'What locates the client: `map`, `measurements`, `geography` or `distance from this edge`.',
       ),
       namesFrom,
       failingPath: about(

@@ -10,7 +10,9 @@ export interface Place {
 const earthRadiusKm = 6371
 const radians = Math.PI / 180
 /** Light covers 200 km of fibre in a millisecond, and a round trip covers the distance twice. */
-const kmPerMs = 100
+export const kmPerMs = 100
+/** Cables do not run straight, and routers add delays. */
+const usualDetour = 1.6
 
 /** Returns the great-circle distance of the centres, by the haversine formula. */
 export function distanceKm(a: Place, b: Place): number {
@@ -20,9 +22,9 @@ export function distanceKm(a: Place, b: Place): number {
   return 2 * earthRadiusKm * Math.asin(Math.min(1, Math.sqrt(haversine)))
 }
 
-/** Returns the round trip of light in a straight fibre between the centres. */
-export function lightMs(a: Place, b: Place): number {
-  return distanceKm(a, b) / kmPerMs
+/** Returns the usual round trip between the centres. */
+export function usualMs(a: Place, b: Place): number {
+  return (usualDetour * distanceKm(a, b)) / kmPerMs
 }
 
 /** Returns the round trip that no hosts of the two places can beat. */

@@ -77,10 +77,11 @@ export function addNetworks(program: Command): void {
     .option(...publicRpc)
     .action(async options => (await import('../commands/dashboard.ts')).dashboard(options))
 
-  example(withJson(onNetwork(program.command('why'))), 'inxt why mysite --client 198.51.100.7')
+  example(withJson(onNetwork(program.command('why'))), 'inxt why mysite --country JP')
     .description('explain which edges DNS returns for a site, and why not others')
     .argument('<name>', 'name of the site, or its domain')
     .option('--client <address>', 'address of a client or of its resolver (default: this machine)')
+    .option('--country <code>', 'country of a client, such as JP')
     .option('--edge <number>', 'edge that explains its answer (default: the first that answers)')
     .action(async (name, options) => (await import('../commands/selection/why.ts')).why(name, options))
 }

@@ -11,6 +11,7 @@ import { checkCountryDatabases } from '../usage/country-database.ts'
 import { laggingEdges, type Obstacle } from './chain-progress.ts'
 import { type CheckResult, type Checks, ok, warning } from './check-result.ts'
 import { checkLoadedDomains } from './check-running-edge.ts'
+import { checkLocations } from './locations.ts'
 import { isLeftOut } from './named-edges.ts'
 import { changesFail, summarise, visitorsFail } from './verdict.ts'
 
@@ -98,7 +99,8 @@ export function checkEdges(
   const partners = statusesOf(reports).some(status => status.hasOutdatedPartner)
     ? [warning('partner', 'a partner cannot be updated, so it has an older state', outdatedPartnerHint)]
     : []
-  return [first, ...tooOld, ...summarise(name, results, ''), ...partners, ...countries]
+  const locations = site === undefined ? checkLocations(statusesOf(reports)) : []
+  return [first, ...tooOld, ...summarise(name, results, ''), ...partners, ...countries, ...locations]
 }
 
 function problemsOf(status: EdgeStatus, all: readonly EdgeStatus[]): CheckResult[] {

@@ -15,6 +15,8 @@ export interface ExplainRequest {
   readonly name: string
   /** The IP address of a visitor or of its resolver. The default is that of this machine. */
   readonly client?: string | undefined
+  /** The country of a visitor, such as JP, in place of `client`. */
+  readonly country?: string | undefined
 }
 
 const timeoutMs = 5000
@@ -32,8 +34,20 @@ export async function explainAnswer(
     throw new Fault('input/invalid', `--client ${client}: this is not an IP address`, {
       hint: 'Use the address of a visitor or of its resolver, such as 198.51.100.7.',
     })
-  const call = { query: { name, client }, timeoutMs }
-  const ask = async (edge: NetworkEdge) => ({ edge, answer: await callEdge(edge, edgeApi.why, call) })
+  const country = request.country?.toUpperCase()
+  if (client !== undefined && country !== undefined)
+    throw new Fault('input/invalid', '--client and --country cannot be combined')
+  const ask = async (edge: NetworkEdge) => {
+    const answer = await callEdge(edge, edgeApi.why, { query: { name, client, country }, timeoutMs })
+    if (country === undefined || answer.client === country) return { edge, answer }
+    throw new Fault(
+      'input/invalid',
+      `${edge.address} runs an earlier release, which cannot explain a country`,
+      {
+        hint: 'Upgrade that edge, or ask another one with --edge.',
+      },
+    )
+  }
   return await askInTurn(edges, ask).catch(error => {
     throw isFault(error, 'net/unreachable') ? noEdgeAnswers(edges) : error
   })

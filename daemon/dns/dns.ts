@@ -14,10 +14,9 @@ import { createEdgeResponder, ttlsOf } from './edge-responder.ts'
 import { collectQueries } from './query-statistics.ts'
 import { createProtection, type SharedProtection, zoneCounterFrom } from './responder-options.ts'
 import { DnsThread } from './thread/dns-thread.ts'
-import { toMain } from './thread/messages.ts'
+import { toMain, toThread } from './thread/messages.ts'
 import { answerPassedQueries } from './thread/passed-queries.ts'
 import { type DnsParts, publishedState } from './thread/published-state.ts'
-import { remoteChooser } from './thread/remote-chooser.ts'
 
 interface Parts extends DnsParts {
   readonly domains: Domains
@@ -52,7 +51,10 @@ export async function openDns(context: ServiceContext, parts: Parts): Promise<Dn
   group.each(link => answerPassedQueries(link, handlers))
   group.handle(toMain.readPolicy, admission.readPolicy)
   group.handle(toMain.handshake, sample => clients.rttMeasured(...sample))
-  clients.connect(remoteChooser(group, clients))
+  clients.connect(async () => {
+    for (const counts of await group.broadcast(toThread.takeAnswers, undefined))
+      clients.plan.addCounts(counts)
+  })
   for (const part of [network, domainZones, discovery]) part.onChange(() => thread.changed())
   network.onChain(({ labels }) => thread.changed(labels))
   admission.policies.onRead(label => thread.changed([label]))

@@ -94,6 +94,9 @@ function edgesOf({ network, clients, named }: AnswerSources): EdgeSelection & Se
     near(site, client, countMax, hasIpv6, only) {
       if (hasIpv6 && isIpv4Only()) return []
       const among = named.forAnswer(site, only, hasIpv6)
+      // Verdicts have left one edge and a spare, which fails them too. Neither must be named alone for being nearer.
+      if (among.length === 2 && named.of(site, only).length === 1)
+        return among.filter(({ ipv6 }) => !hasIpv6 || ipv6 !== '').map(addresses())
       const near =
         among === network.readyEdges()
           ? clients.nearestEdges(client, countMax, hasIpv6)

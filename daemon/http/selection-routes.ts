@@ -53,7 +53,7 @@ export function selectionRoutes(
       const { query, client } = request
       const label = query.name.split('.')[0]!
       await awaitPolicy(label)
-      const answer = explainAnswer(sources, query.name, query.client ?? client)
+      const answer = explainAnswer(sources, query.name, query.client ?? client, query.country)
       // The path may be behind a password.
       const path = reachability.failingPath(label)
       const maySee = async (): Promise<boolean> =>

@@ -95,6 +95,7 @@ export async function openOverlay(
     self: () => membership.self(),
     routable: () => membership.routable(),
     coordinateOf: peer => coordinates.of(peer, realClock.now()),
+    measuredMs: peer => coordinates.measuredMs(peer, realClock.now()),
     records: grid.records,
     registryChanged: () => void (requiresKeys() && grid.membersChanged()),
     channel,

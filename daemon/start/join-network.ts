@@ -22,9 +22,10 @@ import { followDraws } from '../../services/reputation/read-draw.ts'
 import { openReputation } from '../../services/reputation/reputation.ts'
 import { startAudits } from '../../services/reputation/schedule-audits.ts'
 import { followCountries } from '../../services/selection/edge-countries.ts'
-import { openLoadRequests } from '../../services/selection/load-requests.ts'
+import { openLoadRequests, reportRequests } from '../../services/selection/edge-requests.ts'
 import { openEdgeSelector } from '../../services/selection/select-edges.ts'
 import { Activity } from '../../services/team/activity.ts'
+import type { Countries } from '../../services/usage/io/country-database.ts'
 import { awaitNames, openChain } from '../chain/chain.ts'
 import { openSiteAccess } from '../chain/open-site-access.ts'
 import { watchRenewals } from '../chain/watch-renewals.ts'
@@ -50,6 +51,7 @@ export interface CoreParts extends BaseParts {
 /** Follows the chain, joins the other edges, and opens the block store. Resolves when the names are known. */
 export async function joinNetwork(
   context: ServiceContext,
+  countryOfClient: Countries,
   onNamesKnown: (chain: ChainPart) => void,
 ): Promise<CoreParts> {
   const markDeletedFiles = await noticeDeletions(context)
@@ -92,7 +94,9 @@ export async function joinNetwork(
     rttMs: overlay.rttMs,
     coordinateOf: overlay.coordinateOf,
     self: overlay.peer,
-    records: overlay.records,
+    measuredMs: overlay.measuredMs,
+    countryDatabase: countryOfClient.memory,
+    openReportRequests: reportRequests(overlay.channel, context.log),
     openRequests: answer => openLoadRequests(overlay.channel, answer, context.log),
     loads: network.loads,
     ownLoad: createLoadMeter(context),

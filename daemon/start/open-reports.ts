@@ -25,7 +25,7 @@ export interface Reports {
 interface Needs {
   readonly core: Pick<
     CoreParts,
-    'network' | 'content' | 'reputation' | 'health' | 'access' | 'chain' | 'targets'
+    'network' | 'content' | 'reputation' | 'health' | 'access' | 'chain' | 'targets' | 'clients'
   >
   readonly early: Pick<EarlyServices, 'admission' | 'checks'>
   readonly naming: Pick<NamingParts, 'domains' | 'ownerZones' | 'domainZones' | 'certificates' | 'partners'>
@@ -75,6 +75,7 @@ export async function openReports(
     problems: () => health.problems.list(),
     backup: () => health.backup,
     countries: countryOfClient.status,
+    location: core.clients.location,
     sandbox: watchSandboxes(context, health.problems),
     watched: () => watch.status(),
     isExcluded: () => reputation.of(network.overlay.peer).excluded,

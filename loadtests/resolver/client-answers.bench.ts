@@ -1,5 +1,5 @@
-// What answers per client cost on the short way, without sockets: ns per answer, best of five rounds, and the heap of a
-// table of known networks. Clients are as many networks as the table holds, queries for in turn by EDNS Client Subnet.
+// What answers by area cost, without sockets: ns per answer, best of five rounds. Clients send random subnets, either
+// as many as the cache of areas holds, or more.
 //
 //   npm run bench -- client-answers
 //
@@ -8,66 +8,63 @@
 import { realClock } from '../../base/io/clock.ts'
 import { createMeter } from '../../base/meter.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
+import { settingsFrom } from '../../config/merge-settings.ts'
 import { createResponder, type Respond } from '../../resolver/authoritative/responder.ts'
-import { ClientLocationCache } from '../../resolver/selection/client-location-cache.ts'
-import { type Bands, bandsOf, inProportion } from '../../resolver/selection/distance-bands.ts'
+import { PrefixMap } from '../../resolver/selection/prefix-map.ts'
 import { types } from '../../resolver/wire/codes.ts'
 import { optionCodes, optRecord } from '../../resolver/wire/edns.ts'
 import { encodeMessage } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
-import type { EdgeAddress } from '../../resolver/zone/edge-name-servers.ts'
+import { createEdgeChooser } from '../../services/selection/choose-edges.ts'
+import { AreaDatabase } from '../../services/selection/io/area-database.ts'
+import { surveyOf } from '../../services/selection/survey.ts'
+import { testEdge } from '../../services/selection/testing-selector.ts'
+import { installedCountryFile } from '../../services/usage/io/country-database.ts'
+import { readCountryFile } from '../../services/usage/io/country-file.ts'
 
-const networks = 8192
+const settings = settingsFrom([])
+const cachedCount = settings['clients.prefixesMax']
 const rounds = 5
 const random = seededRandom(1)
+const randomNetwork = (): Uint8Array =>
+  Uint8Array.of(1 + integerBelow(random, 220), integerBelow(random, 256), integerBelow(random, 256), 0)
 
-const edges = Array.from({ length: 16 }, (_, i) => ({ ipv4: `203.0.113.${i + 1}` }))
-const here = bandsOf(edges, () => 200 * random.next())
-const prefixes = Array.from({ length: networks }, () => ({
-  octets: Uint8Array.of(
-    1 + integerBelow(random, 220),
-    integerBelow(random, 256),
-    integerBelow(random, 256),
-    0,
-  ),
-  bits: 24,
-}))
+const { memory } = await readCountryFile(installedCountryFile()!)
+const database = new AreaDatabase(memory, 16)
+const edges = Array.from({ length: 16 }, (_, i) => testEdge(`${i}`, randomNetwork().join('.')))
+const addresses = new Map(edges.map(edge => [edge, { ipv4: edge.address }]))
+const prefixes = Array.from({ length: 100_000 }, () => ({ octets: randomNetwork() }))
 
-function heapBytes(): number {
-  globalThis.gc?.()
-  const { heapUsed, arrayBuffers } = process.memoryUsage()
-  return heapUsed + arrayBuffers
-}
-
-const before = heapBytes()
-const learned = new ClientLocationCache<Bands<EdgeAddress>>({
-  prefixesMax: networks,
-  waitingMax: 1024,
-  cacheTtlMs: 1e12,
-})
-for (const prefix of prefixes)
-  learned.set(
-    prefix,
-    bandsOf(edges, () => 200 * random.next()),
-    0,
+function respondWith(isByArea: boolean): Respond {
+  const survey = surveyOf(
+    isByArea ? edges : [],
+    () => undefined,
+    octets => database.find(octets),
   )
-const heapPerNetwork = (heapBytes() - before) / networks
-
-let turn = 0
-const respondWith = (isPerClient: boolean): Respond =>
-  createResponder({
+  const map = new PrefixMap<never>()
+  const chooser = createEdgeChooser({
+    settings,
+    meter: createMeter(),
+    now: realClock.now,
+    map: () => map,
+    survey: () => survey,
+    database: () => memory,
+    serving: () => edges,
+    rttMs: peer => 10 * Number(peer),
+    coordinateOf: () => undefined,
+  })
+  return createResponder({
     suffixes: ['inxt'],
     names: { site: () => ({ contentCid: 'bafy', sequence: 1 }), serial: () => 42 },
     edges: {
-      near: (_site, client, countMax) => {
-        const location = isPerClient ? learned.find(client, 0).location : undefined
-        return inProportion(location ?? here, turn++, countMax)
-      },
-      ...(isPerClient && { scopeBits: client => learned.scopeBits(client) }),
+      near: (_site, client, countMax) =>
+        chooser.nearestEdges(client, countMax).map(edge => addresses.get(edge)!),
+      scopeBits: chooser.scopeBits,
       servers: () => [],
     },
     meter: createMeter(),
   })
+}
 
 const packets = prefixes.map(({ octets }) => {
   const subnet = { code: optionCodes.subnet, bytes: Uint8Array.of(0, 1, 24, 0, ...octets.subarray(0, 3)) }
@@ -94,13 +91,9 @@ function cost(respond: Respond, queries: readonly Uint8Array[]): number {
   return Math.round(best)
 }
 
-for (const [label, isPerClient, queries] of [
-  ['the same for all', false, packets.slice(0, 1)],
-  ['the same for all, many clients', false, packets],
-  ['per client, one client', true, packets.slice(0, 1)],
-  ['per client, many clients', true, packets],
+for (const [label, isByArea, queries] of [
+  ['the same for all', false, packets.slice(0, cachedCount)],
+  ['by area, cached networks', true, packets.slice(0, cachedCount)],
+  ['by area, new networks', true, packets],
 ] as const)
-  console.log(`${label.padEnd(32)}${`${cost(respondWith(isPerClient), queries)}`.padStart(6)} ns`)
-console.log(
-  `${'heap of a known network'.padEnd(32)}${heapPerNetwork.toFixed(0).padStart(6)} octets, 16 edges in bands`,
-)
+  console.log(`${label.padEnd(32)}${`${cost(respondWith(isByArea), queries)}`.padStart(6)} ns`)

@@ -16,6 +16,8 @@ export interface ClientGroup {
   readonly demand: number
   /** Cost of each edge in ms; Infinity for an edge that must not be used. At least one is finite. */
   readonly costs: readonly number[]
+  /** After a response, the group uses at least this many edges. The default is 1. */
+  readonly countMin?: number
 }
 
 /** Passes over all groups per response, because a change in one group affects the next. */
@@ -26,15 +28,13 @@ const halvings = 30
 export class SelectionNode {
   #groups: readonly ClientGroup[]
   readonly #edges: number
-  readonly #countMin: number
   /** Traffic by group, then by edge. */
   readonly #split: Float64Array
   /** Traffic from this node to each edge: all that other nodes need. */
   readonly traffic: Float64Array
 
-  /** Begins with the cheapest edge for each group. After a response, each group uses `countMin` edges at least. */
-  constructor(groups: readonly ClientGroup[], edges: number, countMin = 1) {
-    this.#countMin = countMin
+  /** Begins with the cheapest edge for each group. */
+  constructor(groups: readonly ClientGroup[], edges: number) {
     this.#groups = groups
     this.#edges = edges
     this.#split = new Float64Array(groups.length * edges)
@@ -69,7 +69,7 @@ export class SelectionNode {
       this.#groups.forEach((group, i) => {
         const split = this.splitOf(i)
         for (let edge = 0; edge < total.length; edge++) total[edge]! -= split[edge]!
-        fill(group, total, prices, split, this.#countMin)
+        fill(group, total, prices, split)
         for (let edge = 0; edge < total.length; edge++) total[edge]! += split[edge]!
       })
     this.#sum()
@@ -83,11 +83,10 @@ export class SelectionNode {
 
 /** Writes to `split` how a group uses the edges, which have the traffic `used` without it. */
 function fill(
-  { demand, costs }: ClientGroup,
+  { demand, costs, countMin = 1 }: ClientGroup,
   used: Float64Array,
   prices: readonly Price[],
   split: Float64Array,
-  countMin: number,
 ): void {
   const usable = costs.filter(cost => cost < Number.POSITIVE_INFINITY).length
   const most = demand / Math.min(countMin, usable)

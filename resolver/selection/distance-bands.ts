@@ -32,8 +32,7 @@ export function inProportion<T>(
   let available = 0
   for (let i = 0; i < bands.length && available < countMax; i++) available += bands[i]!.length
   const picked = new Array<T>(Math.min(available, countMax))
-  const product = turn * goldenRatio
-  const share = product - Math.floor(product)
+  const share = fractionOf(turn)
   for (let i = 0, count = 0; count < picked.length; i++) {
     const band = bands[i]!
     const first =
@@ -42,6 +41,12 @@ export function inProportion<T>(
       picked[count++] = band[(first + at) % band.length]!
   }
   return picked
+}
+
+/** Returns a number from 0 to below 1. Those of successive turns are evenly distributed. */
+export function fractionOf(turn: number): number {
+  const product = turn * goldenRatio
+  return product - Math.floor(product)
 }
 
 /** Returns the item at which the weights reach `share` of their sum. */

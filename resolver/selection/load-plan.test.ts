@@ -8,7 +8,7 @@ const distances: Readonly<Record<string, number>> = { near: 10, next: 30, far: 2
 const costMs = (_: string, edge: string): number => distances[edge]!
 
 test('without an overloaded edge there is no plan', () => {
-  const plan = new LoadPlan<string, string>('rest')
+  const plan = new LoadPlan<string, string>('client', 25)
   plan.count('client', ['near', 'next'])
   assert.deepEqual(plan.named(), ['near', 'next'])
   plan.update(new Map([...Object.keys(distances)].map(edge => [edge, idle])), costMs, 1)
@@ -17,7 +17,7 @@ test('without an overloaded edge there is no plan', () => {
 })
 
 test('an overloaded edge loses clients to its neighbours until its load is right, without oscillation', () => {
-  const plan = new LoadPlan<string, string>('rest')
+  const plan = new LoadPlan<string, string>('client', 25)
   const capacity = new Capacity(2500)
   const loads: number[] = []
   for (let round = 1; round <= 40; round++) {
@@ -45,7 +45,7 @@ test('an overloaded edge loses clients to its neighbours until its load is right
 })
 
 test("an overloaded edge that knows no other edge's load has no plan", () => {
-  const plan = new LoadPlan<string, string>('rest')
+  const plan = new LoadPlan<string, string>('client', 25)
   const full = { load: 3, traffic: 10, price: { min: 0, max: 0.1, multiplierMs: 50, penaltyMs: 100 } }
   plan.count('client', ['near', 'next'])
   plan.update(new Map([['near', full]]), costMs, 1)
@@ -53,7 +53,7 @@ test("an overloaded edge that knows no other edge's load has no plan", () => {
 })
 
 test('equally near edges share the clients of an overloaded one', () => {
-  const plan = new LoadPlan<string, string>('rest')
+  const plan = new LoadPlan<string, string>('client', 25)
   const full = { load: 3, traffic: 10, price: { min: 0, max: 0.1, multiplierMs: 50, penaltyMs: 100 } }
   plan.count('client', ['full'])
   plan.update(
@@ -65,6 +65,20 @@ test('equally near edges share the clients of an overloaded one', () => {
   for (const { edge, share } of shares)
     assert.ok(edge !== 'full' && Math.abs(share - 1 / 3) < 0.02, `${edge} ${share}`)
   assert.equal(shares.length, 3)
+})
+
+test('an area may lose all clients of its overloaded edge, and a distant area has no plan', () => {
+  const plan = new LoadPlan<string, string>('rest', 25)
+  const full = { load: 3, traffic: 10, price: { min: 0, max: 0.01, multiplierMs: 500, penaltyMs: 100 } }
+  plan.count('beside', ['near'])
+  plan.count('distant', ['far'])
+  plan.update(
+    new Map([['near', full], ...['next', 'far'].map(edge => [edge, idle] as const)]),
+    (area, edge) => (area === 'beside' ? distances[edge]! : 210 - distances[edge]!),
+    1,
+  )
+  assert.ok(plan.sharesOf('beside')!.find(({ edge }) => edge === 'next')!.share > 0.9)
+  assert.equal(plan.sharesOf('distant'), undefined)
 })
 
 test('each edge is named as often as its share says', () => {
@@ -82,7 +96,7 @@ test('each edge is named as often as its share says', () => {
 })
 
 test('the number of clients is bounded', () => {
-  const plan = new LoadPlan<number, number>(-1)
+  const plan = new LoadPlan<number, number>(-1, 25)
   for (let client = 0; client < 10_000; client++) plan.count(client, [0])
   const full = { load: 2, traffic: 10_000, price: { min: 0, max: 4000, multiplierMs: 50, penaltyMs: 1 } }
   plan.update(

@@ -3,12 +3,12 @@
 // Without such an edge there is no plan, and clients get the nearest edges. A plan lasts for a round. It is one
 // response of the distributed solver (balance-load.ts).
 //
-// Answers have two addresses, so that a client has another one if the first does not respond, and resolvers shuffle
-// them. So no edge can get more than half of a client's requests.
+// Answers for clients without an area have two addresses, which resolvers shuffle, so no edge can get more than half
+// of their requests. A planned answer for an area has one address, and an area far from the overloaded edges has no plan.
 
 import type { Counter } from '../../base/meter.ts'
 import { SelectionNode } from './balance-load.ts'
-import { bandMsOf } from './distance-bands.ts'
+import { bandMsOf, fractionOf } from './distance-bands.ts'
 import type { EdgeLoad } from './edge-capacity.ts'
 import type { Price } from './load-price.ts'
 
@@ -30,11 +30,10 @@ const addresses = 2
 const partMin = 0.02
 const unknownMs = 1000
 const free: Price = { min: 0, max: Number.POSITIVE_INFINITY, multiplierMs: 0, penaltyMs: 1 }
-/** The fractional parts of its multiples are evenly distributed (Weyl, Knuth 6.4). */
-const goldenRatio = 0.6180339887498949
 
 export class LoadPlan<Edge, Client> {
   readonly #rest: Client
+  readonly #spareMs: number
   /** Answer counts of the current round, here and in the next map. */
   #answers = new Map<Client, Counter>()
   #named = new Map<Edge, Counter>()
@@ -42,8 +41,10 @@ export class LoadPlan<Edge, Client> {
   /** The plan of this round. */
   shares: ReadonlyMap<Client, readonly Share<Edge>[]> = new Map()
 
-  constructor(rest: Client) {
+  /** The usual answers of a client name edges that are up to `spareMs` farther than its nearest. */
+  constructor(rest: Client, spareMs: number) {
     this.#rest = rest
+    this.#spareMs = spareMs
   }
 
   /** Counts an answer. Each of its edges gets an equal part of the client's requests. */
@@ -106,19 +107,28 @@ export class LoadPlan<Edge, Client> {
     const groups = [...answers].map(([client, { value }]) => ({
       demand: value / seconds,
       costs: edges.map(edge => bandMsOf(costMs(client, edge) ?? unknownMs)),
+      countMin: client === this.#rest ? addresses : 1,
     }))
     const prices = edges.map((edge, i) => ownPart(states[i]!, before.get(edge) ?? 0))
-    const node = new SelectionNode(groups, edges.length, addresses)
+    const node = new SelectionNode(groups, edges.length)
     node.respond(new Float64Array(edges.length), prices)
     this.#traffic = new Map(edges.map((edge, i) => [edge, node.traffic[i]!]))
+    const isAffected = (client: Client): boolean => {
+      const costs = edges.map(edge => costMs(client, edge) ?? unknownMs)
+      const limitMs = Math.min(...costs) + this.#spareMs
+      return (
+        client === this.#rest || states.some(({ price }, i) => price !== undefined && costs[i]! <= limitMs)
+      )
+    }
     this.shares = new Map(
-      [...answers.keys()].map((client, group) => {
+      [...answers.keys()].flatMap((client, group) => {
+        if (!isAffected(client)) return []
         const { demand } = groups[group]!
         const split = [...node.splitOf(group)].map((traffic, i) => ({
           edge: edges[i]!,
           share: traffic / demand,
         }))
-        return [client, split.filter(({ share }) => share > 0)]
+        return [[client, split.filter(({ share }) => share > 0)] as const]
       }),
     )
   }
@@ -142,7 +152,7 @@ function ownPart({ price, traffic }: EdgeLoad, own: number): Price {
 
 /** Picks two edges, or one if there is no other. Over many turns, each is picked in proportion to its share. */
 export function twoInProportion<Edge>(shares: readonly Share<Edge>[], turn: number): Edge[] {
-  const at = ((turn * goldenRatio) % 1) / 2
+  const at = fractionOf(turn) / 2
   const pick = (point: number): Edge => {
     let sum = 0
     return (shares.find(({ share }) => (sum += share) > point) ?? shares.at(-1)!).edge

@@ -172,6 +172,7 @@ const leftOut = [
   'scrubbed',
   'cut-off-work.json',
   'verdicts.json',
+  'round-trips.json',
   'databases',
   'records',
   'registry.bin.part',

@@ -1,19 +1,26 @@
 // Chooses the edges of one answer from what is in memory. select-edges.ts keeps that up to date.
+//
+// The first source with a result decides: the operator's map, the plan for overloaded edges, the area of the client,
+// the distance from this edge.
 
+import { memoize } from '../../base/memoize.ts'
 import type { Counter, Meter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
-import { ClientLocationCache } from '../../resolver/selection/client-location-cache.ts'
+import { type Area, noArea } from '../../resolver/selection/areas.ts'
+import { isPublic } from '../../resolver/selection/client-network.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { LoadPlan } from '../../resolver/selection/load-plan.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import { type ClientLocation, type Distances, expectedMs } from './client-locations.ts'
+import { AreaDatabase, type Located } from './io/area-database.ts'
 import type { ClientMap } from './io/open-client-map.ts'
 import { createAdmittedRanker } from './rank-admitted-edges.ts'
-import { type ClientKey, EdgeRanker, type EdgeRanking, fallbackCount, unplaced } from './rank-edges.ts'
+import { AreaRanker } from './rank-areas.ts'
+import { type Distances, EdgeRanker, type EdgeRanking, fallbackCount } from './rank-edges.ts'
+import type { Survey } from './survey.ts'
 
 export interface EdgeChooser {
-  /** Returns the best `countMax` edges. With `hasIpv6`, only edges with an IPv6 address count. */
+  /** Returns at most `countMax` edges, best first. With `hasIpv6`, only edges with an IPv6 address count. */
   nearestEdges(client: ClientPrefix, countMax: number, hasIpv6?: boolean): LiveEdge[]
   /**
    * As `nearestEdges`, among some edges only, whose array is the same until one changes. The operator's map and the
@@ -21,21 +28,22 @@ export interface EdgeChooser {
    */
   nearestOf(edges: readonly LiveEdge[], client: ClientPrefix, countMax: number, hasIpv6: boolean): LiveEdge[]
   scopeBits(client: ClientPrefix): number
-  /** Returns what `nearestEdges` knows about a client. */
-  describe(client: ClientPrefix): ClientDescription
+  /** Calls `ask`, whose answers are the usual ones for the client or country, and describes how they were chosen. */
+  explain<T>(asker: ClientPrefix | Area, ask: () => T): ClientDescription & { readonly answer: T }
   /** Returns the edges that are nearest to this one. */
   nearHere(countMax: number): LiveEdge[]
-  distanceMs(client: ClientKey, peer: PeerId): number | undefined
-  /** Queues the look-up of an unknown client. */
-  keyOf(client: ClientPrefix): ClientKey
-  readonly locations: ClientLocationCache<ClientLocation>
-  readonly plan: LoadPlan<PeerId, ClientKey>
+  areaOf(client: ClientPrefix): Area
+  distanceMs(area: Area, peer: PeerId): number | undefined
+  betweenMs(a: PeerId, b: PeerId): number | undefined
+  /** Returns undefined until the database is read. */
+  locate(octets: Uint8Array): Located | undefined
+  readonly plan: LoadPlan<PeerId, Area>
 }
 
 export interface ClientDescription {
   readonly choice: EdgeRanking
-  /** Whether edges measured the client. */
-  readonly isPlaced: boolean
+  /** `noArea` if the distances are those from this edge. */
+  readonly area: Area
   readonly distanceTo: (peer: PeerId) => { readonly rttMs: number | undefined; readonly isMeasured: boolean }
 }
 
@@ -43,76 +51,95 @@ interface ChooserOptions extends Distances {
   readonly settings: Settings
   readonly meter: Meter
   readonly map: () => ClientMap
+  readonly survey: () => Survey
+  readonly database: () => SharedArrayBuffer | undefined
   readonly now: () => number
 }
 
 export function createEdgeChooser(options: ChooserOptions): EdgeChooser {
-  const { settings, meter, map, now, rttMs, coordinateOf } = options
-  const locations = new ClientLocationCache<ClientLocation>({
-    prefixesMax: settings['clients.prefixesMax'],
-    waitingMax: 1024,
-    cacheTtlMs: settings['clients.cacheTtlMs'],
-  })
-  const plan = new LoadPlan<PeerId, ClientKey>(unplaced)
+  const { settings, meter, map, survey, serving, now, rttMs } = options
+  const plan = new LoadPlan<PeerId, Area>(noArea, settings['clients.spareMs'])
   const ranker = new EdgeRanker(options, plan, now)
-  const looksUp = settings['clients.lookupsPerS'] > 0
-  const keyOf = (client: ClientPrefix): ClientKey =>
-    (looksUp ? locations.find(client, now()).location : undefined) ?? unplaced
-  const distanceMs = (client: ClientKey, peer: PeerId): number | undefined =>
-    client === unplaced ? rttMs(peer) : expectedMs(client, peer, coordinateOf(peer))
-  const admitted = createAdmittedRanker(distanceMs, now)
-  const counted = (key: ClientKey, edges: LiveEdge[]): LiveEdge[] => {
-    const peers = edges.map(({ peer }) => peer)
-    plan.count(key, peers)
-    return edges
-  }
+  const areas = new AreaRanker(options, survey, settings['clients.spareMs'])
+  const admitted = createAdmittedRanker(rttMs, now)
+  const database = memoize(
+    options.database,
+    memory => memory && new AreaDatabase(memory, settings['clients.prefixesMax']),
+  )
   const [ipv4Counters, ipv6Counters] = [sourceCounters(meter, 'ipv4'), sourceCounters(meter, 'ipv6')]
   let answerCount = 0
+  /** Set while an answer is explained. */
+  let explained: { readonly country: Area | undefined; choice?: EdgeRanking } | undefined
+
+  const locate = (octets: Uint8Array): Located | undefined => database()?.find(octets)
+  const locateClient = ({ octets }: ClientPrefix): Located | undefined =>
+    survey().size > 0 && isPublic(octets) ? locate(octets) : undefined
+  const areaOf = (client: ClientPrefix): Area => explained?.country ?? locateClient(client)?.area ?? noArea
+  const assignedTo = (client: ClientPrefix, area: Area, hasIpv6: boolean): EdgeRanking | undefined => {
+    const line = explained?.country === undefined ? map().find(client.octets).value : undefined
+    return ranker.mapped(line, hasIpv6) ?? ranker.planned(area, hasIpv6)
+  }
+  const nearTo = (area: Area, edges: readonly LiveEdge[], hasIpv6: boolean): EdgeRanking | undefined =>
+    area === noArea ? undefined : areas.rank(edges, area, hasIpv6)
+  const pick = (choice: EdgeRanking, countMax: number): LiveEdge[] => {
+    if (explained === undefined) return choice.pick(answerCount++, countMax)
+    explained.choice = choice
+    return choice.pick(0, countMax)
+  }
+  const counted = (area: Area, { source }: EdgeRanking, edges: LiveEdge[]): LiveEdge[] => {
+    const peers = edges.map(({ peer }) => peer)
+    plan.count(source === 'map' ? noArea : area, peers)
+    return edges
+  }
+  const distanceMs = (area: Area, peer: PeerId): number | undefined =>
+    area === noArea ? rttMs(peer) : areas.expectations(area).get(peer)?.rttMs
   return {
-    locations,
     plan,
-    keyOf,
+    locate,
+    areaOf,
     distanceMs,
-    nearHere: countMax => ranker.here().flat().slice(0, countMax),
+    betweenMs: areas.betweenMs,
+    nearHere: countMax => ranker.bandsFromHere().flat().slice(0, countMax),
     nearestEdges(client, countMax, hasIpv6 = false) {
-      const line = map().find(client.octets).value
-      // The location of a mapped client is not looked up.
-      const key = ranker.isServed(line) ? unplaced : keyOf(client)
-      const { source, pick } = ranker.choose(line, key, hasIpv6)
-      const edges = pick(answerCount++, countMax)
+      const area = areaOf(client)
+      const choice =
+        assignedTo(client, area, hasIpv6) ?? nearTo(area, serving(), hasIpv6) ?? ranker.here(hasIpv6)
+      const edges = pick(choice, countMax)
       if (edges.length === 0) return edges
       const counters = client.octets.length === 4 ? ipv4Counters : ipv6Counters
-      counters[source].value++
-      return counted(key, edges)
+      counters[choice.source].value++
+      return counted(area, choice, edges)
     },
     nearestOf(edges, client, countMax, hasIpv6) {
-      const line = map().find(client.octets).value
-      const isMapped = ranker.isServed(line)
-      const key = isMapped ? unplaced : keyOf(client)
-      const turn = answerCount++
-      if (isMapped || plan.sharesOf(key) !== undefined) {
-        const { source, pick } = ranker.choose(line, key, hasIpv6)
-        const assigned = pick(turn, countMax).filter(edge => edges.includes(edge))
-        // The plan knows no verdicts on sites, so it may lose one of its two edges here.
-        const neededCount = source === 'map' ? 1 : Math.min(countMax, fallbackCount)
-        if ((source === 'map' || source === 'plan') && assigned.length >= neededCount)
-          return counted(key, assigned)
+      const area = areaOf(client)
+      const assigned = assignedTo(client, area, hasIpv6)
+      if (assigned !== undefined) {
+        const usable = pick(assigned, countMax).filter(edge => edges.includes(edge))
+        // The plan knows no verdicts on sites, so it may lose one of the two edges for clients without an area.
+        const neededCount =
+          assigned.source === 'plan' && area === noArea ? Math.min(countMax, fallbackCount) : 1
+        if (usable.length >= neededCount) return counted(area, assigned, usable)
       }
-      return counted(key, admitted(edges, key, hasIpv6).pick(turn, countMax))
+      const choice = nearTo(area, edges, hasIpv6) ?? admitted(edges, hasIpv6)
+      return counted(area, choice, pick(choice, countMax))
     },
     scopeBits(client) {
       const { value, scopeBits } = map().find(client.octets)
-      return ranker.isServed(value) ? scopeBits : Math.max(scopeBits, locations.scopeBits(client))
+      const isMapped = ranker.mapped(value, false) !== undefined
+      return isMapped ? scopeBits : Math.max(scopeBits, locateClient(client)?.scopeBits ?? 0)
     },
-    describe(client) {
-      const key = keyOf(client)
-      return {
-        choice: ranker.choose(map().find(client.octets).value, key, false),
-        isPlaced: key !== unplaced,
-        distanceTo: peer => ({
-          rttMs: distanceMs(key, peer),
-          isMeasured: key !== unplaced && key.seenMs.has(peer),
-        }),
+    explain(asker, ask) {
+      const area = typeof asker === 'string' ? asker : areaOf(asker)
+      explained = { country: typeof asker === 'string' ? asker : undefined }
+      try {
+        const answer = ask()
+        const choice = explained.choice ?? nearTo(area, serving(), false) ?? ranker.here(false)
+        const from = choice.source === 'here' || survey().size === 0 ? noArea : area
+        const isMeasured = (peer: PeerId): boolean => areas.expectations(from).get(peer)?.isMeasured === true
+        const distanceTo = (peer: PeerId) => ({ rttMs: distanceMs(from, peer), isMeasured: isMeasured(peer) })
+        return { answer, choice, area: from, distanceTo }
+      } finally {
+        explained = undefined
       }
     },
   }

@@ -7,7 +7,7 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import { decodePeer } from '../../overlay/records/value-formats.ts'
 import { plausibleCountries } from '../../resolver/selection/edge-policy.ts'
 import type { EdgeContext } from '../edge-context.ts'
-import { betweenMs } from './client-locations.ts'
+import { predictedMs } from './rank-areas.ts'
 
 const readMs = 60_000
 const startMs = 5_000
@@ -30,7 +30,7 @@ export function followCountries(
       const country = value.length === 0 ? undefined : decodePeer(value).country
       return country === undefined ? [] : [[publisher, country] as const]
     })
-    countries = plausibleCountries(new Map(stated), (a, b) => betweenMs(coordinateOf(a), coordinateOf(b)))
+    countries = plausibleCountries(new Map(stated), (a, b) => predictedMs(coordinateOf(a), coordinateOf(b)))
   }
   const onError = (err: unknown): void => log.error({ err }, 'reading the countries of edges failed')
   stack.defer(startInterval(() => pauseMs, read, onError, realClock))

@@ -1,16 +1,17 @@
 // Explains a DNS answer: which edges a client gets for a site, and why not others.
 //
-// The addresses come from the responder itself, so they include what an owner signed. Nothing is said about clients
-// that other edges do not know already: their networks and round trips are public records
-// (docs/internals/clients.md).
+// The addresses come from the responder itself, so they include what an owner signed. Round trips are those of a whole
+// area, so nothing is said about a single client (docs/internals/clients.md).
 
 import type { WhyResponse } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
+import { placeOfCountry } from '../../base/geography/countries.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import type { Faults } from '../../overlay/health/verdicts.ts'
 import type { Withdrawals } from '../../overlay/health/withdrawals.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { Respond } from '../../resolver/authoritative/responder.ts'
+import { noArea } from '../../resolver/selection/areas.ts'
 import { networkBitsOf } from '../../resolver/selection/client-network.ts'
 import { type ClientPrefix, networkOf, prefixText } from '../../resolver/selection/client-subnet.ts'
 import { types } from '../../resolver/wire/codes.ts'
@@ -30,6 +31,7 @@ type SelectionReason =
   | 'shares load'
   /** As near as the chosen edges, and named in other answers. */
   | 'takes turns'
+  | 'tried in a few answers'
   | 'farther'
   | 'overloaded'
   | 'operator map'
@@ -54,7 +56,7 @@ export interface WhyOptions {
   /** Domain appended to a name without a dot. */
   readonly suffix: string
   readonly respond: Respond
-  readonly clients: Pick<EdgeSelector, 'describe' | 'loads'>
+  readonly clients: Pick<EdgeSelector, 'explain' | 'loads'>
   /** The three functions return the edges that serve, those that are alive, and all registered ones. */
   readonly serving: () => readonly LiveEdge[]
   readonly members: () => readonly LiveEdge[]
@@ -69,14 +71,26 @@ export interface WhyOptions {
 const candidatesMax = 32
 /** An edge gets fewer clients above this load (resolver/selection/edge-capacity.ts). */
 const overloaded = 0.8
-/** Throws Fault `input/invalid` for anything but a name and an IP address. */
-export function explainAnswer(options: WhyOptions, name: string, client: string): WhyResponse {
+
+/** A `country` takes the place of `client`. Throws Fault `input/invalid` for an invalid name, address or country. */
+export function explainAnswer(
+  options: WhyOptions,
+  name: string,
+  client: string,
+  country?: string,
+): WhyResponse {
+  if (country !== undefined && placeOfCountry(country) === undefined)
+    throw new Fault('input/invalid', `"${country.slice(0, 60)}" is not the code of a country`, {
+      hint: 'Use the two letters of ISO 3166-1, such as JP or GB.',
+    })
   const octets = parseIpv4(client) ?? parseIpv6(client)
   if (octets === undefined) throw new Fault('input/invalid', `"${client.slice(0, 60)}" is not an IP address`)
   const network = networkOf(octets, networkBitsOf(octets))
   const host = name.includes('.') ? name : `${name}.${options.suffix}`
-  const addresses = addressesFor(options.respond, host, network)
-  const description = options.clients.describe(network)
+  const description = options.clients.explain(country ?? network, () =>
+    addressesFor(options.respond, host, network),
+  )
+  const addresses = description.answer
   const serving = options.serving()
   const isNamed = ({ address, ipv6 }: LiveEdge): boolean =>
     addresses.includes(address) || addresses.includes(ipv6)
@@ -125,8 +139,9 @@ export function explainAnswer(options: WhyOptions, name: string, client: string)
   }
   return {
     name: host,
-    client: prefixText(network),
-    source: sourceOf(description),
+    client: country ?? prefixText(network),
+    ...(description.area !== noArea && { area: description.area }),
+    source: sourceOf(description, serving),
     addresses,
     candidates: [
       ...chosenFrom.map(edge => candidateOf(edge, reasonServing(edge))),
@@ -148,9 +163,13 @@ function reasonNotAdmitted(
   return 'not admitted by the owner'
 }
 
-function sourceOf({ choice, isPlaced }: ClientDescription): WhyResponse['source'] {
+function sourceOf(
+  { choice, area, distanceTo }: ClientDescription,
+  edges: readonly LiveEdge[],
+): WhyResponse['source'] {
   if (choice.source === 'map') return 'map'
-  return isPlaced ? 'measurements' : 'distance from this edge'
+  if (area === noArea) return 'distance from this edge'
+  return edges.some(({ peer }) => distanceTo(peer).isMeasured) ? 'measurements' : 'geography'
 }
 
 function round(value: number, parts: number): number {
@@ -170,7 +189,7 @@ function reasonOf(
     return choice.source === 'map' ? 'operator map' : choice.source === 'plan' ? 'shares load' : 'nearest'
   }
   if ((clients.loads.loadOf(edge.peer)?.load ?? 0) > overloaded) return 'overloaded'
-  if (!isPreferred) return 'farther'
+  if (!isPreferred) return choice.tried?.includes(edge) ? 'tried in a few answers' : 'farther'
   if (shareOf(reputationOf(edge.peer).score) < 1) return 'smaller share for its reputation'
   // An answer has edges of later bands only after all of the first one, unless the owner did not sign them.
   return named.some(other => !preferred.includes(other)) ? 'not signed by the owner' : 'takes turns'

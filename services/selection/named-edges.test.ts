@@ -7,7 +7,7 @@ import type { LiveEdge } from '../live-edges.ts'
 import { scoreWith, standingsOf } from '../reputation/edge-scores.ts'
 import { NamedEdges } from './named-edges.ts'
 import { policyFilter } from './policy-filter.ts'
-import { regionCount } from './rank-edges.ts'
+import { rankFromHere } from './rank-edges.ts'
 
 const edgesOf = (peers: string) =>
   [...peers].map(peer => ({ peer, address: peer, ipv6: peer === 'a' ? '::1' : '' }) as LiveEdge)
@@ -143,6 +143,7 @@ test('verdicts leave two addresses, but one edge may always leave, and some are 
 })
 
 test('a client without a location gets the edges of one region, and at least two', () => {
-  const count = (...rtts: number[]): number => regionCount([three], peer => rtts['abc'.indexOf(peer)])
+  const count = (...rtts: number[]): number =>
+    rankFromHere([three], peer => rtts['abc'.indexOf(peer)]).pick(0, 4).length
   assert.deepEqual([count(0, 9, 100), count(0, 100, 100), count(0, 9, 30), count(0)], [2, 2, 3, 3])
 })

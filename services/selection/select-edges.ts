@@ -1,25 +1,25 @@
-// Selects the edges for a client: by the operator's map, otherwise by the client's location, otherwise by distance
-// from this edge. While an edge has too much traffic, a plan splits the clients.
+// Selects the edges for a client, and keeps up to date what that needs.
 //
-//   handshakes ─► samples ─► client/ records ─► P-Grid      measurements of this edge, published once an hour
-//   query ─► map? ─► plan? ─► location? ─► nearest bands, in proportion ─► answer
-//                       └─ queued ─► P-Grid ─► estimate ─► location   used by later queries
+//   handshakes ─► times by area ─► report ◄─► reports of other edges ─► survey
+//   query ─► map? ─► plan? ─► area, by the survey? ─► distance from this edge ─► answer
 //
-// An answer never waits for the P-Grid. Only records of registered edges count. They affect which edges a client gets,
-// never the content of a name (docs/internals/clients.md, docs/internals/selection.md).
+// An answer never waits for another edge. Only reports of registered edges count. They affect which edges a client
+// gets, never the content of a name (docs/internals/clients.md, docs/internals/selection.md).
 
+import type { EdgeLocation } from '../../base/api/edge.ts'
+import type { Place } from '../../base/geography/globe.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { EdgeLoad } from '../../resolver/selection/edge-capacity.ts'
-import { RttSamples } from '../../resolver/selection/rtt-samples.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import { createEdgeChooser, type EdgeChooser } from './choose-edges.ts'
-import { type ClientSources, type LookupQueue, startLookups } from './client-locations.ts'
+import { followSurvey, type Surveyor, type SurveySources } from './follow-survey.ts'
 import { type ClientMap, openClientMap } from './io/open-client-map.ts'
 import { type LoadExchange, type OpenLoadRequests, startLoadExchange } from './load-exchange.ts'
-import { startPublishing } from './publish-client-locations.ts'
+import { locationStatus } from './location-status.ts'
+import type { Distances } from './rank-edges.ts'
 
-export interface EdgeSelectorOptions extends ClientSources {
+export interface EdgeSelectorOptions extends SurveySources, Distances {
   readonly openRequests: OpenLoadRequests
   /** The selector fills this map with the load of edges. */
   readonly loads: Map<PeerId, EdgeLoad>
@@ -27,17 +27,13 @@ export interface EdgeSelectorOptions extends ClientSources {
   readonly ownLoad: () => number
 }
 
-/** The chooser of another thread, whose clients count as those of the selector. */
-export interface RemoteChooser extends LookupQueue {
-  /** Adds its answers to the selector's plan. */
-  collectAnswers(): Promise<void>
-}
-
-export interface EdgeSelector extends EdgeChooser {
-  /** Records the round trip of a handshake with a client at `address`, in the notation of sockets. */
-  rttMeasured(address: string, rttMs: number): void
-  stats(): { known: number; waiting: number }
-  connect(remote: RemoteChooser): void
+export interface EdgeSelector extends EdgeChooser, Surveyor, Pick<SurveySources, 'countryDatabase'> {
+  /** Returns undefined if the place of the edge is unknown or contradicted. */
+  placeOf(peer: PeerId): Place | undefined
+  /** Returns undefined if the place of this edge makes no difference. */
+  location(): EdgeLocation | undefined
+  /** Takes a function that adds the answers of another thread to the plan. */
+  connect(collectAnswers: () => Promise<void>): void
   readonly map: () => ClientMap
   readonly loads: LoadExchange
 }
@@ -48,40 +44,31 @@ export async function openEdgeSelector(
   options: EdgeSelectorOptions,
 ): Promise<EdgeSelector> {
   const { settings, meter } = context
+  const { self, serving, countryDatabase } = options
   const { now } = options.clock ?? realClock
   const map = await openClientMap(context)
-  const chooser = createEdgeChooser({ ...options, settings, meter, map, now })
-  const { locations, plan } = chooser
-  const samples = new RttSamples(settings['clients.prefixesMax'])
-  let remote: RemoteChooser | undefined
-  startLookups(context, options, {
-    async takeUnknown(countMax) {
-      const own = locations.takeUnknown(countMax)
-      return own.concat((await remote?.takeUnknown(countMax - own.length)) ?? [])
-    },
-    setLocation(prefix, location) {
-      locations.set(prefix, location, now())
-      remote?.setLocation(prefix, location)
-    },
-  })
-  startPublishing(context, options, samples)
+  const survey = () => surveyor.survey()
+  const database = () => countryDatabase(true)
+  const chooser = createEdgeChooser({ ...options, settings, meter, map, survey, database, now })
+  const surveyor: Surveyor = await followSurvey(context, options, chooser.locate)
+  let collectAnswers: (() => Promise<void>) | undefined
   const loads = startLoadExchange(context, {
     ...options,
-    plan,
+    plan: chooser.plan,
     nearest: chooser.nearHere,
     costMs: chooser.distanceMs,
-    collectAnswers: () => remote?.collectAnswers(),
+    collectAnswers: () => collectAnswers?.(),
   })
   return {
     ...chooser,
+    ...surveyor,
+    countryDatabase,
     map,
     loads,
+    placeOf: peer => survey().get(peer)?.place,
+    location: () => locationStatus(self, serving(), survey(), chooser),
     connect(given) {
-      remote = given
+      collectAnswers = given
     },
-    rttMeasured(address, rttMs) {
-      if (settings['clients.publishMax'] > 0) samples.add(address, rttMs)
-    },
-    stats: () => locations.stats(),
   }
 }

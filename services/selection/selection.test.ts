@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict'
 import { after, describe, test } from 'node:test'
-import type { LoadResponse } from '../../base/api/peers.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { createLog } from '../../base/io/log.ts'
 import { createMeter } from '../../base/meter.ts'
@@ -19,30 +18,14 @@ import { createAdmission } from './admitted-edges.ts'
 import { explainAnswer, type WhyOptions } from './explain-answer.ts'
 import type { RequestLoad } from './load-exchange.ts'
 import { type EdgeSelector, openEdgeSelector } from './select-edges.ts'
+import { dataFolder, idle, testEdge, withoutAreas } from './testing-selector.ts'
 
 const stack = new AsyncDisposableStack()
 after(() => stack.disposeAsync())
 
 /** Round trips from the first edge, which is the one that answers. */
 const rttsMs = [0, 12, 13, 90, 200]
-const edges = rttsMs.map((_, i): LiveEdge => {
-  const address = `203.0.113.${i + 1}`
-  return {
-    peer: `peer ${i}`,
-    peerKey: '0x',
-    owner: '0x',
-    operatorKey: '0x',
-    stakeWei: 0n,
-    withdrawableAt: 0,
-    address,
-    ipv6: '',
-    dnsPort: 53,
-    httpPort: 80,
-    httpsPort: 0,
-    overlayPort: 4001,
-  }
-})
-const idle: LoadResponse = { load: 0.1, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }
+const edges = rttsMs.map((_, i) => testEdge(`peer ${i}`, `203.0.113.${i + 1}`))
 const client = parsePrefix('198.51.100.0/24')!
 const roundMs = 30_000
 
@@ -55,7 +38,14 @@ async function open({
   ownLoad = (): number => 0,
 } = {}): Promise<EdgeSelector> {
   const log = createLog({ name: 'test', level: 'silent' })
-  const context = { settings: settingsFrom([]), folder: '', log, meter: createMeter(), stack, onReload() {} }
+  const context = {
+    settings: settingsFrom([]),
+    folder: dataFolder(stack),
+    log,
+    meter: createMeter(),
+    stack,
+    onReload() {},
+  }
   return openEdgeSelector(context, {
     clock,
     serving,
@@ -65,7 +55,7 @@ async function open({
     self,
     coordinateOf: () => undefined,
     rttMs: peer => rttMs([...edges, ...serving()].findIndex(edge => edge.peer === peer) % edges.length),
-    records: { get: async () => [], publish: async () => 0, withdraw: async () => 0 },
+    ...withoutAreas,
   })
 }
 
@@ -123,7 +113,7 @@ describe('what clients get', () => {
   test('a verdict removes one of the two edges of a plan: the answer still has two', async () => {
     const clients = await open()
     const shares = edges.slice(0, 2).map(({ peer }) => ({ edge: peer, share: 0.5 }))
-    clients.plan.shares = new Map([[clients.keyOf(client), shares]])
+    clients.plan.shares = new Map([[clients.areaOf(client), shares]])
     assert.deepEqual(clients.nearestOf(edges.slice(0, 4), client, 2, false), edges.slice(0, 2))
     assert.equal(clients.nearestOf(edges.slice(1), client, 2, false).length, 2)
   })
@@ -304,5 +294,9 @@ describe('the explanation of an answer', () => {
         () => explainAnswer(options, name, address),
         error => isFault(error, 'input/invalid') && text.test(error.message),
       )
+    assert.throws(
+      () => explainAnswer(options, 'site', '192.0.2.1', 'UK'),
+      /"UK" is not the code of a country/,
+    )
   })
 })

@@ -57,7 +57,7 @@ export function matrixOf(path: string | undefined): Matrix {
   return file === undefined ? syntheticMatrix(490, 1) : parseMatrix(basename(file), read(file))
 }
 
-function read(path: string): string {
+export function read(path: string): string {
   try {
     return readFileSync(path, 'utf8')
   } catch (cause) {

@@ -1,18 +1,10 @@
 // `npm run sim -- selection [--matrix FILE] [--seeds <count>] [--json]`
 //
-// Compares the selection of edges with a central optimum and simple rules. `--json` prints the worst run, and the mean
-// share of clients that get a near edge.
+// Compares the selection of edges with a central optimum and simple rules. `--json` prints the worst run.
 
 import type { Matrix } from '../coordinates/matrix.ts'
 import { mean } from '../scenario.ts'
-import {
-  type Assignment,
-  type Comparison,
-  compare,
-  nearAfterTen,
-  react,
-  tolerances,
-} from '../selection/comparison.ts'
+import { type Assignment, type Comparison, compare, react, tolerances } from '../selection/comparison.ts'
 import { matrixOf } from './coordinates.ts'
 import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
 import { printConclusion, printJson } from './output.ts'
@@ -29,9 +21,8 @@ export function run(args: readonly string[]): void {
   const runs = new Map(
     tolerances.map(tolerance => [tolerance, seeds.map(seed => compare(matrix, seed, tolerance))]),
   )
-  const near = mean(seeds.map(seed => nearAfterTen(matrix, seed)))
-  if (values.json) printJson(headline([...runs.values()].flat(), near))
-  else print(matrix, seeds, runs, near)
+  if (values.json) printJson(headline([...runs.values()].flat()))
+  else print(matrix, seeds, runs)
 }
 
 /** Only ratios matter for the selection, but coordinates need ms. A file in s or µs has another magnitude. */
@@ -44,13 +35,12 @@ function inMs(matrix: Matrix): Matrix {
   return median > usualMs / 30 && median < usualMs * 30 ? matrix : matrix.scaled(usualMs / median)
 }
 
-function headline(all: readonly Comparison[], near: number) {
+function headline(all: readonly Comparison[]) {
   const worst = (figure: (run: Comparison) => number): number => Math.max(...all.map(figure))
   return {
     costOverOptimumPercent: percent(worst(({ costOverOptimum }) => costOverOptimum)),
     rounds: worst(({ rounds }) => rounds),
     splitErrorPercent: percent(worst(({ ours }) => ours.splitError)),
-    nearPercent: percent(near),
   }
 }
 
@@ -58,7 +48,6 @@ function print(
   matrix: Matrix,
   seeds: readonly number[],
   runs: ReadonlyMap<number, readonly Comparison[]>,
-  near: number,
 ): void {
   const lines = [`${matrix.name}: ${matrix.size} hosts; means of seeds ${seeds.join(', ')}`, '']
   const methods = {
@@ -79,7 +68,7 @@ function print(
         `  ${name.padEnd(30)}${costMs.toFixed(1).padStart(9)}${percent(error).toFixed(2).padStart(10)} %`,
       )
     }
-    const { costOverOptimumPercent, rounds } = headline(all, near)
+    const { costOverOptimumPercent, rounds } = headline(all)
     lines.push(
       `  worst run: ${costOverOptimumPercent} % over the optimum, accurate after ${rounds} rounds`,
       '',
@@ -91,7 +80,6 @@ function print(
   lines.push(
     `rounds until no edge is overloaded after an edge died: ${worst('deadEdge')}`,
     `rounds until no edge is overloaded after a tenfold flash crowd: ${worst('crowd')}`,
-    `clients within 1.2 times of their nearest edge after 10 observations: ${percent(near).toFixed(1)} %`,
   )
   process.stdout.write(`${lines.join('\n')}\n`)
   const all = [...runs.values()].flat()

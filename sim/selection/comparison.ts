@@ -12,7 +12,6 @@ import {
 } from '../../resolver/selection/balance-load.ts'
 import { EdgePrice, excessOf, type TrafficLimits } from '../../resolver/selection/load-price.ts'
 import type { Matrix } from '../coordinates/matrix.ts'
-import { nearShare } from './learning.ts'
 import { optimalCost } from './optimum.ts'
 import { createTrace, type Trace } from './trace.ts'
 
@@ -21,7 +20,6 @@ export const tolerances = [0.001, 0.01, 0.05]
 /** Required accuracy: cost over the optimum, and traffic outside the limits as a share of all. */
 const costRatioMax = 1.01
 export const splitErrorMax = 0.002
-const observations = 10
 /** Caps for the simulations of dead edges and crowds, as a multiple of the fair share. */
 const capRatio = 1.5
 const crowdFactor = 10
@@ -126,12 +124,6 @@ function pricesOf(limits: readonly TrafficLimits[], groups: readonly ClientGroup
 
 function excessIn(limits: readonly TrafficLimits[], traffic: ArrayLike<number>): number {
   return Math.max(...limits.map((own, edge) => excessOf(own, traffic[edge]!)))
-}
-
-/** Share of clients that are near their edge after ten observations. */
-export function nearAfterTen(matrix: Matrix, seed: number): number {
-  const random = seededRandom(seed)
-  return nearShare(matrix, createTrace(matrix, random), observations, random)
 }
 
 /** Gives each edge one to three parts. The weights add up to 1. */

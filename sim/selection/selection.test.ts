@@ -2,7 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { isFault } from '../../base/fault.ts'
 import { Matrix, syntheticMatrix } from '../coordinates/matrix.ts'
-import { compare, nearAfterTen, react, roundsMax, splitErrorMax } from './comparison.ts'
+import { compare, react, roundsMax, splitErrorMax } from './comparison.ts'
 
 describe('selection against the central optimum', () => {
   const gaps = syntheticMatrix(60, 4)
@@ -31,10 +31,6 @@ test('a dead edge and a flash crowd are handled within three rounds', () => {
   const { deadEdge, crowd } = react(syntheticMatrix(120, 1), 1)
   assert.ok(deadEdge <= 1 && crowd <= 3, `${deadEdge}, ${crowd}`)
 })
-
-/** 0.98 */
-test('nine of ten clients have a near edge after ten observations', () =>
-  assert.ok(nearAfterTen(syntheticMatrix(120, 1), 1) >= 0.9))
 
 test('a matrix without enough round trips is refused', () =>
   assert.throws(

@@ -20,6 +20,7 @@ import { readZone } from '../../resolver/zone/parse-zone-file.ts'
 import { withPresignedAddresses } from '../../resolver/zone/presigned-zone.ts'
 import type { LiveEdge } from '../../services/live-edges.ts'
 import { openEdgeSelector } from '../../services/selection/select-edges.ts'
+import { withoutAreas } from '../../services/selection/testing-selector.ts'
 
 const [address, folder] = process.argv.slice(2) as [string, string]
 const edges = [1, 2, 3].map(
@@ -49,7 +50,7 @@ const clients = await openEdgeSelector(
     rttMs: peer => 30 * edges.findIndex(edge => edge.peer === peer),
     coordinateOf: () => undefined,
     self: edges[0]!.peer,
-    records: { get: async () => [], publish: async () => 0, withdraw: async () => 0 },
+    ...withoutAreas,
     openRequests: () => async () => ({ load: 0, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }),
     loads: new Map(),
     ownLoad: () => 0,

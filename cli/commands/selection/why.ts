@@ -11,6 +11,7 @@ import { createTerminal, printJson, type Terminal } from '../../terminal.ts'
 interface WhyOptions extends NetworkOptions {
   json: boolean
   client?: string
+  country?: string
   edge?: string
 }
 
@@ -18,28 +19,28 @@ type Candidate = WhyResponse['candidates'][number]
 
 /** Faults: input/invalid for the name or the client, net/unreachable if no edge answers. */
 export async function why(typed: string, options: WhyOptions): Promise<void> {
-  const { client, json } = options
+  const { client, country, json } = options
   const { edges, suffix } = await findEdges(options)
   const host = typed.includes('://') ? (URL.parse(typed)?.hostname ?? typed) : typed
   const name = host.replace(/\.localhost$/, `.${suffix}`)
   const asked = options.edge === undefined ? edges : [edgeByOption(edges, options.edge)]
-  const { edge, answer } = await explainAnswer({ network: { edges: asked }, name, client })
+  const { edge, answer } = await explainAnswer({ network: { edges: asked }, name, client, country })
   if (json) return printJson({ edge: edge.address, ...answer })
   print(createTerminal(), edge, answer)
 }
 
 const sources: Readonly<Record<string, string>> = {
   map: 'The operator of the edge assigned this network to certain edges.',
-  measurements: 'Edges measured the round trip to this network.',
+  measurements: 'Edges measured the round trips of visitors in this area, and estimate the others.',
+  geography: 'No edge has measured this area yet, so the distances on the globe decide.',
   'distance from this edge':
-    'The location of this network is unknown, so the distances from this edge decide.',
+    'The place of these clients or of the edges makes no difference or is unknown, so the distances from this edge decide.',
 } as const
 
 function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void {
-  const { name, client, source, addresses, candidates } = answer
-  terminal.line(
-    `\n  Edge ${edge.number} (${edge.address}) answers clients in ${client} that ask for ${name}:`,
-  )
+  const { name, client, area, source, addresses, candidates } = answer
+  const where = area === undefined || area === client ? client : `${client} (${area})`
+  terminal.line(`\n  Edge ${edge.number} (${edge.address}) answers clients in ${where} that ask for ${name}:`)
   terminal.line(`  ${addresses.length === 0 ? terminal.paint('yellow', 'no address') : addresses.join(', ')}`)
   terminal.line(`\n  ${sources[source] ?? source}\n`)
   const hasEvidence = candidates.some(({ reputation }) => reputation.evidence.length > 0)

@@ -7,18 +7,18 @@ import type { Coordinate } from '../../../overlay/coordinates/coordinate.ts'
 import type { Withdrawal } from '../../../overlay/health/withdrawals.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 import type { ZoneUpdate } from '../../../resolver/replica/zone-updates.ts'
+import type { Area } from '../../../resolver/selection/areas.ts'
 import type { MappedEdge } from '../../../resolver/selection/client-map.ts'
-import type { ClientPrefix } from '../../../resolver/selection/client-subnet.ts'
 import type { AnswerCounts, Share } from '../../../resolver/selection/load-plan.ts'
 import type { PrefixMapData } from '../../../resolver/selection/prefix-map.ts'
 import type { Name } from '../../../resolver/wire/name.ts'
 import type { Site } from '../../../resolver/zone/registered-names.ts'
 import type { DnsScope } from '../../../services/discovery/discovery.ts'
 import type { LiveEdge } from '../../../services/live-edges.ts'
-import type { ClientLocation } from '../../../services/selection/client-locations.ts'
 import type { KnownPolicy } from '../../../services/selection/edge-policies.ts'
 import type { Standings } from '../../../services/selection/named-edges.ts'
 import type { EdgePrices } from '../../../services/selection/policy-filter.ts'
+import type { Survey } from '../../../services/selection/survey.ts'
 import type { SharedProtection } from '../responder-options.ts'
 
 export interface ThreadData {
@@ -28,9 +28,6 @@ export interface ThreadData {
   /** Number of the last update that was sent, in shared memory. */
   readonly lastSent: Int32Array
 }
-
-/** Undefined for the clients without a location. */
-export type PlannedClient = ClientPrefix | undefined
 
 /** Values that are sent whole when they change. */
 export interface Snapshot {
@@ -43,7 +40,9 @@ export interface Snapshot {
   readonly countries: ReadonlyMap<string, string>
   readonly prices: ReturnType<EdgePrices>
   readonly clientMap: PrefixMapData<readonly MappedEdge[]>
-  readonly shares: readonly (readonly [PlannedClient, readonly Share<PeerId>[]])[]
+  readonly survey: Survey
+  readonly countryDatabase?: SharedArrayBuffer | undefined
+  readonly shares: ReadonlyMap<Area, readonly Share<PeerId>[]>
   readonly claimedDomains: ReadonlySet<string>
   readonly admittedByToken?: ReadonlyMap<string, readonly string[]> | undefined
   readonly services: DnsScope
@@ -74,9 +73,7 @@ export const toThread = {
   settings: topic<Settings>('dns.settings'),
   listen: topic<readonly OpenSocket[]>('dns.listen'),
   close: topic<undefined>('dns.close'),
-  takeUnknown: topic<number, readonly ClientPrefix[]>('dns.takeUnknown'),
-  location: topic<readonly [ClientPrefix, ClientLocation | undefined]>('dns.location'),
-  takeAnswers: topic<undefined, AnswerCounts<PeerId, PlannedClient>>('dns.takeAnswers'),
+  takeAnswers: topic<undefined, AnswerCounts<PeerId, Area>>('dns.takeAnswers'),
 }
 
 export const toMain = {

@@ -8,7 +8,6 @@ import type { Zone } from '../../../resolver/zone/zone.ts'
 import type { DiscoveryService } from '../../../services/discovery/discovery.ts'
 import type { Network } from '../../../services/live-network.ts'
 import type { Admission } from '../../../services/selection/admitted-edges.ts'
-import { unplaced } from '../../../services/selection/rank-edges.ts'
 import type { EdgeSelector } from '../../../services/selection/select-edges.ts'
 import { siteOfName } from '../site-names.ts'
 import type { Snapshot } from './messages.ts'
@@ -56,11 +55,6 @@ function snapshotOf(parts: DnsParts): () => Snapshot {
   }))
   const distances = distancesOf(network)
   const clientMap = memoize(clients.map, map => map.data())
-  const shares = memoize(
-    () => clients.plan.shares,
-    (all): Snapshot['shares'] =>
-      Array.from(all, ([key, own]) => [key === unplaced ? undefined : key.prefix, own]),
-  )
   const claimed = memoize(network.follower.registry.claims, claims => new Set(claims.map(({ name }) => name)))
   // No name is registered without the only edge of a private network, so its snapshot does not age.
   const isOnlySource = (): boolean =>
@@ -74,7 +68,9 @@ function snapshotOf(parts: DnsParts): () => Snapshot {
     countries: admission.countries(),
     prices: admission.prices(),
     clientMap: clientMap(),
-    shares: shares(),
+    survey: clients.survey(),
+    countryDatabase: clients.countryDatabase(clients.survey().size > 0),
+    shares: clients.plan.shares,
     claimedDomains: claimed(),
     admittedByToken: names.admittedByToken?.(),
     services: discovery.scope(),

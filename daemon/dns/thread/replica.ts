@@ -16,7 +16,6 @@ import { NamedEdges } from '../../../services/selection/named-edges.ts'
 import { policyFilter } from '../../../services/selection/policy-filter.ts'
 import { type AnswerSources, ttlsOf } from '../edge-responder.ts'
 import { type SiteCopy, type Snapshot, type ThreadData, toMain, toThread, type Update } from './messages.ts'
-import { keyOfPlanned, serveChooser } from './remote-chooser.ts'
 
 /** The main thread ignores a request for a policy while it reads many others. */
 const policyRetryMs = 500
@@ -68,6 +67,8 @@ export class Replica {
           () => snapshot.clientMap,
           data => new PrefixMap(data),
         ),
+        survey: () => snapshot.survey,
+        database: () => snapshot.countryDatabase,
         serving: readyEdges,
         rttMs: peer => snapshot.distances.get(peer)?.rttMs,
         coordinateOf: peer => snapshot.distances.get(peer)?.coordinate,
@@ -87,7 +88,7 @@ export class Replica {
       }),
       onNoZone: name => this.#checkClaims(name),
     }
-    serveChooser(link, this.sources.clients)
+    link.handle(toThread.takeAnswers, () => this.sources.clients.plan.takeCounts())
     link.handle(toThread.update, update => this.#apply(update))
     link.handle(toThread.allNamesSent, () => {
       if (this.#coverage === 'loading') this.#coverage = 'complete'
@@ -111,8 +112,7 @@ export class Replica {
       const peers = [...(this.snapshot.edges?.withdrawals.keys() ?? []), ...edges.withdrawals.keys()]
       for (const peer of new Set(peers)) this.#withdrawals.set(peer, edges.withdrawals.get(peer))
     }
-    if (shares !== undefined)
-      clients.plan.shares = new Map(shares.map(([client, own]) => [keyOfPlanned(clients, client), own]))
+    if (shares !== undefined) clients.plan.shares = shares
     Object.assign(this.snapshot, snapshot)
     this.#zones.apply(zones)
     if (clearsSites) {

@@ -35,6 +35,8 @@ export interface CountryOf {
 export interface Countries extends CountryOf {
   /** Lets the threads call `openThreadCountries`. */
   share(group: ThreadGroup): void
+  /** Returns the database if it is in memory. With `isNeeded`, it is otherwise read for later calls. */
+  memory(isNeeded: boolean): SharedArrayBuffer | undefined
   /** Returns undefined if there is no database. */
   status(): CountryDatabase | undefined
 }
@@ -81,7 +83,7 @@ export async function openCountries(context: CountryContext, dataFolder?: string
     }
   }
   const noteUse = (): void => void (usedAt = Date.now())
-  const { countryOf, refresh } = lookUpIn(open, noteUse)
+  const { countryOf, refresh, memory } = lookUpIn(open, noteUse)
   const downloadError = await followCountryFile(context, dataFolder, async next => {
     own = next
     // Frees the memory of the installed one.
@@ -89,6 +91,7 @@ export async function openCountries(context: CountryContext, dataFolder?: string
     await Promise.all([refresh(), ...groups.map(group => group.broadcast(databaseChanged, undefined))])
   })
   return Object.assign(countryOf, {
+    memory,
     share(group: ThreadGroup) {
       groups.push(group)
       group.handle(sharedDatabase, async isNeeded => (await open(isNeeded))?.memory)
@@ -151,5 +154,9 @@ function lookUpIn(open: (isNeeded: boolean) => Promise<CountryFile | undefined>,
   const refresh = async (): Promise<void> => {
     database = (await open(database !== undefined)) ?? database
   }
-  return { countryOf: Object.assign(countryOf, { awaited }), refresh }
+  const memory = (isNeeded: boolean): SharedArrayBuffer | undefined => {
+    if (database === undefined && isNeeded) void load()
+    return database?.memory
+  }
+  return { countryOf: Object.assign(countryOf, { awaited }), refresh, memory }
 }

@@ -57,16 +57,19 @@ export const objectionToUpdate: CheckUpdate = async update => {
   }
 }
 
-/** Databases name the country in three ways. */
 export function countryIn({ reader }: CountryFile, address: string): string | undefined {
   try {
-    const found = reader.get(address) as { country?: unknown; country_code?: unknown } | null
-    const { country, country_code } = found ?? {}
-    const code = country_code ?? (country as { iso_code?: unknown } | undefined)?.iso_code ?? country
-    // DB-IP places reserved networks in ZZ.
-    return typeof code === 'string' && /^(?!ZZ)[A-Z]{2}$/.test(code) ? code : undefined
+    return countryOfRecord(reader.get(address))
   } catch {
     // Not an IP address, or a damaged database.
     return undefined
   }
+}
+
+/** Databases name the country in three ways. */
+export function countryOfRecord(record: Response | null): string | undefined {
+  const { country, country_code } = (record ?? {}) as { country?: unknown; country_code?: unknown }
+  const code = country_code ?? (country as { iso_code?: unknown } | undefined)?.iso_code ?? country
+  // DB-IP places reserved networks in ZZ.
+  return typeof code === 'string' && /^(?!ZZ)[A-Z]{2}$/.test(code) ? code : undefined
 }

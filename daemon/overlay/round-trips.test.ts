@@ -1,4 +1,4 @@
-// What one edge sees of clients reaches another through the real overlay: gossip for coordinates, the grid for records.
+// What one edge sees of clients reaches another over the real channel between edges.
 
 import assert from 'node:assert/strict'
 import { mkdir, mkdtemp, rm } from 'node:fs/promises'
@@ -13,7 +13,10 @@ import { settingsFrom } from '../../config/merge-settings.ts'
 import { presets } from '../../config/presets.ts'
 import { parsePrefix } from '../../resolver/selection/client-subnet.ts'
 import type { LiveEdge } from '../../services/live-edges.ts'
+import { reportRequests } from '../../services/selection/edge-requests.ts'
 import { openEdgeSelector } from '../../services/selection/select-edges.ts'
+import { installedCountryFile } from '../../services/usage/io/country-database.ts'
+import { readCountryFile } from '../../services/usage/io/country-file.ts'
 import { openOverlay } from './overlay.ts'
 
 /** Subnet for this process alone. All of 127/8 is loopback on Linux. */
@@ -26,7 +29,8 @@ after(async () => {
   await rm(folder, { recursive: true })
 })
 
-const serving: LiveEdge[] = []
+const { memory } = await readCountryFile(installedCountryFile()!)
+let serving: readonly LiveEdge[] = []
 async function edge(i: number) {
   const address = `${net}.${i}`
   const settings = settingsFrom([
@@ -38,9 +42,7 @@ async function edge(i: number) {
         'overlay.port': 4093,
         'overlay.bootstrap': `${net}.1:4093`,
         'membership.probeIntervalMs': 50,
-        'clients.publishMs': 1000,
-        'clients.cacheTtlMs': 1000,
-        'clients.samplesMin': 1,
+        'http.tlsPort': 443,
       },
     },
   ])
@@ -53,8 +55,13 @@ async function edge(i: number) {
     onReload() {},
   }
   await mkdir(ground.folder)
-  const overlay = await openOverlay(ground, () => {}, { checkProof: () => undefined })
-  serving.push({
+  const overlay = await openOverlay(
+    ground,
+    () => {},
+    { checkProof: () => undefined },
+    { edges: () => serving },
+  )
+  serving = serving.concat({
     peer: overlay.peer,
     peerKey: `0x${toHex(overlay.publicKey)}`,
     owner: '0x0',
@@ -73,7 +80,9 @@ async function edge(i: number) {
     rttMs: overlay.rttMs,
     coordinateOf: overlay.coordinateOf,
     self: overlay.peer,
-    records: overlay.records,
+    measuredMs: overlay.measuredMs,
+    countryDatabase: () => memory,
+    openReportRequests: reportRequests(overlay.channel, ground.log),
     openRequests: () => async () => ({ load: 0, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }),
     loads: new Map(),
     ownLoad: () => 0,
@@ -81,22 +90,15 @@ async function edge(i: number) {
   return { overlay, clients }
 }
 
-test('an edge learns from another where a client is', async () => {
-  const edges = [await edge(1), await edge(2), await edge(3)]
-  const client = parsePrefix('9.9.9.0/24')!
+test('an edge learns from another which edge is near a country', async () => {
+  const edges = [await edge(1), await edge(2), await edge(3)] as const
+  for (const { overlay } of edges) overlay.registryChanged()
   const [first, , third] = edges
-  // Once a round trip on loopback is measured, that edge is as near as the third, and takes turns with it.
-  const firstChoices = Array.from({ length: 10 }, () => third!.clients.nearestEdges(client, 1)[0]!.peer)
-  assert.ok(firstChoices.includes(third!.overlay.peer))
-  assert.equal(third!.clients.describe(client).choice.source, 'here')
-  await eventually(
-    'the first has a coordinate',
-    () => (first!.overlay.coordinateOf(first!.overlay.peer)?.base.error ?? 1) < 1,
-  )
-  await eventually('the third knows', () => {
-    first!.clients.rttMeasured('9.9.9.9', 1)
-    third!.clients.nearestEdges(client, 1)
-    return third!.clients.stats().known === 1
-  })
-  assert.equal(third!.clients.scopeBits(client), 24)
+  const client = parsePrefix('86.130.11.0/24')!
+  assert.equal(third.clients.areaOf(client), '')
+  first.clients.rttMeasured('::ffff:86.130.10.10', 20)
+  await eventually('the third knows', () => third.clients.distanceMs('GB', first.overlay.peer) === 20)
+  assert.equal(third.clients.areaOf(client), 'GB')
+  const { answer } = third.clients.explain(client, () => third.clients.nearestEdges(client, 1))
+  assert.equal(answer[0]!.peer, first.overlay.peer)
 })

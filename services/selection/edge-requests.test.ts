@@ -3,7 +3,7 @@ import { test } from 'node:test'
 import { silentLog } from '../../base/io/log.ts'
 import { TestEdges } from '../../overlay/io/testing-channel.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import { openLoadRequests } from './load-requests.ts'
+import { openLoadRequests } from './edge-requests.ts'
 
 test('a report counts for the edge that sends it, and only registered edges can report', async () => {
   await using edges = new TestEdges()

@@ -1,0 +1,141 @@
+// The round trip that the clients of an area can expect to each edge: measured if possible, and otherwise estimated
+// from the distance on the globe and the round trips between edges (docs/internals/clients.md).
+
+import { kmPerMs, type Place, shortestMs, usualMs } from '../../base/geography/globe.ts'
+import { type Area, placeOfArea } from './areas.ts'
+import type { Measurement } from './handshake-times.ts'
+
+export interface SurveyedEdge {
+  /** Undefined if the place is unknown or contradicted. */
+  readonly place: Place | undefined
+  /** Undefined if the edge shares no measurements. */
+  readonly areas: ReadonlyMap<Area, Measurement> | undefined
+}
+
+export interface Expectation {
+  /** Undefined if nothing is known about the edge. */
+  readonly rttMs: number | undefined
+  readonly isMeasured: boolean
+  /** A lower bound of the round trip. */
+  readonly soonestMs: number
+  /** What further visitors could show. Undefined if the measurement is confirmed, or the edge shares none. */
+  readonly open: { readonly measuredMs: number | undefined } | undefined
+}
+
+/** Returns the round trip between two edges, or undefined if it is unknown. */
+export type BetweenMs<Peer> = (a: Peer, b: Peer) => number | undefined
+
+/** A measured edge, as seen from another. */
+interface Anchor {
+  readonly rttMs: number
+  readonly estimateMs: number
+  readonly apartMs: number | undefined
+}
+
+/** Delay of a visitor's access link. */
+const accessMs = 10
+/** Number of near edges from which the others are predicted. */
+const anchorsMax = 8
+/** A lone visitor can delay its handshakes, so they count as at most this multiple of the estimate. */
+const loneRatioMax = 2
+/** Share of a difference that bounds a third round trip. Routes do not keep the triangle inequality. */
+const triangleShare = 0.5
+
+/** `here` is the place of the area. */
+export function expectRoundTrips<Peer>(
+  area: Area,
+  here: Place,
+  edges: ReadonlyMap<Peer, SurveyedEdge>,
+  betweenMs: BetweenMs<Peer>,
+): Map<Peer, Expectation> {
+  const estimates = estimateFromGlobe(here, edges, betweenMs)
+  const claims = possibleClaims(area, here, edges)
+  const measured = decidingClaims(claims, estimates)
+  const anchors = lowest(measured)
+  const expect = (peer: Peer, { place, areas }: SurveyedEdge): Expectation => {
+    const claim = claims.get(peer)
+    const known = anchors.map(([anchor, rttMs]) => ({
+      rttMs,
+      estimateMs: estimates.get(anchor) ?? rttMs,
+      apartMs: betweenMs(peer, anchor),
+    }))
+    const triangleMs = Math.max(0, ...known.map(({ rttMs, apartMs = rttMs }) => Math.abs(rttMs - apartMs)))
+    const estimateMs = estimates.get(peer)
+    const predictedMs = estimateMs && Math.max(triangleMs, estimateMs + detourMs(estimateMs, known))
+    const lightBoundMs = place === undefined ? 0 : shortestMs({ ...here, radiusKm: 0 }, place)
+    const isOpen = areas !== undefined && areas.get(area)?.isConfirmed !== true
+    return {
+      rttMs: measured.get(peer) ?? predictedMs,
+      isMeasured: measured.has(peer),
+      soonestMs: Math.max(lightBoundMs, triangleShare * triangleMs),
+      open: isOpen ? { measuredMs: claim?.rttMs } : undefined,
+    }
+  }
+  return new Map(Array.from(edges, ([peer, edge]) => [peer, expect(peer, edge)]))
+}
+
+/**
+ * Visitors probably take the same detour to an edge as to its nearest measured neighbour. The detours of the edges that
+ * are nearer on the globe count too, so that only a measurement changes their order.
+ */
+function detourMs(ownEstimateMs: number, anchors: readonly Anchor[]): number {
+  const neighbourMs = Math.min(...anchors.map(({ apartMs = Infinity }) => apartMs))
+  const alike = anchors.filter(
+    ({ apartMs, estimateMs }) => apartMs === neighbourMs || estimateMs <= ownEstimateMs,
+  )
+  return Math.max(0, ...alike.map(({ rttMs, estimateMs }) => rttMs - estimateMs))
+}
+
+/** An edge without a place is at most as far as the way through an edge that has one. */
+function estimateFromGlobe<Peer>(
+  here: Place,
+  edges: ReadonlyMap<Peer, SurveyedEdge>,
+  betweenMs: BetweenMs<Peer>,
+): Map<Peer, number> {
+  const estimates = new Map<Peer, number>()
+  for (const [peer, { place }] of edges) if (place) estimates.set(peer, accessMs + usualMs(here, place))
+  const anchors = lowest(estimates)
+  for (const [peer, { place }] of edges) {
+    if (place !== undefined) continue
+    const ways = anchors.map(([anchor, rttMs]) => rttMs + (betweenMs(anchor, peer) ?? Infinity))
+    if (Math.min(...ways) < Infinity) estimates.set(peer, Math.min(...ways))
+  }
+  return estimates
+}
+
+/** Returns the measurements that light allows. */
+function possibleClaims<Peer>(
+  area: Area,
+  here: Place,
+  edges: ReadonlyMap<Peer, SurveyedEdge>,
+): Map<Peer, Measurement> {
+  const claims = new Map<Peer, Measurement>()
+  for (const [peer, { place, areas }] of edges) {
+    const claim = areas?.get(area)
+    if (areas === undefined || claim === undefined) continue
+    if (claim.rttMs >= shortestMs(here, place ?? placeByClaims(areas) ?? here)) claims.set(peer, claim)
+  }
+  return claims
+}
+
+/** An edge without a place must be within reach of the area that it claims to be nearest to. */
+function placeByClaims(areas: ReadonlyMap<Area, Measurement>): Place | undefined {
+  const [area, { rttMs }] = [...areas].reduce((a, b) => (b[1].rttMs < a[1].rttMs ? b : a))
+  const place = placeOfArea(area)
+  return place && { ...place, radiusKm: place.radiusKm + rttMs * kmPerMs }
+}
+
+/** Unconfirmed measurements decide only as long as the area has no confirmed one. */
+function decidingClaims<Peer>(
+  claims: ReadonlyMap<Peer, Measurement>,
+  estimates: ReadonlyMap<Peer, number>,
+): Map<Peer, number> {
+  const confirmed = [...claims].filter(([, { isConfirmed }]) => isConfirmed)
+  if (confirmed.length > 0) return new Map(confirmed.map(([peer, { rttMs }]) => [peer, rttMs]))
+  const limitMs = (peer: Peer): number => loneRatioMax * (estimates.get(peer) ?? Infinity)
+  return new Map(Array.from(claims, ([peer, { rttMs }]) => [peer, Math.min(rttMs, limitMs(peer))]))
+}
+
+function lowest<Peer>(timesMs: ReadonlyMap<Peer, number>): [Peer, number][] {
+  return [...timesMs].sort(([, a], [, b]) => a - b).slice(0, anchorsMax)
+}

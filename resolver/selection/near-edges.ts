@@ -1,0 +1,63 @@
+// The edges that an area gets: those that are about equally near, and now and then one that could be nearer.
+//
+// Clients choose among addresses at random, so a distant spare would get half of all visits. And an edge is measured
+// only by clients that connect, so without tries a nearer one would never be found.
+
+import type { BetweenMs, Expectation } from './expected-round-trips.ts'
+
+export interface NearEdges<Peer> {
+  /** The edges that share the clients. */
+  readonly nearest: readonly Peer[]
+  /** A second address for an area with one nearest edge. */
+  readonly spare: Peer | undefined
+  /** Edges that are named alone, in turn, in `triedShare` of the answers. */
+  readonly tried: readonly Peer[]
+  readonly triedShare: number
+}
+
+/** Smaller differences are noise. */
+const sameMs = 5
+const triedMax = 3
+const promisingShare = 1 / 8
+/** Share for edges at which the first visitors were slower than at the nearest one. */
+const doubtfulShare = 1 / 32
+
+/** Returns undefined if nothing is known about any of `peers`. */
+export function nearEdges<Peer>(
+  peers: readonly Peer[],
+  expectations: ReadonlyMap<Peer, Expectation>,
+  betweenMs: BetweenMs<Peer>,
+  spareMs: number,
+): NearEdges<Peer> | undefined {
+  const rttOf = (peer: Peer): number => expectations.get(peer)?.rttMs ?? Infinity
+  const isMeasured = (peer: Peer): boolean => expectations.get(peer)?.isMeasured === true
+  const [best, ...others] = peers.toSorted((a, b) => rttOf(a) - rttOf(b) || 0)
+  if (best === undefined || rttOf(best) === Infinity) return undefined
+  const extraMs = (peer: Peer): number => rttOf(peer) - rttOf(best)
+  // Estimates are too rough for this limit, but no client is much farther from one of two edges that are close together.
+  const isNear = (peer: Peer): boolean =>
+    extraMs(peer) === 0 ||
+    (extraMs(peer) <= spareMs &&
+      ((isMeasured(best) && isMeasured(peer)) || (betweenMs(best, peer) ?? Infinity) <= spareMs))
+  const near = others.filter(isNear)
+  const nearest = [best, ...near.filter(peer => extraMs(peer) <= sameMs)]
+  const spare = nearest.length === 1 ? near[0] : undefined
+  const untried = isMeasured(best) ? others.filter(peer => peer !== spare && !nearest.includes(peer)) : []
+  return { nearest, spare, ...edgesToTry(untried, expectations, rttOf(best) - sameMs) }
+}
+
+/** Selects among the edges that light could reach within `toBeatMs`. */
+function edgesToTry<Peer>(
+  peers: readonly Peer[],
+  expectations: ReadonlyMap<Peer, Expectation>,
+  toBeatMs: number,
+): Pick<NearEdges<Peer>, 'tried' | 'triedShare'> {
+  const open = peers.filter(peer => {
+    const expectation = expectations.get(peer)
+    return expectation?.open !== undefined && expectation.soonestMs < toBeatMs
+  })
+  const promising = open.filter(peer => (expectations.get(peer)?.open?.measuredMs ?? 0) < toBeatMs)
+  return promising.length > 0
+    ? { tried: promising.slice(0, triedMax), triedShare: promisingShare }
+    : { tried: open, triedShare: open.length > 0 ? doubtfulShare : 0 }
+}

@@ -1,0 +1,74 @@
+// What is known about the places and round trips of the serving edges. Every edge makes the same survey from the same
+// reports and the same database, so an area gets the same answer from all of them.
+
+import { placeOfCountry } from '../../base/geography/countries.ts'
+import { parseIpv4 } from '../../base/ip-address.ts'
+import type { PeerId } from '../../overlay/peer-id.ts'
+import { isPublic } from '../../resolver/selection/client-network.ts'
+import { type ClaimedPlace, contradictedPlaces } from '../../resolver/selection/contradicted-places.ts'
+import type { SurveyedEdge } from '../../resolver/selection/expected-round-trips.ts'
+import type { LiveEdge } from '../live-edges.ts'
+import type { EdgeReport } from './edge-report.ts'
+import type { Located } from './io/area-database.ts'
+
+export interface SurveyEntry extends SurveyedEdge {
+  /** The place before it was compared with the round trips. */
+  readonly claim: ClaimedPlace | undefined
+  /** Round trips that this edge measured to others. */
+  readonly peersMs: ReadonlyMap<PeerId, number>
+}
+
+/** Empty if areas make no difference: with one edge, or without any place or measurement. */
+export type Survey = ReadonlyMap<PeerId, SurveyEntry>
+
+const statedRadiusKm = 100
+
+export function surveyOf(
+  edges: readonly LiveEdge[],
+  reportOf: (peer: PeerId) => EdgeReport | undefined,
+  locate: (octets: Uint8Array) => Located | undefined,
+): Survey {
+  if (edges.length < 2) return new Map()
+  const claims = new Map<PeerId, ClaimedPlace>()
+  for (const { peer, address } of edges) {
+    const octets = parseIpv4(address)
+    const claim = claimOf(reportOf(peer), octets && isPublic(octets) ? locate(octets) : undefined)
+    if (claim !== undefined) claims.set(peer, claim)
+  }
+  const measured = new Map(edges.map(({ peer }) => [peer, { peersMs: new Map(reportOf(peer)?.peers) }]))
+  const links = [...measured].flatMap(([a, { peersMs }]) =>
+    [...peersMs.keys()]
+      .filter(b => a < b || !measured.get(b)?.peersMs.has(a))
+      .map(b => ({ ends: [a, b] as const, rttMs: reportedMs(measured, a, b)! })),
+  )
+  const contradicted = contradictedPlaces(claims, links)
+  const entries = Array.from(measured, ([peer, { peersMs }]): [PeerId, SurveyEntry] => {
+    const claim = claims.get(peer)
+    const rows = reportOf(peer)?.areas
+    const areas = rows && new Map(rows.map(([area, rttMs, isConfirmed]) => [area, { rttMs, isConfirmed }]))
+    return [peer, { claim, place: contradicted.has(peer) ? undefined : claim?.place, areas, peersMs }]
+  })
+  return new Map(claims.size > 0 || entries.some(([, { areas }]) => areas?.size) ? entries : [])
+}
+
+/** Takes the longer of two reports, so that an edge cannot claim to be near another. */
+export function reportedMs(
+  survey: ReadonlyMap<PeerId, Pick<SurveyEntry, 'peersMs'>>,
+  a: PeerId,
+  b: PeerId,
+): number | undefined {
+  const there = survey.get(a)?.peersMs.get(b)
+  const back = survey.get(b)?.peersMs.get(a)
+  return there === undefined ? back : Math.max(there, back ?? 0)
+}
+
+function claimOf(report: EdgeReport | undefined, found: Located | undefined): ClaimedPlace | undefined {
+  if (report?.location !== undefined) {
+    const [latitude, longitude] = report.location
+    return { place: { latitude, longitude, radiusKm: statedRadiusKm }, isStated: true }
+  }
+  const ofAddress = found?.area.slice(0, 2)
+  const country = report?.country ?? ofAddress ?? ''
+  const place = (country === ofAddress ? found?.city : undefined) ?? placeOfCountry(country)
+  return place && { place, isStated: report?.country !== undefined }
+}
