@@ -13,7 +13,7 @@ export const clientSettings = {
     description:
       'File or URL of the country database for DNS, rules and statistics, in the MMDB format, plain or with gzip.',
     advice:
-      'Set it if sites have country rules, or to one with cities if a country has distant edges. A URL is downloaded every week, and may contain {month}.',
+      'Set it for country rules, or if `inxt doctor` asks. A URL is downloaded every week, and may contain {month}.',
   },
   'clients.requestsPerSMax': {
     default: 0,

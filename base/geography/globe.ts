@@ -31,8 +31,3 @@ export function usualMs(a: Place, b: Place): number {
 export function shortestMs(a: Place, b: Place): number {
   return Math.max(0, distanceKm(a, b) - a.radiusKm - b.radiusKm) / kmPerMs
 }
-
-/** Returns the round trip of light between the farthest hosts of the two places. */
-export function longestLightMs(a: Place, b: Place): number {
-  return (distanceKm(a, b) + a.radiusKm + b.radiusKm) / kmPerMs
-}

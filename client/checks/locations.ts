@@ -19,7 +19,8 @@ export function checkLocations(statuses: readonly Pick<EdgeStatus, 'address' | '
       found.push(warning('location', `the place of ${address} is unknown`, locationHint(address)))
     else if (isContradicted) {
       const source = isStated ? 'its settings put it' : 'the country database puts it'
-      const what = `the round trips of ${address} to other edges do not fit ${place.latitude.toFixed(0)},${place.longitude.toFixed(0)}, where ${source}`
+      const where = `${place.latitude.toFixed(0)},${place.longitude.toFixed(0)}`
+      const what = `the round trips of ${address} to other edges do not fit ${where}, where ${source}`
       found.push(warning('location', what, locationHint(address)))
     }
     if (lacksIpv6) {

@@ -12,11 +12,10 @@ import { createMeter } from '../../base/meter.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { presets } from '../../config/presets.ts'
 import { parsePrefix } from '../../resolver/selection/client-subnet.ts'
+import { installedCountryFile, readCountryFile } from '../../services/io/country-file.ts'
 import type { LiveEdge } from '../../services/live-edges.ts'
 import { reportRequests } from '../../services/selection/edge-requests.ts'
 import { openEdgeSelector } from '../../services/selection/select-edges.ts'
-import { installedCountryFile } from '../../services/usage/io/country-database.ts'
-import { readCountryFile } from '../../services/usage/io/country-file.ts'
 import { openOverlay } from './overlay.ts'
 
 /** Subnet for this process alone. All of 127/8 is loopback on Linux. */

@@ -17,9 +17,9 @@ import {
   readTrustFile,
 } from '../../services/certificates/io/certificate-files.ts'
 import { addDenyFile } from '../../services/content/io/load-deny-list.ts'
+import { readCountryFile } from '../../services/io/country-file.ts'
 import { readServersFile } from '../../services/key-value/io/servers-file.ts'
 import { readClientMap } from '../../services/selection/io/open-client-map.ts'
-import { readCountryFile } from '../../services/usage/io/country-file.ts'
 import { faultOfCaddy } from '../http/caddy-version.ts'
 
 type PathSetting = {

@@ -15,12 +15,11 @@ import { types } from '../../resolver/wire/codes.ts'
 import { optionCodes, optRecord } from '../../resolver/wire/edns.ts'
 import { encodeMessage } from '../../resolver/wire/message.ts'
 import { parseName } from '../../resolver/wire/name.ts'
+import { installedCountryFile, readCountryFile } from '../../services/io/country-file.ts'
 import { createEdgeChooser } from '../../services/selection/choose-edges.ts'
 import { AreaDatabase } from '../../services/selection/io/area-database.ts'
+import { testEdge } from '../../services/selection/io/testing-selector.ts'
 import { surveyOf } from '../../services/selection/survey.ts'
-import { testEdge } from '../../services/selection/testing-selector.ts'
-import { installedCountryFile } from '../../services/usage/io/country-database.ts'
-import { readCountryFile } from '../../services/usage/io/country-file.ts'
 
 const settings = settingsFrom([])
 const cachedCount = settings['clients.prefixesMax']

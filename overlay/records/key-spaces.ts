@@ -73,7 +73,7 @@ export const spaces: { readonly [Name in SpaceName]: Space } = {
     share: 0.02,
     violation: (_rest, { value }) => void decodeCertificate(value),
   },
-  /** `client/4/<bits>` and `client/6/<bits>` hold the location of the clients in an address prefix. */
+  /** `client/4/<bits>` and `client/6/<bits>` hold the location of clients. Only release 0.8.0 uses them. */
   client: {
     keyPattern: /^(4\/[01]{0,32}|6\/[01]{0,128})$/,
     valueBytesMax: 96,

@@ -57,7 +57,7 @@ export type AuditResult = {
 
 export const coordinateBytesMax = 64
 const addressBytes = 7
-export const clientRttMsMax = 6553.5
+const _clientRttMsMax = 6553.5
 
 const version = 1
 const complete = 1

@@ -4,7 +4,7 @@
 // response of the distributed solver (balance-load.ts).
 //
 // Answers for clients without an area have two addresses, which resolvers shuffle, so no edge can get more than half
-// of their requests. A planned answer for an area has one address, and an area far from the overloaded edges has no plan.
+// of their requests. A planned answer for an area has one address, and an area far from the overloaded edges has none.
 
 import type { Counter } from '../../base/meter.ts'
 import { SelectionNode } from './balance-load.ts'

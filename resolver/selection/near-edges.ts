@@ -34,7 +34,7 @@ export function nearEdges<Peer>(
   const [best, ...others] = peers.toSorted((a, b) => rttOf(a) - rttOf(b) || 0)
   if (best === undefined || rttOf(best) === Infinity) return undefined
   const extraMs = (peer: Peer): number => rttOf(peer) - rttOf(best)
-  // Estimates are too rough for this limit, but no client is much farther from one of two edges that are close together.
+  // Estimates are too rough for this limit, but no client is much farther from one of two neighbouring edges.
   const isNear = (peer: Peer): boolean =>
     extraMs(peer) === 0 ||
     (extraMs(peer) <= spareMs &&

@@ -9,12 +9,11 @@ import { createMeter } from '../../base/meter.ts'
 import { parse } from '../../base/schema.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
 import { testClock } from '../../overlay/testing-peers.ts'
+import { installedCountryFile, readCountryFile } from '../io/country-file.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import { installedCountryFile } from '../usage/io/country-database.ts'
-import { readCountryFile } from '../usage/io/country-file.ts'
 import { type EdgeReport, reportSchema } from './edge-report.ts'
+import { dataFolder, idle, testEdge } from './io/testing-selector.ts'
 import { type EdgeSelector, openEdgeSelector } from './select-edges.ts'
-import { dataFolder, idle, testEdge } from './testing-selector.ts'
 
 const { memory } = await readCountryFile(installedCountryFile()!)
 

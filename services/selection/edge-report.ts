@@ -1,5 +1,5 @@
-// What an edge tells the others, so that all of them give an area the same answer: its stated place, and its round trips
-// to areas and to other edges.
+// What an edge tells the others, so that all of them give an area the same answer: its stated place, and its round
+// trips to areas and to other edges.
 
 import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'

@@ -1,4 +1,5 @@
-// Sends the reports of load-exchange.ts and report-exchange.ts over the channel between edges, which proves who reports.
+// Sends the messages of load-exchange.ts and report-exchange.ts over the channel between edges, which proves their
+// sender.
 
 import * as v from 'valibot'
 import { peerApi } from '../../base/api/peers.ts'

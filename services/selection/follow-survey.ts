@@ -1,6 +1,6 @@
 // Measures the visitors of this edge, shares the results, and keeps the survey of all edges up to date.
 
-import { shortestMs } from '../../base/geography/globe.ts'
+import { type Place, shortestMs } from '../../base/geography/globe.ts'
 import { type Clock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { memoizePair } from '../../base/memoize.ts'
@@ -10,10 +10,9 @@ import { publicNetwork } from '../../resolver/selection/client-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { createReport, hasNews, rttMsMax } from './edge-report.ts'
-import type { Located } from './io/area-database.ts'
 import { openHandshakeFile } from './io/handshake-file.ts'
 import { type OpenReportRequests, ReportExchange } from './report-exchange.ts'
-import { type Survey, surveyOf } from './survey.ts'
+import { claimOf, type Locate, type Survey, surveyOf } from './survey.ts'
 
 export interface SurveySources {
   readonly self: PeerId
@@ -29,6 +28,8 @@ export interface SurveySources {
 export interface Surveyor {
   /** Returns the same map until something changes. */
   readonly survey: () => Survey
+  /** Returns the place of this edge, unless it is unknown or contradicted. */
+  place(): Place | undefined
   /** Records the round trip of a handshake with a client at `address`, in the notation of sockets. */
   rttMeasured(address: string, rttMs: number): void
   /** Returns the median round trip between this edge and the visitors of a country. */
@@ -42,7 +43,7 @@ const roundMsPerEdge = 20
 export async function followSurvey(
   context: EdgeContext,
   sources: SurveySources,
-  locate: (octets: Uint8Array) => Located | undefined,
+  locate: Locate,
 ): Promise<Surveyor> {
   const { settings, meter, log, stack } = context
   const { self, serving, measuredMs, countryDatabase, clock = realClock } = sources
@@ -90,15 +91,18 @@ export async function followSurvey(
     edges => ({ edges }),
   )
   const survey = memoizePair(edges, reportOf, ({ edges }, reportOf) => surveyOf(edges, reportOf, locate))
+  const place = (): Place | undefined =>
+    (survey().get(self) ?? claimOf(settings['edge.address'], own, locate))?.place
   return {
     survey,
+    place,
     rttMeasured(address, rttMs) {
       const client = publicNetwork(address)?.octets
       const area = client && locate(client)?.area
       const there = area && placeOfArea(area)
       if (!client || !area || !there || !(rttMs > 0 && rttMs < rttMsMax)) return
       // The address of a proxy or VPN is often listed in a country where its server is not.
-      const here = survey().get(self)?.place
+      const here = place()
       if (here === undefined || rttMs >= shortestMs(here, there)) times.add(area, client, rttMs)
     },
     roundTripTo: country => times.countryMs(country),

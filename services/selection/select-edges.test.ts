@@ -10,8 +10,8 @@ import { settingsFrom } from '../../config/merge-settings.ts'
 import { testClock } from '../../overlay/testing-peers.ts'
 import { parsePrefix } from '../../resolver/selection/client-subnet.ts'
 import type { LiveEdge } from '../live-edges.ts'
+import { dataFolder, idle, testEdge, withoutAreas } from './io/testing-selector.ts'
 import { type EdgeSelector, openEdgeSelector } from './select-edges.ts'
-import { dataFolder, idle, testEdge, withoutAreas } from './testing-selector.ts'
 
 const stack = new AsyncDisposableStack()
 after(() => stack.disposeAsync())

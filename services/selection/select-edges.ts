@@ -7,7 +7,6 @@
 // gets, never the content of a name (docs/internals/clients.md, docs/internals/selection.md).
 
 import type { EdgeLocation } from '../../base/api/edge.ts'
-import type { Place } from '../../base/geography/globe.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import type { EdgeLoad } from '../../resolver/selection/edge-capacity.ts'
@@ -28,8 +27,6 @@ export interface EdgeSelectorOptions extends SurveySources, Distances {
 }
 
 export interface EdgeSelector extends EdgeChooser, Surveyor, Pick<SurveySources, 'countryDatabase'> {
-  /** Returns undefined if the place of the edge is unknown or contradicted. */
-  placeOf(peer: PeerId): Place | undefined
   /** Returns undefined if the place of this edge makes no difference. */
   location(): EdgeLocation | undefined
   /** Takes a function that adds the answers of another thread to the plan. */
@@ -65,7 +62,6 @@ export async function openEdgeSelector(
     countryDatabase,
     map,
     loads,
-    placeOf: peer => survey().get(peer)?.place,
     location: () => locationStatus(self, serving(), survey(), chooser),
     connect(given) {
       collectAnswers = given

@@ -16,9 +16,9 @@ import { parseName } from '../../resolver/wire/name.ts'
 import { type LiveEdge, liveEdges, withPeer } from '../live-edges.ts'
 import { createAdmission } from './admitted-edges.ts'
 import { explainAnswer, type WhyOptions } from './explain-answer.ts'
+import { dataFolder, idle, testEdge, withoutAreas } from './io/testing-selector.ts'
 import type { RequestLoad } from './load-exchange.ts'
 import { type EdgeSelector, openEdgeSelector } from './select-edges.ts'
-import { dataFolder, idle, testEdge, withoutAreas } from './testing-selector.ts'
 
 const stack = new AsyncDisposableStack()
 after(() => stack.disposeAsync())

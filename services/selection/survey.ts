@@ -21,18 +21,19 @@ export interface SurveyEntry extends SurveyedEdge {
 /** Empty if areas make no difference: with one edge, or without any place or measurement. */
 export type Survey = ReadonlyMap<PeerId, SurveyEntry>
 
+export type Locate = (octets: Uint8Array) => Located | undefined
+
 const statedRadiusKm = 100
 
 export function surveyOf(
   edges: readonly LiveEdge[],
   reportOf: (peer: PeerId) => EdgeReport | undefined,
-  locate: (octets: Uint8Array) => Located | undefined,
+  locate: Locate,
 ): Survey {
   if (edges.length < 2) return new Map()
   const claims = new Map<PeerId, ClaimedPlace>()
   for (const { peer, address } of edges) {
-    const octets = parseIpv4(address)
-    const claim = claimOf(reportOf(peer), octets && isPublic(octets) ? locate(octets) : undefined)
+    const claim = claimOf(address, reportOf(peer), locate)
     if (claim !== undefined) claims.set(peer, claim)
   }
   const measured = new Map(edges.map(({ peer }) => [peer, { peersMs: new Map(reportOf(peer)?.peers) }]))
@@ -62,11 +63,17 @@ export function reportedMs(
   return there === undefined ? back : Math.max(there, back ?? 0)
 }
 
-function claimOf(report: EdgeReport | undefined, found: Located | undefined): ClaimedPlace | undefined {
+export function claimOf(
+  address: string,
+  report: EdgeReport | undefined,
+  locate: Locate,
+): ClaimedPlace | undefined {
   if (report?.location !== undefined) {
     const [latitude, longitude] = report.location
     return { place: { latitude, longitude, radiusKm: statedRadiusKm }, isStated: true }
   }
+  const octets = parseIpv4(address)
+  const found = octets && isPublic(octets) ? locate(octets) : undefined
   const ofAddress = found?.area.slice(0, 2)
   const country = report?.country ?? ofAddress ?? ''
   const place = (country === ofAddress ? found?.city : undefined) ?? placeOfCountry(country)

@@ -1,4 +1,4 @@
-// `npm run sim -- clients [--matrix FILE] [--edges 50] [--liars 0] [--visits 200] [--seed <first>] [--seeds <count>] [--json]`
+// `npm run sim -- clients`
 //
 // Prints the mean round trip of visitors to the edges that they get, at first and after some visits from each city.
 // The places of the rows of FILE.csv are in FILE.labels.json.
@@ -14,7 +14,8 @@ import { flag, readOptions, seedsFrom, text, whole } from './options.ts'
 import { printConclusion, printJson } from './output.ts'
 
 export const usage =
-  'npm run sim -- clients [--matrix FILE] [--edges 50] [--liars 0] [--visits 200] [--seed <first>] [--seeds <count>] [--json]'
+  'npm run sim -- clients [--matrix FILE] [--edges 50] [--liars 0] [--visits 200] ' +
+  '[--seed <first>] [--seeds <count>] [--json]'
 
 export function run(args: readonly string[]): void {
   const values = readOptions(args, {
@@ -41,8 +42,9 @@ export function run(args: readonly string[]): void {
   const lossOf = (method: (typeof methods)[number]): string =>
     (means[method] - means['nearest edge']).toFixed(1)
   printConclusion(
-    `After ${visits} visits from each city, visitors are ${lossOf('after the visits')} ms farther from their edge than ` +
-      `from the nearest one. With the distance on the globe alone, they are ${lossOf('distance on the globe')} ms farther.`,
+    `After ${visits} visits from each city, visitors are ${lossOf('after the visits')} ms farther from their edge ` +
+      'than from the nearest one. With the distance on the globe alone, they are ' +
+      `${lossOf('distance on the globe')} ms farther.`,
   )
 }
 

@@ -19,8 +19,8 @@ import { createZone } from '../../resolver/zone/build-zone.ts'
 import { readZone } from '../../resolver/zone/parse-zone-file.ts'
 import { withPresignedAddresses } from '../../resolver/zone/presigned-zone.ts'
 import type { LiveEdge } from '../../services/live-edges.ts'
+import { withoutAreas } from '../../services/selection/io/testing-selector.ts'
 import { openEdgeSelector } from '../../services/selection/select-edges.ts'
-import { withoutAreas } from '../../services/selection/testing-selector.ts'
 
 const [address, folder] = process.argv.slice(2) as [string, string]
 const edges = [1, 2, 3].map(

@@ -34,7 +34,7 @@ const sources: Readonly<Record<string, string>> = {
   measurements: 'Edges measured the round trips of visitors in this area, and estimate the others.',
   geography: 'No edge has measured this area yet, so the distances on the globe decide.',
   'distance from this edge':
-    'The place of these clients or of the edges makes no difference or is unknown, so the distances from this edge decide.',
+    'These clients or the edges have no known place, so the distances from this edge decide.',
 } as const
 
 function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void {

@@ -6,7 +6,7 @@ import type { Place } from '../../../base/geography/globe.ts'
 import { addressText } from '../../../base/ip-address.ts'
 import { type Area, areaOf, noArea } from '../../../resolver/selection/areas.ts'
 import { networkBitsOf } from '../../../resolver/selection/client-network.ts'
-import { countryOfRecord } from '../../usage/io/country-file.ts'
+import { countryOfRecord } from '../../io/country-file.ts'
 
 export interface Located {
   readonly area: Area

@@ -10,8 +10,8 @@ import { silentLog } from '../../../base/io/log.ts'
 import { Link } from '../../../base/io/threads/link.ts'
 import { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
 import { startOrigin } from '../../../edge/io/testing-proxy.ts'
-import { installedCountryFile, openCountries, openThreadCountries } from './country-database.ts'
-import { builtAtOf, readCountryFile } from './country-file.ts'
+import { builtAtOf, installedCountryFile, readCountryFile } from '../../io/country-file.ts'
+import { openCountries, openThreadCountries } from './country-database.ts'
 
 const ripe = '193.0.6.139'
 

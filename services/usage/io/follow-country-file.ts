@@ -9,7 +9,12 @@ import { isUrl, type ListDownloads, openListDownloads } from '../../../base/io/d
 import { watchFiles } from '../../../base/io/file-watcher.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { readAtStart } from '../../../base/io/setting-file.ts'
-import { type CountryFile, objectionToUpdate, readCountryFile, unpackedBytesMax } from './country-file.ts'
+import {
+  type CountryFile,
+  objectionToUpdate,
+  readCountryFile,
+  unpackedBytesMax,
+} from '../../io/country-file.ts'
 
 export interface CountryContext {
   readonly settings: { readonly 'clients.countries': string }

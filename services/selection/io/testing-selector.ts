@@ -3,9 +3,9 @@
 import { mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
-import type { LoadResponse } from '../../base/api/peers.ts'
-import type { LiveEdge } from '../live-edges.ts'
-import type { SurveySources } from './follow-survey.ts'
+import type { LoadResponse } from '../../../base/api/peers.ts'
+import type { LiveEdge } from '../../live-edges.ts'
+import type { SurveySources } from '../follow-survey.ts'
 
 export const idle: LoadResponse = { load: 0.1, traffic: 0, trafficMax: null, priceMs: 0, penaltyMs: 0 }
 
