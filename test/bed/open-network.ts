@@ -60,14 +60,25 @@ export async function prepareOpenNetwork(
   logs?: string,
 ): Promise<OpenNetwork> {
   const around = await openSurroundings(size, stack)
-  const { world, chain, folder } = around
+  const { world, folder } = around
   const regions = [
     { machine: size + 1, resolver: world.resolver },
     { machine: size + 2, resolver: await world.addResolver(size + 2) },
   ]
+  const machines = Array.from({ length: size }, (_, i) => i + 1)
+  return { ...(await prepareOperators(around, machines, logs ?? folder, stack)), regions }
+}
+
+/** Prepares an open network on these machines of any test bed. */
+export async function prepareOperators(
+  around: Surroundings,
+  machines: readonly number[],
+  logs: string,
+  stack: AsyncDisposableStack,
+): Promise<Omit<OpenNetwork, 'regions'>> {
+  const { world, chain } = around
   const operators: Operator[] = []
-  for (let number = 1; number <= size; number++)
-    operators.push(await addOperator(around, number, logs ?? folder, stack))
+  for (const machine of machines) operators.push(await addOperator(around, machine, logs, stack))
   const start = async (set?: readonly string[]): Promise<void> => {
     await Promise.all(operators.map(operator => operator.start(set)))
     await chain.startBlocks()
@@ -78,10 +89,10 @@ export async function prepareOpenNetwork(
       await until(
         `edge ${plan.number} names all edges`,
         300_000,
-        async () => (await status()).serving.length === size || undefined,
+        async () => (await status()).serving.length === machines.length || undefined,
       )
   }
-  return { ...around, operators, regions, start }
+  return { ...around, operators, start }
 }
 
 async function openSurroundings(size: number, stack: AsyncDisposableStack): Promise<Surroundings> {
@@ -92,10 +103,18 @@ async function openSurroundings(size: number, stack: AsyncDisposableStack): Prom
   stack.defer(() => bed.close())
   const world = await openOutsideWorld(bed, size + 1, folder)
   const chain = await openPublicChain(bed, suffix, folder, stack)
+  return { bed, world, chain, folder, inside: await commandPrefixes(bed, world, folder) }
+}
+
+export async function commandPrefixes(
+  bed: Testbed,
+  world: OutsideWorld,
+  folder: string,
+): Promise<Surroundings['inside']> {
   const [resolvConf, issuer] = [join(folder, 'resolv.conf'), join(folder, 'issuer.pem')]
   await writeFile(resolvConf, `nameserver ${world.resolver}\n`)
   await writeFile(issuer, world.issuer)
-  const inside = (machine: number): string[] => [
+  return machine => [
     // `ip netns exec` also makes a mount namespace, so only this command sees the mount.
     ...bed.inside(machine),
     ...['sh', '-c', 'mount -n --bind "$0" /etc/resolv.conf && exec env "$@"', resolvConf],
@@ -103,7 +122,6 @@ async function openSurroundings(size: number, stack: AsyncDisposableStack): Prom
     `NODE_EXTRA_CA_CERTS=${issuer}`,
     `INXT_PASSPHRASE=${passphrase}`,
   ]
-  return { bed, world, chain, folder, inside }
 }
 
 async function addOperator(

@@ -7,6 +7,9 @@
 # segments. Machine 0 is the hub. It is in the caller's namespace, with the chain and the test, and has no delay, loss
 # or partition. nftables drops packets inside the machines; partitions are made here.
 #
+# The arguments are the matrix and the chosen addresses of each machine, if any, both in JSON. Chosen addresses may
+# be public ones: the only route of a machine leads to this process, which drops packets for any other address.
+#
 # Each line of the standard input is a command in JSON. When the input ends, this process kills all processes in the
 # namespaces and those that it was told to own, and removes the namespaces.
 
@@ -17,6 +20,7 @@ import os
 import random
 import select
 import signal
+import socket
 import struct
 import subprocess
 import sys
@@ -41,8 +45,11 @@ def open_tun(name):
 
 
 class Bed:
-    def __init__(self, size):
+    def __init__(self, size, chosen):
         self.size = size
+        self.chosen = chosen
+        self.owners = {socket.inet_aton(one): i for i, own in enumerate(chosen, 1) for one in own}
+        self.owners[socket.inet_aton(self.address(0))] = 0
         self.names = []
         self.owned = []
         self.ends = [open_tun(self.device(0))]
@@ -53,7 +60,15 @@ class Bed:
         return "bed%d-%d" % (os.getpid(), i)
 
     def address(self, i):
+        if i and self.chosen:
+            return self.chosen[i - 1][0]
         return PREFIX + str(254 if i == 0 else i)
+
+    def machine_at(self, address):
+        if self.chosen:
+            return self.owners.get(address)
+        # The last byte of an address is the machine.
+        return address[3] % 254 if address[3] % 254 <= self.size else None
 
     def add_machine(self, i):
         name = self.device(i)
@@ -61,9 +76,15 @@ class Bed:
         ip("netns", "add", name)
         self.names.append(name)
         ip("link", "set", name, "netns", name)
-        for words in (("addr", "add", self.address(i) + "/16", "dev", name), ("link", "set", "lo", "up"),
-                      ("link", "set", name, "up")):
-            ip("-n", name, *words)
+        networks = [one + "/32" for one in self.chosen[i - 1]] if self.chosen else [self.address(i) + "/16"]
+        for network in networks:
+            ip("-n", name, "addr", "add", network, "dev", name)
+        for link in ("lo", name):
+            ip("-n", name, "link", "set", link, "up")
+        if self.chosen:
+            ip("-n", name, "route", "add", "default", "dev", name)
+            for network in networks:
+                ip("route", "add", network, "dev", self.device(0))
         # An idle connection keeps its congestion window, as on a tuned server or with BBR.
         keep_window = "echo 0 >/proc/sys/net/ipv4/tcp_slow_start_after_idle"
         subprocess.run(["ip", "netns", "exec", name, "sh", "-c", keep_window], check=True)
@@ -123,11 +144,11 @@ class Wires:
         self.count = 0
 
     def take(self, source, packet):
-        # IPv4 within the bed only; the last byte of an address is the machine.
+        # IPv4 within the bed only.
         if packet[0] >> 4 != 4:
             return
-        target = packet[19] % 254
-        if target > self.bed.size or len(self.queue) >= QUEUE_MAX:
+        target = self.bed.machine_at(packet[16:20])
+        if target is None or len(self.queue) >= QUEUE_MAX:
             return
         if source and target and self.group and self.group[source] != self.group[target]:
             return
@@ -195,7 +216,7 @@ class Wires:
 
 def main():
     rtts_ms = json.loads(sys.argv[1])
-    bed = Bed(len(rtts_ms))
+    bed = Bed(len(rtts_ms), json.loads(sys.argv[2]))
     try:
         for i in range(1, bed.size + 1):
             bed.add_machine(i)

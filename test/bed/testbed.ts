@@ -70,10 +70,14 @@ export function testbedMissing(): false | string {
   return !isNetworkPrivate() && 'needs a network namespace without a route out, which `npm test` makes'
 }
 
-export async function openTestbed(rtts: Rtts): Promise<Testbed> {
+/**
+ * Opens a bed with a machine for each row of the matrix. `chosen` replaces the addresses of each machine, for example
+ * by public ones; the first is its `address`. `renumber` and `setLink` do not work with those.
+ */
+export async function openTestbed(rtts: Rtts, chosen: readonly (readonly string[])[] = []): Promise<Testbed> {
   const missing = testbedMissing()
   if (missing) throw new Error(`There can be no test bed: ${missing}.`)
-  const words = [join(import.meta.dirname, 'relay.py'), JSON.stringify(rtts)]
+  const words = [join(import.meta.dirname, 'relay.py'), JSON.stringify(rtts), JSON.stringify(chosen)]
   // The relay has its own process group: a Ctrl-C or kill of this one must not end it before it has cleaned up.
   const relay = spawn('python3', words, { stdio: ['pipe', 'pipe', 'inherit'], detached: true })
   const ended = once(relay, 'exit')
