@@ -1,7 +1,8 @@
-// `npm run load -- pages|edge|rest|steady|publish|dashboard|dns|http|household`: measures our servers beside others.
+// `npm run load -- world|pages|edge|rest|steady|publish|dashboard|dns|http|household`: measures INXT beside others.
 //
-// Each kind has a file of its own, which describes its flags. `pages`, `edge`, `rest` and `steady` measure an edge,
-// `dns` and `http` the servers of `inxt serve`, and `household` the local resolver.
+// Each kind has a file of its own, which describes its flags. `world` measures networks across continents,
+// `pages`, `edge`, `rest` and `steady` an edge, `dns` and `http` the servers of `inxt serve`, and `household` the
+// local resolver.
 
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
@@ -10,6 +11,8 @@ const kind = process.argv[2] ?? ''
 const file = join(import.meta.dirname, `${kind}-load.ts`)
 if (/^[a-z]+$/.test(kind) && existsSync(file)) await import(file)
 else {
-  console.error('usage: npm run load -- pages|edge|rest|steady|publish|dashboard|dns|http|household [--json]')
+  console.error(
+    'usage: npm run load -- world|pages|edge|rest|steady|publish|dashboard|dns|http|household [--json]',
+  )
   process.exitCode = 2
 }

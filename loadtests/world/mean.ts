@@ -1,0 +1,5 @@
+// The arithmetic mean.
+
+export function mean(values: readonly number[]): number {
+  return values.reduce((sum, value) => sum + value, 0) / values.length
+}
