@@ -42,7 +42,7 @@ export interface Geography {
 
 export interface World extends Geography {
   readonly bed: Testbed
-  /** Its `setRecords` keeps the earlier records. */
+  /** The root and example.org. Here, `setRecords` keeps the earlier records. */
   readonly outside: OutsideWorld
   readonly folder: string
   /** Ends before the bed. */

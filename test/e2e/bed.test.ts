@@ -113,3 +113,22 @@ describe('the test bed', { skip: testbedMissing() }, () => {
     assert.doesNotMatch((await ran('ip', ['netns'])).stdout, new RegExp(testMachines.inside(1).at(-1)!))
   })
 })
+
+describe('a test bed with chosen addresses', { skip: testbedMissing() }, () => {
+  test('a machine is reached at each of its addresses, with the delay of the matrix', async () => {
+    await using stack = new AsyncDisposableStack()
+    const chosen = [['192.0.2.10', '198.51.100.10'], ['203.0.113.10']]
+    const twoRtts = testbedRtts(2).rtts
+    const bed = stack.adopt(await openTestbed(twoRtts, chosen), opened => opened.close())
+    assert.equal(bed.address(1), '192.0.2.10')
+    for (const address of chosen[0]!) {
+      const server = spawn('env', [...bed.inside(1), process.execPath, echo, 'serve', address])
+      await once(server.stdout, 'data')
+      const udpMs = await until(`${address} answers`, 120_000, async () => {
+        const { stdout } = await ran('env', [...bed.inside(2), process.execPath, echo, 'ask', address, '4'])
+        return (JSON.parse(stdout) as PingResult).udpMs ?? undefined
+      })
+      assert.ok(udpMs >= twoRtts[0]![1]! - 0.1, `${udpMs} ms`)
+    }
+  })
+})
