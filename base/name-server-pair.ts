@@ -12,6 +12,16 @@ import { isListed, type ListableEdge } from './edge-list.ts'
 export const pairLabels: readonly string[] = ['a', 'b']
 export const tokenPattern = /^[0-9a-f]{32}$/
 
+/**
+ * TTL of the first name. With its addresses cached, a resolver reaches a domain in one round trip. The second name
+ * keeps a short TTL, so that the resolver still finds the live edges if all the cached ones are gone.
+ */
+export const firstNameTtlHours = 3
+
+export const keepAddressHint =
+  `Keep the server's IP addresses for at least ${firstNameTtlHours} hours: ` +
+  'resolvers may still send queries there.'
+
 /** The addresses of both names fit into a response of 512 octets. */
 const sharedCountMax = 8
 /** Four remain available without any two edges. */

@@ -164,6 +164,24 @@ test('the pair leads to the live edges, and below a token to those that its doma
   assert.deepEqual(pair(types.A, token), ['unavailable', 'unavailable'])
 })
 
+test('resolvers keep the first name of the pair for hours, and the second one for a minute', () => {
+  for (const length of [1, 2, 9]) {
+    const servers = Array.from({ length }, (_, i) => ({
+      name: `e${i}`,
+      address: { ipv4: `192.0.2.${i}`, ipv6: `2001:db8::${i}` },
+    }))
+    const zone = zoneOf({ servers })
+    for (const above of [[], ['a'.repeat(32)]])
+      for (const type of [types.A, types.AAAA]) {
+        const sets = ['a', 'b'].map(label => zone.node(below(...above, label, 'ns'), apex)?.rrset(type))
+        assert.deepEqual(
+          sets.map(set => set !== undefined && 'data' in set && set.ttlS),
+          [3 * 3600, 60],
+        )
+      }
+  }
+})
+
 test('the NS set leaves out edges at other ports than 53, unless there are no others', () => {
   const hostsOf = (...ports: number[]) => {
     const servers = ports.map((dnsPort, i) => ({

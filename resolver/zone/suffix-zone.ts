@@ -15,7 +15,7 @@
 
 import { parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { memoize } from '../../base/memoize.ts'
-import { pairLabels, ServerRing, tokenPattern } from '../../base/name-server-pair.ts'
+import { firstNameTtlHours, pairLabels, ServerRing, tokenPattern } from '../../base/name-server-pair.ts'
 import { classes, types } from '../wire/codes.ts'
 import { childOf, foldCase, labelsOf, type Name, parseName, rootName } from '../wire/name.ts'
 import type { RecordData } from '../wire/rdata.ts'
@@ -30,7 +30,7 @@ export interface Ttls {
   readonly addressS: number
   /** Content of a name, which can change with every block. */
   readonly contentS: number
-  /** For name servers and their addresses. There are 13, so a dead one only costs a retry. */
+  /** For name servers and their addresses, except `a.ns`. There are 13, so a dead one only costs a retry. */
   readonly serversS: number
   /** Negative answers expire soon, because a name can be registered in the next block. */
   readonly negativeS: number
@@ -79,7 +79,8 @@ export function createSuffixZone(options: {
       .pair(token, admitted)
       [side]!.map(({ edge }) => edge)
     if (addresses.length === 0) return unavailableNode
-    return { empty: false, rrset: type => dataSet(type, ttls.serversS, addressData(addresses, type)) }
+    const ttlS = side === 0 ? firstNameTtlHours * 3600 : ttls.serversS
+    return { empty: false, rrset: type => dataSet(type, ttlS, addressData(addresses, type)) }
   }
   const apex = foldCase(parseName(options.suffix))
   hostOf('x'.repeat(63), apex) // throws if the longest generated name does not fit

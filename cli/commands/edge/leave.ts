@@ -11,6 +11,7 @@ import { toHex } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { writeWhole } from '../../../base/io/file.ts'
+import { keepAddressHint } from '../../../base/name-server-pair.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
 import { isDelegable, isLastNameServer, readParent } from '../../../client/checks/delegation.ts'
 import { delegationOf } from '../../../client/delegation/plan-delegation.ts'
@@ -167,6 +168,7 @@ function print(before: EdgeState, after: EdgeState, owner: string, data: string,
     line(
       '  Stop its process when the TTL of its addresses has expired, and the parent zone lists another working edge.',
     )
+    line(`  ${keepAddressHint}`)
     line('  Keep its data folder: that command needs it to collect the last earnings.')
   }
   if (transaction !== undefined) line(`  transaction ${transaction}`)

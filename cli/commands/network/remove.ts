@@ -2,6 +2,7 @@
 
 import { withoutFault } from '../../../base/fault.ts'
 import { poll } from '../../../base/io/poll.ts'
+import { keepAddressHint } from '../../../base/name-server-pair.ts'
 import { hostOf } from '../../../client/checks/delegation.ts'
 import { openToRead } from '../../../client/network/open-to-read.ts'
 import { findMember, type ListedMember, listMembers } from '../../../client/team/members.ts'
@@ -165,6 +166,7 @@ async function reportRemoval(
       `\n  Remove any NS, A and AAAA records that point to ${host} (${gone.address}) from the parent zone.`,
     )
   }
+  if (records !== undefined) terminal.line(`\n  ${keepAddressHint}`)
   if (invitations.length > 0)
     terminal.line(`\n  Open invitations: ${invitations.join(', ')}. Revoke those that ${gone.name} may know.`)
   terminal.line()
