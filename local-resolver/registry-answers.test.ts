@@ -34,6 +34,7 @@ const headers: HeaderSource = {
 const here = '127.0.0.1'
 
 function setUp({
+  secondRttMs = 20,
   endpoint = true,
   lies = false,
   clockErrorMs = 0,
@@ -83,8 +84,8 @@ function setUp({
     onLie: edge => state.reported.push(edge),
   })
   const edges = [
-    { ipv4: '203.0.113.2', httpsPort: 443 },
-    { ipv4: '203.0.113.1', ipv6: '2001:db8::1', httpsPort: 443 },
+    { ipv4: '203.0.113.2', httpsPort: 443, rttMs: 10 },
+    { ipv4: '203.0.113.1', ipv6: '2001:db8::1', httpsPort: 443, rttMs: secondRttMs },
   ]
   const loaded = new Set<string | undefined>()
   const answers = createRegistryAnswers({
@@ -117,6 +118,16 @@ test('an edge that the name servers omit is named for no kind of host', async ()
     const { ask } = setUp({ suffix: 'cdn.example.org', unfit: '203.0.113.2' })
     assert.equal(await ask(`${prefix}cdn.example.org A`), 'NOERROR 203.0.113.1', prefix)
   }
+})
+
+test('a second edge is named only if it is about as near, or the nearest that qualifies', async () => {
+  assert.equal(await setUp({ secondRttMs: 35 }).ask('mysite.inxt A'), 'NOERROR 203.0.113.2 203.0.113.1')
+  const { ask } = setUp({ secondRttMs: 36 })
+  assert.equal(await ask('mysite.inxt A'), 'NOERROR 203.0.113.2')
+  assert.equal(await ask('mysite.inxt AAAA'), 'NOERROR 2001:db8::1')
+  assert.match(await ask('mysite.inxt HTTPS'), /ipv4hint=203\.0\.113\.2 ipv6hint=2001:db8::1$/)
+  const withoutNearest = setUp({ secondRttMs: 200, unfit: '203.0.113.2' })
+  assert.equal(await withoutNearest.ask('mysite.inxt A'), 'NOERROR 203.0.113.1')
 })
 
 test('the gateway is named for the host of a site, and only to clients that reach it', async () => {

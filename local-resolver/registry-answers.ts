@@ -28,7 +28,7 @@ import { localResolution } from './recursive/responder.ts'
 import type { RegistryNames } from './registry-names.ts'
 import type { SiteServices } from './site-services.ts'
 
-type NearEdge = EdgeAddress & Pick<ListableEdge, 'peerKey'>
+type NearEdge = EdgeAddress & Pick<ListableEdge, 'peerKey'> & { readonly rttMs?: number | undefined }
 
 export interface RegistryAnswersOptions {
   readonly suffix: string
@@ -59,6 +59,8 @@ export interface RegistryAnswers {
 export const startPage = ''
 /** Same as in the answers of edges. */
 const addressesMax = 4
+/** Browsers choose among addresses at random, so a spare that is farther than this would slow many visits down. */
+const spareWithinMs = 25
 const ttlS = 5
 const noZones: readonly Zone[] = []
 
@@ -76,6 +78,7 @@ export function createRegistryAnswers(options: RegistryAnswersOptions): Registry
       all(site)
         .filter(edge => admitted === undefined || isAdmitted(admitted, edge))
         .filter(({ ipv4, ipv6 }) => (hasIpv6 ? ipv6 : ipv4) !== undefined)
+        .filter(({ rttMs = 0 }, _, [nearest]) => rttMs <= (nearest!.rttMs ?? 0) + spareWithinMs)
         .slice(0, countMax),
     servers: options.servers,
   })

@@ -225,9 +225,11 @@ export async function openNetworkNames(
       })),
     ),
     near: site =>
-      siteEdges
-        .of(site ?? startPage)
-        .map(({ address, httpsPort, peerKey }) => ({ ...addressed(address, httpsPort), peerKey })),
+      siteEdges.of(site ?? startPage).map(({ address, httpsPort, peerKey }) => ({
+        ...addressed(address, httpsPort),
+        peerKey,
+        rttMs: times.all().find(({ edge }) => edge.address === address)?.rttMs,
+      })),
   })
   return {
     answer,

@@ -130,9 +130,9 @@ describe('edges', () => {
       assert.deepEqual(texts(types.A), ['192.0.2.1'])
       assert.deepEqual(texts(types.AAAA), ['fd00::2'])
     }
-    // A client that sees the record may use either edge.
+    // The hints are those of A and AAAA: over IPv4, the second edge would be a detour.
     const [https] = texts(types.HTTPS)
-    assert.match(https!, /ipv4hint=192\.0\.2\.1,192\.0\.2\.2 ipv6hint=fd00::2$/)
+    assert.match(https!, /ipv4hint=192\.0\.2\.1 ipv6hint=fd00::2$/)
     edges[1] = { ...edges[1]!, httpsPort: 8443 }
     assert.deepEqual(texts(types.HTTPS), [])
     edges.pop()

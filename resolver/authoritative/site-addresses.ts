@@ -71,7 +71,8 @@ export class SiteAddresses {
   #decide(site: Site, type: number, client: ClientPrefix): ZoneResult {
     let edges = this.#near(site, client, type === types.AAAA)
     // After an HTTPS record, a browser uses TLS with every edge that A and AAAA name.
-    if (type === types.HTTPS && edges.some(lacksIpv6)) edges = [...edges, ...this.#near(site, client, true)]
+    if (type === types.HTTPS && edges.some(lacksIpv6))
+      edges = [...edges, ...this.#near(site, client, true).map(withoutIpv4)]
     // There may be edges but none with IPv6.
     if (edges.length === 0 && (type !== types.AAAA || this.#near(site, client, false).length === 0))
       return unavailable
@@ -94,6 +95,14 @@ export class SiteAddresses {
       hosts?.near(client, countMax, hasIpv6) ?? edges.near(site, client, countMax, hasIpv6, admitted)
     return near.length > countMax ? near.slice(0, countMax) : near
   }
+}
+
+const ipv6Only = new WeakMap<EdgeAddress, EdgeAddress>()
+
+/** Keeps the IPv4 address of a distant edge out of the hints. Returns the same object each time, for the cache. */
+function withoutIpv4(edge: EdgeAddress): EdgeAddress {
+  if (!ipv6Only.has(edge)) ipv6Only.set(edge, { ...edge, ipv4: undefined })
+  return ipv6Only.get(edge)!
 }
 
 function lacksIpv6({ ipv6 }: EdgeAddress): boolean {

@@ -50,14 +50,14 @@ function child(isSigned: boolean, name: string) {
 
 const names = {
   site: (label: string) =>
-    ['site', 'own', 'unsigned'].includes(label) ? { contentCid: 'bafy', sequence: 1 } : undefined,
+    ['site', 'lone', 'own', 'unsigned'].includes(label) ? { contentCid: 'bafy', sequence: 1 } : undefined,
   serial: () => 7,
 }
 const edges = ['192.0.2.3', '192.0.2.1', '192.0.2.2'].map(ipv4 => ({ ipv4, httpsPort: 8443 }))
 let turn = 0
 const places = {
-  near: (_site: string, _client: unknown, _countMax: number, hasIpv6: boolean) =>
-    hasIpv6 ? [] : [...edges.slice(turn++ % 3), ...edges].slice(0, 3),
+  near: (site: string, _client: unknown, _countMax: number, hasIpv6: boolean) =>
+    hasIpv6 ? [] : [...edges.slice(turn++ % 3), ...edges].slice(0, site === 'lone' ? 1 : 3),
   servers: () => [{ name: 'e-1', address: edges[0]! }],
 }
 const signer = createOnlineSigner({ ...defaultOnlineOptions, keys: [keys.inxt] })
@@ -152,6 +152,15 @@ describe('an online-signed suffix', () => {
       assert.deepEqual(verdicts(message), [`${SOA} valid`, `${NSEC} valid`], name)
       assert.deepEqual(typesProved(message), proved, name)
     }
+  })
+
+  test('signs the only near edge alone', () => {
+    const named = edges.map(() => {
+      const message = query('lone.inxt', A)
+      assert.deepEqual(verdicts(message), [`${A} valid`])
+      return rrsetsOf(message.answers)[0]!.data.map(data => dataOctets(data).join('.'))
+    })
+    assert.deepEqual(named.sort(), [['192.0.2.1'], ['192.0.2.2'], ['192.0.2.3']])
   })
 
   for (const [what, name, type, sets] of rows) {

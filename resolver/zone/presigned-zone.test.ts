@@ -75,6 +75,12 @@ describe('an edge chooses among the sets that the owner signed', () => {
   const rows: [what: string, near: string[], name: string, chosen: string[]][] = [
     ['the nearest two that were signed together', ['192.0.2.3', '192.0.2.4'], 'Example.com', ['3', '4']],
     ['the nearest, when they were not', ['192.0.2.4', '192.0.2.1'], 'example.com', ['4']],
+    ...['1', '2', '3', '4'].map((last): (typeof rows)[number] => [
+      `edge ${last} alone, if no other is near`,
+      [`192.0.2.${last}`],
+      'example.com',
+      [last],
+    ]),
     ['strangers are left out', ['10.0.0.1', '192.0.2.2'], 'example.com', ['2']],
     ['an edge in the signed set, if no near one is', ['10.0.0.1'], 'example.com', ['1']],
     ['behind an alias', ['192.0.2.2'], 'www.example.com', ['2']],
