@@ -173,6 +173,7 @@ export class DomainZones implements Service {
       exchange: zones.exchange,
       incomplete: () => zones.#incomplete(),
     })
+    domains.readSyncFrom(() => zones.syncStatus().isRunning)
     return zones
   }
 

@@ -70,6 +70,9 @@ test('a DS record is called wrong only when the edge has the zone', () => {
     return served.securityOf({ domain, confirmed, result: undefined, resultKind: undefined, checkedAt: 0 })
   }
   assert.deepEqual([noSite, 'shop'].map(securityFor), ['unclear', 'bogus'])
+  served.readSyncFrom(() => true)
+  assert.deepEqual([noSite, 'shop'].map(securityFor), ['unclear', 'unclear'])
+  served.readSyncFrom(() => false)
   served.zones([createUnavailableZone(parseName(domain))])
   assert.deepEqual([noSite, 'shop'].map(securityFor), ['unclear', 'unclear'])
 })

@@ -62,6 +62,7 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
   const sites = new Map<string, { given: ReadonlyMap<Name, string>; byHost: ReadonlyMap<string, string> }>()
   /** By domain, the hosts whose implied records the owner has removed. */
   const unimplied = new Map<string, readonly string[]>()
+  let isSyncing = (): boolean => false
   let own: readonly Zone[] = []
   let ownByApex: ReadonlyMap<Name, Zone> = new Map()
   let all: readonly Zone[] | undefined
@@ -115,7 +116,7 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
   /** The keys of a zone that has not arrived are unknown, so its DS record may well be right. */
   const securityWith = (keys: typeof keysOf, domain: string, ds: Delegation['ds']): Security => {
     const apex = parseName(domain)
-    const zone = ownByApex.get(apex) ?? served.get(domain)?.zone
+    const zone = ownByApex.get(apex) ?? (isSyncing() ? undefined : served.get(domain)?.zone)
     const security = securityOf(apex, ds, keys(apex))
     return security === 'bogus' && (zone === undefined || zone.isUnavailable) ? 'unclear' : security
   }
@@ -211,6 +212,10 @@ export function createServedDomains({ registry, names, ttls }: ServedDomainsOpti
     zoneOf(domain: string, ownZones: readonly Zone[]): Zone | undefined {
       zones(ownZones)
       return ownByApex.get(parseName(domain)) ?? served.get(domain)?.zone
+    },
+    /** Sets the test for whether the zones of owners are still arriving. A generated zone only stands in until then. */
+    readSyncFrom(isRunning: () => boolean): void {
+      isSyncing = isRunning
     },
     /** Calls `action` whenever `labelOf` may have changed. */
     onLabelsChange: (action: () => void) => void labelActions.add(action),
