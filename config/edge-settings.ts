@@ -94,11 +94,11 @@ export const edgeSettings = {
     advice: 'Use the suffix of the contracts. If it is a public domain, sites open in every browser.',
   },
   'edge.shutdownDelayMs': {
-    default: 30_000,
+    default: 95_000,
     unit: 'ms',
     min: 0,
     max: 600_000,
     description: 'How long an edge keeps serving after it has left DNS. The last serving edge stops at once.',
-    advice: 'Use at least dns.addressTtlS, because resolvers send clients here for that long.',
+    advice: 'Use dns.addressTtlS plus 65 s, because Chromium keeps an answer for another minute.',
   },
 } as const satisfies Record<string, SettingDefinition>

@@ -98,7 +98,7 @@ export async function startEdge({ dashboard, checkSuffix, test, ...given }: Star
         const signal = AbortSignal.any([AbortSignal.timeout(handoverMsMax), ...(hurry ? [hurry] : [])])
         await control.handOver(signal)
         await leaveDns(leaving, settings['edge.shutdownDelayMs'], hurry)
-        // With other edges, a refused connection sends visitors there at once.
+        // With other edges, visitors have moved there, and a refusal sends a resolver there at once.
         if (!leaving.hasOthers()) holdSockets(settings, log)
         await stack.disposeAsync()
         // Some files are first written when they are closed.

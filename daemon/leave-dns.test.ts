@@ -1,5 +1,11 @@
+// Test inputs: deploy
+
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { test } from 'node:test'
+import { settingsFrom } from '../config/merge-settings.ts'
+import { backgroundMs } from '../services/functions/process-supervisor.ts'
+import { handoverMsMax } from './edge.ts'
 import { leaveDns } from './leave-dns.ts'
 
 const hourMs = 3_600_000
@@ -24,4 +30,21 @@ test('an edge leaves, and waits only while another one serves', { timeout: 10_00
   hasOthers = false
   changed()
   assert.equal(await left, 'ended')
+})
+
+test('by default, an edge outlasts its answers in Chromium, and no service manager kills it earlier', () => {
+  const settings = settingsFrom([])
+  const delayMs = settings['edge.shutdownDelayMs']
+  const chromiumMs = 60_000
+  assert.ok(delayMs > 1000 * settings['dns.addressTtlS'] + chromiumMs)
+  const stopMs = handoverMsMax + delayMs + settings['http.drainMs'] + backgroundMs
+  for (const [file, pattern, unitMs] of [
+    ['systemd/inxt-edge.service', /^TimeoutStopSec=(\d+)$/m, 1000],
+    ['kubernetes/edge.yaml', /terminationGracePeriodSeconds: (\d+)$/m, 1000],
+    ['container/compose.yaml', /stop_grace_period: (\d+)m$/m, 60_000],
+    ['ansible/roles/edge/templates/inxt-edge.sh', /--retry TERM\/(\d+)/, 1000],
+  ] as const) {
+    const text = readFileSync(new URL(`../deploy/${file}`, import.meta.url), 'utf8')
+    assert.ok(Number(pattern.exec(text)?.[1]) * unitMs > stopMs, file)
+  }
 })

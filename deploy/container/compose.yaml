@@ -74,7 +74,7 @@ services:
       start_period: 90s
     restart: unless-stopped
     # A minute to hand data over, edge.shutdownDelayMs, http.drainMs and 30 s for the work of functions, with a margin.
-    stop_grace_period: 3m
+    stop_grace_period: 4m
     logging:
       driver: json-file
       options: { max-size: 20m, max-file: "5" }

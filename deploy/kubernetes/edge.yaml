@@ -25,7 +25,7 @@ spec:
                 matchLabels: { app: inxt-edge }
               topologyKey: kubernetes.io/hostname
       # A minute to hand data over, edge.shutdownDelayMs, http.drainMs and 30 s for functions, with a margin.
-      terminationGracePeriodSeconds: 180
+      terminationGracePeriodSeconds: 240
       # The first process of the pod then reaps those of stopped sandboxes.
       shareProcessNamespace: true
       automountServiceAccountToken: false

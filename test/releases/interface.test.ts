@@ -13,6 +13,8 @@ import { commandFor } from './parse-command.ts'
 import { readRecorded, readRows, releasesWith } from './recordings.ts'
 
 const backupFolder = 'edge upgrade --backup-folder<>="/var/backups/inxt"'
+/** An answer may have only one address, so a shorter delay would fail visits during a restart. */
+const shutdownDelay = 'edge.shutdownDelayMs=95000'
 
 /** Differences that break no script, each with its reason. */
 const accepted: Readonly<Record<string, readonly string[]>> = {
@@ -23,10 +25,16 @@ const accepted: Readonly<Record<string, readonly string[]>> = {
   '0.6.0 commands': [backupFolder],
   '0.7.0 commands': [backupFolder],
   // Higher limits, and no guessed lifetimes, which disclosed personal responses.
-  '0.4.0 settings': ['http.headBytesMax=81920', 'cache.heuristicPercent=0', 'functions.processesMax=64'],
-  '0.5.0 settings': ['http.headBytesMax=81920', 'cache.heuristicPercent=0'],
-  '0.6.0 settings': ['cache.heuristicPercent=0'],
-  '0.7.0 settings': ['cache.heuristicPercent=0'],
+  '0.4.0 settings': [
+    shutdownDelay,
+    'http.headBytesMax=81920',
+    'cache.heuristicPercent=0',
+    'functions.processesMax=64',
+  ],
+  '0.5.0 settings': [shutdownDelay, 'http.headBytesMax=81920', 'cache.heuristicPercent=0'],
+  '0.6.0 settings': [shutdownDelay, 'cache.heuristicPercent=0'],
+  '0.7.0 settings': [shutdownDelay, 'cache.heuristicPercent=0'],
+  '0.8.0 settings': [shutdownDelay],
 }
 
 /** The arguments of commands that accept only certain words. */

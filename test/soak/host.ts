@@ -167,7 +167,7 @@ export class Host {
     await this.run('rm /run/edge.pid')
     signal(pid, how)
     // This is TimeoutStopSec of the unit.
-    await until(`the edge of ${this} ends on ${how}`, 150_000, async () => !isRunning(pid) || undefined)
+    await until(`the edge of ${this} ends on ${how}`, 240_000, async () => !isRunning(pid) || undefined)
   }
 
   /** The setting `http.workers`, or 0 for its default. */

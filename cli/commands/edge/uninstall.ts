@@ -56,7 +56,7 @@ interface OwnEdge {
 }
 
 /** An edge hands data over and drains its connections, for as long as its unit allows. */
-const stopMs = 180_000
+const stopMs = 240_000
 const valuables = ['operator.json', 'chain', 'blocks', 'values.sqlite', 'stores.sqlite', 'hosting']
 
 export async function edgeUninstall(options: UninstallOptions): Promise<void> {

@@ -3,8 +3,8 @@
 set -e
 pid={{ inxt_data | quote }}/edge.pid
 stop() {
-  # SIGTERM, then enough time to leave DNS and to finish running responses.
-  start-stop-daemon --stop --oknodo --remove-pidfile --pidfile "$pid" --retry TERM/90/KILL/5
+  # SIGTERM, then enough time to hand data over, to leave DNS and to finish running responses.
+  start-stop-daemon --stop --oknodo --remove-pidfile --pidfile "$pid" --retry TERM/240/KILL/5
 }
 start() {
   start-stop-daemon --start --background --make-pidfile --pidfile "$pid" --output {{ inxt_data | quote }}/edge.log \
