@@ -1,6 +1,6 @@
 // The IPv4 networks of the country database that is installed with INXT.
 
-import { countryIn, readCountryFile } from '../../services/usage/io/country-file.ts'
+import { countryIn, readCountryFile } from '../../services/io/country-file.ts'
 
 export interface CountryNetwork {
   /** First address, as a number. */
