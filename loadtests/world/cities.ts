@@ -1,7 +1,7 @@
 // The cities of the benchmark, and the round trips between them.
 
 import { readFileSync } from 'node:fs'
-import { lightMs, type Place } from '../../base/geography/globe.ts'
+import { distanceKm, type Place } from '../../base/geography/globe.ts'
 import { matrixPath } from '../../sim/io/measured-matrices.ts'
 
 /** Country, latitude and longitude. The names are those of the measured matrix. */
@@ -43,8 +43,8 @@ export interface RoundTrips {
 }
 
 const withinCityMs = 1
-/** Cables are about twice as long as the great circle. */
-const detour = 2
+/** Light in fibre covers 100 km and back in 1 ms, and cables are about twice as long as the great circle. */
+const kmPerMs = 50
 
 export function readRoundTrips(): RoundTrips {
   const file = matrixPath('wonder242_min.csv')
@@ -53,7 +53,7 @@ export function readRoundTrips(): RoundTrips {
       source:
         'Round trips are estimated from the distance on the globe, so no cable takes a detour. ' +
         'Set INXT_MATRICES for measured ones.',
-      between: (a, b) => withinCityMs + detour * lightMs(placeOf(a), placeOf(b)),
+      between: (a, b) => withinCityMs + distanceKm(placeOf(a), placeOf(b)) / kmPerMs,
     }
   const labels: { city: string }[] = JSON.parse(
     readFileSync(matrixPath('wonder242_min.labels.json')!, 'utf8'),
