@@ -140,7 +140,7 @@ const edgeLocation = v.object({
   isStated: about(v.boolean(), 'The place comes from `edge.location` or `edge.country`.'),
   isContradicted: about(
     v.boolean(),
-    'The round trips to other edges do not fit the place, so it is not used.',
+    'The round trips to edges or visitors do not fit the place, so it is not used.',
   ),
   sharedCountry: about(
     v.optional(v.pipe(v.string(), v.regex(/^[A-Z]{2}$/))),

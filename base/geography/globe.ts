@@ -12,7 +12,7 @@ const radians = Math.PI / 180
 /** Light covers 200 km of fibre in a millisecond, and a round trip covers the distance twice. */
 export const kmPerMs = 100
 /** Cables do not run straight, and routers add delays. */
-const usualDetour = 1.6
+export const usualDetour = 1.6
 
 /** Returns the great-circle distance of the centres, by the haversine formula. */
 export function distanceKm(a: Place, b: Place): number {

@@ -20,7 +20,7 @@ export function checkLocations(statuses: readonly Pick<EdgeStatus, 'address' | '
     else if (isContradicted) {
       const source = isStated ? 'its settings put it' : 'the country database puts it'
       const where = `${place.latitude.toFixed(0)},${place.longitude.toFixed(0)}`
-      const what = `the round trips of ${address} to other edges do not fit ${where}, where ${source}`
+      const what = `the round trips of ${address} do not fit ${where}, where ${source}`
       found.push(warning('location', what, locationHint(address)))
     }
     if (lacksIpv6) {

@@ -5,6 +5,7 @@ import { contradictedPlaces } from './contradicted-places.ts'
 
 const rttsMs = {
   'fra nyc': 85,
+  'lax nyc': 85,
   'fra sin': 160,
   'nyc sin': 235,
   'fra jnb': 180,
@@ -26,6 +27,7 @@ const rows: [what: string, countries: Record<string, string>, contradicted: stri
   ['true places with long detours', { fra: 'DE', jnb: 'ZA', sao: 'BR', sin: 'SG' }, []],
   ['too slow for one country', { fra: 'DE', nyc: 'US', sin: 'US' }, ['sin']],
   ['too slow for neighbours', { fra: 'DE', nyc: 'US', sin: 'NL' }, ['sin']],
+  ['the coasts of one country', { nyc: 'US', lax: 'US' }, []],
   ['faster than light', { fra: 'DE', nyc: 'US', ams: 'US' }, ['ams']],
   ['two edges cannot tell which is wrong', { fra: 'DE', sin: 'DE' }, ['fra', 'sin']],
   ['unless one is stated', { fra: 'DE!', sin: 'DE' }, ['sin']],

@@ -4,7 +4,14 @@
 // A round trip contradicts two places if it is faster than light, or slower than the worst detours. That does not say
 // which of the two is wrong, so the edge that fits the others worst is removed, until the rest agrees.
 
-import { distanceKm, kmPerMs, type Place, shortestMs, usualMs } from '../../base/geography/globe.ts'
+import {
+  distanceKm,
+  kmPerMs,
+  type Place,
+  shortestMs,
+  usualDetour,
+  usualMs,
+} from '../../base/geography/globe.ts'
 
 export interface ClaimedPlace {
   readonly place: Place
@@ -26,7 +33,7 @@ interface Fit {
 
 /** Packets from Johannesburg to São Paulo go through London, which takes 4.5 times as long as light. */
 const detourMax = 4.5
-const delayMsMax = 50
+const delayMsMax = 20
 /** Single routes can be slower still, so slow ones count only if they are this share of an edge's routes. */
 const slowShareMin = 0.25
 /** Keeps the ratios of short round trips small. */
@@ -54,7 +61,8 @@ export function contradictedPlaces<Peer>(
 }
 
 function fitOf(a: Place, b: Place, rttMs: number): Fit {
-  const longestMs = delayMsMax + (detourMax * distanceKm(a, b) + a.radiusKm + b.radiusKm) / kmPerMs
+  const longestMs =
+    delayMsMax + (detourMax * distanceKm(a, b) + usualDetour * (a.radiusKm + b.radiusKm)) / kmPerMs
   return {
     isTooFast: rttMs < shortestMs(a, b),
     isTooSlow: rttMs > longestMs,

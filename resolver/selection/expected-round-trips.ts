@@ -1,13 +1,15 @@
 // The round trip that the clients of an area can expect to each edge: measured if possible, and otherwise estimated
 // from the distance on the globe and the round trips between edges (docs/internals/clients.md).
 
-import { kmPerMs, type Place, shortestMs, usualMs } from '../../base/geography/globe.ts'
-import { type Area, placeOfArea } from './areas.ts'
+import { type Place, shortestMs, usualMs } from '../../base/geography/globe.ts'
+import type { Area } from './areas.ts'
 import type { Measurement } from './handshake-times.ts'
 
 export interface SurveyedEdge {
   /** Undefined if the place is unknown or contradicted. */
   readonly place: Place | undefined
+  /** The place, or else a circle around the nearest visitors. Without it, no measurement of the edge counts. */
+  readonly reach: Place | undefined
   /** Undefined if the edge shares no measurements. */
   readonly areas: ReadonlyMap<Area, Measurement> | undefined
 }
@@ -49,7 +51,11 @@ export function expectRoundTrips<Peer>(
   betweenMs: BetweenMs<Peer>,
 ): Map<Peer, Expectation> {
   const estimates = estimateFromGlobe(here, edges, betweenMs)
-  const claims = possibleClaims(area, here, edges)
+  const claims = new Map<Peer, Measurement>()
+  for (const [peer, { areas, reach }] of edges) {
+    const claim = areas?.get(area)
+    if (claim && reach && claim.rttMs >= shortestMs(here, reach)) claims.set(peer, claim)
+  }
   const measured = decidingClaims(claims, estimates)
   const anchors = lowest(measured)
   const expect = (peer: Peer, { place, areas }: SurveyedEdge): Expectation => {
@@ -101,28 +107,6 @@ function estimateFromGlobe<Peer>(
     if (Math.min(...ways) < Infinity) estimates.set(peer, Math.min(...ways))
   }
   return estimates
-}
-
-/** Returns the measurements that light allows. */
-function possibleClaims<Peer>(
-  area: Area,
-  here: Place,
-  edges: ReadonlyMap<Peer, SurveyedEdge>,
-): Map<Peer, Measurement> {
-  const claims = new Map<Peer, Measurement>()
-  for (const [peer, { place, areas }] of edges) {
-    const claim = areas?.get(area)
-    if (areas === undefined || claim === undefined) continue
-    if (claim.rttMs >= shortestMs(here, place ?? placeByClaims(areas) ?? here)) claims.set(peer, claim)
-  }
-  return claims
-}
-
-/** An edge without a place must be within reach of the area that it claims to be nearest to. */
-function placeByClaims(areas: ReadonlyMap<Area, Measurement>): Place | undefined {
-  const [area, { rttMs }] = [...areas].reduce((a, b) => (b[1].rttMs < a[1].rttMs ? b : a))
-  const place = placeOfArea(area)
-  return place && { ...place, radiusKm: place.radiusKm + rttMs * kmPerMs }
 }
 
 /** Unconfirmed measurements decide only as long as the area has no confirmed one. */

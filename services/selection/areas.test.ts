@@ -237,9 +237,16 @@ test('a claim that is faster than light does not count, also from an edge withou
       ['GB', 2, true],
     ],
   })
-  for (const address of [addresses.sin, '192.0.2.1']) {
+  const onlyLie = (own: EdgeReport): EdgeReport => ({ ...own, areas: [['GB', 2, true]] })
+  for (const [address, sin] of [addresses.sin, '192.0.2.1'].flatMap(
+    one =>
+      [
+        [one, lie],
+        [one, onlyLie],
+      ] as const,
+  )) {
     const network = await openNetwork(t, ['fra', 'nyc', 'sin'], {
-      reports: { sin: lie },
+      reports: { sin },
       edges: { sin: { address } },
     })
     await network.visit('GB', { fra: 25 })
@@ -261,6 +268,22 @@ test('a misplaced edge is reported, gets no distant visitors, and finds its own 
   assert.ok(network.answersAt('nyc', 'ID')['sin']! > 0)
   await network.visit('ID', { sin: 25 })
   assert.equal(network.usual('ID'), 'sin')
+})
+
+test('an edge that fits the others in a wrong country is found by its visitors', async t => {
+  const network = await openNetwork(t, ['fra', 'nyc', 'sin'], { edges: { fra: { address: '18.9.20.1' } } })
+  await network.visit('DE', { fra: 15, nyc: 95 }, [1])
+  assert.equal(network.at('fra').location()!.isContradicted, false, 'one visitor may be a proxy')
+  await network.visit('GB', { fra: 25, nyc: 80 }, [1])
+  assert.equal(network.at('fra').location()!.isContradicted, true)
+  assert.deepEqual((['DE', 'GB', 'CA'] as const).map(network.usual), ['fra', 'fra', 'nyc'])
+})
+
+test('proxies with misplaced addresses move neither an edge nor their country', async t => {
+  const network = await openNetwork(t, ['fra', 'nyc', 'sin'])
+  await network.visit('DE', { fra: 15 }, [1])
+  for (const country of ['JP', 'ZA'] as const) await network.visit(country, { fra: 2 })
+  assert.deepEqual([network.at('fra').location()!.isContradicted, network.usual('JP')], [false, 'sin'])
 })
 
 test('a stated place replaces that of the address, unless the round trips contradict it', async t => {

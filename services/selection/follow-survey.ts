@@ -1,11 +1,10 @@
 // Measures the visitors of this edge, shares the results, and keeps the survey of all edges up to date.
 
-import { type Place, shortestMs } from '../../base/geography/globe.ts'
+import type { Place } from '../../base/geography/globe.ts'
 import { type Clock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
 import { memoizePair } from '../../base/memoize.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
-import { placeOfArea } from '../../resolver/selection/areas.ts'
 import { publicNetwork } from '../../resolver/selection/client-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
 import type { LiveEdge } from '../live-edges.ts'
@@ -99,11 +98,7 @@ export async function followSurvey(
     rttMeasured(address, rttMs) {
       const client = publicNetwork(address)?.octets
       const area = client && locate(client)?.area
-      const there = area && placeOfArea(area)
-      if (!client || !area || !there || !(rttMs > 0 && rttMs < rttMsMax)) return
-      // The address of a proxy or VPN is often listed in a country where its server is not.
-      const here = place()
-      if (here === undefined || rttMs >= shortestMs(here, there)) times.add(area, client, rttMs)
+      if (client && area && rttMs > 0 && rttMs < rttMsMax) times.add(area, client, rttMs)
     },
     roundTripTo: country => times.countryMs(country),
   }

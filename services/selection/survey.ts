@@ -7,6 +7,7 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import { isPublic } from '../../resolver/selection/client-network.ts'
 import { type ClaimedPlace, contradictedPlaces } from '../../resolver/selection/contradicted-places.ts'
 import type { SurveyedEdge } from '../../resolver/selection/expected-round-trips.ts'
+import { reachOf, visitorsContradict } from '../../resolver/selection/place-by-visitors.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import type { EdgeReport } from './edge-report.ts'
 import type { Located } from './io/area-database.ts'
@@ -31,25 +32,37 @@ export function surveyOf(
   locate: Locate,
 ): Survey {
   if (edges.length < 2) return new Map()
-  const claims = new Map<PeerId, ClaimedPlace>()
-  for (const { peer, address } of edges) {
-    const claim = claimOf(address, reportOf(peer), locate)
-    if (claim !== undefined) claims.set(peer, claim)
-  }
-  const measured = new Map(edges.map(({ peer }) => [peer, { peersMs: new Map(reportOf(peer)?.peers) }]))
-  const links = [...measured].flatMap(([a, { peersMs }]) =>
-    [...peersMs.keys()]
-      .filter(b => a < b || !measured.get(b)?.peersMs.has(a))
-      .map(b => ({ ends: [a, b] as const, rttMs: reportedMs(measured, a, b)! })),
+  const reported = new Map(
+    edges.map(({ peer, address }) => {
+      const report = reportOf(peer)
+      const rows = report?.areas?.map(([area, rttMs, isConfirmed]) => [area, { rttMs, isConfirmed }] as const)
+      const claim = claimOf(address, report, locate)
+      return [peer, { claim, areas: rows && new Map(rows), peersMs: new Map(report?.peers) }]
+    }),
   )
-  const contradicted = contradictedPlaces(claims, links)
-  const entries = Array.from(measured, ([peer, { peersMs }]): [PeerId, SurveyEntry] => {
-    const claim = claims.get(peer)
-    const rows = reportOf(peer)?.areas
-    const areas = rows && new Map(rows.map(([area, rttMs, isConfirmed]) => [area, { rttMs, isConfirmed }]))
-    return [peer, { claim, place: contradicted.has(peer) ? undefined : claim?.place, areas, peersMs }]
-  })
-  return new Map(claims.size > 0 || entries.some(([, { areas }]) => areas?.size) ? entries : [])
+  const links = [...reported].flatMap(([a, { peersMs }]) =>
+    [...peersMs.keys()]
+      .filter(b => a < b || !reported.get(b)?.peersMs.has(a))
+      .map(b => ({ ends: [a, b] as const, rttMs: reportedMs(reported, a, b)! })),
+  )
+  const places = new Map<PeerId, ClaimedPlace>()
+  for (const [peer, { claim, areas = new Map() }] of reported)
+    if (claim && (claim.isStated || !visitorsContradict(claim.place, areas))) places.set(peer, claim)
+  for (const peer of contradictedPlaces(places, links)) places.delete(peer)
+  // An edge without a place could claim to be near any area, so what it claims must fit the round trips too.
+  const reaches = new Map(places)
+  for (const [peer, { areas = new Map() }] of reported) {
+    const place = places.has(peer) ? undefined : reachOf(areas)
+    if (place !== undefined) reaches.set(peer, { place, isStated: false })
+  }
+  for (const peer of contradictedPlaces(reaches, links)) if (!places.has(peer)) reaches.delete(peer)
+  if (![...reported].some(([peer, { claim }]) => claim ?? reaches.has(peer))) return new Map()
+  return new Map(
+    Array.from(reported, ([peer, edge]) => [
+      peer,
+      { ...edge, place: places.get(peer)?.place, reach: reaches.get(peer)?.place },
+    ]),
+  )
 }
 
 /** Takes the longer of two reports, so that an edge cannot claim to be near another. */

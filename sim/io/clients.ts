@@ -37,7 +37,8 @@ export function run(args: readonly string[]): void {
   if (values.json) return void printJson(means)
   const rows = methods.map(method => `${method.padEnd(24)}${means[method].toFixed(1).padStart(6)} ms\n`)
   process.stdout.write(
-    `${name}: ${edgeCount} edges, ${size - edgeCount} cities, means of ${count} seeds from ${first}\n\n${rows.join('')}`,
+    `${name}: ${edgeCount} edges, ${size - edgeCount} cities, ` +
+      `means of ${count} seeds from ${first}\n\n${rows.join('')}`,
   )
   const lossOf = (method: (typeof methods)[number]): string =>
     (means[method] - means['nearest edge']).toFixed(1)

@@ -46,13 +46,16 @@ export class AreaDatabase {
 
   #read(network: Uint8Array): Located {
     const bitsMax = networkBitsOf(network)
+    const unknown = { area: noArea, city: undefined, scopeBits: bitsMax }
+    // The library would read the first 32 bits as an IPv4 address.
+    if (network.length === 16 && this.#reader.metadata.ipVersion === 4) return unknown
     try {
       const [record, bits] = this.#reader.getWithPrefixLength(addressText(network))
       const city = cityOf(record)
       return { area: areaOf(countryOfRecord(record) ?? '', city), city, scopeBits: Math.min(bits, bitsMax) }
     } catch {
       // The database is damaged.
-      return { area: noArea, city: undefined, scopeBits: bitsMax }
+      return unknown
     }
   }
 }
