@@ -241,7 +241,10 @@ export function addEdge(program: Command): void {
   example(withJson(edge.command('upgrade')), 'sudo inxt edge upgrade inxt-0.8.1-linux-x64.tar.gz')
     .description('switch the service to a release, save its data, and roll back if it is not healthy')
     .argument('<file>', 'release archive, its unpacked folder, or the npm package')
-    .option('--backup-folder <folder>', 'first write a full backup, with the files of sites, to this folder')
+    .option(
+      '--backup-folder <folder>',
+      'first write a full backup, with the files of sites, to this folder; with --json, by default to /var/backups/inxt',
+    )
     .option('--skip-backup', 'neither save the data nor write a backup', false)
     .option('--skip-trial', 'skip the smoke test of the edge and its sites', false)
     .option('--accept-loss', 'has no effect; accepted for scripts of release 0.7.0', false)

@@ -28,6 +28,7 @@ import type { Renewals } from './follow-renewals.ts'
 import { isWithdrawn, returnHint } from './io/withdrawal-mark.ts'
 import { operatorKey } from './operator-key.ts'
 import { EntryRenewal } from './renew-entry.ts'
+import { readOriginal } from './restore-mark.ts'
 
 export interface EdgeIdentity {
   readonly publicKey: Uint8Array
@@ -162,7 +163,13 @@ async function updateEntry(
   if (currentEntry(chain, endpoint)) return
   const key = await operatorKey(context, chain.addresses)
   if (key === undefined) return
+  // A test restore must not take the entry of its original, unless it has the only copy of the registry.
+  const mustWait = async (): Promise<boolean> =>
+    (!chain.builtIn || chain.follower.registry.edges().some(({ peerKey }) => peerKey !== endpoint.peerKey)) &&
+    (await readOriginal(context.folder)) !== undefined
+  const waits = await mustWait()
   const registered = (async () => {
+    while (!stopped.signal.aborted && (await mustWait())) await delay(watchMs, stopped.signal)
     for (let retryMs = retryMsMin; !stopped.signal.aborted; retryMs = Math.min(2 * retryMs, retryMsMax)) {
       try {
         if (currentEntry(chain, endpoint)) return
@@ -195,7 +202,7 @@ async function updateEntry(
         await delay(watchMs, stopped.signal)
     }
   })()
-  await within(keepAliveClock, startMs, registered)
+  if (!waits) await within(keepAliveClock, startMs, registered)
   registered.catch(error => log.error({ what: String(error) }, 'registering this edge failed'))
 }
 

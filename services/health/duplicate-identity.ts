@@ -35,24 +35,11 @@ export function entryElsewhere(
   return isHere ? undefined : entry
 }
 
-/** Whether another edge answers, and none sees an edge at the address of the entry. */
-export async function isKnownGone(entry: EdgeEntry, registry: Registry): Promise<boolean> {
-  return (await askAbout(entry, registry)) === 'gone'
-}
-
 /** Says whether an edge runs at the address of an entry: by its own answer, or by the word of other edges. */
 export async function findRunning(
   entry: EdgeEntry,
   registry: Registry,
 ): Promise<'answers' | 'is seen' | undefined> {
-  const found = await askAbout(entry, registry)
-  return found === 'gone' ? undefined : found
-}
-
-async function askAbout(
-  entry: EdgeEntry,
-  registry: Registry,
-): Promise<'answers' | 'is seen' | 'gone' | undefined> {
   const { peer, address } = withPeer(entry)
   const others = registry.edges().filter(({ peerKey }) => peerKey !== entry.peerKey)
   const [own, ...views] = await Promise.all(
@@ -63,7 +50,7 @@ async function askAbout(
   if (own?.peer === peer && own.address === address) return 'answers'
   const members = views.flatMap(view => view?.members ?? [])
   const isSeen = members.some(one => one.peer === peer && one.host === address && one.standing === 'alive')
-  return isSeen ? 'is seen' : views.some(Boolean) ? 'gone' : undefined
+  return isSeen ? 'is seen' : undefined
 }
 
 /** Returns the address at which an identity answers: its last one, or one to which the `others` saw it move. */
@@ -86,7 +73,7 @@ export async function findAnswering(
 export async function refuseDuplicateIdentity(
   { settings, folder, log }: EdgeContext,
   registry: Registry,
-  copy: { refuse(): Promise<void> },
+  copy: { readonly isUnconfirmed: boolean; refuse(): Promise<void> },
 ): Promise<void> {
   const identity = await readIdentity(join(folder, 'identity.pem'))
   const entry = identity && entryElsewhere(settings, registry, identity.publicKey)
@@ -100,6 +87,7 @@ export async function refuseDuplicateIdentity(
     await copy.refuse()
     throw new Fault('state/copied', `an edge with the identity of ${folder} is running at ${from}`)
   }
+  if (copy.isUnconfirmed) return
   log.warn(
     { from, to },
     'this edge has moved: nothing runs at its registered address, so it takes over the entry',

@@ -155,7 +155,10 @@ describe('two teams keep each other online', () => {
 
   function restore(team: Team, options = `--key ${team.data}.key`): Promise<string> {
     const addresses = `--address ${team.spareAddress} --listen ${team.spareAddress}`
-    return onServer(team, `edge restore --partner ${otherThan(team).suffix} ${options} ${addresses}`)
+    return onServer(
+      team,
+      `edge restore --partner ${otherThan(team).suffix} ${options} ${addresses} --original-is-gone`,
+    )
   }
 
   /** Without systemd, the command runs again once the edge has started, and prints the records. */

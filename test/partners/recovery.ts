@@ -152,7 +152,7 @@ async function untilPartnerHasAll(server: Server): Promise<void> {
 }
 const destroy = (server: Server) =>
   run(server, 'kill -9 $(cat /run/edge.pid); rm -rf /run/edge.pid /var/lib/inxt /etc/inxt .inxt .config/inxt')
-const restore = `inxt edge restore --partner a.ns.${partner} --key recovery.key`
+const restore = `inxt edge restore --partner a.ns.${partner} --key recovery.key --original-is-gone`
 
 // All of this happens after the daily backup.
 await run(lost, 'echo a-long-password | inxt rule add staff password')
@@ -219,7 +219,7 @@ assert.match(
   /has a newer state than this file[\s\S]*Nothing was restored/,
 )
 assert.match(
-  await run(empty, 'inxt edge restore own.tar.gz --weaken-protection'),
+  await run(empty, 'inxt edge restore own.tar.gz --weaken-protection --original-is-gone'),
   /Newer at \S+: the zone shop.example.org/,
 )
 await hasNote(knot, 'second')

@@ -168,7 +168,7 @@ describe('applications under systemd', () => {
   test('a backup brings the volumes to an empty machine', async () => {
     await machine.run('inxt edge backup backup.tar.gz')
     await boot('second')
-    await machine.run(`inxt edge restore backup.tar.gz --address ${address}`)
+    await machine.run(`inxt edge restore backup.tar.gz --address ${address} --original-is-gone`)
     await keepsNotes()
     assert.equal(await userOfEdge(), 'inxt')
     assert.equal(await machine.run('stat -c %U:%G /etc/inxt/edge.json'), 'root:inxt\n')

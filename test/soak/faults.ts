@@ -111,7 +111,9 @@ export const faults: Steps = {
     if (edges.length === 1 || !soak.backups.has(server)) await backUp(soak, server)
     await loseDisk(soak, server, 'is restored from its backup', async () => {
       await server.install()
-      await soak.insist(() => soak.on(server, `edge restore ${soak.backups.get(server)} --weaken-protection`))
+      await soak.insist(() =>
+        soak.on(server, `edge restore ${soak.backups.get(server)} --weaken-protection --original-is-gone`),
+      )
     })
     if (soak.network.hasPartner) resumeBackups(soak)
   }),

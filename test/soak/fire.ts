@@ -130,7 +130,10 @@ async function restore(soak: Soak, partner: Standby, zone: FollowedZone, backup:
   const server = soak.network.sequencer
   await server.run(`echo ${partner.recoveryKey} >recovery.key`)
   const report = await soak.insist(() =>
-    soak.on<Unpacked>(server, `edge restore --partner ${partner.suffix} --key recovery.key`),
+    soak.on<Unpacked>(
+      server,
+      `edge restore --partner ${partner.suffix} --key recovery.key --original-is-gone`,
+    ),
   )
   const { createdAt, stateAt, missingVersions, oldRecords, partnerNotes } = report
   soak.log(JSON.stringify({ createdAt, stateAt, missingVersions, oldRecords, partnerNotes }))

@@ -26,7 +26,7 @@ test('a replaced server that takes its role back passes the serials of its succe
   const zone = join(folder.path, 'domains', 'example.json')
   await new LogFile(zone).write(new ChangeLog(log.id), log)
   const claim = async () => {
-    await claimRole(folder.path, join(folder.path, 'edge.json'))
+    await claimRole(folder.path)
     return (await new LogFile(zone).read('test')).count
   }
   assert.equal(await claim(), log.count, 'an edge without a successor may be running')

@@ -1,20 +1,27 @@
 // Keeps commands from acting for an edge when they run in a copy of its folder.
 
 import { join } from 'node:path'
+import { toHex } from '../../../base/bytes.ts'
 import { Fault, withoutFault } from '../../../base/fault.ts'
 import type { EdgeEndpoint } from '../../../base/io/edge-client.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
+import type { Settings } from '../../../config/all-settings.ts'
 import { publicEdgeAddress } from '../../../config/public-ports.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { networkIdOf } from '../../../registry-contract/deployment/contract-addresses.ts'
 import { confirmationHint, readOriginal } from '../../../services/chain/restore-mark.ts'
 import { findAnswering } from '../../../services/health/duplicate-identity.ts'
+import { type PartnerEdge, partnerApi } from '../../../services/partners/api.ts'
 import { readSuccessor, requestEpoch } from '../../../services/partners/epochs/epoch-file.ts'
+import { findSuccessor } from '../../../services/partners/epochs/own-epoch.ts'
+import { askForEpochs, epochTimeoutMs } from '../../../services/partners/io/ask-for-epochs.ts'
+import { openWire } from '../../../services/partners/io/open-wire.ts'
+import { callPartner } from '../../../services/partners/partner-wire.ts'
 import { raiseSerials } from '../../../services/recovery/io/restored-zones.ts'
 import { serverAuthor } from '../../../services/recovery/io/unpack-backup.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
-import { readSettingsFile, usualConfig } from '../edge/settings-file.ts'
+import { savedPartners } from './saved-partners.ts'
 
 /** Returns the address of a running edge with the identity in `folder`. `last` is where that edge was. */
 export async function findOriginal(folder: string, last: EdgeEndpoint): Promise<string | undefined> {
@@ -33,12 +40,36 @@ export async function requireOriginalGone(folder: string, last: EdgeEndpoint, ow
   })
 }
 
-/** Lets the edge of a folder outrank all others with its identity. Fault input/invalid while its successor runs. */
-export async function claimRole(data: string, config = usualConfig(data)): Promise<void> {
-  const successor = await readSuccessor(data)
-  if (successor !== undefined) {
-    const { httpPort } = publicEdgeAddress((await readSettingsFile(config)).settings)
-    await requireOriginalGone(data, { address: successor.address, httpPort })
+/**
+ * Returns the address of the server that `folder` would replace: that of the highest epoch, or else undefined. `own` as
+ * for `requireOriginalGone`. Fault input/invalid if that server answers.
+ */
+export async function requireSuccessorGone(
+  folder: string,
+  settings: Settings,
+  own?: string,
+): Promise<string | undefined> {
+  const peerKey = `0x${toHex((await identityIn(folder)).publicKey)}`
+  const role = await readRole(join(folder, 'chain', 'role.json')).catch(withoutFault)
+  const partners = (await savedPartners(folder).catch(withoutFault))?.active ?? []
+  await using stack = new AsyncDisposableStack()
+  const wire = openWire({ settings, folder, stack })
+  const call = { body: { peerKeys: [peerKey] }, timeoutMs: epochTimeoutMs }
+  const ofPartner = async (edge: PartnerEdge) =>
+    (await callPartner(wire, edge, partnerApi.epochs, call).catch(withoutFault))?.epochs ?? []
+  const heard = await Promise.all([
+    askForEpochs(role?.peers ?? [], peerKey),
+    ...partners.flatMap(({ edges }) => edges.map(ofPartner)),
+  ])
+  const address = await findSuccessor(folder, peerKey, heard.flat())
+  if (address !== undefined)
+    await requireOriginalGone(folder, { ...publicEdgeAddress(settings), address }, own)
+  return address
+}
+
+/** Lets the edge of a folder outrank all others with its identity. Call `requireSuccessorGone` first. */
+export async function claimRole(data: string): Promise<void> {
+  if ((await readSuccessor(data)) !== undefined) {
     // Secondaries have seen the raised serials of the successor.
     const addresses = (await readNetwork(data)).addresses!
     const author = serverAuthor(data, addresses, file => readPassphrase({}, file))

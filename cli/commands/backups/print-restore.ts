@@ -1,10 +1,8 @@
 // The report of `inxt edge restore`.
 
-import { existsSync } from 'node:fs'
-import { join } from 'node:path'
 import { printableText } from '../../../base/text/printable-text.ts'
 import { service } from '../../../client/server/usual-paths.ts'
-import { confirmationHint, readOriginal } from '../../../services/chain/restore-mark.ts'
+import { confirmationHint, readOriginal, testRestoreEffect } from '../../../services/chain/restore-mark.ts'
 import { createTerminal, printWarning } from '../../terminal.ts'
 import { printRecordChanges, type RecordChanges } from '../network/record-changes.ts'
 import { isServiceFolder, type Restored } from './restore-files.ts'
@@ -54,15 +52,6 @@ export async function printRestore(report: Report): Promise<void> {
     const command = paint('cyan', printableText(scheduleCommand))
     line(`  Scheduled backups are off. When their destination is available, run: ${command}`)
   }
-  if (
-    existsSync(join(data, 'chain', 'role.json')) &&
-    'edge.address' in changes &&
-    (await readOriginal(data))
-  ) {
-    line('  Applications, scheduled functions, certificate orders, heartbeats and notifications wait until')
-    line('  other edges or the parent zone name its new address.')
-    line(`  ${confirmationHint(data)}`)
-  }
   if (report.oldRecords.length > 0) line('\n  These records still contain the old address:\n')
   for (const record of report.oldRecords) line(`    ${printableText(record)}`)
   if (recovery !== undefined) printRecordChanges(terminal, recovery.suffix, recovery.records)
@@ -74,6 +63,13 @@ export async function printRestore(report: Report): Promise<void> {
   for (const text of report.partnerNotes) line(`  ${printableText(text)}`)
   line()
   for (const text of otherEdgesLines(report, isUsual)) line(text && `  ${printableText(text)}`)
+}
+
+export async function warnOfTestRestore({ data }: Restored): Promise<void> {
+  const original = await readOriginal(data)
+  if (original === undefined) return
+  const what = `this is a test restore, which has not replaced ${printableText(original.address)}, so ${testRestoreEffect}`
+  printWarning(`${what}. ${confirmationHint(data)}`)
 }
 
 export function warnOfMissingVersions({ missingVersions, otherEdges }: Restored): void {

@@ -7,6 +7,7 @@ import { withoutFault } from '../../../base/fault.ts'
 import { readTextFile, unlessMissing, writeWhole } from '../../../base/io/file.ts'
 import { typedLine } from '../../../base/io/shell.ts'
 import { keepLastKey, parseJsonText } from '../../../base/text/json-with-comments.ts'
+import { printableText } from '../../../base/text/printable-text.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
 import { service } from '../../../client/server/usual-paths.ts'
@@ -15,6 +16,7 @@ import { settingsFrom } from '../../../config/merge-settings.ts'
 import { readRole } from '../../../registry-contract/built-in/io/role-file.ts'
 import { isStream, readArchive } from '../../../services/backups/io/archive.ts'
 import { readSchedule, writeSchedule } from '../../../services/backups/io/schedule.ts'
+import { readOriginal, writeRestoreMark } from '../../../services/chain/restore-mark.ts'
 import { ownerFile } from '../../../services/hosting/privileged/places.ts'
 import { requireVolumeTools } from '../../../services/hosting/privileged/volume-backup.ts'
 import { type GivenAddresses, givenAddresses } from '../../../services/recovery/io/fit-settings.ts'
@@ -24,7 +26,9 @@ import {
   type UnpackRequest,
   unpackBackup,
 } from '../../../services/recovery/io/unpack-backup.ts'
+import { askYesOrNo } from '../../cost-confirmation.ts'
 import { readPassphrase } from '../../passphrase-prompt.ts'
+import { isAttended } from '../../standard-streams.ts'
 import { printWarning } from '../../terminal.ts'
 import { type DerivedSettings, deriveSettings, memberIn } from '../edge/derive-settings.ts'
 import { installHostingPackages } from '../edge/hosting-service.ts'
@@ -33,7 +37,7 @@ import { writeServerFiles } from '../edge/server-files.ts'
 import { readSettingsFile, usualConfig, writeSettings } from '../edge/settings-file.ts'
 import type { ServicePaths } from '../edge/systemd-service.ts'
 import { publicCommand, scheduleCommand } from './backup-timer.ts'
-import { requireOriginalGone } from './find-original.ts'
+import { requireOriginalGone, requireSuccessorGone } from './find-original.ts'
 import { confirmMissingEngine, findMissingEngine, installedFormat } from './restored-stores.ts'
 import { savedPartners } from './saved-partners.ts'
 
@@ -67,7 +71,7 @@ interface Plan {
   readonly last: DerivedSettings['last'] | undefined
 }
 
-interface Archive extends Omit<UnpackRequest, 'data' | 'originalIsGone'> {
+interface Archive extends Omit<UnpackRequest, 'data'> {
   /** Throws a Fault to call the restore off. */
   readonly confirm?: (unpacked: Unpacked) => Promise<void>
 }
@@ -128,19 +132,22 @@ async function makePlan(stage: string, archive: Archive, options: RestoreOptions
   const { data } = paths
   let missingEngine: string | undefined
   let last: Plan['last']
-  const request = { ...archive, data, originalIsGone: options.originalIsGone }
+  const request = { ...archive, data }
   const { text, restored } = await unpackBackup(stage, request, {
     async admit(unpacked, original, settings, { volumes }) {
       await identityIn(unpacked)
       await requireOriginalGone(unpacked, original)
+      const address = (await requireSuccessorGone(unpacked, settings)) ?? original.address
       missingEngine = await findMissingEngine(unpacked, settings, async () => {
         if (isServiceFolder(data)) await installSandbox(settings)
         return installedFormat()
       })
       await confirmMissingEngine(missingEngine)
-      if (volumes.length === 0) return
-      if (isServiceFolder(data)) await installHostingPackages()
-      await requireVolumeTools()
+      if (volumes.length > 0) {
+        if (isServiceFolder(data)) await installHostingPackages()
+        await requireVolumeTools()
+      }
+      return { ...original, address }
     },
     async readdress(unpacked, text, settings) {
       const addresses = (await readNetwork(unpacked).catch(withoutFault))?.addresses
@@ -161,6 +168,8 @@ async function makePlan(stage: string, archive: Archive, options: RestoreOptions
   settingsFrom([{ source: paths.config, values: parseJsonText(text, keepLastKey) }])
   await archive.confirm?.(restored)
   const unpacked = join(stage, 'data')
+  if (options.originalIsGone || (await confirmReplacement(unpacked)))
+    await writeRestoreMark(unpacked, undefined)
   const ofMachine = {
     otherEdges: (await otherEdgesIn(unpacked).catch(withoutFault)) ?? [],
     dropIns: data === service.data && process.getuid?.() === 0 ? await newDropIns(stage) : [],
@@ -168,6 +177,12 @@ async function makePlan(stage: string, archive: Archive, options: RestoreOptions
     missingEngine,
   }
   return { text, last, restored: { ...paths, ...restored, ...ofMachine } }
+}
+
+async function confirmReplacement(data: string): Promise<boolean> {
+  const { address } = (await readOriginal(data))!
+  const question = `  The server at ${printableText(address)} does not answer. Replace it for good? Answer n for a test restore.`
+  return isAttended() && askYesOrNo(question)
 }
 
 async function otherEdgesIn(data: string): Promise<string[]> {

@@ -35,13 +35,19 @@ import {
 import { installSandbox } from '../edge/install-engine.ts'
 import { disableUnits } from '../edge/remove-service.ts'
 import { rememberNetwork } from '../edge/server-files.ts'
-import { readSettingsFile, usualConfig } from '../edge/settings-file.ts'
+import { readSettingsFile } from '../edge/settings-file.ts'
 import { prepareService, type ServicePaths, startService } from '../edge/systemd-service.ts'
 import { findRecordChanges, printRecordChanges } from '../network/record-changes.ts'
 import { installBackupTimer } from './backup-timer.ts'
 import { downloadBackup } from './download-backup.ts'
-import { claimRole, requireOriginalGone } from './find-original.ts'
-import { olderStateWarning, printRestore, type Recovery, warnOfMissingVersions } from './print-restore.ts'
+import { claimRole, requireOriginalGone, requireSuccessorGone } from './find-original.ts'
+import {
+  olderStateWarning,
+  printRestore,
+  type Recovery,
+  warnOfMissingVersions,
+  warnOfTestRestore,
+} from './print-restore.ts'
 import {
   isServiceFolder,
   pathsOf,
@@ -216,6 +222,7 @@ async function startAndReport(restored: Restored, options: CommandOptions): Prom
   if (options.json) printJson({ ...report, ...(isFromPartner && { closed: [] }) })
   else await printRestore(report)
   warnOfMissingVersions(restored)
+  await warnOfTestRestore(restored)
 }
 
 /** The edge may learn from others that its original runs. systemd would then keep starting it. */
@@ -240,14 +247,15 @@ async function confirmCopy(options: RestoreOptions & { json: boolean }): Promise
   await identityIn(data)
   const original = await readOriginal(data)
   const isRunning = (await lockOwner(data)) !== undefined
+  const { settings } = await readSettingsFile(pathsOf(options).config)
+  const own = isRunning ? settings['edge.address'] : undefined
+  await requireSuccessorGone(data, settings, own)
   if (original !== undefined) {
-    const { config = usualConfig(data) } = options
-    const { settings } = await readSettingsFile(config)
-    await requireOriginalGone(data, original, isRunning ? settings['edge.address'] : undefined)
+    await requireOriginalGone(data, original, own)
     await confirmMissingEngine(await findMissingEngine(data, settings))
     await writeRestoreMark(data, undefined)
   }
-  await claimRole(data, options.config)
+  await claimRole(data)
   if (options.json) return printJson({ data, isStarted: isRunning })
   const next = isRunning ? '' : ' Start it, in a private network with `sudo inxt edge join`.'
   createTerminal().line(`\n  The edge in ${data} replaces its original.${next}\n`)

@@ -73,6 +73,7 @@ interface Upgraded {
 }
 
 const previousLink = join(dirname(releaseLink), 'previous')
+const usualBackupFolder = '/var/backups/inxt'
 const commandLink = '/usr/local/bin/inxt'
 
 export async function edgeUpgrade(file: string, options: UpgradeOptions): Promise<void> {
@@ -166,11 +167,18 @@ async function upgradeService(
   // Only releases after 0.5.0 leave a note.
   const note = await readNote(service.data)
   // The last backup that an earlier release can restore must outlast the next upgrade.
-  const backup =
-    options.skipBackup || options.backupFolder === undefined
-      ? undefined
-      : resolve(options.backupFolder, `before-upgrade-${format}.tar.gz`)
-  if (backup !== undefined) await step('the edge is backed up', () => backUp(backup, service, release))
+  const backUpTo = async (folder: string): Promise<string> => {
+    const file = resolve(folder, `before-upgrade-${format}.tar.gz`)
+    await step('the edge is backed up', () => backUp(file, service, release))
+    return file
+  }
+  let backup: string | undefined
+  if (!options.skipBackup && options.backupFolder !== undefined) backup = await backUpTo(options.backupFolder)
+  // Scripts read the field `backup`. A small disk may have no room for that archive, and the upgrade needs none.
+  else if (!options.skipBackup && options.json)
+    backup = await backUpTo(usualBackupFolder).catch(
+      ({ message }: Error) => void printWarning(`no backup was written: ${message}`),
+    )
 
   const applications = before ? await runningApplications(service.data, readApplication) : []
   const pages =

@@ -70,11 +70,15 @@ test('a restore has the files and values of the backup, and everything else from
   const state = await stateOf(present.data)
   assert.deepEqual(await newerInState(state, backup.stage), [
     '2 changes of sites, members, tokens or domains',
+    'domains/gone.json',
+    'the secrets of gone',
     'the secrets of shop',
     'the zone example.org',
+    'unknown.json',
   ])
   assert.equal(await layState(state, backup.stage), true)
   assert.deepEqual(await stateOf(backup.data), state)
+  assert.deepEqual(await newerInState(state, backup.stage), [])
   const read = (name: string) => fs.readFile(join(backup.data, name), 'utf8').catch(() => undefined)
   for (const name of daily) assert.equal(await read(name), 'old')
   assert.equal(await read('unknown.json'), 'new')

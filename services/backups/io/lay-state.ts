@@ -9,7 +9,7 @@ import { readSettings } from '../../../config/io/read-settings.ts'
 import { openSqliteStore } from '../../key-value/io/sqlite-store.ts'
 import { checksumOf, insertValue, openValueTable } from '../../key-value/io/value-table.ts'
 import { valuesFile } from '../../key-value/lost-values.ts'
-import { isSecretSpace, isSpaceOf, labelOfSpace } from '../../key-value/value-spaces.ts'
+import { isSecretSpace, labelOfSpace } from '../../key-value/value-spaces.ts'
 import { isState } from '../data-files.ts'
 import type { TeamState } from '../state-changes.ts'
 import { identityFile } from './deleted-files.ts'
@@ -58,45 +58,41 @@ async function layOutside(stage: string, name: string, content: Buffer): Promise
   await fs.rename(draft, join(stage, name))
 }
 
-/** Other files follow from these, or mean nothing to people. */
-const subjects: Readonly<Record<string, string>> = {
-  'statements/rules.json': 'the rules',
-  'statements/versions.json': 'the kept versions and previews',
-  'statements/notifications.json': 'the notifications',
-  'statements/orders.json': 'the stops and starts of applications',
-  'statements/services.json': 'the service registrations',
-  'own.deny': 'the deny list',
-  [`${outsidePrefix}edge.json`]: 'the settings',
-}
-
-/** Returns phrases for what differs from the backup in `stage`. */
+/** Names every file that differs from the backup in `stage`, also one that only either of them has. */
 export async function newerInState({ files }: TeamState, stage: string): Promise<string[]> {
   const data = join(stage, 'data')
   const values = await openSqliteStore({ ...valuesIn(data), siteBytesMax: 0, now: Date.now })
+  const outside = [...files.keys()].flatMap(name =>
+    name.startsWith(outsidePrefix) ? name.slice(outsidePrefix.length) : [],
+  )
   const saved = stateSourceOf(
     data,
     () => values,
-    () => new Map([['edge.json', join(stage, 'edge.json')]]),
+    () => new Map(outside.map(name => [name, join(stage, name)])),
   )
   const newer = new Set<string>()
   try {
-    for (const [name, content] of files) {
-      const before = Buffer.from((await saved.read(name)) ?? [])
-      if (before.equals(content)) continue
-      const added = name === 'chain/blocks' ? linesIn(content) - linesIn(before) : 0
-      if (added > 0) newer.add(`${counted(added, 'change')} of sites, members, tokens or domains`)
-      const domain =
-        /^domains\/\w+\.json$/.test(name) && /"domain":"([\w./-]+)"/.exec(`${content.subarray(0, 512)}`)
-      if (domain) newer.add(`the zone ${domain[1]}`)
-      if (name.startsWith('domains/secrets/')) newer.add('the keys of zones')
-      if (isSpaceOf('secrets', name))
-        newer.add(`the secrets of ${labelOfSpace(name.slice(secretsPrefix.length))}`)
-      if (Object.hasOwn(subjects, name)) newer.add(subjects[name]!)
+    for (const name of new Set([...files.keys(), ...(await saved.stamps()).keys()])) {
+      const [before, after] = [await saved.read(name), files.get(name)]
+      if (before && after?.equals(before)) continue
+      newer.add(subjectOf(name, Buffer.from(before ?? []), after))
     }
   } finally {
     await values.close()
   }
   return [...newer].sort()
+}
+
+function subjectOf(name: string, before: Buffer, after: Buffer | undefined): string {
+  const added = name === 'chain/blocks' && after ? linesIn(after) - linesIn(before) : 0
+  if (added > 0) return `${counted(added, 'change')} of sites, members, tokens or domains`
+  const domain =
+    /^domains\/\w+\.json$/.test(name) && /"domain":"([\w./-]+)"/.exec(`${(after ?? before).subarray(0, 512)}`)
+  if (domain) return `the zone ${domain[1]}`
+  if (name.startsWith('domains/secrets/')) return 'the keys of zones'
+  if (name.startsWith(secretsPrefix))
+    return `the secrets of ${labelOfSpace(name.slice(secretsPrefix.length))}`
+  return name.replace(outsidePrefix, '')
 }
 
 function linesIn(bytes: Buffer): number {

@@ -7,16 +7,9 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { openIdentity } from '../../../overlay/io/identity.ts'
 import { writeRestoreMark } from '../../chain/restore-mark.ts'
-import { RestoredCopy, type Standing } from './restored-copy.ts'
+import { RestoredCopy } from './restored-copy.ts'
 
 const [yes, no] = [async () => true, async () => false]
-const cutOff: Standing = {
-  address: '127.0.0.2',
-  isRegisteredHere: false,
-  others: 'silent',
-  isDelegated: no,
-  isOriginalRunning: no,
-}
 
 /** Returns a restored folder whose original does not answer. */
 async function restore(t: TestContext): Promise<string> {
@@ -30,27 +23,14 @@ async function restore(t: TestContext): Promise<string> {
   return folder
 }
 
-test('a copy replaces its original only when other edges or visitors come to it', async t => {
-  const rows: [Partial<Standing>, isUnconfirmed: boolean][] = [
-    [{}, true],
-    [{ others: 'alive' }, true],
-    [{ isRegisteredHere: true, address: '127.0.0.1', isDelegated: yes }, true],
-    [{ isRegisteredHere: true, others: 'none' }, true],
-    [{ isRegisteredHere: true, others: 'alive' }, false],
-    [{ isRegisteredHere: true, others: 'none', isDelegated: yes }, false],
-    [{ isRegisteredHere: true, others: 'none', address: '127.0.0.1' }, false],
-  ]
-  for (const [standing, isUnconfirmed] of rows) {
-    const folder = await restore(t)
-    const copy = await RestoredCopy.open(folder)
-    await copy.review({ ...cutOff, ...standing })
-    const restarted = await RestoredCopy.open(folder)
-    assert.deepEqual(
-      [copy.isUnconfirmed, restarted.isUnconfirmed],
-      [isUnconfirmed, isUnconfirmed],
-      JSON.stringify(standing),
-    )
-  }
+test('a copy stays a test restore until its operator confirms it', async t => {
+  const folder = await restore(t)
+  const copy = await RestoredCopy.open(folder)
+  await copy.review(no)
+  assert.deepEqual([copy.isUnconfirmed, (await RestoredCopy.open(folder)).isUnconfirmed], [true, true])
+  await writeRestoreMark(folder, undefined)
+  await copy.review(no)
+  assert.equal(copy.isUnconfirmed, false)
 })
 
 test('a copy that has seen its original does not start while that is down, unless the operator decides', async t => {
@@ -61,7 +41,7 @@ test('a copy that has seen its original does not start while that is down, unles
   for (const decide of decisions) {
     const folder = await restore(t)
     const copy = await RestoredCopy.open(folder)
-    await assert.rejects(copy.review({ ...cutOff, isOriginalRunning: yes }), { code: 'state/copied' })
+    await assert.rejects(copy.review(yes), { code: 'state/copied' })
     await assert.rejects(RestoredCopy.open(folder), { code: 'state/copied' })
     await decide(folder)
     assert.equal((await RestoredCopy.open(folder)).isUnconfirmed, false)

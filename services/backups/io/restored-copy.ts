@@ -13,16 +13,6 @@ import {
 } from '../../chain/restore-mark.ts'
 import { findAnswering } from '../../health/duplicate-identity.ts'
 
-/** The network as the copy sees it. */
-export interface Standing {
-  readonly address: string
-  readonly isRegisteredHere: boolean
-  readonly others: 'none' | 'silent' | 'alive'
-  /** Whether the parent zone sends clients to this address. */
-  isDelegated(): Promise<boolean>
-  isOriginalRunning(): Promise<boolean>
-}
-
 export class RestoredCopy {
   readonly #folder: string
   #original: Original | undefined
@@ -58,16 +48,11 @@ export class RestoredCopy {
     throw refusedCopy(folder, original)
   }
 
-  /** Fault state/copied if a copy that was cut off now reaches its original. */
-  async review(standing: Standing): Promise<void> {
+  /** Only the operator confirms a copy. Fault state/copied if one that was cut off now reaches its original. */
+  async review(isOriginalRunning: () => Promise<boolean>): Promise<void> {
     if (this.#original === undefined) return
-    if ((await readOriginal(this.#folder)) === undefined) return this.#confirm()
-    const { address, isRegisteredHere, others } = standing
-    if (!isRegisteredHere) return (await standing.isOriginalRunning()) ? this.refuse() : undefined
-    // The only edge of a network can register itself, so its entry does not prove that the original is gone.
-    const getsVisitors =
-      others === 'none' && (address === this.#original.address || (await standing.isDelegated()))
-    if (others === 'alive' || getsVisitors) await this.#confirm()
+    if ((await readOriginal(this.#folder)) === undefined) await this.#confirm()
+    else if (await isOriginalRunning()) await this.refuse()
   }
 
   async #confirm(): Promise<void> {

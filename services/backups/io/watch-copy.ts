@@ -1,13 +1,13 @@
-// Connects a restored copy (restored-copy.ts) to the registry, the other edges and the parent zone.
+// Connects a restored copy (restored-copy.ts) to the registry and the other edges.
 
 import { isFault } from '../../../base/fault.ts'
 import { startInterval } from '../../../base/io/interval.ts'
 import type { ChainPart } from '../../chain/chain-part.ts'
 import { confirmationHint, testRestoreEffect } from '../../chain/restore-mark.ts'
 import type { EdgeContext } from '../../edge-context.ts'
-import { entryElsewhere, findRunning, isKnownGone } from '../../health/duplicate-identity.ts'
+import { entryElsewhere, findRunning } from '../../health/duplicate-identity.ts'
 import type { Network } from '../../live-network.ts'
-import type { RestoredCopy, Standing } from './restored-copy.ts'
+import type { RestoredCopy } from './restored-copy.ts'
 
 const reviewMs = 1000
 
@@ -24,23 +24,11 @@ export function watchCopy(context: EdgeContext, { copy, chain, network }: Parts)
     { hint: confirmationHint(folder) },
     `this edge is a test restore: until it replaces its original, ${testRestoreEffect}`,
   )
-  const { peer, publicKey } = network.overlay
   const { registry } = chain.follower
-  const isOther = (edge: { readonly peer: string }): boolean => edge.peer !== peer
-  const standing = (): Standing => {
-    const entry = entryElsewhere(settings, registry, publicKey)
-    return {
-      address: settings['edge.address'],
-      isRegisteredHere: entry === undefined,
-      others: network.members().some(isOther)
-        ? 'alive'
-        : network.registered().some(isOther)
-          ? 'silent'
-          : 'none',
-      isDelegated: async () => (await chain.builtIn?.isOnlyEdge()) ?? true,
-      isOriginalRunning: async () =>
-        entry?.address !== settings['edge.address'] && (await findRunning(entry!, registry)) === 'answers',
-    }
+  const isOriginalRunning = async (): Promise<boolean> => {
+    const entry = entryElsewhere(settings, registry, network.overlay.publicKey)
+    if (entry === undefined || entry.address === settings['edge.address']) return false
+    return (await findRunning(entry, registry)) === 'answers'
   }
   const onError = (err: unknown): void => {
     if (!isFault(err, 'state/copied')) return void log.error({ err }, 'checking the restored copy failed')
@@ -49,7 +37,7 @@ export function watchCopy(context: EdgeContext, { copy, chain, network }: Parts)
     process.exit(1)
   }
   const review = async (): Promise<void> => {
-    await copy.review(standing())
+    await copy.review(isOriginalRunning)
     if (copy.isUnconfirmed) return
     log.info('this edge has replaced its original')
     stop()
@@ -59,8 +47,8 @@ export function watchCopy(context: EdgeContext, { copy, chain, network }: Parts)
 }
 
 /**
- * Calls `join` once this edge may gossip. The first packet of a copy that was cut off would replace the address of its
- * original at the other edges, and take that out of DNS.
+ * Calls `join` once this edge may gossip. The first packet of a copy would replace the address of its original at the
+ * other edges, and take that out of DNS.
  */
 export function joinUnlessTestRestore(
   { settings, log, stack }: EdgeContext,
@@ -72,8 +60,7 @@ export function joinUnlessTestRestore(
     copy.isUnconfirmed ? entryElsewhere(settings, registry, network.overlay.publicKey) : undefined
   if (original() === undefined) return void join()
   const check = async (): Promise<void> => {
-    const entry = original()
-    if (entry !== undefined && !(await isKnownGone(entry, registry))) return
+    if (original() !== undefined) return
     stop()
     if (!stack.disposed) join()
   }

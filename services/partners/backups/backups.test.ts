@@ -466,7 +466,7 @@ test('a restore from a file learns what it would lose, or that the partner may k
   await fs.rm(join(stage, 'data', 'statements', 'rules.json'))
   assert.match(
     (await compare()).lostChanges!,
-    /since: the rules\. `inxt edge restore --partner cdn.team2.org`.* But keep the file, because its databases/,
+    /since: .*statements\/rules\.json.*\. `inxt edge restore --partner cdn.team2.org`.* But keep the file, because its databases/,
   )
   await upload()
   assert.doesNotMatch((await compare()).lostChanges!, /keep the file/)

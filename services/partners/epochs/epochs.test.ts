@@ -10,7 +10,7 @@ import type { Epoch, Offer } from '../api.ts'
 import { Partnerships } from '../partnerships.ts'
 import { readEpochState, requestEpoch } from './epoch-file.ts'
 import { epochField, signEpoch } from './epochs.ts'
-import { reviewEpoch } from './own-epoch.ts'
+import { findSuccessor, reviewEpoch } from './own-epoch.ts'
 import { noteEpochs, requireEpoch } from './require-epoch.ts'
 
 const replaced = { code: 'state/replaced' }
@@ -63,6 +63,18 @@ test('the later of two restores from one backup wins, by its date or by what it 
   const withSlowClock = await (await start(t, '192.0.2.5', { date: 10 })).confirm(earlier, cutOff)
   assert.deepEqual([earlier.number, cutOff.number, withSlowClock.number], [2000, 3000, 3001])
   await assert.rejects(first.review(cutOff), replaced)
+})
+
+test('a restore would replace the server with the highest genuine epoch after its own', async t => {
+  const { folder, confirm } = await start(t, '192.0.2.1', { date: 2000 })
+  const own = await confirm()
+  const find = (...heard: Epoch[]) => findSuccessor(folder, keyOf(1), heard)
+  const others = [epochOf(2, '192.0.2.2', 9000), { ...epochOf(1, '192.0.2.9', 1), number: 9000 }]
+  assert.equal(await find(own, epochOf(1, '192.0.2.3', 1000), ...others), undefined)
+  assert.equal(
+    await find(epochOf(1, '192.0.2.3', 3000), epochOf(1, '192.0.2.4', 4000), ...others),
+    '192.0.2.4',
+  )
 })
 
 test('nothing but a later epoch of its own identity at another address stops a server', async t => {

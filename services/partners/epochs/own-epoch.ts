@@ -28,6 +28,17 @@ export async function requireNoSuccessor(
   throw replacedBy(successor, folder)
 }
 
+/** Returns the address of the latest restore that followed the data in `folder`. `heard` may come from anybody. */
+export async function findSuccessor(
+  folder: string,
+  peerKey: string,
+  heard: readonly Epoch[],
+): Promise<string | undefined> {
+  const { own, successor } = await readEpochState(folder)
+  const [newest] = newestEpochs([...heard, successor ?? []].flat().filter(epoch => epoch.peerKey === peerKey))
+  return newest && newest.number > (own?.number ?? 0) ? newest.address : undefined
+}
+
 /** Call it only in an edge that is no test restore. Faults: state/replaced, and those of the disk. */
 export async function reviewEpoch(
   server: Server,

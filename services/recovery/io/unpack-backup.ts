@@ -52,13 +52,12 @@ export interface UnpackRequest {
   readonly atPartner?: AtPartner
   /** The folder that the edge will have. */
   readonly data: string
-  readonly originalIsGone?: boolean | undefined
 }
 
 /** The steps that depend on the machine, or on its operator. `unpacked` is the data folder in the stage. */
 export interface Machine {
-  /** Throws a Fault unless the backup may be restored here. */
-  admit(unpacked: string, original: Original, settings: Settings, manifest: Manifest): Promise<void>
+  /** Returns the server that the restore would replace. Throws a Fault unless the backup may be restored here. */
+  admit(unpacked: string, original: Original, settings: Settings, manifest: Manifest): Promise<Original>
   /** Gives the settings in `text` the addresses of this machine. */
   readdress(unpacked: string, text: string, settings: Settings): Promise<Readdressed>
   partnersIn(unpacked: string): Promise<SavedPartners>
@@ -93,15 +92,15 @@ export interface Unpacked extends Pick<Manifest, 'without' | 'lost'> {
   readonly partnerNotes: readonly string[]
 }
 
-/** Returns the text of the new settings, and what the restore has to report. */
+/** Returns the text of the new settings, and what the restore has to report. The result is a test restore. */
 export async function unpackBackup(stage: string, request: UnpackRequest, machine: Machine) {
   const unpacked = join(stage, 'data')
   const manifest = await readArchive({ path: request.file, keys: request.keys }, stage)
   const { createdAt, without, lost } = manifest
   const { stateAt, lostChanges } = await catchUp(stage, createdAt, request.atPartner)
   const { settings } = await readSettings({ config: join(stage, 'edge.json'), set: [] })
-  const original = { ...publicEdgeAddress(settings), wasRunning: false }
-  await machine.admit(unpacked, original, settings, manifest)
+  const ofBackup = { ...publicEdgeAddress(settings), wasRunning: false }
+  const original = await machine.admit(unpacked, ofBackup, settings, manifest)
   await using stack = new AsyncDisposableStack()
   const wire = openWire({ settings, folder: unpacked, stack })
   // The edge reports a damaged table.
@@ -120,7 +119,7 @@ export async function unpackBackup(stage: string, request: UnpackRequest, machin
   const placed = withSettings(await readTextFile(join(stage, 'edge.json')), paths)
   const { text, changes, privateNetwork } = await machine.readdress(unpacked, placed, settings)
   await rm(join(unpacked, 'edge.json'), { force: true })
-  await writeRestoreMark(unpacked, request.originalIsGone ? undefined : original)
+  await writeRestoreMark(unpacked, original)
   const compared = [...partners.active.filter(one => !others.includes(one)), ...ahead, ...silent]
   await requestEpoch(unpacked, { restoredFrom: Object.fromEntries(compared.map(({ id }) => [id, date])) })
   await restoreVolumes(stage, manifest, settings['hosting.volumeBytesMax'])
