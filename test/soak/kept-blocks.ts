@@ -30,8 +30,7 @@ export class KeptBlocks {
     this.#whole = await until('all kept versions are whole', 60_000, async () => {
       const whole = new Set<string>()
       for (const [root, name] of await keptVersions(edges, team)) {
-        const found = await Promise.all(edges.map(edge => isWhole(join(dataOf(edge), 'blocks'), root)))
-        if (found.includes(true)) whole.add(root)
+        if (await isStoredBy(edges, root)) whole.add(root)
         else if (before.has(root)) throw new Error(`no edge has all blocks of ${name} any more`)
       }
       return whole
@@ -53,6 +52,11 @@ async function keptVersions(edges: readonly Host[], team: Team): Promise<Map<str
     return listed.map(({ version, root }) => [root, `${version} of ${name}`] as const)
   })
   return new Map(kept)
+}
+
+/** Whether one of the edges has all blocks of a version on its disk. */
+export async function isStoredBy(edges: readonly Host[], root: string): Promise<boolean> {
+  return (await Promise.all(edges.map(edge => isWhole(join(dataOf(edge), 'blocks'), root)))).includes(true)
 }
 
 async function isWhole(folder: string, root: string): Promise<boolean> {

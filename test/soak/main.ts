@@ -56,6 +56,7 @@ await exitAfter(() => {
     names: wholeNumber('names', values.names),
     hasRestores: !values.small,
     variesThreads: !values.small,
+    awaitsDeletion: true,
     hasThefts: true,
     changesRules: true,
     breaksSites: !values.small,

@@ -14,6 +14,7 @@ import { fillLimits } from './full-limits.ts'
 import { Messages } from './messages.ts'
 import { Network } from './network.ts'
 import { objectActions } from './object-actions.ts'
+import { takeVersionsOffline } from './offline-versions.ts'
 import { Origin } from './origin.ts'
 import { PanelSite } from './panel-site.ts'
 import { PartnerTeam } from './partner.ts'
@@ -41,6 +42,8 @@ export interface SoakOptions extends RunOptions {
   readonly sites?: number
   /** Whether people also restore single things from backups. */
   readonly hasRestores?: boolean
+  /** Whether the run also checks rule 40, which waits for minutes. */
+  readonly awaitsDeletion?: boolean
   /** Whether edges also restart with other numbers of workers. */
   readonly variesThreads?: boolean
   /** Whether servers are also stolen, and keep running after their removal. */
@@ -150,7 +153,7 @@ async function live(
   soak: Soak,
   page: ProtectedPage,
   { targets, panel, partner }: OptionalParts,
-  { servers, spanMs, names = 0, sites = 0, hasRestores, triesEach, isSmall }: SoakOptions,
+  { servers, spanMs, names = 0, sites = 0, hasRestores, awaitsDeletion, triesEach, isSmall }: SoakOptions,
 ): Promise<void> {
   await found(soak)
   await soak.insist(() =>
@@ -169,6 +172,7 @@ async function live(
   // The creator of all sites, domains, keys and rules leaves first.
   await invite(soak, { role: 'administrator', sites: 'all' })
   await remove(soak, soak.team.members[0]!, soak.team.members[1]!)
+  const requireOfflineVersions = awaitsDeletion ? await takeVersionsOffline(soak) : undefined
   for (const name of ['invite', 'make a key', 'preview']) await soak.act(name)
   await soak.check('some')
   for (const name of ['change a role', 'revoke a key', 'add a rule', 'add a rule', 'remove a rule'])
@@ -178,6 +182,7 @@ async function live(
   await targets?.start(soak)
   for (const name of targets ? Object.keys(breakingChanges(targets)) : []) await soak.act(name)
   await panel?.start(soak)
+  await requireOfflineVersions?.()
   await partner?.start(soak)
   await soak.check('all')
   for (let left = names; left > 0; left -= namesAtOnce) {
