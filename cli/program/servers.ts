@@ -243,7 +243,7 @@ export function addEdge(program: Command): void {
     .argument('<file>', 'release archive, its unpacked folder, or the npm package')
     .option(
       '--backup-folder <folder>',
-      'first write a full backup, with the files of sites, to this folder; with --json, by default to /var/backups/inxt',
+      'first write a full backup, with the files of sites, to this folder (with --json: /var/backups/inxt)',
     )
     .option('--skip-backup', 'neither save the data nor write a backup', false)
     .option('--skip-trial', 'skip the smoke test of the edge and its sites', false)

@@ -68,7 +68,8 @@ export async function printRestore(report: Report): Promise<void> {
 export async function warnOfTestRestore({ data }: Restored): Promise<void> {
   const original = await readOriginal(data)
   if (original === undefined) return
-  const what = `this is a test restore, which has not replaced ${printableText(original.address)}, so ${testRestoreEffect}`
+  const address = printableText(original.address)
+  const what = `this is a test restore, which has not replaced ${address}, so ${testRestoreEffect}`
   printWarning(`${what}. ${confirmationHint(data)}`)
 }
 

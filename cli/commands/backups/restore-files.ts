@@ -181,8 +181,8 @@ async function makePlan(stage: string, archive: Archive, options: RestoreOptions
 
 async function confirmReplacement(data: string): Promise<boolean> {
   const { address } = (await readOriginal(data))!
-  const question = `  The server at ${printableText(address)} does not answer. Replace it for good? Answer n for a test restore.`
-  return isAttended() && askYesOrNo(question)
+  const silent = `The server at ${printableText(address)} does not answer.`
+  return isAttended() && askYesOrNo(`  ${silent} Replace it permanently? Answer n for a test restore.`)
 }
 
 async function otherEdgesIn(data: string): Promise<string[]> {

@@ -10,7 +10,7 @@ import { openSqliteStore } from '../../key-value/io/sqlite-store.ts'
 import { checksumOf, insertValue, openValueTable } from '../../key-value/io/value-table.ts'
 import { valuesFile } from '../../key-value/lost-values.ts'
 import { isSecretSpace, labelOfSpace } from '../../key-value/value-spaces.ts'
-import { isState } from '../data-files.ts'
+import { incidentalFiles, isState } from '../data-files.ts'
 import type { TeamState } from '../state-changes.ts'
 import { identityFile } from './deleted-files.ts'
 import { outsidePrefix, type SecretRow, secretsPrefix, stampsOfFiles, stateSourceOf } from './state-source.ts'
@@ -73,6 +73,7 @@ export async function newerInState({ files }: TeamState, stage: string): Promise
   const newer = new Set<string>()
   try {
     for (const name of new Set([...files.keys(), ...(await saved.stamps()).keys()])) {
+      if (incidentalFiles.includes(name)) continue
       const [before, after] = [await saved.read(name), files.get(name)]
       if (before && after?.equals(before)) continue
       newer.add(subjectOf(name, Buffer.from(before ?? []), after))

@@ -4,6 +4,7 @@ import * as fs from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { writeWhole } from '../../../base/io/file.ts'
 import { logWith } from '../../../resolver/changes/testing-changes.ts'
 import { openSeries, type StateSource } from '../../backups/state-changes.ts'
 import { partnerApi, partnerLimits } from '../api.ts'
@@ -460,13 +461,12 @@ test('a restore from a file learns what it would lose, or that the partner may k
   await pass(30)
   const find = () => findNewerStates(owner.wire, saved, stage, createdAt)
   assert.deepEqual(await find(), { ahead: saved, silent: [] })
-  await fs.mkdir(join(stage, 'data', 'statements'))
-  await fs.writeFile(join(stage, 'data', 'statements', 'rules.json'), 'a password')
+  for (const [name, text] of files) await writeWhole(join(stage, 'data', name), text)
   assert.deepEqual(await find(), { ahead: [], silent: [] }, 'only the date is later')
   await fs.rm(join(stage, 'data', 'statements', 'rules.json'))
   assert.match(
     (await compare()).lostChanges!,
-    /since: .*statements\/rules\.json.*\. `inxt edge restore --partner cdn.team2.org`.* But keep the file, because its databases/,
+    /since: \S+rules\.json\. `inxt edge restore --partner cdn.team2.org`.* But keep the file, because/,
   )
   await upload()
   assert.doesNotMatch((await compare()).lostChanges!, /keep the file/)
