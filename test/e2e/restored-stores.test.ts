@@ -11,6 +11,7 @@ import { backUp } from '../../cli/commands/backups/backup.ts'
 import { findMissingEngine } from '../../cli/commands/backups/restored-stores.ts'
 import { saveData } from '../../cli/commands/upgrade/saved-data.ts'
 import { settingsFrom } from '../../config/merge-settings.ts'
+import { readOriginal } from '../../services/chain/restore-mark.ts'
 import { openSqliteLogs } from '../../services/key-value/io/sqlite-logs.ts'
 import { jsonBytes } from '../../services/key-value/leader/store-log.ts'
 import { runInxt } from '../harness/launcher.ts'
@@ -109,4 +110,22 @@ test('at a terminal, a declined restore leaves nothing behind', async t => {
   assert.match(stdout, /redis-tools.*Continue\?.*Nothing was changed.*Install the engine first/s)
   assert.notEqual(code, 0)
   assert.deepEqual(await readdir(join(folder, 'new')), [])
+})
+
+test('a restore replaces its original only with the option, or after a question that names it', async t => {
+  const { folder, data, config } = await makeEdge(t, {})
+  await backUp(join(folder, 'backup.tar.gz'), { data, config, preset: 'internet', set: [], content: true })
+  const restore = `'${process.execPath}' '${join(projectRoot, 'cli', 'inxt.mjs')}' edge restore backup.tar.gz`
+  const atTerminal = (answer: string) => `echo ${answer} | script -qec "${restore} --data new" /dev/null`
+  const rows: [line: string, printed: RegExp, isTest: boolean][] = [
+    [atTerminal('y'), /The server at [\d.]+ does not answer/, false],
+    [atTerminal('n'), /this is a test restore/, true],
+    [`${restore} --data new`, /this is a test restore/, true],
+    [`${restore} --data new --original-is-gone`, /is restored/, false],
+  ]
+  for (const [line, printed, isTest] of rows) {
+    const { stdout } = await ran('sh', ['-c', `rm -rf new; export CI= HOME=.; ${line} 2>&1`], { cwd: folder })
+    assert.match(stdout, printed)
+    assert.equal((await readOriginal(join(folder, 'new'))) !== undefined, isTest, line)
+  }
 })
