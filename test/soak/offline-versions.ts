@@ -42,7 +42,7 @@ export async function takeVersionsOffline(soak: Soak): Promise<() => Promise<voi
       async () => !(await isStored(dropped)) || undefined,
     )
     for (const name of [files, proxy]) {
-      const { versions } = await run<{ versions: { cid: string | null }[] }>(soak, `history ${name}`)
+      const versions = await run<{ cid: string | null }[]>(soak, `history ${name}`)
       const roots = versions.flatMap(({ cid }) => cid ?? [])
       // The cache in memory can hide a loss from a rollback.
       for (const root of roots)
