@@ -93,6 +93,7 @@ function routesOptions(
     usage: context.usage,
     collectUsage,
     trafficDetails: context.trafficDetails,
+    geography: api.geography,
     functionLog: (site, after) => api.logs.read(edge.tenures.keyOf(site), after),
     holders: cid => holdersAnswer(network, cid),
     isPublic: root => privacy.isPublic(root),

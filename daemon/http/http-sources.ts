@@ -28,6 +28,7 @@ import type { SiteLogs } from '../../services/site-logs.ts'
 import type { Tenures } from '../../services/tenures.ts'
 import type { Countries } from '../../services/usage/io/country-database.ts'
 import type { HashVisitor } from '../../services/usage/io/visitor-key.ts'
+import type { EdgeGeography } from '../../services/usage/usage-route.ts'
 import type { VersionsPart } from '../content/open-kept-versions.ts'
 import type { EdgeGateway } from '../gateway/edge-gateway.ts'
 import type { Reachability } from '../reachability/io/check-other-edges.ts'
@@ -78,6 +79,7 @@ interface ApiSources {
   readonly changeBlocks: ChangeBlocks
   readonly preview: UploadsOptions['preview']
   readonly logs: SiteLogs
+  readonly geography: EdgeGeography
   /** Further routes of the edge's own interface, by the name of their part. */
   readonly routes: Readonly<Record<string, Routes | undefined>>
   /** Signs blocks for other edges. */

@@ -116,6 +116,7 @@ async function httpSources(
       changeBlocks: chain.changeBlocks,
       preview: naming.previews?.add,
       logs: host.sites.logs,
+      geography: core.clients,
       routes: partRoutes(context, parts, dns),
       sign: signerFor(context, chain, network.overlay),
       dashboard: parts.dashboard?.forTeam,

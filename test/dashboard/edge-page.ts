@@ -51,6 +51,7 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       `http.port=${edge.httpPort}`,
       'http.tlsPort=0',
       'dns.port=15353',
+      'edge.location=40.7,-74',
       'origin.privateNetworks=127.0.77.5/32',
       'origin.ports=1024-65535',
     ]
@@ -228,8 +229,8 @@ describe('the dashboard of a private network', { skip: toolsMissing('chromium') 
       return true
     })
     await card.getByRole('row', { name: /127\.0\.77\.2 \d+ 100 %/ }).waitFor()
-    await card.getByText(`not on the map: ${edge.address}`).waitFor()
-    assert.deepEqual(await card.locator('.world circle').allTextContents(), ['Germany'])
+    assert.deepEqual(await card.locator('.world title').allTextContents(), ['Germany', edge.address])
+    assert.equal(await card.locator('.world line').count(), 1)
     await inspectWithPhone(owner, 'countries')
   })
 
