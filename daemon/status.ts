@@ -36,8 +36,8 @@ export interface PartStatus {
   readonly domains: () => EdgeStatus['domains']
   readonly zoneSync: () => EdgeStatus['zoneSync']
   readonly zones: () => readonly ZoneStatus[]
-  /** Undefined if HTTPS is off. */
   readonly location: () => EdgeStatus['location']
+  /** Undefined if HTTPS is off. */
   readonly certificates: (() => EdgeStatus['certificates']) | undefined
 }
 

@@ -28,7 +28,7 @@ test('each warning names the edge and one setting', () => {
     [[{ lacksIpv6: true }, {}], /browsers near 192.0.2.1 go there\. Set edge.ipv6 on 192.0.2.1/],
     [
       [{ sharedCountry: 'US' }, { sharedCountry: 'US' }],
-      /visitors of US, .* set clients.countries to \S+city-lite/,
+      /all of US gets .* set clients.countries to \S+city-lite/,
     ],
   ] as const) {
     const lines = check(...changes)

@@ -31,6 +31,6 @@ export function checkLocations(statuses: readonly Pick<EdgeStatus, 'address' | '
   })
   const shared = new Set(statuses.flatMap(({ location }) => location?.sharedCountry ?? []))
   if (shared.size === 0) return results
-  const what = `distant edges share the visitors of ${[...shared].join(', ')}, because the database has only countries`
+  const what = `the database has no cities, so all of ${[...shared].join(', ')} gets the same of its distant edges`
   return [...results, warning('location', what, citiesHint)]
 }

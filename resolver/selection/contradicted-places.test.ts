@@ -6,6 +6,9 @@ import { contradictedPlaces } from './contradicted-places.ts'
 const rttsMs = {
   'fra nyc': 85,
   'lax nyc': 85,
+  'bom dxb': 230,
+  'bom fra': 120,
+  'dxb fra': 125,
   'fra sin': 160,
   'nyc sin': 235,
   'fra jnb': 180,
@@ -28,6 +31,7 @@ const rows: [what: string, countries: Record<string, string>, contradicted: stri
   ['too slow for one country', { fra: 'DE', nyc: 'US', sin: 'US' }, ['sin']],
   ['too slow for neighbours', { fra: 'DE', nyc: 'US', sin: 'NL' }, ['sin']],
   ['the coasts of one country', { nyc: 'US', lax: 'US' }, []],
+  ['stated places with one slow route', { fra: 'DE!', dxb: 'AE!', bom: 'IN!' }, []],
   ['faster than light', { fra: 'DE', nyc: 'US', ams: 'US' }, ['ams']],
   ['two edges cannot tell which is wrong', { fra: 'DE', sin: 'DE' }, ['fra', 'sin']],
   ['unless one is stated', { fra: 'DE!', sin: 'DE' }, ['sin']],

@@ -60,6 +60,12 @@ export function contradictedPlaces<Peer>(
   }
 }
 
+/** Whether the round trips of an edge to others allow it to be in `place`. */
+export function fitsOthers(place: Place, others: readonly (readonly [Place, rttMs: number])[]): boolean {
+  const fits = others.map(([other, rttMs]) => fitOf(place, other, rttMs))
+  return evidenceOf(fits, { place, isStated: false }).wrongCount === 0
+}
+
 function fitOf(a: Place, b: Place, rttMs: number): Fit {
   const longestMs =
     delayMsMax + (detourMax * distanceKm(a, b) + usualDetour * (a.radiusKm + b.radiusKm)) / kmPerMs
@@ -73,8 +79,10 @@ function fitOf(a: Place, b: Place, rttMs: number): Fit {
 function evidenceOf(fits: readonly Fit[], { isStated }: ClaimedPlace) {
   const fastCount = fits.filter(({ isTooFast }) => isTooFast).length
   const slowCount = fits.filter(({ isTooSlow }) => isTooSlow).length
+  // The operator has no remedy if a true statement is doubted, so that takes most routes, and several.
+  const slowMin = isStated ? Math.max(2, (fits.length + 1) / 2) : slowShareMin * fits.length
   return {
-    wrongCount: fastCount + (slowCount >= slowShareMin * fits.length ? slowCount : 0),
+    wrongCount: fastCount + (slowCount >= slowMin ? slowCount : 0),
     isStated,
     misfit: fits.reduce((sum, { misfit }) => sum + misfit, 0) / fits.length,
   }

@@ -8,8 +8,6 @@ import type { Measurement } from './handshake-times.ts'
 export interface SurveyedEdge {
   /** Undefined if the place is unknown or contradicted. */
   readonly place: Place | undefined
-  /** The place, or else a circle around the nearest visitors. Without it, no measurement of the edge counts. */
-  readonly reach: Place | undefined
   /** Undefined if the edge shares no measurements. */
   readonly areas: ReadonlyMap<Area, Measurement> | undefined
 }
@@ -20,7 +18,7 @@ export interface Expectation {
   readonly isMeasured: boolean
   /** A lower bound of the round trip. */
   readonly soonestMs: number
-  /** What further visitors could show. Undefined if the measurement is confirmed, or the edge shares none. */
+  /** What further visitors could show. Undefined if the measurement is recent, or the edge shares none. */
   readonly open: { readonly measuredMs: number | undefined } | undefined
 }
 
@@ -52,24 +50,27 @@ export function expectRoundTrips<Peer>(
 ): Map<Peer, Expectation> {
   const estimates = estimateFromGlobe(here, edges, betweenMs)
   const claims = new Map<Peer, Measurement>()
-  for (const [peer, { areas, reach }] of edges) {
+  for (const [peer, { areas, place = here }] of edges) {
     const claim = areas?.get(area)
-    if (claim && reach && claim.rttMs >= shortestMs(here, reach)) claims.set(peer, claim)
+    if (claim && claim.rttMs >= shortestMs(here, place)) claims.set(peer, claim)
   }
   const measured = decidingClaims(claims, estimates)
   const anchors = lowest(measured)
   const expect = (peer: Peer, { place, areas }: SurveyedEdge): Expectation => {
     const claim = claims.get(peer)
-    const known = anchors.map(([anchor, rttMs]) => ({
-      rttMs,
-      estimateMs: estimates.get(anchor) ?? rttMs,
-      apartMs: betweenMs(peer, anchor),
-    }))
+    const known = anchors
+      .filter(([anchor]) => anchor !== peer)
+      .map(([anchor, rttMs]) => ({
+        rttMs,
+        estimateMs: estimates.get(anchor) ?? rttMs,
+        apartMs: betweenMs(peer, anchor),
+      }))
     const triangleMs = Math.max(0, ...known.map(({ rttMs, apartMs = rttMs }) => Math.abs(rttMs - apartMs)))
     const estimateMs = estimates.get(peer)
-    const predictedMs = estimateMs && Math.max(triangleMs, estimateMs + detourMs(estimateMs, known))
+    const predictedMs =
+      estimateMs && Math.max(triangleMs, estimateMs + detourMs(estimateMs, known, areas !== undefined))
     const lightBoundMs = place === undefined ? 0 : shortestMs({ ...here, radiusKm: 0 }, place)
-    const isOpen = areas !== undefined && areas.get(area)?.isConfirmed !== true
+    const isOpen = areas !== undefined && areas.get(area)?.isRecent !== true
     return {
       rttMs: measured.get(peer) ?? predictedMs,
       isMeasured: measured.has(peer),
@@ -81,13 +82,13 @@ export function expectRoundTrips<Peer>(
 }
 
 /**
- * Visitors probably take the same detour to an edge as to its nearest measured neighbour. The detours of the edges that
- * are nearer on the globe count too, so that only a measurement changes their order.
+ * An edge gets the detours of the edges that are nearer on the globe, so that only a measurement changes their order.
+ * Visitors probably also take the detour of its nearest measured neighbour. That guess counts if a try can correct it.
  */
-function detourMs(ownEstimateMs: number, anchors: readonly Anchor[]): number {
+function detourMs(ownEstimateMs: number, anchors: readonly Anchor[], isSharing: boolean): number {
   const neighbourMs = Math.min(...anchors.map(({ apartMs = Infinity }) => apartMs))
   const alike = anchors.filter(
-    ({ apartMs, estimateMs }) => apartMs === neighbourMs || estimateMs <= ownEstimateMs,
+    ({ apartMs, estimateMs }) => (isSharing && apartMs === neighbourMs) || estimateMs <= ownEstimateMs,
   )
   return Math.max(0, ...alike.map(({ rttMs, estimateMs }) => rttMs - estimateMs))
 }

@@ -1,7 +1,8 @@
 // The round trips that this edge has measured in TLS handshakes (edge/io/tls/accept-tls.ts), by area.
 //
 // An area has a few slots, and the network of a client always writes to the same one. The round trip of the area is the
-// median of its slots. So a visitor has one vote however often it connects, and no address is stored.
+// median of its slots, or of the recent ones if they are enough. So a visitor has one vote however often it connects,
+// and no address is stored.
 
 import type { Area } from './areas.ts'
 
@@ -9,6 +10,8 @@ export interface Measurement {
   readonly rttMs: number
   /** Whether enough networks have voted that one of them cannot decide the median. */
   readonly isConfirmed: boolean
+  /** Whether as many have voted lately. Otherwise the edge is tried again, so that a bad hour does not last. */
+  readonly isRecent: boolean
 }
 
 export interface Slot {
@@ -23,7 +26,7 @@ export interface Slot {
 const slotCount = 32
 const timesMax = 3
 const confirmingSlots = 3
-/** After this time, an edge that gets no visitors from an area is tried again, because routes change. */
+const recentMs = 6 * 3_600_000
 const ageMsMax = 28 * 86_400_000
 
 export class HandshakeTimes {
@@ -48,12 +51,7 @@ export class HandshakeTimes {
   /** Returns the areas with the most networks. */
   measurements(countMax: number): Map<Area, Measurement> {
     const busiest = [...this.#areas].sort(([, a], [, b]) => b.size - a.size).slice(0, countMax)
-    return new Map(
-      busiest.map(([area, slots]) => [
-        area,
-        { rttMs: medianOfSlots([...slots.values()]), isConfirmed: slots.size >= confirmingSlots },
-      ]),
-    )
+    return new Map(busiest.map(([area, slots]) => [area, measurementOf([...slots.values()])]))
   }
 
   /** Returns the median of all areas of a country. */
@@ -70,6 +68,16 @@ export class HandshakeTimes {
 
   #set(slot: Slot): void {
     this.#areas.set(slot.area, (this.#areas.get(slot.area) ?? new Map()).set(slot.number, slot))
+  }
+}
+
+function measurementOf(slots: readonly Slot[]): Measurement {
+  const recent = slots.filter(({ ageMs }) => ageMs < recentMs)
+  const isRecent = recent.length >= confirmingSlots
+  return {
+    rttMs: medianOfSlots(isRecent ? recent : slots),
+    isConfirmed: slots.length >= confirmingSlots,
+    isRecent,
   }
 }
 

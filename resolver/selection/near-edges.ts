@@ -17,9 +17,12 @@ export interface NearEdges<Peer> {
 
 /** Smaller differences are noise. */
 const sameMs = 5
+const sameCityMs = 2
+/** Difference between the access links of visitors, such as fibre and a mobile network. */
+const accessSpreadMs = 50
 const triedMax = 3
 const promisingShare = 1 / 8
-/** Share for edges at which the first visitors were slower than at the nearest one. */
+/** Share for edges at which the first or earlier visitors were slower than at the nearest one. */
 const doubtfulShare = 1 / 32
 
 /** Returns undefined if nothing is known about any of `peers`. */
@@ -34,13 +37,15 @@ export function nearEdges<Peer>(
   const [best, ...others] = peers.toSorted((a, b) => rttOf(a) - rttOf(b) || 0)
   if (best === undefined || rttOf(best) === Infinity) return undefined
   const extraMs = (peer: Peer): number => rttOf(peer) - rttOf(best)
-  // Estimates are too rough for this limit, but no client is much farther from one of two neighbouring edges.
-  const isNear = (peer: Peer): boolean =>
-    extraMs(peer) === 0 ||
-    (extraMs(peer) <= spareMs &&
-      ((isMeasured(best) && isMeasured(peer)) || (betweenMs(best, peer) ?? Infinity) <= spareMs))
-  const near = others.filter(isNear)
-  const nearest = [best, ...near.filter(peer => extraMs(peer) <= sameMs)]
+  const apartMs = (peer: Peer): number => betweenMs(best, peer) ?? Infinity
+  // No client is much farther from one of two neighbouring edges, even if their few visitors differ.
+  const isNeighbour = (peer: Peer): boolean =>
+    apartMs(peer) <= spareMs && extraMs(peer) <= spareMs + accessSpreadMs
+  // Estimates are too rough for this limit.
+  const isMeasuredNear = (peer: Peer): boolean =>
+    isMeasured(best) && isMeasured(peer) && extraMs(peer) <= spareMs
+  const near = others.filter(peer => extraMs(peer) === 0 || isNeighbour(peer) || isMeasuredNear(peer))
+  const nearest = [best, ...near.filter(peer => extraMs(peer) <= sameMs || apartMs(peer) <= sameCityMs)]
   const spare = nearest.length === 1 ? near[0] : undefined
   const untried = isMeasured(best) ? others.filter(peer => peer !== spare && !nearest.includes(peer)) : []
   return { nearest, spare, ...edgesToTry(untried, expectations, rttOf(best) - sameMs) }

@@ -2,6 +2,7 @@
 
 import { kmPerMs, type Place, shortestMs } from '../../base/geography/globe.ts'
 import { type Area, placeOfArea } from './areas.ts'
+import { fitsOthers } from './contradicted-places.ts'
 import type { Measurement } from './handshake-times.ts'
 
 type Areas = ReadonlyMap<Area, Measurement>
@@ -20,9 +21,11 @@ export function visitorsContradict(place: Place, areas: Areas): boolean {
   return areSeveral && near.every(([area, measurement]) => isFasterThanLight(area, measurement, place))
 }
 
-/** Returns the circle from which light reaches the area with the shortest round trip in time. */
-export function reachOf(areas: Areas): Place | undefined {
-  const [nearest] = [...areas].sort(([, a], [, b]) => a.rttMs - b.rttMs)
-  const place = nearest && placeOfArea(nearest[0])
-  return place && { ...place, radiusKm: place.radiusKm + nearest[1].rttMs * kmPerMs }
+/** For an edge without a place: the measurements that put it where its round trips to `others` allow. */
+export function possibleMeasurements(areas: Areas, others: Parameters<typeof fitsOthers>[1]): Areas {
+  const isPossible = ([area, { rttMs }]: [Area, Measurement]): boolean => {
+    const place = placeOfArea(area)
+    return place !== undefined && fitsOthers({ ...place, radiusKm: place.radiusKm + rttMs * kmPerMs }, others)
+  }
+  return new Map([...areas].filter(isPossible))
 }

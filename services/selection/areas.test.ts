@@ -57,7 +57,9 @@ interface Options {
 }
 
 async function openNetwork(t: TestContext, cities: readonly City[], options: Options = {}) {
-  const clock = testClock()
+  const timers = testClock()
+  let passedMs = 0
+  const clock = { ...timers, now: () => timers.now() + passedMs }
   const folders = new AsyncDisposableStack()
   const stacks = new Map<City, AsyncDisposableStack>()
   t.after(async () => {
@@ -120,7 +122,13 @@ async function openNetwork(t: TestContext, cities: readonly City[], options: Opt
     return counts
   }
   return {
-    clock,
+    /** Lets time pass without running every timer in it. */
+    async pass(ms: number) {
+      for (const stepMs of [ms, 3_600_000]) {
+        passedMs += stepMs
+        await settle()
+      }
+    },
     start,
     settle,
     answersAt,
@@ -179,6 +187,7 @@ test('a spare is named only if it is about as near, unless the setting allows a 
 test('private addresses get the edges near the one that answers, and at least two', async t => {
   const network = await openNetwork(t, ['fra', 'nyc', 'sin'])
   const named = network.at('sin').nearestEdges(network.client('10.1'), 4)
+  assert.equal(network.at('sin').scopeBits(network.client('10.1')), 24, 'the answer is not for other clients')
   assert.deepEqual(
     named.map(({ peer }) => peer),
     ['sin', 'fra'],
@@ -205,19 +214,10 @@ test('measurements survive restarts of all edges, and end after four weeks', asy
   for (const city of ['fra', 'sao', 'sin'] as const) await network.start(city)
   await network.settle()
   assert.equal(network.usual('ZA'), 'fra')
-  const { now } = network.clock
-  let passedMs = 0
-  Object.assign(network.clock, { now: () => now() + passedMs })
-  for (const [days, expected] of [
-    [27, 'fra'],
-    [29, 'sao'],
-  ] as const) {
-    passedMs = days * dayMs
-    await network.settle()
-    passedMs += 3_600_000
-    await network.settle()
-    assert.equal(network.usual('ZA'), expected, `after ${days} days`)
-  }
+  await network.pass(27 * dayMs)
+  assert.equal(network.usual('ZA'), 'fra')
+  await network.pass(2 * dayMs)
+  assert.equal(network.usual('ZA'), 'sao')
 })
 
 test('one visitor cannot move a country', async t => {
@@ -233,11 +233,11 @@ test('a claim that is faster than light does not count, also from an edge withou
   const lie = (own: EdgeReport): EdgeReport => ({
     ...own,
     areas: [
-      ['SG', 1, true],
-      ['GB', 2, true],
+      ['SG', 1, true, true],
+      ['GB', 2, true, true],
     ],
   })
-  const onlyLie = (own: EdgeReport): EdgeReport => ({ ...own, areas: [['GB', 2, true]] })
+  const onlyLie = (own: EdgeReport): EdgeReport => ({ ...own, areas: [['GB', 2, true, true]] })
   for (const [address, sin] of [addresses.sin, '192.0.2.1'].flatMap(
     one =>
       [
@@ -286,12 +286,43 @@ test('proxies with misplaced addresses move neither an edge nor their country', 
   assert.deepEqual([network.at('fra').location()!.isContradicted, network.usual('JP')], [false, 'sin'])
 })
 
+test('a bad hour of the nearest edge ends with its next tries', async t => {
+  const network = await openNetwork(t, ['fra', 'nyc', 'sin'])
+  const many = Array.from({ length: 32 }, (_, i) => i)
+  await network.visit('DE', { fra: 200, nyc: 95 }, many)
+  assert.deepEqual(network.answersAt('sin', 'DE'), { nyc: 96 })
+  await network.pass(7 * 3_600_000)
+  assert.ok(network.answersAt('sin', 'DE')['fra']! > 0)
+  await network.visit('DE', { fra: 15 }, [1, 2, 3, 1, 2, 3])
+  assert.deepEqual(network.answersAt('sin', 'DE'), { fra: 96 })
+})
+
+test('neighbouring edges stay in one answer although their visitors have other access links', async t => {
+  const network = await openNetwork(t, ['fra', 'ams', 'nyc'])
+  await network.visit('DE', { fra: 18, ams: 60 })
+  assert.equal(network.usual('DE'), 'ams fra')
+})
+
+test('a monitor with a misplaced address costs an edge without a place no area', async t => {
+  const network = await openNetwork(t, ['fra', 'nyc', 'sin'], { edges: { sin: { address: '18.9.20.1' } } })
+  await network.visit('ID', { fra: 170, sin: 25 })
+  await network.visit('DE', { sin: 2 })
+  assert.deepEqual([network.usual('ID'), network.usual('DE')], ['sin', 'fra'])
+})
+
+test('an edge that cannot be measured keeps its own country', async t => {
+  const settings = { sin: { 'http.trustedProxies': '10.0.0.5' } }
+  const network = await openNetwork(t, ['fra', 'nyc', 'sin'], { settings })
+  await network.visit('ID', { fra: 390, nyc: 240 })
+  assert.deepEqual(network.answersAt('fra', 'ID'), { sin: 96 })
+})
+
 test('a stated place replaces that of the address, unless the round trips contradict it', async t => {
   const edges = { sin: { address: '18.9.20.1' } }
   for (const [stated, isContradicted] of [
     [{ 'edge.location': '1.3,103.8' }, false],
     [{ 'edge.country': 'SG' }, false],
-    [{ 'edge.location': '48.9, 2.4' }, true],
+    [{ 'edge.location': '48.9, 2.4' }, true, true],
   ] as const) {
     const network = await openNetwork(t, ['fra', 'ams', 'nyc', 'sin'], { edges, settings: { sin: stated } })
     await network.settle()

@@ -8,7 +8,7 @@ import type { Counter, Meter } from '../../base/meter.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { type Area, noArea } from '../../resolver/selection/areas.ts'
-import { isPublic } from '../../resolver/selection/client-network.ts'
+import { isPublic, networkBitsOf } from '../../resolver/selection/client-network.ts'
 import type { ClientPrefix } from '../../resolver/selection/client-subnet.ts'
 import { LoadPlan } from '../../resolver/selection/load-plan.ts'
 import type { LiveEdge } from '../live-edges.ts'
@@ -126,7 +126,8 @@ export function createEdgeChooser(options: ChooserOptions): EdgeChooser {
     scopeBits(client) {
       const { value, scopeBits } = map().find(client.octets)
       const isMapped = ranker.mapped(value, false) !== undefined
-      return isMapped ? scopeBits : Math.max(scopeBits, locateClient(client)?.scopeBits ?? 0)
+      if (isMapped || survey().size === 0) return scopeBits
+      return Math.max(scopeBits, locateClient(client)?.scopeBits ?? networkBitsOf(client.octets))
     },
     explain(asker, ask) {
       const area = typeof asker === 'string' ? asker : areaOf(asker)

@@ -5,8 +5,8 @@ import * as v from 'valibot'
 import type { Infer } from '../../base/schema.ts'
 import type { Settings } from '../../config/all-settings.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
-import { areaPattern } from '../../resolver/selection/areas.ts'
-import type { HandshakeTimes } from '../../resolver/selection/handshake-times.ts'
+import { type Area, areaPattern } from '../../resolver/selection/areas.ts'
+import type { HandshakeTimes, Measurement } from '../../resolver/selection/handshake-times.ts'
 
 /** An edge reports its round trips to this many of the nearest edges. Coordinates predict the others. */
 const peersMax = 16
@@ -20,8 +20,8 @@ const area = v.pipe(v.string(), v.regex(areaPattern))
 export const reportSchema = v.object({
   location: v.optional(v.tuple([between(-90, 90), between(-180, 180)])),
   country: v.optional(v.pipe(v.string(), v.length(2))),
-  /** Rows of area, round trip, and whether it is confirmed. Absent if the edge shares no measurements. */
-  areas: v.optional(v.pipe(v.array(v.tuple([area, rttMs, v.boolean()])), v.maxLength(areasMax))),
+  /** Rows of an area and the fields of its measurement. Absent if the edge shares no measurements. */
+  areas: v.optional(v.pipe(v.array(v.tuple([area, rttMs, v.boolean(), v.boolean()])), v.maxLength(areasMax))),
   peers: v.pipe(v.array(v.tuple([v.pipe(v.string(), v.maxLength(64)), rttMs])), v.maxLength(peersMax)),
 })
 
@@ -34,13 +34,15 @@ export function createReport(
 ): EdgeReport {
   const [latitude = 0, longitude] = settings['edge.location'].split(',').map(Number)
   const countMax = settings['clients.publishMax']
+  const isBehindTls = settings['http.trustedProxies'] !== '' && settings['http.proxyProtocol'] === 'off'
   // An edge that makes no handshakes with visitors would be tried forever.
-  const isSharing = countMax > 0 && settings['http.tlsPort'] !== 0 && settings['http.behind'] === ''
+  const isSharing =
+    countMax > 0 && settings['http.tlsPort'] !== 0 && settings['http.behind'] === '' && !isBehindTls
   const areas = [...times.measurements(countMax)]
   return {
     ...(longitude !== undefined && { location: [latitude, longitude] }),
     ...(settings['edge.country'] !== '' && { country: settings['edge.country'] }),
-    ...(isSharing && { areas: areas.map(([area, { rttMs, isConfirmed }]) => [area, rttMs, isConfirmed]) }),
+    ...(isSharing && { areas: areas.map(([area, one]) => [area, one.rttMs, one.isConfirmed, one.isRecent]) }),
     peers: [...peersMs]
       .sort(([, a], [, b]) => a - b)
       .slice(0, peersMax)
@@ -48,18 +50,27 @@ export function createReport(
   }
 }
 
-/** Whether the others should get `next` at once. Changes of confirmed measurements wait for the next interval. */
+export function measurementsOf({ areas }: EdgeReport): Map<Area, Measurement> | undefined {
+  return (
+    areas &&
+    new Map(areas.map(([area, rttMs, isConfirmed, isRecent]) => [area, { rttMs, isConfirmed, isRecent }]))
+  )
+}
+
+/** Whether the others should get `next` at once. Changes of recent measurements wait for the next interval. */
 export function hasNews(sent: EdgeReport, next: EdgeReport): boolean {
   const peers = new Map(sent.peers)
-  const areas = new Map(sent.areas?.map(([area, rttMs, isConfirmed]) => [area, { rttMs, isConfirmed }]))
-  const isNewArea = ([area, rttMs, isConfirmed]: readonly [string, number, boolean]): boolean => {
-    const before = areas.get(area)
-    return !before?.isConfirmed && (isConfirmed || differs(before?.rttMs, rttMs))
+  const areas = measurementsOf(sent)
+  const isNewArea = ([area, { rttMs, isConfirmed, isRecent }]: [Area, Measurement]): boolean => {
+    const before = areas?.get(area)
+    return (
+      !before?.isRecent && (isRecent || isConfirmed !== before?.isConfirmed || differs(before.rttMs, rttMs))
+    )
   }
   return (
     `${sent.location}` !== `${next.location}` ||
     next.peers.some(([peer, rttMs]) => differs(peers.get(peer), rttMs)) ||
-    (next.areas ?? []).some(isNewArea)
+    [...(measurementsOf(next) ?? [])].some(isNewArea)
   )
 }
 

@@ -15,6 +15,9 @@ type Edges = readonly LiveEdge[]
 /** The ranking for all clients is followed by the one for those that need IPv6. */
 type ByFamily = readonly [EdgeRanking | undefined, EdgeRanking | undefined]
 
+/** Anybody can ask about every area for each site with edges of its own. A ranking takes about 1 kB. */
+const rankingsMax = 8192
+
 /** Returns the predicted round trip between two edges, or undefined unless both have a position. */
 export function predictedMs(a: Coordinate | undefined, b: Coordinate | undefined): number | undefined {
   return a && b && isPlaced(a.base) && isPlaced(b.base) ? distanceMs(a.base.point, b.base.point) : undefined
@@ -25,23 +28,26 @@ export class AreaRanker {
   readonly #survey: () => Survey
   readonly #spareMs: number
   readonly #expectations: () => Map<Area, ReadonlyMap<PeerId, Expectation>>
-  readonly #rankings: () => WeakMap<Edges, Map<Area, ByFamily>>
+  readonly #rankings: () => { lists: WeakMap<Edges, Map<Area, ByFamily>>; count: number }
 
   constructor(sources: Distances, survey: () => Survey, spareMs: number) {
     this.#sources = sources
     this.#survey = survey
     this.#spareMs = spareMs
     this.#expectations = memoize(survey, () => new Map())
-    this.#rankings = memoize(survey, () => new WeakMap())
+    this.#rankings = memoize(survey, () => ({ lists: new WeakMap(), count: 0 }))
   }
 
   /** `edges` is the same array until one changes. Returns undefined if nothing is known about any of them. */
   rank(edges: Edges, area: Area, hasIpv6: boolean): EdgeRanking | undefined {
-    const lists = this.#rankings()
+    const known = this.#rankings()
+    if (known.count >= rankingsMax) Object.assign(known, { lists: new WeakMap(), count: 0 })
+    const { lists } = known
     let areas = lists.get(edges)
     if (areas === undefined) lists.set(edges, (areas = new Map()))
     let rankings = areas.get(area)
     if (rankings === undefined) {
+      known.count++
       const withIpv6 = edges.filter(({ ipv6 }) => ipv6 !== '')
       areas.set(area, (rankings = [this.#rank(edges, area), this.#rank(withIpv6, area)]))
     }
@@ -65,18 +71,22 @@ export class AreaRanker {
     const near = nearEdges([...byPeer.keys()], this.expectations(area), this.betweenMs, this.#spareMs)
     if (near === undefined) return undefined
     const edgesOf = (peers: readonly PeerId[]): Edges => peers.map(peer => byPeer.get(peer)!)
-    const preferred = edgesOf(near.nearest)
-    const bands = near.spare === undefined ? [preferred] : [preferred, edgesOf([near.spare])]
-    const tried = edgesOf(near.tried)
-    return {
-      source: 'location',
-      preferred,
-      tried,
-      pick(turn, countMax) {
-        // Turn 0 explains the usual answer.
-        const part = (1 - fractionOf(turn)) / near.triedShare
-        return part < 1 ? [tried[Math.floor(part * tried.length)]!] : inProportion(bands, turn, countMax)
-      },
-    }
+    const spares = edgesOf(near.spare === undefined ? [] : [near.spare])
+    return rankingOf(edgesOf(near.nearest), spares, edgesOf(near.tried), near.triedShare)
+  }
+}
+
+/** A function of its own, so that a ranking retains no other edges. */
+function rankingOf(preferred: Edges, spares: Edges, tried: Edges, triedShare: number): EdgeRanking {
+  const bands = spares.length === 0 ? [preferred] : [preferred, spares]
+  return {
+    source: 'location',
+    preferred,
+    tried,
+    pick(turn, countMax) {
+      // Turn 0 is never a try, so it explains the usual answer.
+      const part = (1 - fractionOf(turn)) / triedShare
+      return part < 1 ? [tried[Math.floor(part * tried.length)]!] : inProportion(bands, turn, countMax)
+    },
   }
 }

@@ -57,6 +57,8 @@ export class ReportExchange {
   async round(): Promise<void> {
     const { self, serving, now } = this.#options
     const others = serving().flatMap(({ peer }) => (peer === self ? [] : peer))
+    const isServing = new Set(others)
+    for (const peer of this.#contacts.keys()) if (!isServing.has(peer)) this.#contacts.delete(peer)
     const askedAt = (peer: PeerId): number => this.#contacts.get(peer)?.at ?? 0
     const due = others.filter(peer => this.#isDue(peer)).sort((a, b) => askedAt(a) - askedAt(b))
     const asked = due.slice(0, concurrentMax).filter(() => this.#allowance.take(now()))

@@ -7,9 +7,9 @@ import type { PeerId } from '../../overlay/peer-id.ts'
 import { isPublic } from '../../resolver/selection/client-network.ts'
 import { type ClaimedPlace, contradictedPlaces } from '../../resolver/selection/contradicted-places.ts'
 import type { SurveyedEdge } from '../../resolver/selection/expected-round-trips.ts'
-import { reachOf, visitorsContradict } from '../../resolver/selection/place-by-visitors.ts'
+import { possibleMeasurements, visitorsContradict } from '../../resolver/selection/place-by-visitors.ts'
 import type { LiveEdge } from '../live-edges.ts'
-import type { EdgeReport } from './edge-report.ts'
+import { type EdgeReport, measurementsOf } from './edge-report.ts'
 import type { Located } from './io/area-database.ts'
 
 export interface SurveyEntry extends SurveyedEdge {
@@ -35,9 +35,8 @@ export function surveyOf(
   const reported = new Map(
     edges.map(({ peer, address }) => {
       const report = reportOf(peer)
-      const rows = report?.areas?.map(([area, rttMs, isConfirmed]) => [area, { rttMs, isConfirmed }] as const)
       const claim = claimOf(address, report, locate)
-      return [peer, { claim, areas: rows && new Map(rows), peersMs: new Map(report?.peers) }]
+      return [peer, { claim, areas: report && measurementsOf(report), peersMs: new Map(report?.peers) }]
     }),
   )
   const links = [...reported].flatMap(([a, { peersMs }]) =>
@@ -49,19 +48,21 @@ export function surveyOf(
   for (const [peer, { claim, areas = new Map() }] of reported)
     if (claim && (claim.isStated || !visitorsContradict(claim.place, areas))) places.set(peer, claim)
   for (const peer of contradictedPlaces(places, links)) places.delete(peer)
-  // An edge without a place could claim to be near any area, so what it claims must fit the round trips too.
-  const reaches = new Map(places)
-  for (const [peer, { areas = new Map() }] of reported) {
-    const place = places.has(peer) ? undefined : reachOf(areas)
-    if (place !== undefined) reaches.set(peer, { place, isStated: false })
-  }
-  for (const peer of contradictedPlaces(reaches, links)) if (!places.has(peer)) reaches.delete(peer)
-  if (![...reported].some(([peer, { claim }]) => claim ?? reaches.has(peer))) return new Map()
+  if (![...reported.values()].some(({ claim, areas }) => claim ?? areas?.size)) return new Map()
+  const placedNeighbours = (peer: PeerId) =>
+    links.flatMap(({ ends: [a, b], rttMs }) => {
+      const other = a === peer ? places.get(b) : b === peer ? places.get(a) : undefined
+      return other === undefined ? [] : [[other.place, rttMs] as const]
+    })
   return new Map(
-    Array.from(reported, ([peer, edge]) => [
-      peer,
-      { ...edge, place: places.get(peer)?.place, reach: reaches.get(peer)?.place },
-    ]),
+    Array.from(reported, ([peer, edge]) => {
+      const place = places.get(peer)?.place
+      const areas =
+        edge.areas && place === undefined
+          ? possibleMeasurements(edge.areas, placedNeighbours(peer))
+          : edge.areas
+      return [peer, { ...edge, place, areas }]
+    }),
   )
 }
 

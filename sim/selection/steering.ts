@@ -64,10 +64,7 @@ export function steer(
     const times = cities.map(() => new HandshakeTimes())
     const choose = (): NearEdges<number> => {
       const survey = new Map<number, SurveyedEdge>(
-        edges.map(edge => [
-          edge,
-          { place: places[cities[edge]!], reach: places[cities[edge]!], areas: times[edge]!.measurements(1) },
-        ]),
+        edges.map(edge => [edge, { place: places[cities[edge]!], areas: times[edge]!.measurements(1) }]),
       )
       return nearEdges(edges, expectRoundTrips('', here, survey, betweenMs), betweenMs, spareMs)!
     }
