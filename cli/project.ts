@@ -10,6 +10,7 @@ import type { BuildTarget, Project } from '../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../client/project/project-file.ts'
 import { readProject } from '../client/project/read-project.ts'
 import { printBuildNote } from './build-note.ts'
+import type { PendingBuild } from './pending-build.ts'
 
 export interface OpenedProject {
   readonly file: ProjectFile
@@ -20,7 +21,7 @@ export interface OpenedProject {
   /** Whether neither an argument nor `inxt.json` describes the project. */
   readonly isGuessed?: boolean
   /** Undefined if there is nothing to build. Fault build/failed. */
-  readonly build: ((deployment?: Deployment) => Promise<void>) | undefined
+  readonly build: ((deployment?: Deployment, pending?: PendingBuild) => Promise<void>) | undefined
 }
 
 /** Uses an explicitly given folder as is, without a build. Faults: input/invalid with `hint`, config/*. */
@@ -61,7 +62,7 @@ export async function openProject(
     project,
     folder: file.folder,
     isGuessed,
-    build: at => runBuild(project, command, { ...file, at }),
+    build: (at, pending) => runBuild(project, command, { ...file, at, pending }),
   }
 }
 

@@ -10,6 +10,7 @@ import { poll } from '../base/io/poll.ts'
 import { write } from '../client/gate/testing-repository.ts'
 import { recordFolder } from '../client/project/build-record.ts'
 import { Project } from '../client/project/project.ts'
+import { PendingBuild } from './pending-build.ts'
 import { runBuild } from './run-build.ts'
 
 test('a failed build is repeated after those of the unbuilt workspace packages that it depends on', async t => {
@@ -125,4 +126,71 @@ test('after Ctrl-C, the files come back when the last step of the build has ende
   process.kill(-child.pid!, 'SIGINT')
   assert.deepEqual(await once(child, 'close'), [null, 'SIGINT'])
   assert.deepEqual(await contents(), ['index.html old\n', 'menu.pdf by hand'])
+})
+
+test('a complete build is undone unless its version is published, also after Ctrl-C', async t => {
+  const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-pending-')))
+  t.after(() => rm(top, { recursive: true }))
+  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: top })
+  const publication = `
+    import { Project } from '${import.meta.resolve('../client/project/project.ts')}'
+    import { PendingBuild } from '${import.meta.resolve('./pending-build.ts')}'
+    import { runBuild } from '${import.meta.resolve('./run-build.ts')}'
+    await runBuild(await Project.open('.'), 'mkdir www && touch www/old', { folder: 'www' })
+    await runBuild(await Project.open('.'), 'touch www/new', { folder: 'www', pending: new PendingBuild() })
+    process.stdin.resume()
+    console.log('uploading')`
+  const child = spawn(process.execPath, ['--input-type=module', '-e', publication], {
+    cwd: top,
+    env: process.env,
+  })
+  await once(child.stdout, 'data')
+  const folder = join(top, 'www')
+  assert.deepEqual(await readdir(folder), ['new'])
+  child.kill('SIGINT')
+  assert.deepEqual(await once(child, 'close'), [null, 'SIGINT'])
+  assert.deepEqual(await readdir(folder), ['old'])
+  for (const [isPublished, expected] of [
+    [false, 'old'],
+    [true, 'new'],
+  ] as const) {
+    {
+      await using pending = new PendingBuild()
+      await runBuild(await Project.open(top), 'touch www/new', { folder, pending })
+      if (isPublished) await pending.settle('keep')
+    }
+    assert.deepEqual(await readdir(folder), [expected])
+  }
+})
+
+test('the output of a build for staging is not published for production', async t => {
+  const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-staging-')))
+  t.after(() => rm(top, { recursive: true }))
+  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: top })
+  write(top, { 'netlify.toml': '[build]\npublish = "www"\n[context.staging.environment]\nAPI = "stage"' })
+  await runBuild(await Project.open(top, { env: 'staging' }), 'mkdir www && echo $API > www/index.html')
+  await assert.rejects((await Project.open(top)).site(), /was built for the environment staging/)
+  await (await Project.open(top, { env: 'staging' })).site()
+  write(top, { 'www/index.html': 'built by hand' })
+  await (await Project.open(top)).site()
+})
+
+test('the build of Jekyll creates nothing in the project, where its server would notice it', async t => {
+  const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-jekyll-')))
+  t.after(() => rm(top, { recursive: true }))
+  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: top })
+  const site = join(top, 'site')
+  write(site, { '_config.yml': 'title: Shop', Gemfile: '', '_site/index.html': 'old' })
+  await mkdir(join(top, 'node_modules/.bin'), { recursive: true })
+  const jekyll =
+    '#!/bin/sh\nmkdir -p _site; ls -A > ../seen; cat "$(echo "$3" | cut -d, -f2)" > _site/index.html'
+  await writeFile(join(top, 'node_modules/.bin/jekyll'), jekyll, { mode: 0o755 })
+  const url = 'https://shop.example'
+  await runBuild(await Project.open(site, { url }), 'jekyll build', { at: { url, siteUrl: url } })
+  assert.deepEqual((await readFile(join(top, 'seen'), 'utf8')).trim().split('\n').sort(), [
+    'Gemfile',
+    '_config.yml',
+    '_site',
+  ])
+  assert.equal(JSON.parse(await readFile(join(site, '_site/index.html'), 'utf8')).url, url)
 })

@@ -4,7 +4,7 @@ import { type StdioOptions, spawn } from 'node:child_process'
 import { once } from 'node:events'
 import { existsSync } from 'node:fs'
 import { rm, writeFile } from 'node:fs/promises'
-import { delimiter, join, relative } from 'node:path'
+import { delimiter, join, relative, resolve } from 'node:path'
 import { Fault } from '../base/fault.ts'
 import { keyVariable } from '../base/io/environment-variables.ts'
 import { printableLines } from '../base/text/printable-text.ts'
@@ -18,8 +18,8 @@ import type { Project } from '../client/project/project.ts'
 import { type ProjectFile, projectFileName } from '../client/project/project-file.ts'
 import { pathWithin } from '../client/project/site-draft.ts'
 import { unbuiltPackages } from '../client/project/workspace-packages.ts'
-import { awaitBuild } from './await-build.ts'
 import { printBuildNote } from './build-note.ts'
+import { PendingBuild } from './pending-build.ts'
 
 /** Exit code of a POSIX shell for a program that it cannot find. */
 const notFound = 127
@@ -27,8 +27,10 @@ const notFound = 127
 /** File times come from a clock that lags by up to one tick of the kernel. */
 const tickMs = 10
 
-interface BuildOptions extends Pick<ProjectFile, 'folder'> {
+interface BuildOptions extends Pick<ProjectFile, 'folder' | 'keepOutput'> {
   readonly at?: Deployment | undefined
+  /** Lets the caller undo a successful build. Without it, such a build is kept at once. */
+  readonly pending?: PendingBuild | undefined
 }
 
 /** Fault build/failed. */
@@ -47,18 +49,18 @@ export async function runBuild(project: Project, command: string, options: Build
   using stack = new DisposableStack()
   // A publication still has to read the output.
   if (unlock && project.target.isWatched) stack.defer(unlock)
-  await output?.prepare()
+  await using own = new PendingBuild()
+  const { pending = own } = options
+  if (output) await pending.begin(output, !project.target.isWatched)
   const startedAt = Date.now() - tickMs
-  try {
-    await runPlan(project, command, plan, project.target.isWatched ? undefined : output)
-  } catch (error) {
-    output?.undo()
-    throw error
-  }
+  await runPlan(project, command, plan, output && !project.target.isWatched ? pending : undefined)
+  project.isFresh = true
   const actual = outputOf(project, options)
-  if (actual?.folder === output?.folder) return await output?.finish()
-  await actual?.adopt(startedAt)
-  output?.release()
+  if (actual?.folder !== output?.folder) {
+    await actual?.adopt(startedAt)
+    await pending.settle('release')
+  } else if (output) await pending.during(output.finish())
+  await own.settle('keep')
 }
 
 function outputOf(project: Project, options: BuildOptions): BuildOutput | undefined {
@@ -72,7 +74,8 @@ function outputOf(project: Project, options: BuildOptions): BuildOutput | undefi
     isOutput: isKnownOutput(project, folder),
     // The target of a link must stay, and a folder outside the project may have its own owner.
     isRemovable: usual !== undefined && pathWithin(base, folder) === usual,
-    isWatched: project.target.isWatched ?? false,
+    isKept: Boolean(project.target.isWatched || options.keepOutput),
+    env: project.target.env,
     onNote: printBuildNote,
   })
 }
@@ -81,17 +84,17 @@ async function runPlan(
   project: Project,
   command: string,
   plan: BuildPlan,
-  output?: BuildOutput,
+  pending?: PendingBuild,
 ): Promise<void> {
   await using stack = new AsyncDisposableStack()
   for (const [name, text] of Object.entries(plan.files)) {
-    const path = join(project.base, name)
+    const path = resolve(project.base, name)
     // An interrupted build leaves the file behind, and a link in its place must not be followed.
     await rm(path, { force: true })
     await writeFile(path, text, { flag: 'wx' })
     stack.defer(() => rm(path, { force: true }))
   }
-  const setting = { env: environmentOf(plan), output }
+  const setting = { env: environmentOf(plan), pending }
   const build = () =>
     run(plan.command, project.root, setting, () => [
       ...prerequisitesOf(project),
@@ -131,14 +134,14 @@ function environmentOf({ variables, toolFolders }: BuildPlan): NodeJS.ProcessEnv
 async function run(
   command: string,
   cwd: string,
-  { env, output }: { env: NodeJS.ProcessEnv; output?: BuildOutput | undefined },
+  { env, pending }: { env: NodeJS.ProcessEnv; pending?: PendingBuild | undefined },
   hints: () => string[],
 ): Promise<void> {
   const prompt = `${relative('.', cwd)} $`.trim()
   process.stderr.write(`\n  ${printableLines(`${prompt} ${command}`)}\n`)
-  const stdio: StdioOptions = ['ignore', process.stderr, process.stderr, output ? 'pipe' : 'ignore']
+  const stdio: StdioOptions = ['ignore', process.stderr, process.stderr, pending ? 'pipe' : 'ignore']
   const child = spawn(command, { shell: true, cwd, env, stdio })
-  const [code, signal] = await (output ? awaitBuild(child, output) : once(child, 'exit'))
+  const [code, signal] = await (pending?.awaitCommand(child) ?? once(child, 'exit'))
   if (code === 0) return
   const missing = code === notFound ? missingProgram(command, env) : undefined
   if (missing === undefined) {

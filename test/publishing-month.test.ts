@@ -1,13 +1,15 @@
 // A month of two people and a CI, with real git, builds and checks (docs/publishing/checks.md). Only the network is
 // replaced, by a list of versions. Each change leaves a file in changes/, which tells what a publication would lose.
+// People also save files into the output, before and during builds, and none of them may ever be lost.
 
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
-import { mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from 'node:fs'
 import { join } from 'node:path'
 import { test } from 'node:test'
 import { isFault } from '../base/fault.ts'
 import { seededRandom } from '../base/random.ts'
+import { PendingBuild } from '../cli/pending-build.ts'
 import { runBuild } from '../cli/run-build.ts'
 import { passGate } from '../client/gate/gate.ts'
 import { inspectFolder } from '../client/gate/inspect-folder.ts'
@@ -16,6 +18,7 @@ import { notePublished } from '../client/gate/published-here.ts'
 import { commit, gitIn, write } from '../client/gate/testing-repository.ts'
 import { gitSource } from '../client/project/git-source.ts'
 import { jobTrigger } from '../client/project/job-trigger.ts'
+import { filesIn as pathsIn } from '../client/project/output-files.ts'
 import { Project } from '../client/project/project.ts'
 import { contenthashOf } from '../client/publish/point-name.ts'
 import { cidOf, formatCid, rawCodec } from '../content/dag/cid.ts'
@@ -40,7 +43,7 @@ interface Clone {
 
 const changesIn = ({ folder }: Clone): string[] => readdirSync(join(folder, 'changes'))
 const filesIn = (folder: string): string[] =>
-  readdirSync(folder)
+  (existsSync(folder) ? readdirSync(folder) : [])
     .filter(name => !name.startsWith('.'))
     .map(name => `${name} ${readFileSync(join(folder, name))}`)
 
@@ -55,6 +58,8 @@ class Month {
   #previous = this.#live
   /** Commits that a rollback has taken back. */
   readonly #withdrawn = new Set<string | undefined>()
+  /** Texts of the files that people have saved into an output. */
+  readonly saved: string[] = []
 
   constructor(top: string) {
     this.#top = top
@@ -116,11 +121,52 @@ class Month {
     this.#live = { ...this.#previous, startedAt: this.#now() }
   }
 
+  /** Returns a shell command that saves a new text as `name` in the output. */
+  #saving(name = `menu-${this.#count}.pdf`): string {
+    this.saved.push(`saved ${++this.#count}\n`)
+    return `mkdir -p dist && echo saved ${this.#count} > dist/${name}`
+  }
+
+  save({ folder }: Clone, name?: string): void {
+    // A second edit would itself replace the first.
+    const isEdited = filesIn(join(folder, 'dist')).some(file => file.startsWith(`${name} saved`))
+    if (!isEdited) execFileSync('sh', ['-c', this.#saving(name)], { cwd: folder })
+  }
+
+  /** Somebody saves a file while a build runs that then fails, or that belongs to a dry run. */
+  async buildInVain(clone: Clone, end: 'false' | 'true'): Promise<void> {
+    const { folder } = clone
+    const output = join(folder, 'dist')
+    const before = filesIn(output)
+    {
+      await using pending = new PendingBuild()
+      const command = `${build} && ${this.#saving()} && ${end}`
+      const building = runBuild(await Project.open(folder, {}), command, { folder: output, pending })
+      await (end === 'true' ? building : assert.rejects(building, { code: 'build/failed' }))
+    }
+    assert.deepEqual(filesIn(output), before)
+  }
+
+  assertNothingLost(): void {
+    const folders = this.people.flatMap(({ folder }) => [
+      join(folder, 'dist'),
+      join(folder, '.git/inxt-stash'),
+    ])
+    const texts = folders.flatMap(top => pathsIn(top).map(path => readFileSync(join(top, path), 'utf8')))
+    assert.deepEqual(
+      this.saved.filter(text => !texts.includes(text)),
+      [],
+      'local files were lost',
+    )
+    for (const { folder } of this.people)
+      assert.match(gitIn(folder, ['status', '--porcelain', '--ignored']), /^(!! dist\/)?$/)
+  }
+
   /** Builds, and returns the rest of the publication. */
-  async start(clone: Clone): Promise<() => Promise<void>> {
+  async start(clone: Clone, pending?: PendingBuild): Promise<() => Promise<void>> {
     const { folder } = clone
     const began = { startedAt: this.#now(), liveBeforeBuild: this.#live.contenthash }
-    await runBuild(await Project.open(folder, {}), build, { folder: join(folder, 'dist') })
+    await runBuild(await Project.open(folder, {}), build, { folder: join(folder, 'dist'), pending })
     return async () => {
       Object.assign(process.env, clone.variables)
       try {
@@ -132,7 +178,13 @@ class Month {
   }
 
   async publish(clone: Clone): Promise<void> {
-    await (await this.start(clone))()
+    const output = join(clone.folder, 'dist')
+    const [before, { stopped }] = [filesIn(output), this.outcomes]
+    const pending = new PendingBuild()
+    await (await this.start(clone, pending))()
+    const isStopped = this.outcomes.stopped > stopped
+    await pending.settle(isStopped ? 'undo' : 'keep')
+    if (isStopped) assert.deepEqual(filesIn(output), before)
   }
 
   async #finish(clone: Clone, began: { startedAt: number; liveBeforeBuild: string }): Promise<void> {
@@ -284,7 +336,7 @@ async function repeatAfterRollback(month: Month, one: Clone, job: Clone): Promis
   await month.publish(month.push(one))
 }
 
-test('for a month, each live version is a clean build, and only losses are stopped', async t => {
+test('for a month, each live version is a clean build, only losses are stopped, and no local file is lost', async t => {
   // Each build announces its command and the files that it removes.
   t.mock.method(process.stderr, 'write', () => true)
   await using stack = new AsyncDisposableStack()
@@ -299,8 +351,13 @@ test('for a month, each live version is a clean build, and only losses are stopp
     const [one, other] = random.next() < 0.5 ? month.people : month.people.toReversed()
     await t.test(`working day ${day}, ${month.service}: ${name}`, async () => {
       month.git(one!, 'pull --rebase')
+      // In a folder that INXT has never built, any file may be live, and stops one publication.
+      if (existsSync(join(one!.folder, 'dist'))) month.save(one!, day % 2 === 0 ? 'index.html' : undefined)
+      await month.buildInVain(one!, day % 3 === 0 ? 'false' : 'true')
       await days[name!]!(month, one!, other!)
+      month.assertNothingLost()
     })
   }
+  assert.ok(month.saved.length >= 40)
   assert.ok(month.outcomes.live >= 40 && month.outcomes.stopped >= 12, JSON.stringify(month.outcomes))
 })

@@ -60,7 +60,7 @@ export function addPublishing(program: Command): void {
     .command('publish')
     .option('--preview', 'publish under an address of its own; the site stays as it is', false)
     .option('--production', 'go live even if this is not the production branch of inxt.json')
-    .option('--dry-run', 'show what would change and what it would cost, and do nothing', false)
+    .option('--dry-run', 'show what would change and what it would cost, and publish nothing', false)
     .option('--no-build', 'do not run the build command of inxt.json')
     .option(...envOption)
     .option('--encrypt', 'encrypt the site: only people with its link or passphrase can read it', false)

@@ -89,7 +89,7 @@ async function compareFiles(
   if (root === undefined) return flaws.filter(({ loss }) => !loss)
   // An encrypted site hides its paths, so nobody can tell whether a flaw is new.
   if ((await isEncrypted(next.root, next.get)) && (await isEncrypted(root, site.get)))
-    return flaws.map(flaw => ({ ...flaw, isWarning: !(flaw.loss && isLive) }))
+    return flaws.map(flaw => ({ ...flaw, isWarning: !flaw.isCertain && !(flaw.loss && isLive) }))
   const live = versionFiles(site.get, root)
   const findings = (await Promise.all(flaws.map(flaw => splitByLive(flaw, live, isLive)))).flat()
   if (lacksStartPage && (await answers(live)))

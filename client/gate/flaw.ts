@@ -6,6 +6,8 @@ import type { Finding } from './gate.ts'
 export interface Flaw extends Finding {
   /** Called for each of the paths, or once with ''. */
   readonly isIn: (live: VersionFiles, path: string) => Promise<boolean>
+  /** Set if it stops an encrypted site too, whose live version cannot be compared. */
+  readonly isCertain?: boolean
   /** Set if the version lacks the paths. That matters only for those that are live, and only until `forget`. */
   readonly loss?: { readonly forget: () => Promise<void> }
 }

@@ -105,7 +105,7 @@ function paragraphOf(finding: Finding): string {
   return `${headlineOf(finding)}. ${printableText(finding.advice)}`
 }
 
-/** Without paths, `leftover-files` is an interrupted build. */
+/** Without paths, `leftover-files` is an interrupted or undone build. */
 function isTemporary({ check, paths, isTemporary: isMarked }: Finding): boolean {
   if (isMarked) return true
   return check === 'older-commit' || check === 'unfinished-merge' || (check === 'leftover-files' && !paths)

@@ -5,16 +5,19 @@ import {
   readdirSync,
   readFileSync,
   realpathSync,
+  renameSync,
   rmSync,
   symlinkSync,
 } from 'node:fs'
 import { tmpdir } from 'node:os'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { type TestContext, test } from 'node:test'
+import { poll } from '../../base/io/poll.ts'
 import { scanFolder } from '../../content/io/scan-folder.ts'
 import { findLeftovers } from '../gate/leftover-files.ts'
-import { commit, gitIn, write } from '../gate/testing-repository.ts'
+import { commit, type Files, gitIn, write } from '../gate/testing-repository.ts'
 import { BuildOutput, type OutputOptions } from './build-output.ts'
+import { recordFolder } from './build-record.ts'
 import { filesIn } from './output-files.ts'
 
 function newFolder(t: TestContext, parent = tmpdir()): string {
@@ -26,106 +29,242 @@ function newFolder(t: TestContext, parent = tmpdir()): string {
 /** Lists of paths are separated by spaces. */
 function siteWith(t: TestContext, output = 'out', options: Partial<OutputOptions> = {}) {
   const base = newFolder(t)
-  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: newFolder(t) })
+  const cache = newFolder(t)
+  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: cache })
   const folder = output.startsWith('/') ? output : join(base, output)
   const notes: string[] = []
   const put = (paths: string, text = 'new') =>
     write(folder, Object.fromEntries(paths.split(' ').map(path => [path, text])))
   const begin = async () => {
     const onNote = (note: string) => void notes.push(note)
-    const all = { isOutput: false, isWatched: false, onNote, ...options }
+    const all = { isOutput: false, isKept: false, onNote, ...options }
     const output = new BuildOutput(folder, { ...all, base: join(base, options.base ?? '') })
     await output.prepare()
     return output
   }
-  const build = async (paths: string) => {
+  const finish = async (paths: string, text?: string) => {
     const output = await begin()
-    put(paths)
+    put(paths, text)
     await output.finish()
+    return output
   }
-  const files = () =>
-    filesIn(folder)
-      .filter(path => path !== '.inxt/.gitignore')
-      .sort()
-      .join(' ')
+  const build = async (paths: string, text?: string) => (await finish(paths, text)).keep()
+  const files = () => filesIn(folder).sort().join(' ')
   const read = (path: string) => readFileSync(join(folder, path), 'utf8')
   const inspect = async () => (await findLeftovers(folder, await scanFolder(folder, {})))[0]
-  return { base, folder, notes, put, begin, build, files, read, inspect }
+  /** Returns the stashed files with this path in the output. */
+  const stashedFiles = (path: string) =>
+    [join(base, '.git/inxt-stash'), join(recordFolder(folder), 'stash')].flatMap(home =>
+      filesIn(home).flatMap(one => (one.endsWith(`/${path}`) ? join(home, one) : [])),
+    )
+  const stashed = (path: string) =>
+    stashedFiles(path)
+      .map(file => readFileSync(file, 'utf8'))
+      .sort()
+  return {
+    base,
+    cache,
+    folder,
+    notes,
+    put,
+    begin,
+    finish,
+    build,
+    files,
+    read,
+    inspect,
+    stashed,
+    stashedFiles,
+  }
 }
 
-test('an ignored output starts empty; old pages are deleted, and other files kept out of the site', async t => {
-  const { base, folder, put, begin, build, files, read } = siteWith(t)
+test('an ignored output starts empty, and nothing else in the working tree changes', async t => {
+  const { base, folder, notes, put, begin, build, files, stashed, stashedFiles } = siteWith(t)
   commit(base, { '.gitignore': 'out', 'photos/a': '' })
   await build('index.html deleted/page edited')
   put('edited draft', 'by hand')
   symlinkSync('../photos', join(folder, 'link'))
   await build('index.html')
-  assert.equal(files(), '.inxt/draft .inxt/edited .inxt/link index.html')
+  assert.equal(files(), 'index.html')
+  assert.match(notes.join(), /kept for 30 days in .*\.git\/inxt-stash\/of-out\/.*\/before: .*draft/)
   put('draft', 'another')
   const output = await begin()
   assert.deepEqual(readdirSync(folder), [])
-  assert.equal(gitIn(base, ['status', '--porcelain']), '')
+  assert.deepEqual(readdirSync(base).sort(), ['.git', '.gitignore', 'out', 'photos'])
   put('index.html')
   await output.finish()
-  assert.deepEqual([read('.inxt/draft'), read('.inxt/2/draft')], ['by hand', 'another'])
-  assert.deepEqual(readdirSync(base).sort(), ['.git', '.gitignore', 'out', 'photos'])
+  await output.keep()
+  assert.deepEqual(['draft', 'edited', 'deleted/page'].map(stashed), [
+    ['another', 'by hand'],
+    ['by hand'],
+    ['new'],
+  ])
+  assert.equal(stashedFiles('link').length, 1)
+})
+
+test('a displaced file stays for 30 days, and one that a build has replaced for three builds', async t => {
+  const { put, build, stashed, stashedFiles } = siteWith(t)
+  await build('index.html report about', 'day 0')
+  put('about', 'by hand')
+  for (let day = 1; day <= 5; day++) await build('index.html about', `day ${day}`)
+  assert.deepEqual(stashed('index.html'), ['day 2', 'day 3', 'day 4'])
+  assert.deepEqual([stashed('report'), stashed('about')[0]], [['day 0'], 'by hand'])
+  const age = (days: number) => {
+    const old = dirname(dirname(stashedFiles('report')[0]!))
+    renameSync(
+      old,
+      join(dirname(old), new Date(Date.now() - days * 86_400_000).toISOString().replaceAll(':', '')),
+    )
+  }
+  age(29)
+  await build('index.html about')
+  assert.deepEqual(stashed('report'), ['day 0'])
+  age(31)
+  await build('index.html about')
+  assert.deepEqual(stashed('report'), [])
 })
 
 test('a failed build leaves the folder as it was, even if it has deleted the parent', async t => {
-  const { base, put, begin, files, read } = siteWith(t, 'build/html', { isOutput: true })
+  const { base, put, begin, files, read, stashed, inspect } = siteWith(t, 'build/html', { isOutput: true })
   put('index.html a b/c', 'old')
   const output = await begin()
   rmSync(join(base, 'build'), { recursive: true })
-  put('index.html a/x b half')
-  output.undo()
+  put('index.html a/x b menu.pdf', 'saved meanwhile')
+  await output.undo()
   assert.deepEqual([files(), read('index.html')], ['a b/c index.html', 'old'])
+  for (const path of ['index.html', 'a/x', 'b', 'menu.pdf'])
+    assert.deepEqual(stashed(path), ['saved meanwhile'])
+  assert.equal(await inspect(), undefined)
+})
+
+test('a dry run leaves the folder as it was, which is then not mistaken for the new build', async t => {
+  const { folder, put, finish, build, files, read, inspect } = siteWith(t)
+  await (await finish('index.html a/b')).undo()
+  assert.equal(existsSync(folder), false)
+  await build('index.html monday', 'old')
+  await (await finish('index.html tuesday')).undo()
+  assert.deepEqual([files(), read('index.html')], ['index.html monday', 'old'])
+  assert.match((await inspect())!.what, /was undone/)
+  // File times lag behind the clock.
+  await poll({ withinMs: 60_000, pauseMs: 5 }, async () => {
+    put('index.html', 'built by hand')
+    return (await inspect()) === undefined
+  })
+  assert.equal(await inspect(), undefined)
 })
 
 test('killed builds lose nothing, and their output is not published', async t => {
-  const { put, begin, files, read, inspect } = siteWith(t, 'out', { isOutput: true })
+  const { put, begin, files, read, inspect, stashed } = siteWith(t, 'out', { isOutput: true })
   put('index.html menu.pdf', 'old')
   await begin()
   put('index.html', 'half')
   assert.match((await inspect())!.what, /has not finished/)
   await begin()
   put('menu.pdf', 'placed since')
-  ;(await begin()).undo()
-  assert.equal(files(), '.inxt/index.html .inxt/menu.pdf index.html menu.pdf')
-  assert.deepEqual(['index.html', 'menu.pdf', '.inxt/menu.pdf'].map(read), ['old', 'old', 'placed since'])
+  await (await begin()).undo()
+  assert.equal(files(), 'index.html menu.pdf')
+  assert.deepEqual(['index.html', 'menu.pdf'].map(read), ['old', 'old'])
+  assert.deepEqual(['index.html', 'menu.pdf'].map(stashed), [['half'], ['placed since']])
 })
 
-test('the half-built pages of a killed build are deleted', async t => {
+test('the half-built pages of a killed build are not published', async t => {
   const { put, begin, build, files } = siteWith(t)
   await build('index.html about')
   await begin()
   put('index.html about news', 'half')
-  await build('index.html about news')
-  assert.equal(files(), 'about index.html news')
-})
-
-test('files that release 0.7.0 has put aside come back', async t => {
-  const { base, build, files } = siteWith(t, 'docs/out', { isOutput: true })
-  write(base, { 'docs/.inxt-aside/out/menu.pdf.aside': '', 'docs/out/.inxt/draft': '' })
-  await build('index.html')
-  assert.equal(files(), '.inxt/draft .inxt/menu.pdf index.html')
-})
-
-test('a build that skips the start page, as with a cache, fails and changes nothing', async t => {
-  const { build, files } = siteWith(t)
   await build('index.html about')
-  await assert.rejects(build('news'), { code: 'build/failed', message: /no start page/ })
   assert.equal(files(), 'about index.html')
 })
 
-test('a work tree in the output is emptied, and stays a work tree', async t => {
-  const { base, folder, build } = siteWith(t)
-  commit(base, { '.gitignore': 'out' })
-  gitIn(base, ['worktree', 'add', '--detach', 'out'])
-  await build('index.html deleted')
-  commit(folder, {})
-  await build('index.html')
-  assert.equal(gitIn(folder, ['status', '--porcelain']), 'D deleted')
+for (const [release, aside] of [
+  ['0.7.0', 'docs/.inxt-aside/out'],
+  ['0.8.0', '.inxt-aside/docs%2Fout'],
+] as const)
+  test(`files that release ${release} has put aside come back`, async t => {
+    const { base, begin, build, files } = siteWith(t, 'docs/out', { isOutput: true })
+    write(join(base, aside), { 'a/menu.pdf.aside': '', '.gitignore': '*' })
+    write(base, { 'docs/out/.inxt/draft': '' })
+    await (await begin()).undo()
+    assert.deepEqual(filesIn(base).sort(), ['docs/out/.inxt/draft', 'docs/out/a/menu.pdf'])
+    assert.equal(existsSync(join(base, dirname(aside))), false)
+    await build('index.html')
+    assert.equal(files(), '.inxt/draft index.html')
+  })
+
+test('a version that refers to a removed file stops', async t => {
+  const rows: [removed: string, written: Files, stops: boolean][] = [
+    ['main.js', { 'index.html': '<script type=module src="/main.js?2"></script>' }, true],
+    ['js/cart.js', { 'js/main.js': 'import "./cart.js"' }, true],
+    ['assets/a-3f9a1c7e.js', { 'assets/main.js': 'load(["assets/a-3f9a1c7e.js"])' }, true],
+    ['img/ü.png', { 'css/a.css': 'a{background:url(../img/%C3%BC.png)}' }, true],
+    ['a.webp', { 'a/index.html': '<img srcset="b.webp 1x, https://shop.example/a.webp 2x">' }, true],
+    ['a.png', { 'a/b.html': '<base href="/"><img src=a.png>' }, true],
+    ['main.js', { 'index.html': '<script src=main.js></script>', _redirects: '/* /index.html 200' }, true],
+    ['about/index.html', { 'index.html': '<a href=/about/>' }, true],
+    ['about.html', { 'index.html': '<a href="about#team">' }, true],
+    ['about.html', { 'index.html': '<a href=/about>', _redirects: '/about /' }, false],
+    ['about.html', { 'index.html': '<a href=/about>', 'about/index.html': '' }, false],
+    ['about.html', { 'index.html': '<p class="about">', 'a.js': 'show("about")' }, false],
+    ['old/main.js', { 'index.html': '<script src=main.js></script>', 'main.js': '' }, false],
+    ['index.html', { 'about.html': '<a href=/><a href=index.html>' }, false],
+    ['a.js.map', { 'a.js': '//# sourceMappingURL=a.js.map' }, false],
+    ['a.png', { 'index.html': '<a href="%"><img src="http://[/a.png">' }, false],
+  ]
+  for (const [removed, written, stops] of rows)
+    await t.test(`${removed}: ${Object.values(written).join(' ')}`, async t => {
+      const { folder, begin, build, files, inspect } = siteWith(t)
+      await build(removed)
+      const output = await begin()
+      write(folder, written)
+      await output.finish()
+      assert.deepEqual((await inspect())?.paths, stops ? [removed] : undefined)
+      await output.undo()
+      assert.equal(files(), removed)
+    })
 })
+
+test('that check needs no writable cache', async t => {
+  const { base, cache, put, finish, inspect } = siteWith(t, 'out', { isOutput: true })
+  write(cache, { inxt: 'not a folder' })
+  commit(base, {})
+  put('main.js')
+  await finish('index.html', '<script src=main.js></script>')
+  assert.ok((await inspect())?.paths?.includes('main.js'))
+})
+
+test('an output that is kept is neither emptied nor restored', async t => {
+  const { build, finish, files, read } = siteWith(t, 'out', { isOutput: true, isKept: true })
+  await build('index.html main.js', 'old')
+  await (await finish('index.html')).undo()
+  assert.deepEqual([files(), read('index.html')], ['index.html main.js', 'new'])
+})
+
+for (const [kind, output, args] of [
+  ['work tree', 'out', 'worktree add --detach out'],
+  ['submodule', 'out', '-c protocol.file.allow=always submodule add --force ./ out'],
+  ['clone beside the project', 'pages', 'clone . ../pages'],
+] as const)
+  test(`what a ${kind} tracks is never displaced, and is as before after a dry run`, async t => {
+    const project = output === 'out' ? '' : 'site'
+    const { base, folder, notes, put, begin, build, files } = siteWith(t, output, {
+      base: project,
+      isOutput: true,
+    })
+    commit(join(base, project), { '.gitignore': 'out' })
+    gitIn(join(base, project), args.split(' '))
+    commit(folder, { ' CNAME': 'www.example.org', 'index.html': 'old', 'deleted.html': 'old' })
+    put('untracked')
+    const dryRun = await begin()
+    assert.equal(gitIn(folder, ['status', '--porcelain']), '')
+    rmSync(join(folder, ' CNAME'))
+    put('index.html news.html', 'from the dry run')
+    await dryRun.finish()
+    await dryRun.undo()
+    assert.equal(gitIn(folder, ['status', '--porcelain']), '?? untracked')
+    await build('index.html', 'newer')
+    assert.equal(files(), ' CNAME .gitignore deleted.html index.html')
+    assert.match(notes.at(-1)!, /stay in the site until you remove them: deleted.html$/)
+  })
 
 test('an output on another file system is emptied and restored', {
   skip: !existsSync('/dev/shm'),
@@ -134,8 +273,20 @@ test('an output on another file system is emptied and restored', {
   put('a/b', 'old')
   const output = await begin()
   assert.equal(files(), '')
-  output.undo()
+  await output.undo()
   assert.deepEqual([files(), read('a/b')], ['a/b', 'old'])
+})
+
+test('a file that may be live stops the publication after a preview', async t => {
+  const { put, build, finish, inspect } = siteWith(t, 'out', { isOutput: true })
+  put('index.html menu.pdf')
+  await build('index.html')
+  const stopped = await finish('index.html')
+  assert.deepEqual((await inspect())?.paths, ['menu.pdf'])
+  await (await inspect())!.loss!.forget()
+  await stopped.undo()
+  await finish('index.html')
+  assert.equal(await inspect(), undefined)
 })
 
 for (const [output, isTracked] of [
@@ -200,6 +351,6 @@ test('a framework finds no output folder, because Gatsby would trust its cache i
   await build('index.html')
   const output = await begin()
   assert.equal(existsSync(folder), false)
-  output.undo()
+  await output.undo()
   assert.equal(files(), 'index.html')
 })

@@ -1,17 +1,27 @@
-// Gives a build an empty output folder, and loses nothing that was in it
-// (docs/decisions/0109-one-gate-before-going-live.md).
+// Gives a build an empty output folder, and can undo that until the version is published. Files are only ever moved,
+// between the folder and its stash (docs/decisions/0109-one-gate-before-going-live.md).
 
-import { accessSync, constants, existsSync, lstatSync, rmSync } from 'node:fs'
+import { existsSync, lstatSync, rmSync } from 'node:fs'
 import { basename, dirname, join, relative } from 'node:path'
 import { Fault } from '../../base/fault.ts'
 import { listed } from '../../base/text/counted.ts'
 import { printableText } from '../../base/text/printable-text.ts'
 import { isHashed } from '../../edge/sites/file-cache-control.ts'
-import { readBuildRecord, recordFolder, stampOf, writeBuildRecord } from './build-record.ts'
-import { createIgnoredFolder, filesIn, moveFile, privateFolder, removeEmptyParents } from './output-files.ts'
+import { type BuildRecord, readBuildRecord, stampOf, writeBuildRecord } from './build-record.ts'
+import {
+  copyFile,
+  filesIn,
+  haveSameBytes,
+  moveFile,
+  privateFolder,
+  removeEmptyFolders,
+  removeEmptyParents,
+  removeIfEmpty,
+} from './output-files.ts'
 import { repositoryOf } from './repository.ts'
 import { git, requireGit } from './run-git.ts'
 import { pathWithin } from './site-draft.ts'
+import { Stash, type StashPart, stashDays } from './stash.ts'
 
 export interface OutputOptions {
   /** Real path of the project. */
@@ -20,178 +30,209 @@ export interface OutputOptions {
   readonly isOutput: boolean
   /** Whether the build is known to create the folder. Gatsby trusts its cache if it finds even an empty one. */
   readonly isRemovable?: boolean
-  /** Whether the output is being served and edited, so that nothing is moved. */
-  readonly isWatched: boolean
+  /** Whether the folder is left to the build, so that nothing is moved or undone. */
+  readonly isKept: boolean
+  /** The environment that the build is for. */
+  readonly env?: string | undefined
   readonly onNote: (text: string) => void
 }
 
-const asideFolder = '.inxt-aside'
-/** Keeps a generator from reading the moved pages as its sources. */
-const ending = '.aside'
-const startPage = 'index.html'
+/** Where releases 0.7.0 and 0.8.0 kept the files during a build, each with the ending `.aside`. */
+const formerAside = '.inxt-aside'
 
 const isPrivate = (path: string): boolean => path.startsWith(`${privateFolder}/`)
+const isNamed = (path: string): boolean => !isHashed(path.split('/'))
 
 export class BuildOutput {
   /** Real path. */
   readonly folder: string
   readonly #options: OutputOptions
-  readonly #aside: string
-  /** Stamps by path. */
-  #built = new Map<string, string>()
-  #placed: readonly string[] = []
-  #isCreated = false
-  #isEmptied = false
-  /** The files that the build finds. */
-  #found = new Set<string>()
+  #stash!: Stash
+  #isBegun = false
+  /** The record from before the build. */
+  #earlier: BuildRecord = { files: [] }
+  /** Stamps by path of the files that the build finds. */
+  #found = new Map<string, string | undefined>()
+  /** False if the folder may have sources, whose edits must stay. */
+  #canUndo = false
+  #existed = false
 
   constructor(folder: string, options: OutputOptions) {
     this.folder = folder
     this.#options = options
-    // Not beside the output, because a build of `_build/html` may delete all of `_build`.
-    const home = isWritable(options.base) ? options.base : recordFolder(folder)
-    // With its dots, the name of the output `..` would lead back to the project.
-    const name = encodeURIComponent(relative(options.base, folder) || '.').replaceAll('.', '%2E')
-    this.#aside = join(home, asideFolder, name)
   }
 
-  /** Call it before the build. Fault build/failed. */
+  /** Call it before the build, and `keep` or `undo` at the end. Fault build/failed. */
   async prepare(): Promise<void> {
     const { folder } = this
-    const record = await readBuildRecord(folder)
-    this.#built = new Map(record.files.map(({ path, stamp }) => [path, stamp]))
-    // Release 0.7.0 used a sibling of the output.
-    for (const aside of [this.#aside, join(dirname(folder), asideFolder, basename(folder))])
-      this.#note('put back after an interrupted build', this.#putBack(aside, 'keep both'))
+    const { base, isOutput, isKept, isRemovable, onNote } = this.#options
+    const isLeftAlone = isKept || pathWithin(folder, base) !== undefined
+    const { tracked, hasSources, isIgnored } = isLeftAlone ? withoutGit : await askGit(base, folder)
+    const isTracked = (path: string): boolean => tracked.has(path.normalize())
+    const { aside, ...record } = await readBuildRecord(folder)
+    this.#stash = await Stash.create(base, folder)
+    this.#recover(aside, isTracked)
     const files = this.#files()
-    this.#placed = record.placed ?? files.filter(path => !this.#built.has(path))
-    this.#isCreated = record.isCreated === true || files.length === 0
-    const moving = await this.#filesToMove(files)
-    await this.#save(this.#aside)
+    const built = new Set(record.files.map(({ path }) => path))
+    const isCreated = record.isCreated === true || files.length === 0
+    this.#earlier = { placed: files.filter(path => !built.has(path)), ...record, isCreated }
+    this.#existed = existsSync(folder)
+    const isEmptied = !isLeftAlone && (isIgnored || (!hasSources && (isOutput || isCreated)))
+    const canUndo = isEmptied || (!isLeftAlone && isOutput)
+    if (!isLeftAlone && !isEmptied && !hasSources)
+      onNote(
+        `${this.#name} may have sources, so its old files are published too. If it has none, delete it once`,
+      )
+    // Among tracked files, the page of a preview would outlast its branch, because git leaves untracked files alone.
+    const isMoved = (path: string): boolean => !isTracked(path) && (isEmptied || built.has(path))
+    this.#isBegun = true
+    await writeBuildRecord(folder, { ...this.#earlier, aside: this.#stash.pathOf('before') })
     try {
-      if (moving.length > 0) createIgnoredFolder(this.#aside)
-      for (const path of moving) moveFile(join(folder, path), join(this.#aside, path + ending))
+      const moving = canUndo ? files.filter(isMoved) : []
+      for (const path of canUndo ? files.filter(path => !isMoved(path)) : [])
+        copyFile(join(folder, path), this.#stash.pathOf('copies', path))
+      this.#displace(moving, 'before')
+      if (isRemovable && moving.length > 0) removeIfEmpty(folder)
     } catch (error) {
-      this.#putBack(this.#aside, 'old wins')
       throw new Fault('build/failed', printableText(`${this.#name} cannot be emptied: ${error}`), {
         hint: 'Make it writable. Or build the site yourself, and publish it with --no-build.',
       })
     }
-    removeEmptyParents(folder, moving)
-    if (this.#options.isRemovable && moving.length > 0)
-      removeEmptyParents(dirname(folder), [`${basename(folder)}/file`])
-    this.#found = new Set(this.#files())
+    this.#found = new Map(this.#files().map(path => [path, stampOf(join(folder, path))]))
+    this.#canUndo = canUndo
   }
 
-  /** Call it after a successful build. Fault build/failed. */
+  /** Call it after a successful build. */
   async finish(): Promise<void> {
-    const { folder } = this
-    const present = new Set(this.#files())
-    const unwritten = pathsIn(this.#aside).filter(path => !present.has(path))
-    if (this.#isEmptied && unwritten.includes(startPage)) {
-      this.undo()
-      throw new Fault('build/failed', printableText(`the build wrote no start page into ${this.#name}`), {
-        meaning: 'A build starts with an empty folder, and must write the whole site.',
-        hint:
-          'If it skips files because of a cache, clear that in the build command. If the folder has sources, ' +
-          `commit them to git. If the site needs no ${startPage} any more, delete the old one.`,
-      })
-    }
-    const waiting = (path: string): string => join(this.#aside, path + ending)
-    const obsolete = new Set(unwritten.filter(path => this.#built.get(path) === stampOf(waiting(path))))
-    const others = unwritten.filter(path => !obsolete.has(path) && !isPrivate(path))
-    for (const path of unwritten.filter(isPrivate)) moveFile(waiting(path), join(folder, path))
-    for (const path of others) this.#keep(waiting(path), path)
-    const isNamed = (path: string): boolean => !isHashed(path.split('/'))
-    this.#note('removed, because only an earlier build wrote them', [...obsolete].filter(isNamed))
+    const before = this.#stash.pathOf('before')
+    const displaced = filesIn(before)
+    this.#putBack(before, displaced.filter(isPrivate))
+    const files = this.#files()
+    const present = new Set(files)
+    const removed = displaced.filter(path => !present.has(path))
     this.#note(
-      `moved to its unpublished folder ${privateFolder}, because the build did not write them`,
-      others.filter(isNamed),
+      `were not written by the build, and are kept for ${stashDays} days in ${shortPath(before)}`,
+      removed.filter(isNamed),
     )
-    for (const path of this.#built.keys()) if (!present.has(path)) this.#built.delete(path)
-    for (const path of present)
-      if (!this.#found.has(path)) this.#built.set(path, stampOf(join(folder, path)) ?? '')
-    this.#placed = this.#placed.filter(path => !this.#built.has(path) && isNamed(path))
-    await this.#save()
-    removeAside(this.#aside)
+    const stale = this.#canUndo
+      ? files.filter(path => path.endsWith('.html') && !isPrivate(path) && !this.#isChanged(path))
+      : []
+    this.#note('were not written by the build, but stay in the site until you remove them', stale)
+    const built = new Set(this.#earlier.files.map(({ path }) => path))
+    await this.#record(
+      files.filter(path => built.has(path) || !this.#found.has(path)),
+      removed,
+    )
   }
 
-  /** Restores the folder after a failed build. */
-  undo(): void {
-    if (this.#isEmptied) {
-      const written = this.#files().filter(path => !this.#found.has(path) && !isPrivate(path))
-      for (const path of written) rmSync(join(this.folder, path), { force: true })
-      removeEmptyParents(this.folder, written)
-    }
-    this.#putBack(this.#aside, 'old wins')
+  /** Replaces `finish` if the build has put the site into another folder. */
+  async release(): Promise<void> {
+    this.#canUndo = false
+    await this.undo()
   }
 
-  /** Replaces `finish` if the build has put the site into another folder. Call it after `adopt` of that one. */
-  release(): void {
-    this.#putBack(this.#aside, 'new wins')
-  }
-
-  /** Replaces `prepare` and `finish` for a folder that is known only after the build. */
+  /** Replaces all other calls for a folder that is known only after the build. */
   async adopt(startedAt: number): Promise<void> {
     const isNew = (path: string): boolean => lstatSync(join(this.folder, path)).ctimeMs >= startedAt
     const files = this.#files()
-    for (const path of files.filter(isNew)) this.#built.set(path, stampOf(join(this.folder, path)) ?? '')
-    this.#placed = files.filter(path => !this.#built.has(path))
-    this.#isCreated = this.#placed.length === 0
-    await this.#save()
+    this.#earlier = { files: [], placed: files, isCreated: files.every(isNew) }
+    await this.#record(files.filter(isNew), [])
   }
 
-  async #filesToMove(files: readonly string[]): Promise<string[]> {
+  /** Call it once the version is published. */
+  async keep(): Promise<void> {
+    const record = await readBuildRecord(this.folder)
+    await this.#close({ ...record, removed: placedAmong(record) }, this.#earlier)
+  }
+
+  /** Restores the folder. What was written into it meanwhile goes to the stash. */
+  async undo(): Promise<void> {
+    if (!this.#isBegun) return
     const { folder } = this
-    const { base, isOutput, isWatched } = this.#options
-    if (isWatched || pathWithin(folder, base) !== undefined) return []
-    const { tracked, isIgnored } = await askGit(base, folder)
-    const untracked = files.filter(path => !tracked.has(path))
-    this.#isEmptied = isIgnored || (tracked.size === 0 && (isOutput || this.#isCreated))
-    if (this.#isEmptied) return untracked
-    // The page of a preview would outlast its branch, because git leaves untracked files alone.
-    if (tracked.size > 0) return isOutput ? untracked.filter(path => this.#built.has(path)) : []
-    this.#options.onNote(
-      `${this.#name} may have sources, so its old files are published too. If it has none, delete it once`,
-    )
-    return []
+    const written = this.#canUndo
+      ? this.#files().filter(path => this.#isChanged(path) && !isPrivate(path))
+      : []
+    this.#displace(written, 'undone')
+    for (const part of ['before', 'copies'] as const) this.#putBack(this.#stash.pathOf(part))
+    if (this.#canUndo && !this.#existed) removeEmptyFolders(folder)
+    if (written.length > 0)
+      this.#options.onNote(
+        `${this.#name} is as before. What was written into it meanwhile is kept for ${stashDays} days in ` +
+          shortPath(dirname(this.#stash.pathOf('undone'))),
+      )
+    const record = await readBuildRecord(folder)
+    const { aside, placed } = record
+    // The gate may have forgotten placed files, so that the next publication goes on without them.
+    const restored = { ...this.#earlier, placed, undoneAt: aside === undefined ? Date.now() : undefined }
+    await this.#close(this.#canUndo ? restored : { ...record, aside: undefined }, record)
   }
 
-  /** Returns the paths that came back. */
-  #putBack(aside: string, conflict: 'old wins' | 'new wins' | 'keep both'): string[] {
-    const paths = pathsIn(aside)
-    // The private folder comes first, so that it replaces nothing that is kept there now.
-    for (const path of [...paths.filter(isPrivate), ...paths.filter(path => !isPrivate(path))]) {
-      const taken = obstacleTo(this.folder, path)
-      if (taken !== undefined && conflict === 'new wins') continue
-      if (taken !== undefined && !isPrivate(path)) {
-        // What stands in the place of a built file is the work of the interrupted build.
-        if (conflict === 'keep both' && !this.#built.has(taken)) this.#keep(join(this.folder, taken), taken)
-        else rmSync(join(this.folder, taken), { recursive: true })
-      }
-      moveFile(join(aside, path + ending), join(this.folder, path))
-    }
-    removeAside(aside)
-    return paths
-  }
-
-  /** Replaces nothing in the private folder: a second file of the same path goes into a numbered subfolder. */
-  #keep(from: string, path: string): void {
-    const top = join(this.folder, privateFolder)
-    if (!existsSync(join(top, '.gitignore'))) createIgnoredFolder(top)
-    let free = path
-    for (let copy = 2; obstacleTo(top, free) !== undefined; copy++) free = `${copy}/${path}`
-    moveFile(from, join(top, free))
-  }
-
-  #save(aside?: string): Promise<void> {
-    const files = Array.from(this.#built, ([path, stamp]) => ({ path, stamp }))
-    return writeBuildRecord(this.folder, {
-      files,
-      placed: [...this.#placed],
-      isCreated: this.#isCreated,
-      aside,
+  /** `stashed` is the record of the output that stays in the stash. */
+  async #close(record: BuildRecord, stashed: BuildRecord): Promise<void> {
+    await writeBuildRecord(this.folder, record)
+    const stamps = new Map(stashed.files.map(({ path, stamp }) => [path, stamp]))
+    this.#stash.close((file, path) => {
+      const present = join(this.folder, path)
+      return (stamps.get(path) === stampOf(file) && existsSync(present)) || haveSameBytes(file, present)
     })
+  }
+
+  /** Puts back what a killed process has left in `recorded`, or an earlier release in the project. */
+  #recover(recorded: string | undefined, isTracked: (path: string) => boolean): void {
+    const { folder } = this
+    const { base } = this.#options
+    const name = encodeURIComponent(relative(base, folder) || '.').replaceAll('.', '%2E')
+    const former = [join(base, formerAside, name), join(dirname(folder), formerAside, basename(folder))]
+    for (const aside of new Set([...former, recorded ?? []].flat())) {
+      const ending = basename(dirname(aside)) === formerAside ? '.aside' : ''
+      const paths = filesIn(aside).flatMap(one =>
+        one.endsWith(ending) ? one.slice(0, one.length - ending.length) : [],
+      )
+      const inTheWay = new Set(paths.flatMap(path => obstacleTo(folder, path) ?? []))
+      const written = this.#files().filter(path => inTheWay.has(path) && !isTracked(path))
+      this.#displace(written, 'interrupted')
+      for (const path of paths) {
+        const isFree = obstacleTo(folder, path) === undefined
+        moveFile(
+          join(aside, path + ending),
+          isFree ? join(folder, path) : this.#stash.pathOf('interrupted', path),
+        )
+      }
+      this.#note('were put back after an interrupted build', paths)
+      this.#note(
+        `were in their place, and are now in ${shortPath(this.#stash.pathOf('interrupted'))}`,
+        written,
+      )
+      if (ending) rmSync(join(aside, '.gitignore'), { force: true })
+      removeEmptyFolders(ending ? dirname(aside) : aside)
+    }
+  }
+
+  #displace(paths: readonly string[], part: StashPart): void {
+    for (const path of paths) moveFile(join(this.folder, path), this.#stash.pathOf(part, path))
+    removeEmptyParents(this.folder, paths)
+  }
+
+  /** Replaces nothing: a file whose place is taken stays in the stash. */
+  #putBack(from: string, paths = filesIn(from)): void {
+    for (const path of paths)
+      if (obstacleTo(this.folder, path) === undefined) moveFile(join(from, path), join(this.folder, path))
+  }
+
+  #record(built: readonly string[], removed: readonly string[]): Promise<void> {
+    const earlier = this.#earlier
+    const isBuilt = new Set(built)
+    return writeBuildRecord(this.folder, {
+      files: built.map(path => ({ path, stamp: stampOf(join(this.folder, path)) ?? '' })),
+      placed: earlier.placed?.filter(path => !isBuilt.has(path) && isNamed(path)),
+      isCreated: earlier.isCreated,
+      removed: [...new Set([...removed, ...placedAmong(earlier)])],
+      env: this.#options.env,
+    })
+  }
+
+  #isChanged(path: string): boolean {
+    return this.#found.get(path) !== stampOf(join(this.folder, path))
   }
 
   #files(): string[] {
@@ -204,34 +245,43 @@ export class BuildOutput {
   }
 
   #note(what: string, paths: readonly string[]): void {
-    if (paths.length > 0) this.#options.onNote(`files of ${this.#name} were ${what}: ${listed(paths)}`)
+    if (paths.length > 0) this.#options.onNote(`files of ${this.#name} ${what}: ${listed(paths)}`)
   }
 }
 
-/** Asks the repository of the project. A work tree in the output, as for gh-pages, only stores results. */
-async function askGit(base: string, folder: string): Promise<{ tracked: Set<string>; isIgnored: boolean }> {
+const shortPath = (path: string): string => pathWithin('.', path) ?? path
+
+/** Returns the removed files that may be live. After a preview, the gate still has to ask about them. */
+function placedAmong({ removed, placed }: BuildRecord): string[] {
+  return [...new Set(removed).intersection(new Set(placed))]
+}
+
+const withoutGit = { tracked: new Set<string>(), hasSources: false, isIgnored: false }
+
+/** What the project tracks may be a source. A work tree in the output, as for gh-pages, only stores results. */
+async function askGit(base: string, folder: string): Promise<typeof withoutGit> {
+  const own = repositoryOf(folder) === folder ? await trackedIn(folder, folder) : []
   const top = repositoryOf(pathWithin(repositoryOf(base) ?? base, folder) ? dirname(folder) : folder)
-  if (top === undefined || top === folder) return { tracked: new Set(), isIgnored: false }
+  if (top === undefined || top === folder) return { ...withoutGit, tracked: new Set(own) }
   const isIgnored = async (path: string) => Boolean(await git(top, 'check-ignore', '--no-index', '--', path))
-  const [listing, isOutputIgnored, isProjectIgnored] = await Promise.all([
-    requireGit(top, '--literal-pathspecs', 'ls-files', '-z', '--', folder),
+  const [sources, isOutputIgnored, isProjectIgnored] = await Promise.all([
+    trackedIn(top, folder),
     isIgnored(join(folder, 'any-file')),
     // A repository that ignores the whole project cannot tell its sources from its output.
     pathWithin(top, base) ? isIgnored(base) : false,
   ])
-  const tracked = (listing ?? '')
-    .split('\0')
-    .flatMap(path => (path && pathWithin(folder, join(top, path))) || [])
-  return { tracked: new Set(tracked), isIgnored: isOutputIgnored && !isProjectIgnored }
+  return {
+    tracked: new Set([...own, ...sources]),
+    hasSources: sources.length > 0,
+    isIgnored: isOutputIgnored && !isProjectIgnored,
+  }
 }
 
-function pathsIn(aside: string): string[] {
-  return filesIn(aside).flatMap(name => (name.endsWith(ending) ? name.slice(0, -ending.length) : []))
-}
-
-function removeAside(aside: string): void {
-  rmSync(aside, { recursive: true, force: true })
-  removeEmptyParents(dirname(dirname(aside)), [join(asideFolder, basename(aside))])
+/** Returns paths within `folder`, in NFC. The tag of -t protects a space at the start of the first name. */
+async function trackedIn(repository: string, folder: string): Promise<string[]> {
+  const listing = await requireGit(repository, '--literal-pathspecs', 'ls-files', '-z', '-t', '--', folder)
+  const paths = (listing ?? '').split('\0').flatMap(line => line.slice(2) || [])
+  return paths.flatMap(path => pathWithin(folder, join(repository, path))?.normalize() || [])
 }
 
 /** Returns `path` if it exists, or the file that stands in the place of one of its folders. */
@@ -240,13 +290,4 @@ function obstacleTo(top: string, path: string): string | undefined {
     if (stampOf(join(top, one)) !== undefined)
       return one === path || !lstatSync(join(top, one)).isDirectory() ? one : undefined
   return undefined
-}
-
-function isWritable(folder: string): boolean {
-  try {
-    accessSync(folder, constants.W_OK)
-    return true
-  } catch {
-    return false
-  }
 }

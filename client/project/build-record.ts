@@ -17,6 +17,12 @@ const buildRecord = v.object({
   isCreated: v.optional(v.boolean()),
   /** Where the earlier output waits during a build. */
   aside: v.optional(v.string()),
+  /** Paths that were moved out for a build, which has not written them again. */
+  removed: v.optional(v.array(v.string())),
+  /** When the earlier output replaced that of a complete build, in ms since the epoch. */
+  undoneAt: v.optional(v.number()),
+  /** The environment that `files` were built for, if one was chosen. */
+  env: v.optional(v.string()),
 })
 
 export type BuildRecord = Infer<typeof buildRecord>
@@ -30,18 +36,30 @@ export const recordFolder = (folder: string): string =>
   join(cacheFolder(), 'builds', hash('sha256', realFolder(folder)).slice(0, 32))
 const recordFile = (folder: string): string => join(recordFolder(folder), 'files.json')
 
+/** Records that the cache has refused, by file. The checks of this publication still need them. */
+const unwritten = new Map<string, BuildRecord>()
+
 export async function readBuildRecord(folder: string): Promise<BuildRecord> {
   const file = recordFile(folder)
   const record = await readTextFile(file, fileLimits.large)
     .then(text => parseJson(buildRecord, text, 'config/invalid', file))
     .catch(withoutFault)
-  return record ?? { files: [] }
+  return unwritten.get(file) ?? record ?? { files: [] }
 }
 
-/** A cache that cannot be written stops no build: without a record, old files are kept instead of deleted. */
+/** A cache that cannot be written stops no build. */
 export async function writeBuildRecord(folder: string, record: BuildRecord): Promise<void> {
+  const file = recordFile(folder)
+  unwritten.delete(file)
   const modes = { file: 0o600, folder: 0o700 }
-  await writeWhole(recordFile(folder), JSON.stringify(record), modes).catch(() => {})
+  await writeWhole(file, JSON.stringify(record), modes).catch(() => unwritten.set(file, record))
+}
+
+/** Returns undefined if anything else has rebuilt the folder since. */
+export async function recordedEnvironment(folder: string): Promise<string | undefined> {
+  const { env, files } = await readBuildRecord(folder)
+  const isUnchanged = () => files.every(({ path, stamp }) => stampOf(join(folder, path)) === stamp)
+  return env !== undefined && files.length > 0 && isUnchanged() ? env : undefined
 }
 
 /** Returns a text that changes when the file is edited, but not when it is moved. */

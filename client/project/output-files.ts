@@ -1,9 +1,18 @@
 // Lists and moves the files of an output folder.
 
-import { cpSync, mkdirSync, readdirSync, renameSync, rmdirSync, rmSync, writeFileSync } from 'node:fs'
-import { dirname, join } from 'node:path'
+import {
+  cpSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmdirSync,
+  rmSync,
+} from 'node:fs'
+import { basename, dirname, join } from 'node:path'
 
-/** Subfolder of an output for the files that no build wrote. Never published. */
+/** Never published. In an output, releases up to 0.8.0 kept the files there that no build wrote. */
 export const privateFolder = '.inxt'
 
 /** Returns relative paths. Follows no link, and enters no other repository. */
@@ -29,15 +38,37 @@ export function moveFile(from: string, to: string): void {
     if ((error as NodeJS.ErrnoException).code !== 'EXDEV') throw error
     const copy = join(dirname(to), '.inxt-copy')
     rmSync(copy, { force: true })
-    cpSync(from, copy, { preserveTimestamps: true, verbatimSymlinks: true })
+    copyFile(from, copy)
     renameSync(copy, to)
     rmSync(from)
   }
 }
 
-export function createIgnoredFolder(folder: string): void {
-  mkdirSync(folder, { recursive: true })
-  writeFileSync(join(folder, '.gitignore'), '*\n')
+export function copyFile(from: string, to: string): void {
+  cpSync(from, to, { preserveTimestamps: true, verbatimSymlinks: true })
+}
+
+/** Returns false for anything but two readable files. */
+export function haveSameBytes(one: string, other: string): boolean {
+  try {
+    const [first, second] = [lstatSync(one), lstatSync(other)]
+    const mayBeSame = first.isFile() && second.isFile() && first.size === second.size
+    return mayBeSame && readFileSync(one).equals(readFileSync(other))
+  } catch {
+    return false
+  }
+}
+
+export function removeIfEmpty(folder: string): void {
+  removeEmptyParents(dirname(folder), [`${basename(folder)}/file`])
+}
+
+/** Removes the folder too if it has no files. Follows no link. */
+export function removeEmptyFolders(folder: string): void {
+  if (!lstatSync(folder, { throwIfNoEntry: false })?.isDirectory()) return
+  for (const one of readdirSync(folder, { withFileTypes: true }))
+    if (one.isDirectory() && one.name !== '.git') removeEmptyFolders(join(folder, one.name))
+  removeIfEmpty(folder)
 }
 
 export function removeEmptyParents(top: string, paths: readonly string[]): void {

@@ -37,7 +37,7 @@ export async function lockOutput(
       await poll({ withinMs: Infinity, pauseMs: 100 }, async () => (await orphan()) === undefined)
       return unlock
     } catch (error) {
-      // Without a writable cache there is no record either, so nothing is deleted.
+      // A cache that cannot be written stops no build.
       if (!isFault(error, 'state/locked')) return withoutFault(error)
     }
   }

@@ -18,7 +18,7 @@ import { pathWithin } from './site-draft.ts'
 export interface BuildPlan extends BuildStep {
   /** Undefined unless the packages must be installed first. */
   readonly installer: PackageManager | undefined
-  /** Files that exist only during the build, by their names in the project's `base`. */
+  /** Files that exist only during the build, by their paths from the project's `base`. */
   readonly files: Readonly<Record<string, string>>
   readonly notes: readonly string[]
 }

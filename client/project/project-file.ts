@@ -16,6 +16,8 @@ export interface ProjectFile {
   readonly url?: string
   /** Shell command that creates the folder, run in `root`. */
   readonly build?: string
+  /** Lets an incremental build find its earlier output, which is then published too. */
+  readonly keepOutput?: boolean
   /** Git branch that goes live. Any other checkout becomes a preview. */
   readonly productionBranch?: string
   /** Default for --env. */
@@ -74,10 +76,11 @@ export function parseProject(text: string, source: string): ProjectFile {
       return ['"productionBranch" must be the name of one git branch, such as "main"']
     if (key === 'url' && typeof value === 'string' && value !== 'auto' && !isOrigin(value))
       return ['"url" must be "auto", or a URL without a path, such as "https://example.com"']
-    if (key === 'encrypt') return typeof value === 'boolean' ? [] : ['"encrypt" must be true or false']
+    if (key === 'encrypt' || key === 'keepOutput')
+      return typeof value === 'boolean' ? [] : [`"${key}" must be true or false`]
     if (!texts.some(name => name === key))
       return [
-        `"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'smokeTest', 'encrypt', 'allow'].join(', ')}`,
+        `"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'smokeTest', 'encrypt', 'keepOutput', 'allow'].join(', ')}`,
       ]
     return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a string`]
   })

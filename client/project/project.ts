@@ -8,6 +8,7 @@ import { Fault, withoutFault } from '../../base/fault.ts'
 import type { SelectionOptions } from '../../content/io/excluded-files.ts'
 import { requireFolder } from '../../content/io/scan-folder.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
+import { recordedEnvironment } from './build-record.ts'
 import {
   type Deployment,
   netlifyVariables,
@@ -105,6 +106,8 @@ export class Project {
   readonly root: string
   readonly target: BuildTarget
   readonly framework: Framework
+  /** Set once this process has built the project. */
+  isFresh = false
   readonly #hosts: Hosts
 
   private constructor(root: string, target: BuildTarget, framework: Framework, hosts: Hosts) {
@@ -300,6 +303,7 @@ export class Project {
     const { root } = this
     const wrangler = await readWrangler(root, this.target)
     const folder = this.#folderOf(wrangler, named)
+    await this.#requireEnvironment(wrangler, folder)
     const draft = await SiteDraft.open(root, folder)
     const { netlify, vercel } = this.#hosts
     const isOwnLayout = draft.has(optionsFile)
@@ -353,6 +357,20 @@ export class Project {
       notes,
       unsupported,
     }
+  }
+
+  /** Keeps a build for one environment, such as staging, from being published as that of another. */
+  async #requireEnvironment(wrangler: Wrangler | undefined, folder: string | undefined): Promise<void> {
+    const { env = '', isWatched } = this.target
+    // Where no environment is named, the project's own build command may choose one.
+    if (isWatched || (this.isFresh && env === '')) return
+    const builtFor = wrangler?.builtFor ?? (folder && (await recordedEnvironment(folder))) ?? env
+    if (builtFor === env) return
+    const what = env ? `not built for the environment ${env}` : `built for the environment ${builtFor}`
+    const how = wrangler?.builtFor !== undefined && env ? `, with the variable CLOUDFLARE_ENV=${env}` : ''
+    throw new Fault('input/invalid', `the project was ${what}`, {
+      hint: `Build it again${how}, or name the environment of its build with --env.`,
+    })
   }
 
   /** Returns what the configuration shows before the build. Faults: config/invalid, config/unreadable, tool/missing. */

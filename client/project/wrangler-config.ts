@@ -65,6 +65,8 @@ export type Wrangler = Infer<typeof schema> & {
   readonly base: string
   /** Section of `env` that applies. */
   readonly section: string | undefined
+  /** Set if a build has generated the file for a Worker: its environment, or '' for the top-level settings. */
+  readonly builtFor: string | undefined
   /** Applicable keys as written, including those that the schema drops. */
   readonly written: object
 }
@@ -93,10 +95,6 @@ export async function readWrangler(
   const top = await readConfig(root, file, sections)
   const isPages = top['pages_build_output_dir'] !== undefined
   const section = generated === undefined ? env : undefined
-  if (generated !== undefined && env !== undefined && !isPages && top.targetEnvironment !== env)
-    throw new Fault('input/invalid', `${file} was not built for the environment ${env}`, {
-      hint: `Build the project again, with the variable CLOUDFLARE_ENV=${env}.`,
-    })
   const names = [...Object.keys(top.env ?? {}), ...(isPages ? ['production', 'preview'] : [])]
   if (section !== undefined && !names.includes(section))
     throw new Fault('input/invalid', `${file} has no environment ${section}`, {
@@ -125,6 +123,7 @@ export async function readWrangler(
     file,
     base: dirname(join(root, file)),
     section,
+    builtFor: generated === undefined || isPages ? undefined : (top.targetEnvironment ?? ''),
     written,
   } as Wrangler
 }

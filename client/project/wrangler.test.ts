@@ -87,6 +87,10 @@ test('an environment inherits settings, but neither variables nor bindings', asy
   const generated = { targetEnvironment: 'production', main: '../src/main.ts', vars: { API: 'live' } }
   const fresh = await projectOf(t, { ...files, ...built, 'dist/a.json': generated }, { env: 'production' })
   assert.deepEqual(optionsOf(await fresh.site()).previewEnv, { API: 'test', ONLY_TOP: '1' })
+  const unnamed = await projectOf(t, { ...files, ...built, 'dist/a.json': generated })
+  await assert.rejects(unnamed.site(), /was built for the environment production/)
+  unnamed.isFresh = true
+  assert.deepEqual(optionsOf(await unnamed.site()).env, { API: 'live' }, 'its own build may choose one')
 })
 
 test('handlers that edges never call are named', async t => {

@@ -15,10 +15,10 @@ interface SiteFile {
 
 const page = /\.html?$/i
 const readByEdges = /^(index\.html|404\.html|_(functions|routes|proxy)\.json)$/
-const mayRefer = /\.(html?|m?js|css|svg|webmanifest)$/i
+export const mayRefer = /\.(html?|m?js|css|svg|webmanifest)$/i
 const textBytesMax = 16 * 1024 * 1024
 /** Matches attributes, string literals, `url()` and the further URLs of a `srcset`, up to a query. */
-const reference = /(?:["'`=(]|\s[\d.]{1,5}[wx],\s*)([^\s"'`=()<>?#]{1,500})/g
+export const reference = /(?:["'`=(]|\s[\d.]{1,5}[wx],\s*)([^\s"'`=()<>?#]{1,500})/g
 
 /** `bundled` holds the real paths of the sources of the functions. Fault config/unreadable. */
 export async function serverOnlyFiles(

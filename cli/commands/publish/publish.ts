@@ -9,6 +9,7 @@ import { type PreparedSite, requireClearChoice } from '../../../client/publish/p
 import { optionsFile } from '../../../edge/sites/function-routes.ts'
 import { readName } from '../../../registry-contract/io/read-name.ts'
 import { startProgress } from '../../brief-progress.ts'
+import { PendingBuild } from '../../pending-build.ts'
 import { noticeTerminal, printNote } from '../../terminal.ts'
 import { sessionOptions } from './publication-options.ts'
 import { withTarget } from './publish-target.ts'
@@ -26,7 +27,8 @@ export async function publish(
   const startedAt = performance.now()
   if (!isImport(typedFolder)) refuseSwapped(typedFolder, typedName)
   const options = await withTarget(typedName, typedOptions)
-  const { encrypt, notes, builtFor, first, ...site } = await siteOf(typedFolder, typedName, options)
+  await using build = new PendingBuild()
+  const { encrypt, notes, builtFor, first, ...site } = await siteOf(typedFolder, typedName, options, build)
   if (encrypt && !options.encrypt && options.makePublic)
     throw new Fault('input/invalid', '--make-public conflicts with "encrypt" in inxt.json')
   requireClearChoice({ ...options, encrypt })
@@ -69,6 +71,7 @@ export async function publish(
     await tryFunctions({ ...request, isBrief: !verbose }, terminal, () => mayHaveSecrets(request))
   }
   await new PublishCommand(request, options, terminal).run(startedAt)
+  if (!options.dryRun) await build.settle('keep')
   await first?.remember()
 }
 

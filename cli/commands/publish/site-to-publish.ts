@@ -16,6 +16,7 @@ import { browserUrl, siteUrls } from '../../../client/publish/site-urls.ts'
 import { branchHost } from '../../../client/publish/version-notes.ts'
 import { smokeTestFile } from '../../../edge/sites/smoke-test-paths.ts'
 import { messageLengthMax } from '../../../registry-contract/signed/noted-versions.ts'
+import type { PendingBuild } from '../../pending-build.ts'
 import { noteSkippedBuild, type OpenedProject, openProject } from '../../project.ts'
 import { exceptionsOf } from './gate-options.ts'
 import type { PublishingOptions } from './publication-options.ts'
@@ -64,6 +65,7 @@ export async function siteOf(
   typedFolder: string | undefined,
   typedName: string | undefined,
   options: PublishOptions,
+  pending: PendingBuild,
 ) {
   const { message, branch, skipUnsupported } = options
   refuseEnsName(typedFolder, typedName)
@@ -100,7 +102,7 @@ export async function siteOf(
   const isOfProject = async () => file.name === undefined || name === (await siteLabel(undefined))
   const encrypt = options.encrypt || (file.encrypt === true && (await isOfProject()))
   const namedPaths = file.smokeTest?.length && !encrypt && (await isOfProject()) ? file.smokeTest : undefined
-  const site = options.build && build && project && { name, encrypt, project, build }
+  const site = options.build && build && project && { name, encrypt, project, build, pending }
   const isBuilt = site ? dependsOnAddress(site.project) : project?.isWorker
   if (project && isBuilt && !skipUnsupported) requireSupported(await project.refusals())
   const allow = await exceptionsOf(name, options.allow)
@@ -155,11 +157,13 @@ interface SiteBuild {
   readonly encrypt: boolean
   readonly project: Project
   readonly build: NonNullable<OpenedProject['build']>
+  readonly pending: PendingBuild
 }
 
 /** Only the address of its branch is known before a preview is built, so it gets a branch if it has none. */
-async function buildFor({ name, encrypt, project, build }: SiteBuild, options: PublishOptions) {
-  if (!project.hasHost && project.addressedGenerator === undefined) return void (await build())
+async function buildFor({ name, encrypt, project, build, pending }: SiteBuild, options: PublishOptions) {
+  if (!project.hasHost && project.addressedGenerator === undefined)
+    return void (await build(undefined, pending))
   const [network, git] = await Promise.all([findNetwork(options), gitSource(project.root)])
   const urlOf = (host: string): string =>
     new URL(browserUrl(siteUrls(host, network.edges), network) ?? `https://${host}`).origin
@@ -167,11 +171,14 @@ async function buildFor({ name, encrypt, project, build }: SiteBuild, options: P
   const siteUrl = url === 'auto' ? urlOf(`${name}.${network.suffix}`) : new URL(url).origin
   const branch = options.branch || (encrypt ? undefined : git.branch) || 'preview'
   const host = options.preview ? branchHost(branch, name, network.suffix) : undefined
-  await build({
-    ...git,
-    ...(options.branch && { branch }),
-    siteUrl,
-    url: host === undefined ? siteUrl : urlOf(host),
-  })
+  await build(
+    {
+      ...git,
+      ...(options.branch && { branch }),
+      siteUrl,
+      url: host === undefined ? siteUrl : urlOf(host),
+    },
+    pending,
+  )
   return options.preview && dependsOnAddress(project) ? { source: { branch } } : undefined
 }

@@ -5,7 +5,7 @@ export interface AddressOverride {
   /** Options of the generator's command, with their values. */
   readonly options?: Readonly<Record<string, string>>
   readonly variables?: Readonly<Record<string, string>>
-  /** Configuration files that exist only during the build, by name. */
+  /** Configuration files that exist only during the build, by path. */
   readonly files?: Readonly<Record<string, string>>
 }
 

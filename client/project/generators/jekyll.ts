@@ -1,7 +1,9 @@
 // Recognises Jekyll. A site without a Gemfile is written for GitHub Pages, and gets the defaults of that host.
 
 import { execFile } from 'node:child_process'
+import { randomUUID } from 'node:crypto'
 import { existsSync } from 'node:fs'
+import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { promisify } from 'node:util'
 import { firstExisting } from '../config-files.ts'
@@ -9,7 +11,6 @@ import { foldersUpToRepository } from '../repository.ts'
 import type { Generator } from './generator.ts'
 import { asText, readSettings, type Settings, textOf } from './settings.ts'
 
-const overrideFile = '.inxt-config.yml'
 /** Plugins that GitHub Pages always enables, without those that call its API. */
 const pagesPlugins = [
   'jekyll-coffeescript',
@@ -53,8 +54,10 @@ export async function findJekyll(folder: string): Promise<Generator | undefined>
         baseurl: basePath.endsWith('/') ? '/' : '',
         ...(!hasGemfile && (await pagesDefaults(settings))),
       }
+      // A new file in the project would make `jekyll serve` build its drafts into the same output.
+      const overrideFile = join(tmpdir(), `inxt-jekyll-${randomUUID()}.yml`)
       return {
-        options: { '--config': file === undefined ? overrideFile : `${file},${overrideFile}` },
+        options: { '--config': `"${file === undefined ? '' : `${file},`}${overrideFile}"` },
         files: { [overrideFile]: JSON.stringify(config) },
       }
     },
