@@ -11,8 +11,9 @@ import { type FolderScan, requireFolder, type ScannedFile } from '../../content/
 import { serverOnlyFiles } from '../../content/io/server-only-files.ts'
 import { ruleFiles } from '../../edge/sites/rule-files.ts'
 import { isAsset } from '../../edge/sites/smoke-test-paths.ts'
+import { readBuildRecord } from '../project/build-record.ts'
 import { repositoryOf } from '../project/repository.ts'
-import { requireGit } from '../project/run-git.ts'
+import { git, requireGit } from '../project/run-git.ts'
 import { type Flaw, hasFile } from './flaw.ts'
 
 /** Takes a relative path, which ends with '/' for a folder. */
@@ -38,7 +39,7 @@ export async function findIgnoredFiles(
 ): Promise<Flaw | undefined> {
   const top = requireFolder(folder)
   // The configuration of a repository that somebody has sent could make git run a program.
-  const isIgnored = options.isConfined ? await readIgnoreFile(top) : await askGit(top)
+  const isIgnored = options.isConfined ? await readIgnoreFile(top) : await askGit(top, scan)
   if (isIgnored === undefined) return undefined
   const { isIncluded } = createSelection(top, options)
   const entryOf = outermostMatch(isIgnored)
@@ -56,9 +57,12 @@ export async function findIgnoredFiles(
     scan.files,
     [...entries.values()].flat().map(({ source }) => source),
   )
+  // The pages that load the bundle of a folder without pages are elsewhere.
+  const hasPages = [...scan.files.keys()].some(isPage)
+  const isBundle = (path: string) =>
+    hasPages ? entries.has(path) && chunkName.test(path) : /\.(m?js|css)$/.test(path)
   const isLoaded = (path: string) =>
-    scan.files.has(path) &&
-    (unused.has(path) ? entries.has(path) && chunkName.test(path) : isForBrowsers(path))
+    scan.files.has(path) && (unused.has(path) ? isBundle(path) : isForBrowsers(path))
   const isUsed = (path: string) => isLoaded(path) || isLoaded(path.replace(companionEnding, ''))
   const paths = [...entries].flatMap(([entry, files]) => privatePaths(entry, files, isUsed))
   if (paths.length === 0) return undefined
@@ -102,15 +106,23 @@ export function outermostMatch(matches: (path: string) => boolean): (path: strin
 }
 
 /** Returns undefined if nothing is ignored, or if the folder is the output of a build. */
-async function askGit(top: string): Promise<IsIgnored | undefined> {
+async function askGit(top: string, scan: FolderScan): Promise<IsIgnored | undefined> {
   const repository = repositoryOf(top)
   if (repository === undefined) return undefined
   // This comes first, because git fails to list the ignored files from deep inside an ignored folder.
-  if (repository !== top && ![...((await listFiles(top, '--cached')) ?? [])].some(isPage)) return undefined
+  if (repository !== top && (await isOutput(top, scan))) return undefined
   const ignored = await listIgnored(top)
   if (!ignored?.size || ignored.has('./')) return undefined
   if (repository !== top && ignored.has('index.html')) return undefined
   return path => ignored.has(path.normalize())
+}
+
+/** Tells whether git ignores the folder as a whole, or a build wrote all of it. */
+async function isOutput(top: string, scan: FolderScan): Promise<boolean> {
+  if ([...((await listFiles(top, '--cached')) ?? [])].some(isPage)) return false
+  if (await git(top, '-c', 'core.fsmonitor=', 'check-ignore', '--no-index', 'any-file')) return true
+  const built = new Set((await readBuildRecord(top)).files.map(({ path }) => path))
+  return [...scan.files.values()].every(({ path, content }) => content || built.has(path))
 }
 
 /** Includes what submodules ignore, which `git ls-files` cannot list together with the rest. */

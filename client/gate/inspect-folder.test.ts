@@ -5,6 +5,7 @@ import { join } from 'node:path'
 import { type TestContext, test } from 'node:test'
 import { bytesOfFile, scanFolder } from '../../content/io/scan-folder.ts'
 import { createSteps } from '../operations/progress.ts'
+import { writeBuildRecord } from '../project/build-record.ts'
 import { importSite } from '../publish/hash-folder.ts'
 import { localTree } from '../publish/read-local-folder.ts'
 import { resolveIn } from '../site-checks/local-site.ts'
@@ -60,6 +61,18 @@ test('they are found before the first commit, in a new folder, and behind a link
   gitIn(folder, ['init'])
   symlinkSync('private/a.csv', join(folder, 'link.csv'))
   assert.equal(await flawsOf(folder), 'backup.sql,link.csv,new/a.sql')
+})
+
+test('they are found in a folder without tracked pages, unless a build wrote all of it', async t => {
+  t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: folderWith(t, {}) })
+  const folder = folderWith(t, { '.gitignore': '*.sql', ...empty('papers/a.pdf papers/a.sql') }, commit)
+  write(folder, empty('new/index.html new/backup.sql'))
+  assert.equal(await flawsOf(join(folder, 'papers')), 'a.sql')
+  assert.equal(await flawsOf(join(folder, 'new')), 'backup.sql')
+  await writeBuildRecord(join(folder, 'new'), {
+    files: ['index.html', 'backup.sql'].map(path => ({ path, stamp: '' })),
+  })
+  assert.equal(await flawsOf(join(folder, 'new')), '')
 })
 
 test('ignored data is found in the output to which a build has copied it', async t => {
