@@ -50,6 +50,7 @@ const texts = [
   'root',
   'url',
 ] as const
+const otherKeys = ['ignore', 'publicValues', 'smokeTest', 'encrypt', 'keepOutput', 'allow']
 const patternsMax = 1000
 
 /** `source` is the path, for errors. Fault config/invalid with a line for each error. */
@@ -79,9 +80,7 @@ export function parseProject(text: string, source: string): ProjectFile {
     if (key === 'encrypt' || key === 'keepOutput')
       return typeof value === 'boolean' ? [] : [`"${key}" must be true or false`]
     if (!texts.some(name => name === key))
-      return [
-        `"${key}" is unknown; use ${[...texts, 'ignore', 'publicValues', 'smokeTest', 'encrypt', 'keepOutput', 'allow'].join(', ')}`,
-      ]
+      return [`"${key}" is unknown; use ${[...texts, ...otherKeys].join(', ')}`]
     return typeof value === 'string' && value !== '' ? [] : [`"${key}" must be a string`]
   })
   // Such a pattern would silently leave nothing out.
