@@ -157,8 +157,8 @@ export class BuildOutput {
     if (this.#canUndo && !this.#existed) removeEmptyFolders(folder)
     if (written.length > 0)
       this.#options.onNote(
-        `${this.#name} is as before. What was written into it meanwhile is kept for ${stashDays} days in ` +
-          shortPath(dirname(this.#stash.pathOf('undone'))),
+        `${this.#name} is as before. What was written into it meanwhile is in ` +
+          `${shortPath(dirname(this.#stash.pathOf('undone')))}, where new files stay for ${stashDays} days`,
       )
     const record = await readBuildRecord(folder)
     const { aside, placed } = record
