@@ -1,10 +1,12 @@
 // The checks before going live, with real repositories on a devnet (docs/publishing/checks.md).
 
 import assert from 'node:assert/strict'
+import { readFileSync } from 'node:fs'
 import { rm } from 'node:fs/promises'
 import { join } from 'node:path'
 import { describe, test } from 'node:test'
 import { commit, gitIn, lfsPointer, write } from '../../client/gate/testing-repository.ts'
+import { filesIn } from '../../client/project/output-files.ts'
 import { planPublish, publish, publishPreview } from '../../client/publish/publish-site.ts'
 import { promote, rollback } from '../../client/publish/site-versions.ts'
 import { inxtPath, outputOf, ran } from '../harness/processes.ts'
@@ -75,6 +77,27 @@ describe('the gate', () => {
     for (const words of ['publish --dry-run', 'publish'])
       assert.match((await inxt(folder, words)).stderr, /would lose files .*: menu.pdf\n/)
     outputOf(await inxt(folder, 'publish'), 'publish')
+  })
+
+  test('an incremental build stops until it keeps its output, and only a publication changes the folder', async () => {
+    const { name, folder } = siteCalled('gate-script')
+    const build = 'mkdir -p dist && cp index.html dist && (test -e stamp || touch stamp dist/main.js)'
+    const project = { name, folder: 'dist', build }
+    const pageOf = (day: string) => ({ 'index.html': `${day}<script src="main.js"></script>` })
+    const output = () =>
+      filesIn(join(folder, 'dist'))
+        .map(path => readFileSync(join(folder, 'dist', path), 'utf8'))
+        .sort()
+    commit(folder, { 'inxt.json': JSON.stringify(project), '.gitignore': 'dist\nstamp', ...pageOf('Monday') })
+    outputOf(await inxt(folder, 'publish'), 'publish')
+    const before = output()
+    commit(folder, pageOf('Tuesday'))
+    assert.match((await inxt(folder, 'publish')).stderr, /refers to files .*: main.js\n/)
+    assert.deepEqual(output(), before)
+    outputOf(await inxt(folder, 'publish --dry-run --allow leftover-files'), 'publish')
+    assert.deepEqual(output(), before)
+    commit(folder, { 'inxt.json': JSON.stringify({ ...project, keepOutput: true }) })
+    assert.match(outputOf(await inxt(folder, 'publish'), 'publish'), /: 1 file changed \(index.html\)/)
   })
 
   test('a clone without the ignored videos does not take them off the site', async () => {
