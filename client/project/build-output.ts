@@ -183,7 +183,7 @@ export class BuildOutput {
     const { base } = this.#options
     const name = encodeURIComponent(relative(base, folder) || '.').replaceAll('.', '%2E')
     const former = [join(base, formerAside, name), join(dirname(folder), formerAside, basename(folder))]
-    for (const aside of new Set([...former, recorded ?? []].flat())) {
+    for (const aside of new Set([...former, recorded ?? []].flat().filter(existsSync))) {
       const ending = basename(dirname(aside)) === formerAside ? '.aside' : ''
       const paths = filesIn(aside).flatMap(one =>
         one.endsWith(ending) ? one.slice(0, one.length - ending.length) : [],
