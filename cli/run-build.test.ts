@@ -163,7 +163,7 @@ test('a complete build is undone unless its version is published, also after Ctr
   }
 })
 
-test('the output of a build for staging is not published for production', async t => {
+test('the output of a build for staging or a preview is not published for production', async t => {
   const top = await realpath(await mkdtemp(join(tmpdir(), 'inxt-staging-')))
   t.after(() => rm(top, { recursive: true }))
   t.mock.property(process, 'env', { ...process.env, XDG_CACHE_HOME: top })
@@ -171,6 +171,12 @@ test('the output of a build for staging is not published for production', async 
   await runBuild(await Project.open(top, { env: 'staging' }), 'mkdir www && echo $API > www/index.html')
   await assert.rejects((await Project.open(top)).site(), /was built for the environment staging/)
   await (await Project.open(top, { env: 'staging' })).site()
+  await runBuild(
+    await Project.open(top, { isPreview: true }),
+    'mkdir -p www && echo $CONTEXT > www/index.html',
+  )
+  await assert.rejects((await Project.open(top)).site(), /was built for the environment previews/)
+  await (await Project.open(top, { isPreview: true })).site()
   write(top, { 'www/index.html': 'built by hand' })
   await (await Project.open(top)).site()
 })

@@ -11,6 +11,7 @@ import { printableLines } from '../base/text/printable-text.ts'
 import { BuildOutput } from '../client/project/build-output.ts'
 import { realFolder } from '../client/project/build-record.ts'
 import type { Deployment } from '../client/project/build-variables.ts'
+import { environmentOf as buildEnvironmentOf } from '../client/project/folder-request.ts'
 import { lockOutput } from '../client/project/output-lock.ts'
 import { packageManagerOf } from '../client/project/package-manager.ts'
 import { type BuildPlan, isKnownOutput, planBuild, prerequisitesOf } from '../client/project/plan-build.ts'
@@ -75,7 +76,7 @@ function outputOf(project: Project, options: BuildOptions): BuildOutput | undefi
     // The target of a link must stay, and a folder outside the project may have its own owner.
     isRemovable: usual !== undefined && pathWithin(base, folder) === usual,
     isKept: Boolean(project.target.isWatched || options.keepOutput),
-    env: project.target.env,
+    env: project.target.env ?? (project.target.isPreview ? buildEnvironmentOf(project) : undefined),
     onNote: printBuildNote,
   })
 }

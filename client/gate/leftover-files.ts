@@ -13,7 +13,7 @@ export async function findLeftovers(folder: string, scan: FolderScan): Promise<F
   if (record.placed === undefined) return []
   const { aside, undoneAt } = record
   if (aside !== undefined && existsSync(aside))
-    return withoutBuild('has not finished', `delete its earlier files in ${relative('.', aside)}`)
+    return withoutBuild('has not finished', `move ${relative('.', aside)} away, which has its earlier files`)
   const isOld = ({ content, source }: ScannedFile) =>
     content || Math.floor(statSync(source).ctimeMs) <= undoneAt!
   if (undoneAt !== undefined && [...scan.files.values()].every(isOld))

@@ -111,7 +111,8 @@ export class BuildOutput {
     const present = new Set(files)
     const removed = displaced.filter(path => !present.has(path))
     this.#note(
-      `were not written by the build, and are kept for ${stashDays} days in ${shortPath(before)}`,
+      `were not written by the build. If it is incremental, set "keepOutput" in inxt.json. After this publication, ` +
+        `they are kept for ${stashDays} days in ${shortPath(before)}`,
       removed.filter(isNamed),
     )
     const stale = this.#canUndo

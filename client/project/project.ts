@@ -361,11 +361,11 @@ export class Project {
 
   /** Keeps a build for one environment, such as staging, from being published as that of another. */
   async #requireEnvironment(wrangler: Wrangler | undefined, folder: string | undefined): Promise<void> {
-    const { env = '', isWatched } = this.target
+    const { env = '', isWatched, isPreview } = this.target
     // Where no environment is named, the project's own build command may choose one.
     if (isWatched || (this.isFresh && env === '')) return
     const builtFor = wrangler?.builtFor ?? (folder && (await recordedEnvironment(folder))) ?? env
-    if (builtFor === env) return
+    if (builtFor === env || (isPreview && env === '' && builtFor === 'previews')) return
     const what = env ? `not built for the environment ${env}` : `built for the environment ${builtFor}`
     const how = wrangler?.builtFor !== undefined && env ? `, with the variable CLOUDFLARE_ENV=${env}` : ''
     throw new Fault('input/invalid', `the project was ${what}`, {
