@@ -223,6 +223,19 @@ test('a version that refers to a removed file stops', async t => {
     })
 })
 
+test('that check knows the files of an undone build, which a cache may still describe', async t => {
+  const { put, begin, finish, inspect } = siteWith(t)
+  const page = '<script src=main.js></script>'
+  const first = await begin()
+  put('index.html main.js', page)
+  await first.undo()
+  for (let attempt = 0; attempt < 2; attempt++) {
+    const output = await finish('index.html', page)
+    assert.deepEqual((await inspect())?.paths, ['main.js'])
+    await output.undo()
+  }
+})
+
 test('that check needs no writable cache', async t => {
   const { base, cache, put, finish, inspect } = siteWith(t, 'out', { isOutput: true })
   write(cache, { inxt: 'not a folder' })

@@ -163,8 +163,12 @@ export class BuildOutput {
       )
     const record = await readBuildRecord(folder)
     const { aside, placed } = record
+    // A cache outside the output may tell the next build that these files exist.
+    const gone = written.filter(path => stampOf(join(folder, path)) === undefined)
+    const removed = [...new Set([...(this.#earlier.removed ?? []), ...gone])]
     // The gate may have forgotten placed files, so that the next publication goes on without them.
-    const restored = { ...this.#earlier, placed, undoneAt: aside === undefined ? Date.now() : undefined }
+    const undoneAt = aside === undefined ? Date.now() : undefined
+    const restored = { ...this.#earlier, placed, removed, undoneAt }
     await this.#close(this.#canUndo ? restored : { ...record, aside: undefined }, record)
   }
 
@@ -227,7 +231,7 @@ export class BuildOutput {
       files: built.map(path => ({ path, stamp: stampOf(join(this.folder, path)) ?? '' })),
       placed: earlier.placed?.filter(path => !isBuilt.has(path) && isNamed(path)),
       isCreated: earlier.isCreated,
-      removed: [...new Set([...removed, ...placedAmong(earlier)])],
+      removed: [...new Set([...removed, ...(earlier.removed ?? [])])],
       env: this.#options.env,
     })
   }

@@ -17,7 +17,7 @@ const buildRecord = v.object({
   isCreated: v.optional(v.boolean()),
   /** Where the earlier output waits during a build. */
   aside: v.optional(v.string()),
-  /** Paths that were moved out for a build, which has not written them again. */
+  /** Paths that were moved out for a build or after an undone one, and have not been written again. */
   removed: v.optional(v.array(v.string())),
   /** When the earlier output replaced that of a complete build, in ms since the epoch. */
   undoneAt: v.optional(v.number()),
