@@ -153,6 +153,15 @@ test('a dry run leaves the folder as it was, which is then not mistaken for the 
   assert.equal(await inspect(), undefined)
 })
 
+test('an output that a dry run has only reproduced can be published without a build', async t => {
+  const { put, finish, inspect } = siteWith(t, 'out', { isOutput: true })
+  put('index.html about')
+  await (await finish('index.html about')).undo()
+  assert.equal(await inspect(), undefined)
+  await (await finish('index.html')).undo()
+  assert.match((await inspect())!.what, /was undone/)
+})
+
 test('killed builds lose nothing, and their output is not published', async t => {
   const { put, begin, files, read, inspect, stashed } = siteWith(t, 'out', { isOutput: true })
   put('index.html menu.pdf', 'old')

@@ -167,7 +167,9 @@ export class BuildOutput {
     const gone = written.filter(path => stampOf(join(folder, path)) === undefined)
     const removed = [...new Set([...(this.#earlier.removed ?? []), ...gone])]
     // The gate may have forgotten placed files, so that the next publication goes on without them.
-    const undoneAt = aside === undefined ? Date.now() : undefined
+    const isSame = (path: string) => haveSameBytes(join(folder, path), this.#stash.pathOf('undone', path))
+    const isReproduced = written.every(isSame) && !record.removed?.some(path => stampOf(join(folder, path)))
+    const undoneAt = aside === undefined && !isReproduced ? Date.now() : undefined
     const restored = { ...this.#earlier, placed, removed, undoneAt }
     await this.#close(this.#canUndo ? restored : { ...record, aside: undefined }, record)
   }
