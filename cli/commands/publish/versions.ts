@@ -123,7 +123,7 @@ export async function rollback(
   const id = versionId(changed.root)
   const drop = commandText(['rollback', name, id, '--if-live', id, '--drop-earlier'], options)
   line(`\n  The replaced version is still online at ${replacedUrl}`)
-  line(`  To take it and all earlier versions offline: ${drop}`)
+  line(`  To delete it and all earlier versions: ${drop}`)
 }
 
 /** A version without a message shows the subject of its commit, if the repository here has it. */
