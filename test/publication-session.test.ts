@@ -10,14 +10,17 @@ import { after, before, describe, type TestContext, test } from 'node:test'
 import { withdrawKeys } from '../base/io/key-proofs.ts'
 import { createPinnedServer } from '../base/io/pinned/testing-server.ts'
 import { edgeReports } from '../client/edges/status.ts'
+import { write } from '../client/gate/testing-repository.ts'
 import { actsAsMember } from '../client/io/as-member.ts'
 import { parseProfile } from '../client/network/network-profile.ts'
 import { checkProxyFields, checkReleases } from '../client/publish/earlier-edges.ts'
+import { hashFiles } from '../client/publish/hash-folder.ts'
 import { contenthashOf, ownName, pointName } from '../client/publish/point-name.ts'
 import { type LocalVersion, openSession, type SessionOptions } from '../client/publish/publication-session.ts'
 import { keepVersions } from '../client/publish/version-notes.ts'
 import { cidOf, formatCid, rawCodec } from '../content/dag/cid.ts'
 import { buildFixture } from '../content/dag/testing-dags.ts'
+import { scanFolder } from '../content/io/scan-folder.ts'
 import { edgeUrls } from '../registry-contract/built-in/edge-urls.ts'
 import { startEdge } from '../registry-contract/built-in/io/testing-edge.ts'
 import { newPrivateKey, TestNetwork } from '../registry-contract/built-in/io/testing-network.ts'
@@ -124,6 +127,19 @@ describe('a publication session', () => {
       keepVersions(session, name, { root: formatCid(version(1)) }, { notes: [theirs], listedAt: [1] }),
       { code: 'publish/conflict' },
     )
+  })
+
+  test('an encrypted version deletes nothing if no edge tells whether the last one was plain', async t => {
+    const options = await serve(t)
+    await using first = await openSession(options, 'diary')
+    const { account, confirm, steps } = first
+    await pointName(account, await ownName(account, 'diary', version(1), confirm, steps), version(1))
+    await using session = await openSession(options, 'diary')
+    const folder = join(chain.folder, 'diary')
+    write(folder, { 'inxt-index': '1', 'inxt-worker.js': '2' })
+    const encrypted = await hashFiles(await scanFolder(folder))
+    const name = await session.prepareName({ name: 'diary', version: encrypted }, true)
+    assert.deepEqual([name.isClearedFirst, name.becomesEncrypted], [true, false])
   })
 
   test('the sequencer refuses one of two simultaneous changes, unless they are equal', async t => {

@@ -130,14 +130,14 @@ async function readIndexStart(root: CID, get: GetBlock): Promise<Uint8Array | un
 }
 
 /**
- * Whether an encrypted version replaces one that may be readable. The name is then cleared first: an edge that cannot
- * fetch the new version cannot see that it is encrypted, and would go on serving the readable one.
+ * Whether an encrypted version replaces a readable one, or undefined if no edge tells. The name is then cleared first:
+ * an edge that cannot fetch the new version cannot see that it is encrypted, and would go on serving the readable one.
  */
 export async function becomesEncrypted(
   chain: OpenChain,
   edges: readonly NetworkEdge[],
   { name, version }: Pick<NextVersion, 'name' | 'version'>,
-): Promise<boolean> {
+): Promise<boolean | undefined> {
   using stored = readBlocksFrom(edges, chain)
   const [root, get] = 'blocks' in version ? [version.root, localTree(version).get] : [version, stored.get]
   if (!(await isEncrypted(root, get))) return false
@@ -146,7 +146,8 @@ export async function becomesEncrypted(
   const last =
     cidOf(contenthash) ?? (await siteHistory(chain, name, versionsRead)).find(({ cid }) => cid)?.cid
   if (!last || last === formatCid(root)) return false
-  return !(await isEncrypted(parseCid(last), stored.get))
+  const wasEncrypted = await isEncrypted(parseCid(last), stored.get)
+  return wasEncrypted === undefined ? undefined : !wasEncrypted
 }
 
 /** Returns undefined if the root block is missing. Throws `ClocksDiffer`. */

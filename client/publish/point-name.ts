@@ -181,7 +181,7 @@ export async function ownName(
       return false
     }
   })
-  return { label: name, contenthash: before, isClearedFirst, becomesEncrypted: clearsFirst, isNew }
+  return { label: name, contenthash: before, isClearedFirst, isNew }
 }
 
 interface NameChange {

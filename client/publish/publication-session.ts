@@ -239,16 +239,24 @@ export class Session implements Delivery, AsyncDisposable {
       { ...next, makePublic, publisher: account.wallet.address },
       { ...this.blocks, rights },
     )
-    const clearsFirst = isLive && (await becomesEncrypted(account.chain, edges, next))
+    const encrypts = isLive && (await becomesEncrypted(account.chain, edges, next))
     const root = 'blocks' in next.version ? next.version.root : next.version
     const { onWarning } = this.#options
     const terms = {
-      clearsFirst,
+      clearsFirst: encrypts !== false,
       onWarning,
       known: rights,
       action: isLive ? 'publish' : 'publish-previews',
     } as const
-    return ownName(account, next.name, isLive ? root : undefined, this.confirm, this.steps, terms)
+    const owned = await ownName(
+      account,
+      next.name,
+      isLive ? root : undefined,
+      this.confirm,
+      this.steps,
+      terms,
+    )
+    return { ...owned, becomesEncrypted: encrypts === true }
   }
 
   /** Returns the notes of the site, without another round trip if they were read ahead. */

@@ -187,7 +187,8 @@ export async function keepVersions(
   const earlier = kept.filter(version => version.root !== root)
   const isDeleted = dropEarlier === true || name.becomesEncrypted === true
   const isDropped =
-    earlier.length > 0 && (isDeleted || newKey === true || (await addsGuard(session, live!, root)))
+    earlier.length > 0 &&
+    (isDeleted || name.isClearedFirst || newKey === true || (await addsGuard(session, live!, root)))
   const known = notes.flatMap(({ versions }) => versions).find(version => version.root === root)
   const { branch: _, ...first } = source === undefined ? { ...known, root } : { ...source, root }
   // See `deletesEarlier` for the repeated root.
