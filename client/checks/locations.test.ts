@@ -22,13 +22,13 @@ test('each warning names the edge and one setting', () => {
     ],
     [
       [{ isContradicted: true }],
-      /do not fit 39,-88, where the country database puts it\. Set edge.location on 192.0.2.1 /,
+      /do not fit latitude 39, longitude -88, where the country database puts it\. Set edge.location on 192.0.2.1 /,
     ],
     [[{ isContradicted: true, isStated: true }], /where its settings put it/],
     [[{ lacksIpv6: true }, {}], /browsers near 192.0.2.1 go there\. Set edge.ipv6 on 192.0.2.1/],
     [
       [{ sharedCountry: 'US' }, { sharedCountry: 'US' }],
-      /all of US gets .* set clients.countries to \S+city-lite/,
+      /which edge in US is nearer, .* set clients.countries to \S+city-lite/,
     ],
   ] as const) {
     const lines = check(...changes)

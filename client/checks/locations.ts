@@ -7,7 +7,7 @@ const locationHint = (address: string): string =>
   `Set edge.location on ${address} to the latitude and longitude of its city, such as 50.1,8.7, and reload the edge.`
 const citiesHint =
   'On each edge, set clients.countries to https://download.db-ip.com/free/dbip-city-lite-{month}.mmdb.gz, and reload ' +
-  'the edge. This database takes about 130 MB of memory.'
+  'the edge. This database takes about 130 MB of memory. Then run `inxt doctor` again.'
 
 /** Returns only warnings. */
 export function checkLocations(statuses: readonly Pick<EdgeStatus, 'address' | 'location'>[]): CheckResult[] {
@@ -19,7 +19,7 @@ export function checkLocations(statuses: readonly Pick<EdgeStatus, 'address' | '
       found.push(warning('location', `the place of ${address} is unknown`, locationHint(address)))
     else if (isContradicted) {
       const source = isStated ? 'its settings put it' : 'the country database puts it'
-      const where = `${place.latitude.toFixed(0)},${place.longitude.toFixed(0)}`
+      const where = `latitude ${place.latitude.toFixed(0)}, longitude ${place.longitude.toFixed(0)}`
       const what = `the round trips of ${address} do not fit ${where}, where ${source}`
       found.push(warning('location', what, locationHint(address)))
     }
@@ -31,6 +31,6 @@ export function checkLocations(statuses: readonly Pick<EdgeStatus, 'address' | '
   })
   const shared = new Set(statuses.flatMap(({ location }) => location?.sharedCountry ?? []))
   if (shared.size === 0) return results
-  const what = `the database has no cities, so all of ${[...shared].join(', ')} gets the same of its distant edges`
+  const what = `DNS cannot tell which edge in ${[...shared].join(', ')} is nearer, because the database has no cities`
   return [...results, warning('location', what, citiesHint)]
 }

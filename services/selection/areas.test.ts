@@ -317,6 +317,12 @@ test('an edge that cannot be measured keeps its own country', async t => {
   assert.deepEqual(network.answersAt('fra', 'ID'), { sin: 96 })
 })
 
+test('commands on the servers do not count as visitors', async t => {
+  const { at } = await openNetwork(t, ['fra', 'nyc'])
+  at('fra').rttMeasured(`::ffff:${addresses.nyc}`, 85)
+  assert.equal(at('fra').roundTripTo('US'), undefined)
+})
+
 test('a stated place replaces that of the address, unless the round trips contradict it', async t => {
   const edges = { sin: { address: '18.9.20.1' } }
   for (const [stated, isContradicted] of [

@@ -3,7 +3,7 @@
 import type { Place } from '../../base/geography/globe.ts'
 import { type Clock, realClock } from '../../base/io/clock.ts'
 import { startInterval } from '../../base/io/interval.ts'
-import { memoizePair } from '../../base/memoize.ts'
+import { memoize, memoizePair } from '../../base/memoize.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { publicNetwork } from '../../resolver/selection/client-network.ts'
 import type { EdgeContext } from '../edge-context.ts'
@@ -92,10 +92,13 @@ export async function followSurvey(
   const survey = memoizePair(edges, reportOf, ({ edges }, reportOf) => surveyOf(edges, reportOf, locate))
   const place = (): Place | undefined =>
     (survey().get(self) ?? claimOf(settings['edge.address'], own, locate))?.place
+  const ownAddresses = memoize(serving, all => new Set(all.flatMap(({ address, ipv6 }) => [address, ipv6])))
   return {
     survey,
     place,
     rttMeasured(address, rttMs) {
+      // Commands on the servers are no visitors.
+      if (ownAddresses().has(address.replace(/^::ffff:/, ''))) return
       const client = publicNetwork(address)?.octets
       const area = client && locate(client)?.area
       if (client && area && rttMs > 0 && rttMs < rttMsMax) times.add(area, client, rttMs)

@@ -38,7 +38,7 @@ export function locationStatus(
   return {
     place: entry.claim?.place,
     isStated: entry.claim?.isStated === true,
-    isContradicted: entry.claim !== undefined && entry.place === undefined,
+    isContradicted: entry.claim !== undefined && entry.place !== entry.claim.place,
     sharedCountry: sharesArea ? country : undefined,
     lacksIpv6: withIpv6.length > 0 && withIpv6.every(isFar),
   }

@@ -2,19 +2,29 @@
 // reports and the same database, so an area gets the same answer from all of them.
 
 import { placeOfCountry } from '../../base/geography/countries.ts'
+import type { Place } from '../../base/geography/globe.ts'
 import { parseIpv4 } from '../../base/ip-address.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
 import { isPublic } from '../../resolver/selection/client-network.ts'
-import { type ClaimedPlace, contradictedPlaces } from '../../resolver/selection/contradicted-places.ts'
+import {
+  type ClaimedPlace,
+  contradictedPlaces,
+  fitsOthers,
+} from '../../resolver/selection/contradicted-places.ts'
 import type { SurveyedEdge } from '../../resolver/selection/expected-round-trips.ts'
 import { possibleMeasurements, visitorsContradict } from '../../resolver/selection/place-by-visitors.ts'
 import type { LiveEdge } from '../live-edges.ts'
 import { type EdgeReport, measurementsOf } from './edge-report.ts'
 import type { Located } from './io/area-database.ts'
 
+interface Claim extends ClaimedPlace {
+  /** Set if the place is a city from the database. */
+  readonly country?: Place | undefined
+}
+
 export interface SurveyEntry extends SurveyedEdge {
   /** The place before it was compared with the round trips. */
-  readonly claim: ClaimedPlace | undefined
+  readonly claim: Claim | undefined
   /** Round trips that this edge measured to others. */
   readonly peersMs: ReadonlyMap<PeerId, number>
 }
@@ -54,9 +64,17 @@ export function surveyOf(
       const other = a === peer ? places.get(b) : b === peer ? places.get(a) : undefined
       return other === undefined ? [] : [[other.place, rttMs] as const]
     })
+  /** A database that names the wrong city is often right about the country. */
+  const fittingCountry = (peer: PeerId): Place | undefined => {
+    const { claim, areas = new Map() } = reported.get(peer)!
+    const place = claim?.country
+    return place && fitsOthers(place, placedNeighbours(peer)) && !visitorsContradict(place, areas)
+      ? place
+      : undefined
+  }
   return new Map(
     Array.from(reported, ([peer, edge]) => {
-      const place = places.get(peer)?.place
+      const place = places.get(peer)?.place ?? fittingCountry(peer)
       const areas =
         edge.areas && place === undefined
           ? possibleMeasurements(edge.areas, placedNeighbours(peer))
@@ -77,11 +95,7 @@ export function reportedMs(
   return there === undefined ? back : Math.max(there, back ?? 0)
 }
 
-export function claimOf(
-  address: string,
-  report: EdgeReport | undefined,
-  locate: Locate,
-): ClaimedPlace | undefined {
+export function claimOf(address: string, report: EdgeReport | undefined, locate: Locate): Claim | undefined {
   if (report?.location !== undefined) {
     const [latitude, longitude] = report.location
     return { place: { latitude, longitude, radiusKm: statedRadiusKm }, isStated: true }
@@ -90,6 +104,8 @@ export function claimOf(
   const found = octets && isPublic(octets) ? locate(octets) : undefined
   const ofAddress = found?.area.slice(0, 2)
   const country = report?.country ?? ofAddress ?? ''
-  const place = (country === ofAddress ? found?.city : undefined) ?? placeOfCountry(country)
-  return place && { place, isStated: report?.country !== undefined }
+  const isStated = report?.country !== undefined
+  const place = placeOfCountry(country)
+  const city = country === ofAddress ? found?.city : undefined
+  return city ? { place: city, country: place, isStated: false } : place && { place, isStated }
 }

@@ -1,6 +1,7 @@
 // `inxt why`: which edges DNS names for a client, and why not others.
 
 import type { WhyResponse } from '../../../base/api/edge.ts'
+import { placeOfCountry } from '../../../base/geography/countries.ts'
 import { findEdges, type NetworkOptions } from '../../../client/io/find-network.ts'
 import type { NetworkEdge } from '../../../client/network/network-profile.ts'
 import { durationText } from '../../../client/operations/duration-text.ts'
@@ -28,6 +29,8 @@ export async function why(typed: string, options: WhyOptions): Promise<void> {
   if (json) return printJson({ edge: edge.address, ...answer })
   print(createTerminal(), edge, answer)
 }
+
+const largeCountryKm = 1000
 
 const sources: Readonly<Record<string, string>> = {
   map: 'The operator of the edge assigned this network to certain edges.',
@@ -60,6 +63,10 @@ function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void
   for (const { address } of candidates.filter(({ isBehind }) => isBehind))
     terminal.line(
       `\n  The Ethereum endpoints of ${address} fail or lag, so it depends on other edges for names.`,
+    )
+  if ((placeOfCountry(client)?.radiusKm ?? 0) > largeCountryKm)
+    terminal.line(
+      `\n  With a database of cities, other regions of ${client} may get other edges. Ask with --client.`,
     )
   if (answer.namesFrom === 'records')
     terminal.line('  This answer uses names from the P-Grid, with block headers that other edges attest.')

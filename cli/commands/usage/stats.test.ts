@@ -193,6 +193,7 @@ test('shows the edges of each country with shares and round trips, also beside a
     '  DE       40        127.0.0.1  75 %   1 ms',
     '                     127.0.0.1  25 %   not measured',
     '  Round trips are those of the last weeks, over all sites.',
+    '  An edge counts a country after five addresses on a day.',
   ])
   assert.match(printed(1), /232 ms\n.* --details lists all 2 countries/)
 })

@@ -152,6 +152,7 @@ export function printCountries(
   terminal.line(
     `  ${terminal.paint('dim', `Round trips are those of the last weeks, over all sites.${more}`)}`,
   )
+  terminal.line(`  ${terminal.paint('dim', 'An edge counts a country after five addresses on a day.')}`)
 }
 
 const columns = ['requests', 'sent', 'from cache', 'functions', 'blocked', 'errors', '5xx']
