@@ -32,9 +32,26 @@ export function writeMessage(stream: Duplex, id: number, content: Uint8Array | F
 /** Reads one message and leaves later bytes in the stream. Rejects if it is incomplete or too large. */
 export async function readMessage(stream: Duplex, bytesMax: number): Promise<ChannelMessage> {
   const head = await readExactly(stream, headBytes)
+  const length = lengthIn(head, bytesMax)
+  return messageOf(head, length === 0 ? new Uint8Array() : await readExactly(stream, length))
+}
+
+/** Returns the first message and the bytes after it, or undefined if it is incomplete. Throws if it is too large. */
+export function firstMessageIn(bytes: Buffer, bytesMax: number): [ChannelMessage, Buffer] | undefined {
+  if (bytes.length < headBytes) return undefined
+  const end = headBytes + lengthIn(bytes, bytesMax)
+  return bytes.length < end
+    ? undefined
+    : [messageOf(bytes, bytes.subarray(headBytes, end)), bytes.subarray(end)]
+}
+
+function lengthIn(head: Buffer, bytesMax: number): number {
   const length = head.readUInt32BE()
   if (length > bytesMax) throw new Error(`a message has ${length} bytes, and the limit is ${bytesMax}`)
-  const payload = length === 0 ? new Uint8Array() : await readExactly(stream, length)
+  return length
+}
+
+function messageOf(head: Buffer, payload: Uint8Array): ChannelMessage {
   return { id: head.readUInt32BE(4), isError: head[8] !== 0, payload }
 }
 

@@ -10,6 +10,9 @@ export interface ChannelStream extends Duplex {
   setTimeout(ms: number, onTimeout?: () => void): this
 }
 
+/** Returns the bytes after the peer's reply, or undefined while the reply is incomplete. Throws for a refusal. */
+type SkipReply = (received: Buffer) => Buffer | undefined
+
 export class MuxedStream extends Duplex implements ChannelStream {
   readonly #stream: Libp2pStream
   /** Whether the peer closed its side cleanly. Otherwise the end of the data means a broken connection. */
@@ -17,21 +20,26 @@ export class MuxedStream extends Duplex implements ChannelStream {
   #isFull = false
   #isResuming = false
   #idleTimer: NodeJS.Timeout | undefined
+  #reply: { readonly skip: SkipReply; received: Buffer } | undefined
 
-  constructor(stream: Libp2pStream) {
+  /** With `skip`, the data begins with a reply that readers do not get. The event `accepted` follows that reply. */
+  constructor(stream: Libp2pStream, skip?: SkipReply) {
     super()
     this.#stream = stream
+    this.#reply = skip && { skip, received: Buffer.alloc(0) }
     stream.addEventListener('message', ({ data }) => {
       this.#idleTimer?.refresh()
       // Joining the parts would copy them.
-      for (const part of data instanceof Uint8Array ? [data] : data) this.#isFull = !this.push(part)
+      for (const part of data instanceof Uint8Array ? [data] : data) this.#receive(part)
       if (!this.#isResuming) this.#pauseIfFull()
     })
     stream.addEventListener('remoteCloseWrite', () => {
       this.#isComplete = true
     })
     stream.addEventListener('end', () => {
-      if (this.#isComplete && stream.status !== 'aborted') this.push(null)
+      if (!this.#isComplete || stream.status === 'aborted') return
+      if (this.#reply === undefined) this.push(null)
+      else this.destroy(new Error('the peer closed the stream'))
     })
     stream.addEventListener('close', ({ error }) => {
       if (this.#isComplete && stream.status !== 'aborted') this.#resume()
@@ -76,13 +84,34 @@ export class MuxedStream extends Duplex implements ChannelStream {
   }
 
   override _final(done: (error?: Error) => void): void {
-    this.#stream.close().then(() => done(), done)
+    // libp2p does not report an end that arrives while it reads the name of the protocol.
+    if (this.#reply !== undefined) this.once('accepted', () => this._final(done))
+    else this.#stream.close().then(() => done(), done)
   }
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     clearTimeout(this.#idleTimer)
     this.#stream.abort(error ?? new Error('the stream is no longer needed'))
     done(error)
+  }
+
+  #receive(part: Uint8Array): void {
+    const reply = this.#reply
+    if (reply === undefined) {
+      this.#isFull = !this.push(part)
+      return
+    }
+    let rest: Buffer | undefined
+    try {
+      reply.received = Buffer.concat([reply.received, part])
+      rest = reply.skip(reply.received)
+    } catch (error) {
+      this.destroy(error as Error)
+    }
+    if (rest === undefined) return
+    this.#reply = undefined
+    this.emit('accepted')
+    if (rest.length > 0) this.#receive(rest)
   }
 
   /** libp2p delivers waiting data inside `resume`, and loses a `pause` that is called from there. */

@@ -31,13 +31,21 @@ export type HostOptions = Address & {
 /** Limits what a paused stream buffers. libp2p resets a stream that buffers more than 4 MiB. */
 const streamWindowBytes = 2 * 1024 * 1024
 
+/** Streams that arrive with the end of the handshake. libp2p's default of 10 breaks the connection for a burst. */
+const earlyStreamsMax = 1000
+
 /** libp2p reads the record of a peer when it tells the protocols that the peer has left. */
 const forgetMs = 2000
 
 const streamOptions = () =>
   ({
     connectionEncrypters: [noise()],
-    streamMuxers: [quietYamux({ streamOptions: { maxStreamWindowSize: streamWindowBytes } })],
+    streamMuxers: [
+      quietYamux({
+        maxEarlyStreams: earlyStreamsMax,
+        streamOptions: { maxStreamWindowSize: streamWindowBytes },
+      }),
+    ],
   }) satisfies Libp2pOptions
 
 /** A node that only opens connections, by default with a new key. Commands use it for edges of 0.4.0. */

@@ -8,6 +8,7 @@
 // Whether a peer has the channel is negotiated inside Noise, so a third party cannot make an edge look older than it
 // is. See docs/decisions/0026-one-channel-between-edges.md.
 
+import { once } from 'node:events'
 import { peerIdFromString } from '@libp2p/peer-id'
 import { multiaddr } from '@multiformats/multiaddr'
 import type { Libp2p } from 'libp2p'
@@ -23,6 +24,7 @@ import { BulkStreams } from './bulk-streams.ts'
 import { type ChannelMessage, faultIn, readMessage, writeMessage } from './channel-messages.ts'
 import { type ChannelStream, MuxedStream } from './channel-stream.ts'
 import type { OverlayPort } from './overlay-port.ts'
+import { channelProtocol, proposal, replyBytesMax, replyIn } from './stream-opening.ts'
 
 /** The other side of a stream. */
 export interface Caller {
@@ -42,6 +44,12 @@ interface StreamOptions {
   readonly timeoutMs?: number | undefined
   /** Prefers a TLS connection. Only for protocols that mark the end of their data: a break may look like an end. */
   readonly isBulk?: boolean | undefined
+  /**
+   * Returns the stream before the service has accepted it, which saves a round trip, except on a TLS connection.
+   * A refusal destroys the stream with a Fault: the service has read nothing. After any other error, such as the
+   * timeout, it may have read what was written. The end of the caller's data is sent only after the acceptance.
+   */
+  readonly isEager?: boolean | undefined
 }
 
 export interface PeerChannelOptions {
@@ -64,7 +72,6 @@ export class UnknownServiceFault extends Fault {}
 
 type Connection = Awaited<ReturnType<Libp2p['dial']>>
 
-const protocol = '/inxt/channel/1'
 /** Yamux allows 1,000 streams in each direction. Further streams get another connection. */
 const streamsMax = 900
 /** Streams shared, by network, among all peers that are not edges. Each can buffer several megabytes. */
@@ -97,7 +104,7 @@ export class PeerChannel {
   async attach(node: Libp2p, port?: OverlayPort): Promise<void> {
     this.#node = node
     await node.handle(
-      protocol,
+      channelProtocol,
       (stream, from) =>
         void this.#accept(new MuxedStream(stream), { peer: `${from.remotePeer}`, address: hostOf(from) }),
       { maxInboundStreams: 2 * streamsMax, maxOutboundStreams: 2 * streamsMax },
@@ -115,14 +122,14 @@ export class PeerChannel {
 
   /** Opens a stream to a service of an edge. Faults: net/unreachable, and those with which the service refuses. */
   connect(peer: PeerId, service: string, subject = '', options: StreamOptions = {}): Promise<ChannelStream> {
-    const { timeoutMs = openingMs, isBulk = false } = options
-    return this.#open(peer, utf8(`${service} ${subject}`), isBulk, AbortSignal.timeout(timeoutMs))
+    const signal = AbortSignal.timeout(options.timeoutMs ?? openingMs)
+    return this.#open(peer, utf8(`${service} ${subject}`), options, signal)
   }
 
   async #open(
     peer: PeerId,
     opening: Uint8Array,
-    isBulk: boolean,
+    options: StreamOptions,
     signal: AbortSignal,
   ): Promise<ChannelStream> {
     const connection = await this.#connectionTo(peer, signal)
@@ -130,31 +137,47 @@ export class PeerChannel {
     if (this.#earlier.has(connection)) throw new EarlierEdgeFault(host)
     let stream: ChannelStream | undefined
     const abort = (): void => void stream?.destroy(signal.reason)
+    const stopTimer = (): void => signal.removeEventListener('abort', abort)
     signal.addEventListener('abort', abort)
     try {
       const address = this.#options.addressOf(peer)
-      if (isBulk && address !== undefined) stream = await this.#bulk?.open(connection, address)
+      if (options.isBulk && address !== undefined) stream = await this.#bulk?.open(connection, address)
       signal.throwIfAborted()
-      stream ??= new MuxedStream(await connection.newStream(protocol, { signal }))
+      if (stream !== undefined) {
+        writeMessage(stream, 0, opening)
+        const reply = await readMessage(stream, replyBytesMax)
+        if (reply.isError) throw refusalIn(reply, host)
+        stopTimer()
+        return stream
+      }
+      const muxed = await connection.newStream(channelProtocol, { signal })
+      stream = new MuxedStream(muxed, received => this.#skipReply(received, connection))
+      signal.throwIfAborted()
+      stream.once('accepted', stopTimer).once('close', stopTimer).cork()
+      stream.write(proposal)
       writeMessage(stream, 0, opening)
-      const reply = await readMessage(stream, 4 * openingBytesMax)
-      if (reply.isError) throw refusalIn(reply, host)
+      stream.uncork()
+      if (!options.isEager) await once(stream, 'accepted')
       return stream
     } catch (cause) {
+      stopTimer()
       stream?.destroy()
       if (isFault(cause)) throw cause
-      const { name } = cause as Error
-      if (name === 'ConnectionClosedError' && !signal.aborted) {
-        // The connection has just broken, and libp2p still lists it.
-        this.#broken.add(connection)
-        return this.#open(peer, opening, isBulk, signal)
-      }
-      if (name !== 'UnsupportedProtocolError') throw unreachable(host, cause)
-      this.#earlier.add(connection)
-      throw new EarlierEdgeFault(host)
-    } finally {
-      signal.removeEventListener('abort', abort)
+      if ((cause as Error).name !== 'ConnectionClosedError' || signal.aborted) throw unreachable(host, cause)
+      // The connection has just broken, and libp2p still lists it.
+      this.#broken.add(connection)
+      return this.#open(peer, opening, options, signal)
     }
+  }
+
+  #skipReply(received: Buffer, connection: Connection): Buffer | undefined {
+    const found = replyIn(received)
+    if (found === 'no channel') {
+      this.#earlier.add(connection)
+      throw new EarlierEdgeFault(hostOf(connection))
+    }
+    if (found?.[0].isError) throw refusalIn(found[0], hostOf(connection))
+    return found?.[1]
   }
 
   /** Resolves if `peer` is a registered edge whose key answers at its registered address. Fault net/unreachable. */

@@ -5,6 +5,7 @@
 
 import { type YamuxMuxerInit, yamux } from '@chainsafe/libp2p-yamux'
 import type { MessageStream, Stream, StreamMuxer, StreamMuxerFactory } from '@libp2p/interface'
+import { channelProtocol } from './stream-opening.ts'
 
 const headerBytes = 12
 /** First word of a header: version 0, type 1, no flags. The stream ID and the credit follow. */
@@ -39,5 +40,12 @@ function createMuxer(factory: StreamMuxerFactory, connection: MessageStream): St
     },
   })
   const muxer = factory.createStreamMuxer(filtered)
+  const createStream = muxer.createStream.bind(muxer)
+  muxer.createStream = async options => {
+    const stream = await createStream(options)
+    // libp2p does not negotiate for a stream whose muxer has named the protocol. See stream-opening.ts.
+    if (options?.protocol === channelProtocol) stream.protocol = channelProtocol
+    return stream
+  }
   return muxer
 }
