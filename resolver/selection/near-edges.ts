@@ -21,9 +21,10 @@ const sameCityMs = 2
 /** Difference between the access links of visitors, such as fibre and a mobile network. */
 const accessSpreadMs = 50
 const triedMax = 3
-const promisingShare = 1 / 8
-/** Share for edges at which the first or earlier visitors were slower than at the nearest one. */
-const doubtfulShare = 1 / 32
+/** Shares of the answers for an edge whose first or earlier visitors were faster, for new edges, and for the rest. */
+const betterShare = 1 / 4
+const unmeasuredShare = 1 / 8
+const slowerShare = 1 / 32
 
 /** Returns undefined if nothing is known about any of `peers`. */
 export function nearEdges<Peer>(
@@ -61,8 +62,10 @@ function edgesToTry<Peer>(
     const expectation = expectations.get(peer)
     return expectation?.open !== undefined && expectation.soonestMs < toBeatMs
   })
-  const promising = open.filter(peer => (expectations.get(peer)?.open?.measuredMs ?? 0) < toBeatMs)
-  return promising.length > 0
-    ? { tried: promising.slice(0, triedMax), triedShare: promisingShare }
-    : { tried: open, triedShare: open.length > 0 ? doubtfulShare : 0 }
+  const measuredMs = (peer: Peer): number | undefined => expectations.get(peer)?.open?.measuredMs
+  const better = open.find(peer => (measuredMs(peer) ?? Infinity) < toBeatMs)
+  if (better !== undefined) return { tried: [better], triedShare: betterShare }
+  const unmeasured = open.filter(peer => measuredMs(peer) === undefined)
+  if (unmeasured.length > 0) return { tried: unmeasured.slice(0, triedMax), triedShare: unmeasuredShare }
+  return { tried: open, triedShare: open.length > 0 ? slowerShare : 0 }
 }
