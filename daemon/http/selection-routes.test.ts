@@ -11,7 +11,7 @@ test('a caller without a required key does not learn the failing path', async ()
       { settings: { 'edge.suffix': 'inxt' } },
       {
         network: { readyEdges: none, members: none, registered: none, standing: {} },
-        clients: { describe: () => ({ choice: {} }) },
+        clients: { explain: (_: unknown, ask: () => unknown) => ({ answer: ask(), choice: {}, area: '' }) },
         reputation: {},
         reachability: { failingPath: () => '/staff/payroll' },
         keys: { isUnauthenticated: async () => isUnauthenticated, viewOf: async () => undefined },

@@ -24,7 +24,12 @@ function explain(suffix: string, name: string) {
       addressesMax: 2,
     }),
     clients: {
-      describe: () => ({ choice: { preferred: [] }, distanceTo: () => ({ isMeasured: false }) }),
+      explain: (_: unknown, ask: () => unknown) => ({
+        answer: ask(),
+        area: '',
+        choice: { preferred: [] },
+        distanceTo: () => ({ isMeasured: false }),
+      }),
       loads: { loadOf() {} },
     },
     registered: () => edges,
