@@ -1,5 +1,5 @@
 // Sends stored files over TCP without copying them through this process (sendfile(2)), reads several at once, and reads
-// a small one from the kernel's cache. Also limits the unsent bytes of a socket.
+// a small one from the kernel's cache. Also limits the unsent bytes of a socket, and selects BBR for it.
 //
 // Files are sent on a thread of libuv's pool, because they may have to come from the disk. The work ends when they are
 // sent or the client has not read for `waitMs`; edge/io/file-sender.ts then continues by ordinary means. A file is sent
@@ -358,6 +358,17 @@ napi_value UnsentBytes(napi_env env, napi_callback_info info) {
   return result;
 }
 
+/** useBbr(socket) returns whether the kernel offers this congestion control to the process. */
+napi_value UseBbr(napi_env env, napi_callback_info info) {
+  size_t count = 1;
+  napi_value argument, result;
+  int32_t socket = -1;
+  napi_get_cb_info(env, info, &count, &argument, nullptr, nullptr);
+  napi_get_value_int32(env, argument, &socket);
+  napi_get_boolean(env, setsockopt(socket, IPPROTO_TCP, TCP_CONGESTION, "bbr", 3) == 0, &result);
+  return result;
+}
+
 }  // namespace
 
 NAPI_MODULE_INIT() {
@@ -367,6 +378,7 @@ NAPI_MODULE_INIT() {
                  {"readCached", ReadCached},
                  {"limitUnsent", LimitUnsent},
                  {"unsentBytes", UnsentBytes},
+                 {"useBbr", UseBbr},
                  {"describeListener", DescribeListener},
                  {"sendDescriptor", SendDescriptor}});
 }

@@ -28,6 +28,8 @@ export interface NativeTcp {
   /** Limits the kernel's unsent bytes to what a TCP socket can send in `ms`. Returns that amount, if it is known. */
   limitUnsent(socket: number, ms: number): number | undefined
   unsentBytes(socket: number): number
+  /** Selects the congestion control BBR for a TCP socket. Returns false if the kernel does not offer it. */
+  useBbr(socket: number): boolean
   /** Returns a text such as `udp 192.0.2.1 53 shared` for a socket that listens or is not connected. */
   describeListener(descriptor: number): string | undefined
   /** Sends a datagram with a descriptor to a UNIX socket. Returns 0 or an error number. */

@@ -25,6 +25,7 @@ import { type ChannelMessage, faultIn, readMessage, writeMessage } from './chann
 import { type ChannelStream, MuxedStream } from './channel-stream.ts'
 import type { OverlayPort } from './overlay-port.ts'
 import { channelProtocol, proposal, replyBytesMax, replyIn } from './stream-opening.ts'
+import { fetchWarmup, sendWarmup, warmupService } from './warm-connections.ts'
 
 /** The other side of a stream. */
 export interface Caller {
@@ -48,6 +49,7 @@ interface StreamOptions {
    * Returns the stream before the service has accepted it, which saves a round trip, except on a TLS connection.
    * A refusal destroys the stream with a Fault: the service has read nothing. After any other error, such as the
    * timeout, it may have read what was written. The end of the caller's data is sent only after the acceptance.
+   * The first such stream also has its connection warmed up.
    */
   readonly isEager?: boolean | undefined
 }
@@ -91,6 +93,7 @@ export class PeerChannel {
   /** Connections to edges without the channel. An upgraded edge restarts, and so gets a new connection. */
   readonly #earlier = new WeakSet<Connection>()
   readonly #broken = new WeakSet<Connection>()
+  readonly #warmed = new WeakSet<Connection>()
   readonly #publicStreams = new FairShare(publicStreamsMax)
   readonly #edgeStreams = new FairShare(edgeStreamsMax)
   #node: Libp2p | undefined
@@ -98,6 +101,7 @@ export class PeerChannel {
 
   constructor(options: PeerChannelOptions) {
     this.#options = options
+    this.listen(warmupService, { accept: () => sendWarmup })
   }
 
   /** Call this before the node starts. A peer that finds the protocol missing takes this edge for an earlier one. */
@@ -157,7 +161,8 @@ export class PeerChannel {
       stream.write(proposal)
       writeMessage(stream, 0, opening)
       stream.uncork()
-      if (!options.isEager) await once(stream, 'accepted')
+      if (options.isEager) this.#warmUp(peer, connection)
+      else await once(stream, 'accepted')
       return stream
     } catch (cause) {
       stopTimer()
@@ -168,6 +173,12 @@ export class PeerChannel {
       this.#broken.add(connection)
       return this.#open(peer, opening, options, signal)
     }
+  }
+
+  #warmUp(peer: PeerId, connection: Connection): void {
+    if (this.#warmed.has(connection)) return
+    this.#warmed.add(connection)
+    fetchWarmup(async () => this.connect(peer, warmupService))
   }
 
   #skipReply(received: Buffer, connection: Connection): Buffer | undefined {

@@ -32,20 +32,22 @@ function createMuxer(factory: StreamMuxerFactory, connection: MessageStream): St
     header.writeUInt32BE(credit, 8)
     return !isDue || connection.send(header)
   }
-  const filtered = new Proxy(connection, {
-    get(_, name: keyof MessageStream) {
-      if (name === 'send') return send
-      const member = connection[name]
-      return typeof member === 'function' && name !== 'log' ? member.bind(connection) : member
-    },
-  })
-  const muxer = factory.createStreamMuxer(filtered)
-  const createStream = muxer.createStream.bind(muxer)
-  muxer.createStream = async options => {
-    const stream = await createStream(options)
+  const muxer = factory.createStreamMuxer(viewOf(connection, 'send', send))
+  return viewOf(muxer, 'createStream', async options => {
+    const stream = await muxer.createStream(options)
     // libp2p does not negotiate for a stream whose muxer has named the protocol. See stream-opening.ts.
     if (options?.protocol === channelProtocol) stream.protocol = channelProtocol
     return stream
-  }
-  return muxer
+  })
+}
+
+/** Returns a view of `target` in which one member differs. The target does not change. */
+function viewOf<T extends object, Name extends keyof T>(target: T, ownName: Name, own: T[Name]): T {
+  return new Proxy(target, {
+    get(_, name) {
+      if (name === ownName) return own
+      const member = target[name as keyof T]
+      return typeof member === 'function' && name !== 'log' ? member.bind(target) : member
+    },
+  })
 }

@@ -6,6 +6,7 @@ import {
   type AbstractMultiaddrConnectionInit,
   type SendResult,
 } from '@libp2p/utils'
+import { keepCongestionWindow } from './warm-connections.ts'
 
 /** Edges ping each other four times as often. */
 const idleMs = 120_000
@@ -15,6 +16,7 @@ export class SocketConnection extends AbstractMultiaddrConnection {
 
   constructor(socket: Socket, init: AbstractMultiaddrConnectionInit) {
     super(init)
+    keepCongestionWindow(socket)
     this.#socket = socket
       .setTimeout(idleMs, () => this.abort(new Error('the connection was idle for too long')))
       .on('data', (bytes: Buffer) => this.onData(bytes))

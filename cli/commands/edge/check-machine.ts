@@ -49,6 +49,7 @@ import { isWithdrawn, requireNotWithdrawn } from '../../../services/chain/io/wit
 import { lostIpv6Hint } from '../../../services/health/problems.ts'
 import { compareClocks } from '../../../services/monitoring/io/compare-clocks.ts'
 import { reachabilityApi } from '../../../services/reachability/api.ts'
+import { checkCongestion } from './check-congestion.ts'
 import { checkFirewall } from './check-firewall.ts'
 import { checkHosting } from './check-hosting.ts'
 import { checkPorts } from './check-ports.ts'
@@ -99,6 +100,7 @@ export class MachineCheck {
       ...(isReported('disk') ? [] : [await attempt('disk', () => this.#checkDisk(status))]),
       ...(await this.#checkChain(status)),
       checkAddOns(status),
+      ...(await checkCongestion(status)),
       ...(await checkSandbox(settings, status)),
       await checkHosting(settings, resolve(this.#edge.folder, 'hosting'), status !== undefined),
     ]
