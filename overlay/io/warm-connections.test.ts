@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
-import { PassThrough } from 'node:stream'
+import { Duplex } from 'node:stream'
 import { buffer } from 'node:stream/consumers'
 import { test } from 'node:test'
 import { eventually } from '../../base/io/eventually.ts'
@@ -36,8 +36,9 @@ test('only edges get the zeros', async () => {
 
 test('a warm-up that is too long is cut off', async t => {
   t.mock.timers.enable({ apis: ['setTimeout'] })
-  const stream = new PassThrough()
-  stream.write(Buffer.alloc(2 * 1024 * 1024))
+  const stream: Duplex = new Duplex({
+    read: () => void setImmediate(() => stream.push(Buffer.alloc(65_536))),
+  })
   fetchWarmup(async () => stream as unknown as ChannelStream)
   t.mock.timers.runAll()
   await once(stream, 'close')

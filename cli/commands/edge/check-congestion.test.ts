@@ -12,7 +12,7 @@ test('a slow start after pauses is a warning only if another edge is distant', a
   const set = (setting: string, value: string) => writeFile(join(folder, `tcp_${setting}`), `${value}\n`)
   const check = (rtts: (number | null)[], missingAddOns: string[] = []) => {
     const members = rtts.map(measured => ({ rttMs: { measured } }))
-    return checkCongestion({ members, missingAddOns } as EdgeStatus, folder)
+    return checkCongestion({ members, missingAddOns } as unknown as EdgeStatus, folder)
   }
   const distant = [null, 2, 97]
   assert.partialDeepStrictEqual(await check(distant), [{ isUnchecked: true }])
@@ -23,8 +23,8 @@ test('a slow start after pauses is a warning only if another edge is distant', a
   assert.deepEqual(await checkCongestion(undefined, folder), [])
   assert.match((await check(distant))[0]!.hint, /modprobe tcp_bbr/)
   await set('allowed_congestion_control', 'reno cubic bbr')
-  assert.equal((await check(distant))[0]!.state, 'ok')
+  assert.deepEqual(await check(distant), [])
   assert.equal((await check(distant, ['tcp']))[0]!.state, 'warning')
   await set('slow_start_after_idle', '0')
-  assert.equal((await check(distant, ['tcp']))[0]!.state, 'ok')
+  assert.deepEqual(await check(distant, ['tcp']), [])
 })

@@ -3,7 +3,13 @@
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
 import type { EdgeStatus } from '../../../base/api/edge.ts'
-import { type Checks, notApplicable, notChecked, ok, warning } from '../../../client/checks/check-result.ts'
+import {
+  type Checks,
+  notApplicable,
+  notChecked,
+  nothingFound,
+  warning,
+} from '../../../client/checks/check-result.ts'
 
 /** Below this round trip, a slow start is hardly noticed. */
 const distantMs = 30
@@ -17,8 +23,7 @@ export async function checkCongestion(
   const read = (setting: string) => readFile(join(folder, `tcp_${setting}`), 'utf8').catch(() => '')
   const hasAddOn = !status.missingAddOns?.includes('tcp')
   const usable = await read(hasAddOn ? 'allowed_congestion_control' : 'congestion_control')
-  if (/\bbbr\b/.test(usable) || (await read('slow_start_after_idle')).trim() === '0')
-    return [ok(name, 'connections to distant edges stay warm')]
+  if (/\bbbr\b/.test(usable) || (await read('slow_start_after_idle')).trim() === '0') return nothingFound
   if (usable === '') return [notChecked(name, 'the kernel does not list its congestion controls')]
   const hint = hasAddOn
     ? 'Run `modprobe tcp_bbr` on the host, and restart the edge. Or set net.ipv4.tcp_slow_start_after_idle=0.'
