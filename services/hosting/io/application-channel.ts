@@ -33,8 +33,9 @@ export function connectToApplication(
   peer: string,
   name: string,
   timeoutMs: number,
+  { isEager = false } = {},
 ): Promise<Duplex> {
-  return host.peers.channel.connect(peer, service, name, { timeoutMs })
+  return host.peers.channel.connect(peer, service, name, { timeoutMs, isEager })
 }
 
 export function connectLocally(path: string): Duplex {

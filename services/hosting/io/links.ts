@@ -5,7 +5,7 @@
 
 import type { Socket } from 'node:net'
 import type { Duplex } from 'node:stream'
-import { Fault } from '../../../base/fault.ts'
+import { Fault, isFault } from '../../../base/fault.ts'
 import type { Host } from '../../host.ts'
 import type { RouteSources } from '../app-routes.ts'
 import type { FullService } from '../sealed-services.ts'
@@ -105,21 +105,26 @@ export async function connectApplications(
   if (running().length === 0) await refreshed
   const [nearest] = peers.nearest(running(), 1)
   if (nearest === undefined) throw new Fault('app/failed', `no machine runs ${to} at the moment`)
-  return connectToApplication(host, nearest.peer, to, connectMs)
+  // No other machine is tried, so nothing is gained by waiting for this one to accept.
+  return connectToApplication(host, nearest.peer, to, connectMs, { isEager: true })
 }
 
 async function join(socket: Socket, connecting: Promise<Duplex>): Promise<void> {
   try {
     const other = await connecting
-    other.on('error', () => socket.destroy())
+    other.on('error', error => (isFault(error) ? refuse(socket.unpipe(), error) : socket.destroy()))
     if (socket.destroyed) return void other.destroy()
     socket
       .on('close', () => other.destroy())
       .pipe(other)
       .pipe(socket)
   } catch (error) {
-    const text = `${(error as Error).message}\n`
-    const head = `HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: ${Buffer.byteLength(text)}`
-    socket.resume().end(`${head}\r\n\r\n${text}`)
+    refuse(socket, error as Error)
   }
+}
+
+function refuse(socket: Socket, { message }: Error): void {
+  const text = `${message}\n`
+  const head = `HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: ${Buffer.byteLength(text)}`
+  socket.resume().end(`${head}\r\n\r\n${text}`)
 }
