@@ -45,14 +45,20 @@ export class StreamServer {
   async #respond(request: IncomingMessage, out: ServerResponse): Promise<void> {
     const body = request.iterator({ destroyOnReturn: false })
     const fields = fieldsFromRaw(request.rawHeaders).filter(([name]) => !isNamed(name, 'upgrade'))
-    const response = await this.#answer(request, { fields, body }, out)
+    const interim: StreamRequest['interim'] = (status, sent) => {
+      if (status > 101 && !out.headersSent) request.socket.write(headOf(status, sent), 'latin1')
+    }
+    const response = await this.#answer(request, { fields, body, interim }, out)
     if (response === undefined) return
     try {
       out.writeHead(response.status, fieldsOf(response).flat())
       if (response.body === undefined || response.body instanceof Uint8Array) out.end(response.body)
       else {
-        out.flushHeaders()
-        await pipeline(response.body, out)
+        // `flushHeaders` would encode the head as UTF-8.
+        out.write('', 'latin1')
+        await pipeline(response.body, out, { end: false })
+        out.addTrailers((response.trailers?.() ?? []).map(([name, value]): [string, string] => [name, value]))
+        out.end()
       }
       request.resume()
     } catch {
@@ -69,9 +75,8 @@ export class StreamServer {
     )
     if (response === undefined) return
     const { status, tunnel, body } = response
-    const fields = [...fieldsOf(response), ['Connection', tunnel === undefined ? 'close' : 'Upgrade']]
-    const lines = fields.map(([name, value]) => `${name}: ${value}\r\n`).join('')
-    stream.write(`HTTP/1.1 ${status} \r\n${lines}\r\n`, 'latin1')
+    const connection: Field = ['Connection', tunnel === undefined ? 'close' : 'Upgrade']
+    stream.write(headOf(status, [...fieldsOf(response), connection]), 'latin1')
     if (head.length > 0) stream.unshift(head)
     const rest = tunnel?.(stream.iterator({ destroyOnReturn: false })) ?? body ?? []
     await pipeline(rest instanceof Uint8Array ? [rest] : rest, stream).catch(() => stream.destroy())
@@ -80,7 +85,7 @@ export class StreamServer {
   /** Returns undefined after a failure, which has closed the stream. */
   async #answer(
     request: IncomingMessage,
-    { fields, body }: Pick<StreamRequest, 'fields' | 'body'>,
+    parts: Pick<StreamRequest, 'fields' | 'body' | 'interim'>,
     out: ServerResponse | Duplex,
   ): Promise<IngressResponse | undefined> {
     const left = new AbortController()
@@ -92,8 +97,7 @@ export class StreamServer {
         method: request.method!,
         target: request.url!,
         version: '1.1',
-        fields,
-        body,
+        ...parts,
         receivedAt: Date.now(),
         signal: left.signal,
       })
@@ -104,6 +108,9 @@ export class StreamServer {
     }
   }
 }
+
+const headOf = (status: number, fields: readonly Field[]): string =>
+  `HTTP/1.1 ${status} \r\n${fields.map(([name, value]) => `${name}: ${value}\r\n`).join('')}\r\n`
 
 function fieldsOf({ fields, sizeBytes, status }: IngressResponse): Field[] {
   const own = fields.filter(([name]) => !/^(content-length|connection)$/i.test(name))
