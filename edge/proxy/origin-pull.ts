@@ -21,7 +21,7 @@ import { withoutEdgeFields } from './edge-fields.ts'
 import { OriginCompression } from './origin-compression.ts'
 import type { PurgeKnowledge } from './other-edges.ts'
 import { forwardPublicly } from './public-urls.ts'
-import { declineOtherVersion, markAsShielded } from './shield.ts'
+import { answerAsShield, isForRelay } from './shield.ts'
 import { SiteOrigins, type SiteOriginsOptions } from './site-origins.ts'
 
 export interface OriginPullOptions extends SiteOriginsOptions {
@@ -54,13 +54,8 @@ export function pullByName(
     const { host } = required(context, 'authority')
     if (isByHash(host)) return notForwarded('the site was requested by its CID')
     if (atEdge !== undefined && context.rules?.proxy !== undefined) return atEdge(context)
-    const declined = context.request.isFromEdge ? declineOtherVersion(context) : undefined
-    if (declined !== undefined) return declined
-    return andThen(pull(context, target), response =>
-      context.request.isFromEdge
-        ? markAsShielded(context, response)
-        : withoutEdgeFields(response, host, suffixes),
-    )
+    if (context.request.isFromEdge) return answerAsShield(context, () => pull(context, target))
+    return andThen(pull(context, target), response => withoutEdgeFields(response, host, suffixes))
   }
 }
 
@@ -95,6 +90,11 @@ export function createOriginPull(options: OriginPullOptions): OriginPull {
     const settings = required(context, 'rules').proxy?.origins.get(origin)
     const chain = originsOf(required(context, 'site').label).chainFor(origin, settings)
     const changes = changesFor(context, target, knowsPurges, options)
+    if (request.isFromEdge && isForRelay(request)) {
+      // The other edge has decided that no stored response may answer.
+      const proxied = { ...changes.proxied, bypassesCache: true }
+      return chain({ ...context, request: withChanges(request, { ...changes, proxied }) })
+    }
     if (request.isFromEdge || target.keepsUrls)
       return chain({ ...context, request: withChanges(request, changes) })
     if (settings === undefined) return forwardPublicly(context, target, chain, changes)

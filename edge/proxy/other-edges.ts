@@ -6,6 +6,9 @@ import type { Origin } from './origin-messages.ts'
 
 export type PurgeKnowledge = boolean | 'cut off'
 
+/** `cache`: the shield may answer from its cache. `relay`: it only passes the request on. */
+export type ShieldUse = 'cache' | 'relay'
+
 export interface WebServerOfEdge {
   readonly site: string
   /** Address of the edge in front of the web server. */
@@ -25,7 +28,7 @@ export interface OtherEdges {
    * Returns the way to the shield of an origin, or undefined if this edge must contact the origin itself. `choice` is
    * the address of an edge, or true for the one nearest to the origin.
    */
-  shieldOf(label: string, origin: string, choice: string | true): Promise<Origin | undefined>
+  shieldOf(label: string, origin: string, choice: string | true, use: ShieldUse): Promise<Origin | undefined>
   /** Opens a connection to a web server that listens only on the machine of another edge. */
   readonly connectWebServer?: (server: WebServerOfEdge) => Promise<Duplex>
 }

@@ -1,53 +1,107 @@
-// Sends the requests that fill the cache to the shield of an origin: the one edge that fetches from it for all.
+// Sends requests to the shield of an origin: the one edge that fetches from it for all.
 //
-// The shield gets the visitor's request, and applies the site's rules itself. Request and response name the version of
-// the site. If the shield declines, dies or cannot connect, this edge contacts the origin directly. A request that the
-// origin has failed to answer is not sent again.
+// Requests that fill the cache always go there. Others are relayed past the shield's cache if that is the quicker way.
+// The shield gets the visitor's request, and applies the site's cache rules itself. Request and response name the
+// version of the site. If the shield declines or cannot connect, this edge contacts the origin directly. If it dies,
+// this edge does so only with a repeatable request. A request that the origin has failed to answer is not sent again.
 
+import { isFault } from '../../base/fault.ts'
 import { freshnessOf, noHeuristic } from '../cache/response-age.ts'
 import { isOffered } from '../cache/storable.ts'
 import { failed, originRequest, responseFrom } from '../pipeline/forward-to-origin.ts'
 import { type IngressStep, type RequestContext, required } from '../request-context.ts'
-import { discard } from '../semantics/body.ts'
+import { discard, noBody } from '../semantics/body.ts'
 import {
+  type Answer,
   emptyResponse,
+  type Field,
   fieldValue,
+  hasField,
   type IngressRequest,
   type IngressResponse,
   isNamed,
   withChanges,
 } from '../semantics/message.ts'
-import { type Origin, shieldField, wasSent } from './origin-messages.ts'
+import { hasConnectionLogin } from './connection-login.ts'
+import { HeldBody } from './held-body.ts'
+import {
+  announcesContent,
+  isGrpc,
+  isRepeatable,
+  type Origin,
+  type OriginAnswer,
+  type OriginFailure,
+  shieldField,
+  wasSent,
+} from './origin-messages.ts'
+import type { ShieldUse } from './other-edges.ts'
 
-/** Returns undefined if this edge is the shield, or if there is none. */
-export type FindShield = () => Promise<Origin | undefined>
+interface ShieldOptions {
+  /** Returns undefined if this edge is the shield, or if there is none for this use. */
+  readonly find: (use: ShieldUse) => Promise<Origin | undefined>
+  readonly name: string
+  readonly now: () => number
+}
 
-export function throughShield(find: FindShield, name: string): IngressStep {
+/** Follows the version in a relayed request. Release 0.8.0 takes it for another version, and declines. */
+const relayMark = '; relay'
+/** The interim status with which the shield accepts a relayed body. */
+const processing = 102
+
+export function throughShield({ find, name, now }: ShieldOptions): IngressStep {
   return async (context, next) => {
-    const { request, isShared } = context
-    const shield = isShared && !request.isFromEdge ? await find() : undefined
+    const { request } = context
+    const use = useOf(context)
+    const shield = use && (await find(use))
     if (shield === undefined) return next(context)
     const visit = { ...context, request: withChanges(request, { target: request.proxied!.publicTarget }) }
     const { root } = required(context, 'site')
     const sent = await originRequest(visit, { name, passesHost: true })
-    const outcome = await shield.request(withChanges(sent, { fields: [...sent.fields, [shieldField, root]] }))
-    if ('failure' in outcome) return outcome.failure === 'silent' ? failed(request, outcome) : next(context)
-    const mark = fieldValue(outcome.fields, shieldField)
-    if (mark !== root) {
-      discard(outcome.body)
-      return wasSent(mark)
-        ? failed(request, { failure: mark, what: 'it did not answer the shield' })
-        : next(context)
+    const body = sent.body && new HeldBody(sent.body)
+    const fields: Field[] = [...sent.fields, [shieldField, use === 'relay' ? root + relayMark : root]]
+    const interim = (status: number, received: readonly Field[]): void =>
+      hasField(received, shieldField) ? body?.accept() : sent.interim?.(status, received)
+    const beganAt = now()
+    const outcome = await shield.request(withChanges(sent, { fields, body, interim })).catch(reason => {
+      body?.close()
+      throw reason
+    })
+    const isAnswered = !('failure' in outcome) && fieldValue(outcome.fields, shieldField) === root
+    if (isAnswered && (use === 'relay' || !isGuessed(outcome, request))) {
+      if (body) void outcome.ended.then(() => body.close())
+      if (request.trace) Object.assign(request.trace, { origin: shield.name, originMs: now() - beganAt })
+      const response = responseFrom(request, outcome, shield.name)
+      // It would describe the first request in every later hit.
+      return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }
     }
-    if (isGuessed(outcome, request)) {
-      discard(outcome.body)
-      return next(context)
-    }
+    if (!('failure' in outcome)) discard(outcome.body)
+    const failure = finalFailure(outcome, isRepeatable(sent))
+    const whole = failure === undefined ? (body === undefined ? noBody : body.takeBack()) : undefined
+    if (whole !== undefined) return next({ ...context, request: withChanges(request, { body: whole }) })
+    body?.close()
     if (request.trace) request.trace.origin = shield.name
-    const response = responseFrom(request, outcome, shield.name)
-    // It would describe the first request in every later hit.
-    return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }
+    return failed(request, failure ?? { failure: 'down', what: 'the shield could not pass the upload on' })
   }
+}
+
+function useOf({ request, isShared, isVersionHost }: RequestContext): ShieldUse | undefined {
+  const { method, fields, addedFields, check } = request
+  if (request.isFromEdge) return undefined
+  if (isShared) return 'cache'
+  // A check is about this edge. The shield would drop fields such as X-Forwarded-User.
+  if (check !== undefined || addedFields?.length || isVersionHost) return undefined
+  // The HTTP/1.1 between edges cannot carry these, nor all methods.
+  if (isGrpc(fields) || hasConnectionLogin(fields)) return undefined
+  if (hasField(fields, 'upgrade') && announcesContent(request)) return undefined
+  return /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/.test(method) ? 'relay' : undefined
+}
+
+/** Returns undefined if the request may still go to the origin directly. */
+function finalFailure(outcome: OriginAnswer | OriginFailure, mayRepeat: boolean): OriginFailure | undefined {
+  if ('failure' in outcome)
+    return outcome.failure === 'silent' || (wasSent(outcome.failure) && !mayRepeat) ? outcome : undefined
+  const mark = fieldValue(outcome.fields, shieldField)
+  return wasSent(mark) ? { failure: mark, what: 'it did not answer the shield' } : undefined
 }
 
 /** Whether the shield took the response from its cache without a stated lifetime, as release 0.7.0 does. */
@@ -64,17 +118,28 @@ function isGuessed(
   )
 }
 
-/** Declines before the origin is contacted, because the other edge could not use the response. */
-export function declineOtherVersion(context: RequestContext): IngressResponse | undefined {
-  const wanted = fieldValue(context.request.fields, shieldField)
-  return wanted === undefined || wanted === required(context, 'site').root
-    ? undefined
-    : emptyResponse(409, [])
-}
+export const isForRelay = ({ fields }: Pick<IngressRequest, 'fields'>): boolean =>
+  fieldValue(fields, shieldField)?.endsWith(relayMark) ?? false
 
-/** The edge's own error pages get no version, because the other edge may well reach the origin. */
-export function markAsShielded(context: RequestContext, response: IngressResponse): IngressResponse {
-  if (response.status >= 500 && response.source === undefined) return response
-  const fields = response.fields.filter(([name]) => !isNamed(name, shieldField))
-  return { ...response, fields: [...fields, [shieldField, required(context, 'site').root]], isRelayed: true }
+/**
+ * Answers another edge with `pull`. A response without the shield's field tells that edge that it may contact the
+ * origin itself, so each response after which the origin may have acted must have the field.
+ */
+export async function answerAsShield(context: RequestContext, pull: () => Answer): Promise<IngressResponse> {
+  const { request } = context
+  const { root } = required(context, 'site')
+  const wanted = fieldValue(request.fields, shieldField) ?? root
+  if (wanted !== root && wanted !== root + relayMark) return emptyResponse(409, [])
+  const mark: Field = [shieldField, root]
+  if (announcesContent(request)) request.interim?.(processing, [mark])
+  try {
+    const response = await pull()
+    // The edge's own error pages get no version, because the other edge may well reach the origin.
+    if (response.status >= 500 && response.source === undefined) return { ...response, isRelayed: true }
+    const fields = response.fields.filter(([name]) => !isNamed(name, shieldField))
+    return { ...response, fields: [...fields, mark], isRelayed: true }
+  } catch (error) {
+    if (!isFault(error) && !request.signal.aborted) throw error
+    return { ...failed(request, { failure: 'broken', what: 'the request was interrupted' }), isRelayed: true }
+  }
 }

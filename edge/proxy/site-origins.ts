@@ -20,7 +20,7 @@ import { OriginFailover } from './origin-failover.ts'
 import type { Origin } from './origin-messages.ts'
 import { openServer, type ServerSources } from './origin-server.ts'
 import type { OriginState } from './origin-state.ts'
-import type { OtherEdges } from './other-edges.ts'
+import type { OtherEdges, ShieldUse } from './other-edges.ts'
 import { type SlotOptions, withSlots } from './request-slots.ts'
 import { withRestartWait } from './restart-wait.ts'
 import { ServerState } from './server-states.ts'
@@ -119,8 +119,11 @@ export class SiteOrigins {
     const options = { ...this.#options, ...shared, origin, passesHost, isUnhealthy, backoffMs }
     const steps = [proxyCache(options)]
     const shield = settings?.shield
-    if (shield && otherEdges)
-      steps.push(throughShield(() => otherEdges.shieldOf(this.#label, url, shield), name))
+    if (shield && otherEdges) {
+      const find = async (use: ShieldUse) =>
+        use === 'relay' && shield !== true ? undefined : otherEdges.shieldOf(this.#label, url, shield, use)
+      steps.push(throughShield({ find, name, now }))
+    }
     steps.push(overrideLifetime())
     return joinSteps<RequestContext, Answer>(steps, forwardToOrigin(options))
   }

@@ -1,7 +1,7 @@
 // What edges do together for sites with origins: purges and shields.
 
 import { Fault } from '../../base/fault.ts'
-import type { WebServerOfEdge } from '../../edge/proxy/other-edges.ts'
+import type { ShieldUse, WebServerOfEdge } from '../../edge/proxy/other-edges.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { PeerId } from '../../overlay/peer-id.ts'
@@ -10,8 +10,9 @@ import { proxyApi } from './api.ts'
 import { checkPurgeKey } from './check-purge-key.ts'
 import { exchangeJson } from './io/exchange-json.ts'
 import { measureOrigin } from './io/measure-origin.ts'
-import { serveAsShield, shieldService } from './io/shield-channel.ts'
+import { serveAsShield } from './io/shield-channel.ts'
 import { ShieldClients } from './io/shield-clients.ts'
+import { connectToShield } from './io/shield-stream.ts'
 import { connectToWebServer, relayToWebServer } from './io/web-server-channel.ts'
 import { shareProxyService } from './io/worker-proxy.ts'
 import { Purges } from './purges.ts'
@@ -25,12 +26,12 @@ export function openProxyService(host: Host): Service {
   serveAsShield(host, purges, () => pipeline)
   relayToWebServer(host)
   const connectWebServer = (server: WebServerOfEdge) => connectToWebServer(host, server)
-  const connect = (peer: PeerId) => peers.channel.connect(peer, shieldService)
+  const connect = (peer: PeerId) => connectToShield(peers.channel, peer)
   const shields = new ShieldClients({ settings, meter, now: clock.now, connect })
   peers.onChange(() => shields.keepOnly(peers.members().map(({ peer }) => peer)))
   stack.defer(() => shields.keepOnly([]))
-  const chooseShield = async (label: string, origin: string, wanted: string | true) => {
-    const shield = await choice.of(label, origin, wanted)
+  const chooseShield = async (label: string, origin: string, wanted: string | true, use: ShieldUse) => {
+    const shield = use === 'relay' ? choice.relayFor(label, origin) : await choice.of(label, origin, wanted)
     if (shield === undefined || shield.peer === peers.self) return undefined
     return { peer: shield.peer, address: shield.address, purges: purges.recentOf(label) }
   }
@@ -42,7 +43,7 @@ export function openProxyService(host: Host): Service {
       onPurge: apply => purges.onPurge(apply),
       resume: saved => purges.resume(saved),
       knowsPurges: () => purges.knowsAll(),
-      shieldOf: async (...question) => shields.wayTo(await chooseShield(...question)),
+      shieldOf: async (...question) => shields.wayTo(await chooseShield(...question), question[3]),
       connectWebServer,
       share: group => shareProxyService(group, { peers, purges, chooseShield, connect, connectWebServer }),
     },

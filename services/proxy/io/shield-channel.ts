@@ -6,6 +6,7 @@
 import { isIP } from 'node:net'
 import { Fault } from '../../../base/fault.ts'
 import { type StreamRequest, StreamServer } from '../../../edge/io/serve-stream.ts'
+import { isForRelay } from '../../../edge/proxy/shield.ts'
 import {
   type Answer,
   emptyResponse,
@@ -21,7 +22,11 @@ import { purgesField } from './shield-clients.ts'
 export const shieldService = 'shield'
 
 /** `pipeline` returns the request pipeline of this edge, once it exists. */
-export function serveAsShield(host: Host, purges: Purges, pipeline: () => Handler | undefined): void {
+export function serveAsShield(
+  host: Host,
+  purges: Pick<Purges, 'hasAll'>,
+  pipeline: () => Handler | undefined,
+): void {
   const server = new StreamServer(err =>
     host.log.error({ err }, 'a request to the shield failed because of a bug'),
   )
@@ -40,7 +45,7 @@ export function serveAsShield(host: Host, purges: Purges, pipeline: () => Handle
     const label = sites.labelOf((fieldValue(fields, 'host') ?? '').replace(/:\d+$/, ''))
     const isTrusted =
       label !== undefined && sites.trustedEdgesOf(label).some(({ peer }) => peer === from.peer)
-    if (method !== 'GET' || !isTrusted) return emptyResponse(403, [])
+    if (!isTrusted || (method !== 'GET' && !isForRelay(request))) return emptyResponse(403, [])
     if (!purges.hasAll(label, fieldValue(fields, purgesField) ?? '')) return emptyResponse(409, [])
     const visitor = fieldValue(fields, 'x-forwarded-for') ?? ''
     return handler({

@@ -5,13 +5,16 @@ import type { Meter } from '../../../base/meter.ts'
 import type { Settings } from '../../../config/all-settings.ts'
 import { createOrigin, type OriginClient } from '../../../edge/io/origin/origin-client.ts'
 import { originTimeouts } from '../../../edge/io/origin/origin-rules.ts'
-import type { Origin } from '../../../edge/proxy/origin-messages.ts'
+import { isRepeatable, type Origin } from '../../../edge/proxy/origin-messages.ts'
+import type { ShieldUse } from '../../../edge/proxy/other-edges.ts'
 import { withChanges } from '../../../edge/semantics/message.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 
 export const purgesField = 'inxt-purges'
 /** After a failed connection, requests go to the origin directly for this long. */
 const skippedMs = 5000
+/** Further requests go directly, so that slow visitors cannot take all streams between two edges. */
+export const relayedMax = 128
 
 /** The shield for one request. */
 export interface ChosenShield {
@@ -30,6 +33,9 @@ interface Options {
 
 interface Shield {
   readonly client: OriginClient
+  /** For requests that cannot be repeated. */
+  readonly onceClient: OriginClient
+  relayedCount: number
   skippedUntil: number
 }
 
@@ -41,7 +47,7 @@ export class ShieldClients {
     this.#options = options
   }
 
-  wayTo(chosen: ChosenShield | undefined): Origin | undefined {
+  wayTo(chosen: ChosenShield | undefined, use: ShieldUse): Origin | undefined {
     if (chosen === undefined) return undefined
     const { now, meter } = this.#options
     const shield = this.#shields.get(chosen.peer) ?? this.#open(chosen)
@@ -49,27 +55,39 @@ export class ShieldClients {
     return {
       name: shield.client.name,
       async request(request) {
+        if (use === 'relay' && shield.relayedCount >= relayedMax)
+          return { failure: 'busy', what: 'too many requests are relayed' }
         meter.count('origin.shielded')
-        const outcome = await shield.client.request(
+        const sending = (isRepeatable(request) ? shield.client : shield.onceClient).request(
           withChanges(request, { fields: [...request.fields, [purgesField, chosen.purges]] }),
         )
+        if (use === 'relay') {
+          const release = (): void => void shield.relayedCount--
+          shield.relayedCount++
+          sending.then(outcome => ('failure' in outcome ? undefined : outcome.ended)).then(release, release)
+        }
+        const outcome = await sending
         if ('failure' in outcome && outcome.failure === 'down') shield.skippedUntil = now() + skippedMs
         return outcome
       },
     }
   }
 
-  /** The requests that wait for any other shield fail, and so go to the origin. */
+  /** Repeatable requests that wait for any other shield fail, and so go to the origin. The others may still finish. */
   keepOnly(peers: readonly PeerId[]): void {
-    for (const [peer, { client }] of this.#shields)
-      if (!peers.includes(peer) && this.#shields.delete(peer)) void client.close()
+    for (const [peer, { client, onceClient }] of this.#shields) {
+      if (peers.includes(peer)) continue
+      this.#shields.delete(peer)
+      void client.close()
+      void onceClient.close('finish')
+    }
   }
 
   #open({ peer, address }: ChosenShield): Shield {
     const { settings, connect } = this.#options
     const url = `http://${address}`
-    const client = createOrigin({ url, ...originTimeouts(settings), connect: () => connect(peer) })
-    const shield = { client, skippedUntil: 0 }
+    const open = () => createOrigin({ url, ...originTimeouts(settings), connect: () => connect(peer) })
+    const shield = { client: open(), onceClient: open(), relayedCount: 0, skippedUntil: 0 }
     this.#shields.set(peer, shield)
     return shield
   }

@@ -66,7 +66,7 @@ export async function openWorkerProxyService({
   stack.defer(() => shields.keepOnly([]))
   return {
     knowsPurges: leasedKnowledge(link, await link.call(epochTopic, undefined)),
-    shieldOf: async (...question) => shields.wayTo(await link.call(shieldTopic, question)),
+    shieldOf: async (...question) => shields.wayTo(await link.call(shieldTopic, question), question[3]),
     connectWebServer: server => openStream(link, webServerStreams, server),
   }
 }
