@@ -44,7 +44,11 @@ export function addProxy(program: Command): void {
     .option('--fallback <url>', 'failover server, used while those before it are down (repeatable)', collect)
     .option('--check <check>', 'health check of these servers, such as "http:/health status=200", or none')
     .option('--health-path <path>', 'the same as --check http:PATH')
-    .option('--shield', 'let the edge nearest to the origin fetch for all others')
+    .option(
+      '--shield',
+      'let the edge nearest to the origin fetch for all others (default for a new site of a private network)',
+    )
+    .option('--no-shield', 'let each edge contact the origin itself')
     .option('--folder <folder>', 'also write the files of the site there, to add rules later')
     .option('--replace', 'replace the files and rules that the site has now', false)
     .optionsGroup(withoutOrigin)

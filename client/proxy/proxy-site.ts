@@ -20,7 +20,7 @@ export interface ProxySite {
   /** A health check such as `http:/health status=200`, or `none`. */
   readonly check?: string | undefined
   readonly healthPath?: string | undefined
-  /** True, or the address of an edge. */
+  /** True, false, or the address of an edge. A new site of a private network gets true. */
   readonly shield?: boolean | string | undefined
   /** Number of requests that each edge sends to the origin at once. */
   readonly concurrency?: number | undefined

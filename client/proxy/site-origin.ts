@@ -9,6 +9,7 @@ import type { SessionOptions } from '../publish/publication-session.ts'
 import { type Publication, type PublishRequest, publishFolder } from '../publish/publish.ts'
 import { readLiveVersion } from '../publish/read-live-version.ts'
 import { answerOf, pageMs, visitAt } from '../smoke-test/request-page.ts'
+import { withDefaultShield } from './default-shield.ts'
 import { type OriginChange, type OriginSettings, RuleFiles } from './origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from './proxy-site.ts'
 import { publishRuleFiles, withFiles } from './publish-rule-files.ts'
@@ -28,7 +29,9 @@ export interface OriginRequest extends SiteRequest, SessionOptions, OriginChange
 
 /** Publishes a site that forwards every request to a server. Faults: input/invalid, and those of `publish`. */
 export async function proxySite(request: ProxyRequest): Promise<Publication> {
-  const files = proxySiteFiles(request.settings)
+  // Errors in the settings come before any use of the network.
+  proxySiteFiles(request.settings)
+  const files = proxySiteFiles(await withDefaultShield(request, request.settings))
   const name = await siteOf(request)
   const published = await withFiles(files, async folder => {
     const publication = { ...request, folder, name, isTemporary: true }

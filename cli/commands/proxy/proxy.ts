@@ -9,6 +9,7 @@ import { counted, listed } from '../../../base/text/counted.ts'
 import { readOriginHealth } from '../../../client/health/origin-health.ts'
 import { findEdges } from '../../../client/io/find-network.ts'
 import { siteLabel } from '../../../client/project/read-project.ts'
+import { withDefaultShield } from '../../../client/proxy/default-shield.ts'
 import type { OriginChange } from '../../../client/proxy/origin-settings.ts'
 import { type ProxySite, proxySiteFiles } from '../../../client/proxy/proxy-site.ts'
 import { writeFiles } from '../../../client/proxy/publish-rule-files.ts'
@@ -50,10 +51,10 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   const network = await findEdges(options)
   // Other edges reach a web server of this machine through its edge.
   const front = URL.parse(origin)?.hostname === originAddress ? ownEdgeAddress() : undefined
-  const settings = { ...given, shield: front ?? shield }
   const terminal = options.json ? quiet : createTerminal()
   terminal.line()
   const request = { ...sessionOptions(options, network, terminal), site: name }
+  const settings = await withDefaultShield(request, { ...given, shield: front ?? shield })
   const published = await proxySite({ ...request, settings, replace: options.replace })
   if (options.folder !== undefined) await writeFiles(options.folder, proxySiteFiles(settings))
   warnOfExpiry(name, published)
