@@ -63,6 +63,8 @@ export interface OriginAnswer {
   readonly tunnel?: Tunnel
   /** Resolves when the exchange is over, whether the body was read or not. */
   readonly ended: Promise<void>
+  /** Time for which the request waited for a new connection. */
+  readonly connectMs?: number | undefined
 }
 
 /**

@@ -17,11 +17,14 @@ function scraped(
   return traffic
 }
 
-/** Returns the longest wait of a visitor as a multiple of a page's time, after the scraper's first requests. */
-function longestWait(traffic: Traffic, pageMs: number, pages = 30): Promise<number> {
+/** Returns the longest wait of a visitor as a multiple of a page's time, after the scraper's allowance. */
+function longestWait(traffic: Traffic, pageMs: number, pages = 30, allowances = 1): Promise<number> {
   const visit = async (): Promise<number> => {
     let longestMs = 0
+    const { origin } = traffic
+    for (const last = origin.pages + 106 * allowances; origin.pages < last; ) await traffic.pass(pageMs)
     await traffic.pass(8 * pageMs)
+    origin.loadMax = origin.pages = 0
     for (const endsAt = traffic.now() + pages * pageMs; traffic.now() < endsAt; ) {
       longestMs = Math.max(longestMs, await traffic.visit({ client: visitor, path: '/mine' }))
       await traffic.pass(3 * pageMs * traffic.random())
@@ -55,7 +58,7 @@ describe('beside a scraper, a visitor waits at most three times as long as alone
       test(`${workers} workers, pages of ${pageMs} ms`, async () => {
         const traffic = scraped({ workers, pageMs, threads: 2 })
         assertAtMost(await longestWait(traffic, pageMs, workers < 5 ? 100 : 20), 3)
-        assertAtMost(0.75 * workers * (workers < 5 ? 108 : 28), traffic.origin.pages)
+        assertAtMost(0.75 * workers * (workers < 5 ? 100 : 20), traffic.origin.pages)
       })
 
   const uneven = (_: string, random: () => number): number => 450 + 100 * random()
@@ -80,9 +83,9 @@ describe('beside a scraper, a visitor waits at most three times as long as alone
   })
 
   test('two edges, and three scrapers', async () => {
-    assertAtMost(await longestWait(scraped({ workers: 5, pageMs: uneven, edges: 2 }), 500), 3)
+    assertAtMost(await longestWait(scraped({ workers: 5, pageMs: uneven, edges: 2 }), 500, 30, 2), 3)
     const three = scraped({ workers: 5, pageMs: uneven }, index => ({ client: `192.0.2.${index % 3}` }))
-    assertAtMost(await longestWait(three, 500), 3)
+    assertAtMost(await longestWait(three, 500, 30, 3), 3)
   })
 
   test('an origin that has hung for so long that all pages passed as long polls', async () => {
@@ -92,7 +95,7 @@ describe('beside a scraper, a visitor waits at most three times as long as alone
     pageMs = 40_000
     await traffic.run(traffic.pass(30_000))
     pageMs = 500
-    await traffic.run(traffic.pass(70_000))
+    await traffic.run(traffic.pass(90_000))
     assertAtMost(await longestWait(traffic, 500), 3)
   })
 
@@ -105,13 +108,13 @@ describe('beside a scraper, a visitor waits at most three times as long as alone
           if (hasFiles) fetchFiles(traffic)
           assertAtMost(await longestWait(traffic, pageMs, 20), 3)
           assertAtMost(traffic.origin.loadMax, 3 * workers)
-          assertAtMost(0.75 * workers * 28, traffic.origin.pages)
+          assertAtMost(0.75 * workers * 20, traffic.origin.pages)
         })
 
   test('slow pages through two edges', async () => {
     const traffic = scraped({ workers: 5, pageMs: 8000, edges: 2 }, () => ({ path: '/search' }))
     fetchFiles(traffic)
-    assertAtMost(await longestWait(traffic, 8000, 20), 3)
+    assertAtMost(await longestWait(traffic, 8000, 20, 2), 3)
   })
 
   test('an origin that becomes slower', async () => {
@@ -134,6 +137,8 @@ describe('one busy client keeps its throughput', () => {
     for (const workers of [10, 1000])
       test(`${workers} workers, ${kind}`, async () => {
         const traffic = scraped({ workers, pageMs, threads: 2 }, undefined, 40)
+        // The window learns nothing from the client's allowance.
+        await traffic.run(traffic.pass(2000))
         assertAtMost(0.85 * 30 * Math.min(workers, 40), await pagesIn(traffic, 3000))
         assert.equal(traffic.refused, 0)
       })
@@ -172,6 +177,47 @@ describe('one busy client keeps its throughput', () => {
   })
 })
 
+describe('the pictures of a page', () => {
+  /** Returns the time for all of them. A browser keeps up to 100 requests open. */
+  async function load(traffic: Traffic, pictures: number, abortsAfterMs = 100_000): Promise<number> {
+    const startedAt = traffic.now()
+    let requested = 0
+    const stream = async (): Promise<void> => {
+      while (requested++ < pictures) await traffic.visit({ client: visitor, path: '/1.png', abortsAfterMs })
+    }
+    await traffic.run(Promise.all(Array.from({ length: 100 }, stream)))
+    return traffic.now() - startedAt
+  }
+
+  test('pass at once, page after page, and beside a long poll', async () => {
+    const traffic = new Traffic({ workers: 1000, pageMs: (_, random) => 100 + 200 * random(), threads: 2 })
+    void traffic.visit({ client: visitor, path: '/poll' })
+    for (let page = 0; page < 10; page++) assertAtMost(await load(traffic, 100), 300)
+  })
+
+  test('pass at once after the visitor has left other pages', async () => {
+    const traffic = new Traffic({ workers: 1000, pageMs: 300 })
+    for (let page = 0; page < 3; page++) {
+      await load(traffic, 100, 100)
+      await traffic.run(traffic.pass(3100))
+      assert.equal(await load(traffic, 100), 300)
+    }
+  })
+
+  test('may be many if they find no queue, and handshakes are none', async () => {
+    const traffic = new Traffic({ workers: 1000, pageMs: 100, connectMs: 200, threads: 2 })
+    await load(traffic, 6)
+    assertAtMost(await load(traffic, 500), 200 + 5 * 100)
+  })
+
+  test('are all that a scraper gets in before it is slowed', async () => {
+    const traffic = scraped({ workers: 5, pageMs: 500 }, undefined, 1000)
+    await traffic.run(traffic.pass(15_000))
+    assertAtMost(traffic.origin.loadMax, 110)
+    assertAtMost(traffic.origin.load, 10)
+  })
+})
+
 describe('a burst of 30 requests', () => {
   const burst = (traffic: Traffic, path: string, client = office): Promise<number> =>
     Promise.all(Array.from({ length: 30 }, (_, i) => traffic.visit({ client, path: `${path}/${i}` }))).then(
@@ -202,7 +248,7 @@ describe('a burst of 30 requests', () => {
     }
   })
 
-  test('waits at the edge once it has delayed a visitor', async () => {
+  test('waits at the edge if slow bursts follow each other without a pause', async () => {
     const traffic = new Traffic({ workers: 5, pageMs: 500, threads: 2 })
     const scrape = async (): Promise<never> => {
       for (;;) await burst(traffic, '/search', scraper)
@@ -248,13 +294,13 @@ describe('an office behind one address', () => {
     const pollMs = (random: () => number): number => Math.min(30_000, -30_000 * Math.log(1 - random()))
     const traffic = new Traffic({ workers: 5, pageMs: 50, pollMs })
     traffic.keepOpen(200, () => ({ client: office, path: '/poll' }))
-    await traffic.run(traffic.pass(30_000))
+    await traffic.run(traffic.pass(29_000))
     assertAtMost(195, traffic.origin.polls)
   })
 
   test('short polls reach the origin beside a scraper, and give it no room', async () => {
     const traffic = scraped({ workers: 5, pageMs: 500, pollMs: 5000, threads: 2 })
-    await traffic.run(traffic.pass(8000))
+    await traffic.run(traffic.pass(20_000))
     traffic.keepOpen(200, () => ({ client: office, path: '/poll' }))
     await traffic.run(traffic.pass(52_000))
     assert.equal(traffic.origin.polls, 200)
@@ -277,6 +323,7 @@ describe('an office behind one address', () => {
 
   test('its long polls give a scraper no room', async () => {
     const traffic = scraped({ workers: 5, pageMs: 500 })
+    await traffic.run(traffic.pass(42_000))
     traffic.keepOpen(200, () => ({ client: office, path: '/poll' }))
     await traffic.run(traffic.pass(20_000))
     assert.equal(traffic.origin.polls, 200)

@@ -2,7 +2,7 @@
 //
 // An origin serves its own queue in order, so whoever fills that queue makes everybody wait. The edge therefore keeps
 // the queue itself. A client may always have a few unanswered requests, and more while the origin's window has room.
-// A *burst*, such as the queries of a dashboard, skips the window unless other clients have had to wait.
+// Beyond that, each client has an *allowance* of one page's worth of requests, which returns when that page has loaded.
 // A limit that the owner has stated replaces these rules, and counts each request until its response has ended.
 //
 // A request is *held* if it stays unanswered although it cannot be in a queue. Such a long poll leaves the window.
@@ -12,10 +12,11 @@ import type { Clock } from '../../base/io/clock.ts'
 import type { SharedCounts } from '../../base/io/threads/joint-counts.ts'
 import type { SharedFairShare } from '../../base/io/threads/joint-fair-share.ts'
 import { cancellationOf } from '../semantics/cancellation.ts'
-import type { OriginRequest } from './origin-messages.ts'
+import type { OriginAnswer, OriginFailure, OriginRequest } from './origin-messages.ts'
 import { OriginWindow, type WindowOptions } from './origin-window.ts'
 import { clientOf, type Refusal, tooManyWaiting } from './site-slots.ts'
 import { SlotQueue, type SlotScope } from './slot-queue.ts'
+import { isUnqueued } from './window-rounds.ts'
 
 export interface OriginSlotOptions extends WindowOptions, Clock {
   /** Returns how long this thread has had nothing to do, in total. */
@@ -34,11 +35,10 @@ const ownDelayMsMax = 100
 const browserRequests = 6
 /** A client with this many open requests is guaranteed only one slot. */
 const greedyFrom = 32
-/**
- * A burst begins when a client exceeds `browserRequests`. Its requests wait for a moment, in which a scraper shows
- * itself by opening more than `greedyFrom`. If another client's response is slow behind a burst, bursts pause.
- */
-const burst = { lastsMs: 1000, waitMs: 100, harmsFromMs: 1000, pauseMs: 600_000 }
+/** One page's worth: a browser opens at most this many streams on its connection of HTTP/2. */
+const allowance = 100
+/** A client whose page took this long gets its allowance back only after a pause of the same length. */
+const slowPageMs = 1000
 /** The origin may still work on an aborted request, so each adds to its client's backlog for a while. */
 const abort = { weight: 4, countsMs: 3000 }
 /** Longer than the pages of an overloaded small site take, and shorter than a long poll. */
@@ -57,8 +57,7 @@ const count = {
   shapes: 3,
   slow: 4,
   modestWaiting: 5,
-  burst: 6,
-  delayed: 7,
+  spent: 6,
 } as const
 /** Distance between the key of a client and that of its second lane, for requests that pass its backlog. */
 const lanesApart = 8
@@ -83,6 +82,7 @@ export class OriginSlot {
   lane: number
   /** Unanswered requests in its window when this one got its slot, including it. */
   load = 0
+  readonly arrivedAt: number
   sentAt = 0
   /** The thread's idle time when the request of a busy client was sent. */
   idleMsBefore: number | undefined
@@ -96,10 +96,8 @@ export class OriginSlot {
   isModest: boolean | undefined = undefined
   /** Whether it counts in the window of slow clients. */
   isOfSlowClient = false
-  /** Whether it skips the window as part of a burst. */
-  isOfBurst = false
-  /** Whether it was its client's only request, and the origin had a burst. */
-  isBehindBurst = false
+  /** Whether it skips the window on its client's allowance. */
+  isOfAllowance = false
   isCounted = false
   isHeld = false
   /** Whether the origin should finish the request even if the client leaves, so that its cost is known. */
@@ -108,8 +106,9 @@ export class OriginSlot {
   isLikelyPoll = false
   readonly path: string
 
-  constructor(lane: number, path: string) {
+  constructor(lane: number, path: string, arrivedAt: number) {
     this.lane = lane
+    this.arrivedAt = arrivedAt
     this.path = path
   }
 }
@@ -145,10 +144,9 @@ export class OriginSlots {
       this.#lastClient = request.client
       this.#lastLane = this.#counts.keyOf(clientOf(request.client), this.#all)
     }
-    const slot = new OriginSlot(this.#lastLane, request.path)
+    const slot = new OriginSlot(this.#lastLane, request.path, now)
     const reserved = this.#queue.isAwaited ? Infinity : 0
-    if (this.#openOf(slot) === browserRequests) this.#addFor(burst.lastsMs, slot.lane + count.burst, 1)
-    if (this.#take(slot, reserved, now)) return slot
+    if (this.#take(slot, reserved, now) || this.#takeAllowance(slot)) return slot
     // The pages of an office must not wait behind its long polls.
     if (this.#isUnlikeBacklog(slot)) {
       slot.lane += lanesApart
@@ -162,18 +160,17 @@ export class OriginSlots {
       return this.#wait(request, slot).finally(() => waiting.release(client))
     if (concurrency !== undefined || (waiting !== 'none' && this.#windowOf(slot).isSaturated))
       return tooManyWaiting
-    slot.load = this.#counts.get(this.#loadKey(slot)) + 1
-    this.#count(slot, 1)
+    this.#pass(slot)
     return slot
   }
 
-  /** `isAnswered` is false if the request has failed. */
-  headArrived(slot: OriginSlot, isAnswered: boolean, now: number): void {
+  headArrived(slot: OriginSlot, outcome: OriginAnswer | OriginFailure, now: number): void {
+    const isAnswered = !('failure' in outcome)
     const isAdaptive = this.#options.concurrency === undefined
     const isPage = slot.load > 0 && !slot.isHeld
     // While an origin hangs, pages look like long polls. Their late responses show that it is working off a queue.
     if (isAnswered && (isPage || this.#window.wasSaturated(now))) this.#window.noteResponse(slot.sentAt, now)
-    if (isAnswered && isPage) this.#measure(slot, now)
+    if (isAnswered && isPage) this.#measure(slot, outcome.connectMs ?? 0, now)
     if (isAdaptive) this.release(slot)
     else if (slot.isHeld) this.#hold(slot, -1)
   }
@@ -184,8 +181,9 @@ export class OriginSlots {
   }
 
   /** Notes that the client has left before the response. */
-  noteAbort({ lane }: OriginSlot): void {
-    this.#addFor(abort.countsMs, lane + count.backlog, abort.weight)
+  noteAbort(slot: OriginSlot): void {
+    const expired = (): void => this.#restoreAllowance(slot, 0)
+    this.#addFor(abort.countsMs, slot.lane + count.backlog, abort.weight, expired)
   }
 
   /** Call this regularly until the head of the response arrives, or the request is held. */
@@ -229,11 +227,36 @@ export class OriginSlots {
         ? this.#hasRoom(slot, unanswered, backlog, load + reserved, now)
         : this.#isBelowLimit(slot, concurrency - load, reserved)
     if (!hasRoom) return false
-    slot.isBehindBurst = backlog + unanswered === 0 && this.#counts.get(this.#all + count.burst) > 0
     slot.isWatched = backlog > 0 || concurrency !== undefined
-    slot.load = load + 1
+    // The client's allowance may still be queued, although it counts in the other window.
+    slot.load = Math.max(load, unanswered) + 1
     this.#count(slot, 1)
     return true
+  }
+
+  #takeAllowance(slot: OriginSlot): boolean {
+    const key = slot.lane + count.spent
+    if (this.#options.concurrency !== undefined || this.#counts.get(key) >= allowance) return false
+    if (!this.#counts.addUnowned(key, 1)) return false
+    slot.isOfAllowance = slot.isWatched = true
+    this.#pass(slot)
+    return true
+  }
+
+  /** A scraper never finishes its page. One request may stay open, such as a long poll. */
+  #restoreAllowance(slot: OriginSlot, pageMs: number): void {
+    const key = slot.lane + count.spent
+    this.#counts.atomically(() => {
+      const spent = this.#counts.get(key)
+      if (spent === 0 || this.#openOf(slot) > 1) return
+      if (pageMs < slowPageMs) this.#counts.addUnowned(key, -spent)
+      else this.#options.after(slowPageMs, () => this.#restoreAllowance(slot, 0))
+    })
+  }
+
+  #pass(slot: OriginSlot): void {
+    slot.load = this.#counts.get(this.#loadKey(slot)) + 1
+    this.#count(slot, 1)
   }
 
   /** A busy client leaves the last slot free, so that a visitor's quick page need not wait for its slow ones. */
@@ -251,7 +274,7 @@ export class OriginSlots {
     const { lane, isAside } = slot
     const window = this.#windowOf(slot)
     slot.isOfBusyClient = unanswered >= browserRequests
-    if (slot.isOfBurst || (unanswered === 0 && !(isAside && window.isSaturated))) return true
+    if (unanswered === 0 && !(isAside && window.isSaturated)) return true
     const isGreedy = isAside || unanswered + backlog >= greedyFrom
     if (!isGreedy && unanswered === 1) return true
     const size = window.sizeAt(now)
@@ -275,7 +298,6 @@ export class OriginSlots {
         if (marked !== 0) counts.add(marked, amount)
       })
     addToBacklog(1)
-    if (this.#openOf(slot) <= greedyFrom) this.#options.after(burst.waitMs, () => this.#admitBurst(slot))
     let isTaken = false
     const take = (reserved: number): boolean => {
       isTaken = this.#take(slot, reserved, this.#options.now())
@@ -294,14 +316,6 @@ export class OriginSlots {
     }
   }
 
-  #admitBurst(slot: OriginSlot): void {
-    if (slot.isCounted || this.#counts.get(slot.lane + count.burst) === 0) return
-    // Uneven queries look like a queue to the window, so only the wait of another client counts.
-    if (this.#openOf(slot) > greedyFrom || this.#counts.get(this.#all + count.delayed) > 0) return
-    slot.isOfBurst = true
-    this.#queue.wake()
-  }
-
   #openOf({ lane }: OriginSlot): number {
     return this.#counts.get(lane + count.unanswered) + this.#counts.get(lane + count.backlog)
   }
@@ -314,22 +328,27 @@ export class OriginSlots {
     return counts.get(this.#shapeKey(path, lane)) === 0
   }
 
-  #measure(slot: OriginSlot, now: number): void {
+  #measure(slot: OriginSlot, connectMs: number, now: number): void {
     const { sentAt, load, lane, isWatched } = slot
-    const latencyMs = this.#latencyOf(slot, now)
+    const latencyMs = this.#latencyOf(slot, now - connectMs)
     const isSlow = latencyMs >= slow.fromMs
     if (isSlow) this.#slowWindow.noteResponse(sentAt, now)
     if (this.#options.concurrency !== undefined) return
     const window = this.#windowOf(slot)
     const { baseMs } = window
-    const wasDelayed = latencyMs >= Math.max(burst.harmsFromMs, 2 * baseMs)
-    if (slot.isBehindBurst && wasDelayed && this.#openOf(slot) === 1)
-      this.#addFor(burst.pauseMs, this.#all + count.delayed, 1)
+    if (slot.isOfAllowance) {
+      this.#window.keep(now)
+      this.#slowWindow.keep(now)
+      // A request that found no queue is free, so a page may have any number of pictures.
+      if (latencyMs < slowPageMs && isUnqueued(latencyMs, baseMs))
+        this.#counts.addUnowned(lane + count.spent, -1)
+      return
+    }
     // A page that was only slow because of a queue stays in its window.
     const isUnlikeOthers = isSlow && !slot.isOfSlowClient && baseMs > 0 && latencyMs > 3 * window.latencyMs
     const isSlowItself = isUnlikeOthers || (isSlow && (slot.isOfSlowClient || baseMs >= slow.fromMs))
     if (isSlowItself) this.#addFor(slow.countsMs, lane + count.slow, 1)
-    if (!isWatched && !slot.isOfBusyClient) {
+    if (!isWatched && !slot.isOfBusyClient && this.#counts.get(lane + count.spent) === 0) {
       if (!this.#queue.isAwaited) return
       // The files of other clients would hide the queue of a busy client's pages.
       if (latencyMs < (baseMs || slow.fromMs) / 3 && this.#counts.get(lane + count.backlog) === 0) return
@@ -347,8 +366,12 @@ export class OriginSlots {
     return isOfSlowClient ? this.#all + count.slow : this.#all
   }
 
-  #addFor(ms: number, key: number, amount: number): void {
-    if (this.#counts.add(key, amount)) this.#options.after(ms, () => this.#counts.add(key, -amount))
+  #addFor(ms: number, key: number, amount: number, expired?: () => void): void {
+    if (!this.#counts.add(key, amount)) return
+    this.#options.after(ms, () => {
+      this.#counts.add(key, -amount)
+      expired?.()
+    })
   }
 
   /** A saturated thread reads responses late. That is no queue of the origin, and holding requests back adds work. */
@@ -367,8 +390,11 @@ export class OriginSlots {
     slot.isCounted = amount > 0
     this.#counts.add(this.#loadKey(slot), amount)
     this.#counts.add(slot.lane, amount)
-    if (slot.isOfBurst) this.#counts.add(this.#all + count.burst, amount)
-    if (amount < 0) this.#queue.wake(slot.lane)
+    if (amount > 0) return
+    this.#queue.wake(slot.lane)
+    // While an origin hangs, a scraper's requests are held too.
+    if (!slot.isHeld && this.#counts.get(slot.lane + count.spent) > 0)
+      this.#restoreAllowance(slot, this.#options.now() - slot.arrivedAt)
   }
 
   #hold(slot: OriginSlot, amount: 1 | -1): void {

@@ -30,6 +30,7 @@ export class OriginWindow {
   readonly #key: string
   readonly #state = { ...initial }
   readonly #samples: Sample[] = []
+  #isKept = false
   #syncedAt = Number.NEGATIVE_INFINITY
   #saturatedAt = Number.NEGATIVE_INFINITY
 
@@ -84,6 +85,12 @@ export class OriginWindow {
     if (now - this.#syncedAt >= syncMs || sample.latencyMs >= 3 * syncMs) this.sync(now)
   }
 
+  /** Notes a response that says nothing about the size, but shows that the window is still in use. */
+  keep(now: number): void {
+    this.#isKept = true
+    this.sizeAt(now)
+  }
+
   sync(now: number): void {
     const { counts, windows } = this.#options
     const state = this.#state
@@ -93,13 +100,15 @@ export class OriginWindow {
         for (let i = 0; i < names.length; i++) state[names[i]!] = record[i]!
       if (this.isSaturated) this.#saturatedAt = state.sampledAt
       if (now - state.sampledAt > forgottenAfterMs) Object.assign(state, initialWindow)
-      const hasNews = this.#samples.length > 0 || this.answeredAt > state.answeredAt
+      const isInUse = this.#samples.length > 0 || this.#isKept
+      this.#isKept = false
+      const hasNews = isInUse || this.answeredAt > state.answeredAt
       state.answeredAt = this.answeredAt = Math.max(state.answeredAt, this.answeredAt)
       state.overtakenBefore = this.overtakenBefore = Math.max(state.overtakenBefore, this.overtakenBefore)
       if (!hasNews) return
       const { size } = state
       const isLimiting = this.#queue.isAwaited
-      if (this.#samples.length > 0) state.sampledAt = now
+      if (isInUse) state.sampledAt = now
       for (const sample of this.#samples.splice(0)) addSample(state, sample, isLimiting, now)
       for (let i = 0; i < names.length; i++) record[i] = state[names[i]!]
       windows.set(this.#key, recordBytes)

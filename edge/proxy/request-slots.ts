@@ -30,6 +30,8 @@ export interface SlotOptions extends OriginSlotOptions {
   readonly crowdedAt?: number
   /** Called for each refusal. */
   readonly onFull?: () => void
+  /** Called for the first response on each connection. */
+  readonly onConnected?: (connectMs: number) => void
 }
 
 type Outcome = OriginAnswer | OriginFailure
@@ -210,7 +212,8 @@ class Running {
   #answered(outcome: Outcome): void {
     const { slots, options } = this.#shared
     this.#isAnswered = true
-    slots.headArrived(this.#turn, !('failure' in outcome), options.now())
+    slots.headArrived(this.#turn, outcome, options.now())
+    if (!('failure' in outcome) && outcome.connectMs) options.onConnected?.(outcome.connectMs)
     if ('failure' in outcome || outcome.whole !== undefined) this.#release()
     else this.#followBody(outcome)
   }

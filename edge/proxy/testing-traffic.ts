@@ -17,6 +17,8 @@ export interface Setup extends Partial<SiteLimits> {
   /** Time for which a page takes a worker. Paths that begin with `/poll`, `/events` and `/static` take none. */
   readonly pageMs: number | ((path: string, random: () => number) => number)
   readonly pollMs?: number | ((random: () => number) => number)
+  /** Time to open a connection, which each request needs that finds no unused one. */
+  readonly connectMs?: number
   readonly concurrency?: number
   readonly edges?: number
   readonly threads?: number
@@ -49,12 +51,15 @@ export class Traffic {
   readonly #threads: Origin[] = []
   readonly #queue: (() => void)[] = []
   #sent = 0
+  #unusedConnections = 0
 
   constructor(setup: Setup) {
     const { edges = 1, threads = 1, seed = 1 } = setup
     const random = seededRandom(seed)
     const limits = { requestsPerSiteMax: 256, waitingPerSiteMax: 4096, streamsPerSiteMax: 14_000, ...setup }
-    const origin = { name: 'http://origin.example', request: (sent: OriginRequest) => this.#serve(sent) }
+    const request = (sent: OriginRequest) =>
+      setup.connectMs ? this.#connectAndServe(sent) : this.#serve(sent)
+    const origin = { name: 'http://origin.example', request }
     const after = (delayMs: number, action: () => void) => {
       this.timers++
       return this.after(delayMs, action)
@@ -134,6 +139,15 @@ export class Traffic {
       }
     }
     for (let i = 0; i < count; i++) void repeat(i)
+  }
+
+  async #connectAndServe(request: OriginRequest): Promise<OriginAnswer> {
+    const connectMs = this.#unusedConnections === 0 ? this.#setup.connectMs : undefined
+    if (connectMs === undefined) this.#unusedConnections--
+    else await this.pass(connectMs)
+    const answer = await this.#serve(request)
+    this.#unusedConnections++
+    return { ...answer, connectMs }
   }
 
   /** Like most servers, it finishes a page whose client has left. */

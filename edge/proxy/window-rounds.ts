@@ -60,6 +60,9 @@ interface Round {
   readonly workers: number
 }
 
+export const isUnqueued = (latencyMs: number, baseMs: number): boolean =>
+  latencyMs < growsBelow * Math.max(baseMs, baseMsMin)
+
 /** `isLimiting`: whether requests are waiting for the window. */
 export function addSample(state: WindowState, sample: Sample, isLimiting: boolean, now: number): void {
   const { sentAt, latencyMs, load } = sample

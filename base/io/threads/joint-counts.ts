@@ -15,7 +15,7 @@ export interface CountsMemory {
 }
 
 const [memberColumn, countColumn, groupColumn] = [firstColumn, firstColumn + 1, firstColumn + 2]
-/** The member that holds the sizes of groups. */
+/** The member that holds the sizes of groups, and the counts of no particular thread. */
 const nobody = -1
 
 /** Only counts above zero take a row. */
@@ -82,6 +82,11 @@ export class SharedCounts {
     const isAdded = this.#add(key, this.member, amount, group)
     if (isOutermost) this.#table.end()
     return isAdded
+  }
+
+  /** Like `add`, for a count that one thread may raise and another lower. It outlasts these threads. */
+  addUnowned(key: number, amount: number): boolean {
+    return this.atomically(() => this.#add(key, nobody, amount, 0))
   }
 
   limit(name: string, max: number): Share {

@@ -3,11 +3,14 @@
 import assert from 'node:assert/strict'
 import { execFileSync } from 'node:child_process'
 import { once } from 'node:events'
+import { createServer as createHttpServer } from 'node:http'
 import { connect, constants, createSecureServer, createServer, type ServerHttp2Stream } from 'node:http2'
 import { createServer as createHttpsServer } from 'node:https'
 import { test } from 'node:test'
 import type { TLSSocket } from 'node:tls'
+import type { OriginAnswer } from '../../proxy/origin-messages.ts'
 import { listen, startEdge } from '../testing-proxy.ts'
+import { createOrigin } from './origin-client.ts'
 
 /** Returns a key and its self-signed certificate, which is valid for `name` only. */
 function pemFor(name: string): { pem: string; certificate: string } {
@@ -145,4 +148,20 @@ test('an HTTP/2 origin takes uploads and more requests than one connection, also
   for (const path of ['/away', '/next']) assert.equal((await send(path)).status, 200, path)
   await assert.rejects(send('/cut').then(({ status }) => assert.equal(status, 200)))
   assert.equal((await send('/')).status, 200)
+})
+
+test('only the first response on a connection reports the time to open it', async t => {
+  for (const [server, http2] of [
+    [createHttpServer((_, to) => to.end()), false],
+    [createServer((_, to) => to.end()), true],
+  ] as const) {
+    const url = `http://127.0.0.1:${await listen(t, server)}`
+    const origin = createOrigin({ url, http2, connectMs: 10_000, headMs: 10_000, idleMs: 10_000 })
+    t.after(() => origin.close())
+    const get = { method: 'GET', path: '/', fields: [], body: undefined, upgrade: undefined }
+    const request = () =>
+      origin.request({ ...get, client: '192.0.2.1', signal: t.signal }) as Promise<OriginAnswer>
+    assert.ok((await request()).connectMs! > 0)
+    assert.equal((await request()).connectMs, undefined)
+  }
 })

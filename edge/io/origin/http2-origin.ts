@@ -75,6 +75,7 @@ export class Http2Origin {
       open !== undefined && failure.failure === 'broken' ? { ...failure, isWorthRetry: true } : failure
     let session: ClientHttp2Session | undefined
     let exchange: Exchange
+    const connectingSince = connection.isCurrent === undefined ? performance.now() : undefined
     try {
       const opened = await connection.session
       session = opened
@@ -85,11 +86,12 @@ export class Http2Origin {
       request.signal.throwIfAborted()
       return withRetry(failureOf(error as Error, session !== undefined))
     }
+    const connectMs = connectingSince && performance.now() - connectingSince
     void exchange.ended.then(leave)
     const outcome = await exchange.outcome
     // The connection may be dead without either side having said so.
     if ('failure' in outcome && outcome.failure === 'silent') this.#retire(connection)
-    return 'failure' in outcome ? withRetry(outcome) : outcome
+    return 'failure' in outcome ? withRetry(outcome) : { ...outcome, connectMs }
   }
 
   close(): void {

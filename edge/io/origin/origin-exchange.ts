@@ -71,6 +71,8 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
   #onEnd: (() => void) | undefined
   #unreadBytes = 0
   #isPaused = false
+  #connectingSince: number | undefined
+  #connectMs: number | undefined
   /** A 101 that arrived before the body was sent. The new protocol starts after the body (RFC 9110 §7.8). */
   #earlySwitch: ResponseHead | undefined
 
@@ -94,6 +96,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
 
   /** The line is still being opened. It is closed if the exchange ends first. */
   waitFor(line: Line): void {
+    this.#connectingSince ??= performance.now()
     this.#line = line
   }
 
@@ -101,6 +104,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     const { body } = this.#request
     this.#line = line
     this.#socket = socket
+    if (this.#connectingSince !== undefined) this.#connectMs = performance.now() - this.#connectingSince
     if (body !== undefined) {
       this.#sendWith(body, socket).catch((error: Error) => this.fail(failureOf(error, true)))
       return
@@ -231,11 +235,13 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
 
   #answer({ status, fields }: ResponseHead): void {
     const first = this.#first
+    const connectMs = this.#connectMs
     const bytes = first && (first.length === 1 ? first[0] : Buffer.concat(first))
     this.#first = undefined
     if (this.#parser.isComplete && this.#parser.trailers.length === 0) {
       const body = bytes === undefined ? noBody : new WholeBody(bytes)
-      this.#resolve({ status, fields, body, whole: bytes ?? noBytes, trailers: noTrailers, ended: hasEnded })
+      const whole = bytes ?? noBytes
+      this.#resolve({ status, fields, body, whole, trailers: noTrailers, ended: hasEnded, connectMs })
       return
     }
     const queue = new BodyQueue(this)
@@ -251,6 +257,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
       whole: undefined,
       trailers: () => queue.trailers,
       ended,
+      connectMs,
     })
   }
 
