@@ -4,6 +4,7 @@ import { setImmediate as nextTurn } from 'node:timers/promises'
 import { eventually } from '../../base/io/eventually.ts'
 import { cancellationOf } from '../semantics/cancellation.ts'
 import type { Field, IngressResponse } from '../semantics/message.ts'
+import { noteConnection } from './stale-fallback.ts'
 import { fileBytesMin } from './store/body-files.ts'
 import { cacheable, createTestCache, readResponse, respond } from './testing-cache.ts'
 
@@ -164,4 +165,16 @@ test('a 304 that ends the lifetime of a copy also ends its use in outages', asyn
   assert.equal((await get('/')).text, 'page')
   response = { ...respond('down'), status: 503 }
   assert.equal((await get('/')).status, 503)
+})
+
+test('handshakes and distance do not count as silence, up to a limit', async () => {
+  const { get, state, textAfter } = await hangingOrigin()
+  for (const [path, connectMs, patienceMs] of [
+    ['/a', 330, 2160],
+    ['/b', 7000, 3000],
+  ] as const) {
+    noteConnection(state.of('shop', '').hints, connectMs)
+    const visit = get(path)
+    assert.deepEqual([await textAfter(patienceMs - 1, visit), await textAfter(1, visit)], ['waits', 'old'])
+  }
 })

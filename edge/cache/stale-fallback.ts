@@ -25,10 +25,18 @@ export interface FallbackOptions {
   readonly isUnhealthy?: () => boolean
 }
 
-/** A visitor should have a response within 2 s, including the time to connect. */
+/** For the origin's own work. A visitor near it has a response within 2 s. */
 const patienceMs = 1500
+/** An overloaded origin is also slow to accept connections. This covers three round trips around the world. */
+const travelMsMax = 1500
+const travelNote = 'travel'
 /** A URL counts as hanging for this long, unless the origin answers its revalidation earlier. */
 const hangingMs = 60_000
+
+/** Handshakes take at least one round trip, and a request takes one more. Below 10 ms, no note is needed. */
+export function noteConnection(hints: Notes, connectMs: number): void {
+  hints.set(travelNote, connectMs < 10 ? 0 : Math.min(2 * connectMs, travelMsMax))
+}
 
 export class StaleFallback {
   readonly #options: FallbackOptions
@@ -64,7 +72,7 @@ export class StaleFallback {
       () => true,
       () => true,
     )
-    if (await within(this.#options, patienceMs, settled)) return undefined
+    if (await within(this.#options, patienceMs + hints.get(travelNote), settled)) return undefined
     const stored = this.#find(key, request)
     if (stored !== undefined) hints.set(this.#noteName(key), now() + hangingMs)
     return stored

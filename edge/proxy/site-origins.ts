@@ -8,6 +8,7 @@
 import { LRUCache } from 'lru-cache'
 import type { Notes } from '../../base/io/threads/notes.ts'
 import { joinSteps } from '../../base/pipeline.ts'
+import { noteConnection } from '../cache/stale-fallback.ts'
 import { type ForwardOptions, forwardToOrigin } from '../pipeline/forward-to-origin.ts'
 import { type CacheOptions, proxyCache } from '../pipeline/proxy-cache.ts'
 import type { RequestContext } from '../request-context.ts'
@@ -99,6 +100,7 @@ export class SiteOrigins {
       concurrency: settings?.concurrency,
       waiting: this.#waiting,
       onFull: () => this.#options.onFull(this.#label),
+      onConnected: connectMs => noteConnection(shared.hints, connectMs),
       crowdedAt: Math.ceil(requestsPerSiteMax / 2),
     })
     const waitMs = 1000 * (settings?.restartWait ?? 0)
