@@ -177,9 +177,9 @@ export class SlicedFile {
   #fetchSlice(index: number): FetchFromOrigin {
     const { sliceBytes, store } = this.#cache
     const wanted = { start: index * sliceBytes, end: (index + 1) * sliceBytes }
-    return async (changes, isShared) => {
+    return async (changes, isShared, cancellation) => {
       const fields: Field[] = [...changes.fields!, ['Range', formatRange([wanted])]]
-      const response = await this.#fetchOrigin({ ...changes, fields }, isShared)
+      const response = await this.#fetchOrigin({ ...changes, fields }, isShared, cancellation)
       const { status, body } = response
       if (status === 304 || status >= 500) return response
       const range = status === 206 ? contentRangeOf(response.fields) : undefined
