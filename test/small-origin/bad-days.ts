@@ -7,6 +7,8 @@ type Visit = (path: string) => Promise<string>
 
 const scraperRequests = 200
 const visits = 30
+/** An edge lets one page's worth of requests pass, in addition to the first six (decision 99). */
+const unslowedPages = 110
 
 export function summary(timesMs: readonly number[]): string {
   const sorted = timesMs.map(Math.round).sort((a, b) => a - b)
@@ -36,6 +38,9 @@ export async function besideScraper(visit: Visit, scrape: Visit) {
   const waitsMs: number[] = []
   let pagesAhead = 0
   try {
+    await delay(500)
+    const firstWaitMs = (await timed(visit, '/search/first')).ms
+    while (scraper.pages < unslowedPages) await timed(visit, '/search/early')
     for (let i = 0; i < visits; i++) {
       // Uneven pauses keep the visits out of step with the workers.
       await delay(100 + ((37 * i) % 200))
@@ -43,7 +48,7 @@ export async function besideScraper(visit: Visit, scrape: Visit) {
       waitsMs.push((await timed(visit, `/search/mine/${i}`)).ms)
       pagesAhead += scraper.pages - before
     }
-    return { aloneMs, waitsMs, pagesAhead, scraper: { ...scraper } }
+    return { aloneMs, firstWaitMs, waitsMs, pagesAhead, scraper: { ...scraper } }
   } finally {
     isOver = true
     await Promise.all(scraping)

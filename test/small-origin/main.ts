@@ -158,11 +158,12 @@ describe('a small origin', () => {
 
   test('beside a scraper, a visitor waits for no more pages than behind nginx', async t => {
     const scraped = async (proxy: keyof typeof addresses) => {
-      const { aloneMs, waitsMs, pagesAhead, scraper } = await besideScraper(
+      const { aloneMs, firstWaitMs, waitsMs, pagesAhead, scraper } = await besideScraper(
         visit(proxy),
         visit(proxy, '127.201.0.1'),
       )
       t.diagnostic(`${proxy}: alone ${summary(aloneMs)}; beside the scraper ${summary(waitsMs)}`)
+      t.diagnostic(`${proxy}: just after the scraper began, a visitor waited ${Math.round(firstWaitMs)} ms`)
       t.diagnostic(`${proxy}: ${pagesAhead} pages of the scraper ended during these visits`)
       t.diagnostic(`${proxy}: the scraper got ${scraper.pages} pages and ${scraper.errors} errors`)
       return pagesAhead
