@@ -3,12 +3,25 @@
 // The window is reopened once half of it was consumed. A frame for each chunk would cost more, and a window that is
 // reopened only when it is empty makes the sender wait for a round trip.
 
-export class FlowWindow {
-  readonly #windowBytes: number
+/** Detects that a window, and not the reader or the network, limits a stream. The rule is that of Chromium's QUIC. */
+export class Pace {
+  #reopenedAt = Number.NEGATIVE_INFINITY
+
+  /** Call this whenever half of the window has been consumed. */
+  isLimited(now: number, roundTripMs: number): boolean {
+    const tookMs = now - this.#reopenedAt
+    this.#reopenedAt = now
+    return tookMs < 2 * roundTripMs
+  }
+}
+
+export class FlowWindow extends Pace {
+  #windowBytes: number
   #remaining: number
   #consumed = 0
 
   constructor(windowBytes: number) {
+    super()
     this.#windowBytes = windowBytes
     this.#remaining = windowBytes
   }
@@ -27,6 +40,14 @@ export class FlowWindow {
     const more = this.#consumed
     this.#remaining += more
     this.#consumed = 0
+    return more
+  }
+
+  /** Doubles the window, up to `bytesMax`. Returns by how much to open it. */
+  grow(bytesMax: number): number {
+    const more = Math.max(0, Math.min(this.#windowBytes, Math.floor(bytesMax) - this.#windowBytes))
+    this.#windowBytes += more
+    this.#remaining += more
     return more
   }
 }

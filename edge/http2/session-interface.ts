@@ -25,9 +25,9 @@ export type SessionEvent =
 
 export interface SessionOptions extends CookielessHost {
   readonly streamsMax: number
-  /** Bytes that a client may send on a stream before a handler reads them. */
+  /** Bytes that a client may send on a new stream before a handler reads them. */
   readonly streamWindowBytes: number
-  /** Bytes of all streams that may be in transit. */
+  /** Bytes of all streams that may be in transit. The window of a stream grows up to an equal share of this. */
   readonly windowBytes: number
   /** Limits of the header fields, measured as in HTTP/1. */
   readonly headBytesMax: number

@@ -47,6 +47,9 @@ export class Session {
   /** The latest priority that arrived before its request (RFC 9218 §7). */
   #early: { readonly stream: number; readonly priority: Priority } | undefined
   #now = 0
+  readonly #openedAt: number
+  /** Time until the client acknowledged the settings. */
+  #roundTripMs: number | undefined
   #hasSettings = false
   #lastStream = 0
   #requestsInProgress = 0
@@ -59,6 +62,7 @@ export class Session {
 
   constructor(options: SessionOptions, now: number) {
     this.#options = options
+    this.#openedAt = now
     const { headBytesMax, fieldsMax, cookielessHost } = options
     this.#parser = new FrameParser(headBytesMax, cookielessHost === undefined ? 0 : discardedCookieBytesMax)
     this.#decoder = new Decoder({ listBytesMax: headBytesMax, fieldsMax, cookielessHost })
@@ -176,11 +180,14 @@ export class Session {
     this.#requestsInProgress--
   }
 
-  /** The handler has read `bytes` of a body, so the client may send as many more on that stream. */
+  /** The handler has read `bytes` of a body, so the client may send as many more, or more if the window limits it. */
   consumed(id: number, bytes: number): void {
     const stream = this.#streams.get(id)
     if (stream === undefined || stream.remoteEnded) return
-    this.#openWindow(id, stream.receiveWindow.consume(bytes))
+    const window = stream.receiveWindow
+    const more = window.consume(bytes)
+    const grows = more > 0 && !stream.localEnded && window.isLimited(this.#now, this.#roundTripMs ?? 0)
+    this.#openWindow(id, more + (grows ? window.grow(this.#options.windowBytes / this.open) : 0))
   }
 
   /**
@@ -351,6 +358,7 @@ export class Session {
   #settings({ ack, values }: Frame & { type: 'settings' }): void {
     if (this.#hasSettings) this.#spend(1 + values.length / 10)
     this.#hasSettings = true
+    if (ack) this.#roundTripMs ??= this.#now - this.#openedAt
     if (ack) return
     for (const [id, value] of values) this.#setting(id, value)
     this.#out.push(frame(frameTypes.settings, flags.ack, 0, Buffer.alloc(0)))

@@ -37,9 +37,9 @@ import { partBytes } from './connections/write-buffer.ts'
 import { readFiles } from './file-reader.ts'
 import { clientLeft, Exchange, rejection } from './http-exchange.ts'
 
-/** The windows for uploads: at 100 ms of latency 20 Mbit/s per stream, 80 in total. */
+/** The windows for uploads. With a round trip of 100 ms, a stream begins at 20 Mbit/s, and may grow to 640. */
 const streamWindowBytes = 256 * 1024
-const windowBytes = 1024 * 1024
+const windowBytes = 8 * 1024 * 1024
 /** A browser that leaves a page resets up to a hundred streams at once. */
 const flood = { burst: 2000, perS: 200 }
 /** Unsent bytes at which the client counts as not reading, so that the server stops reading too. */

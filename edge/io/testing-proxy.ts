@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { createServer, type IncomingMessage, type RequestListener, request } from 'node:http'
-import type { AddressInfo, Server, Socket } from 'node:net'
+import { type AddressInfo, connect, createServer as createRelay, type Server, type Socket } from 'node:net'
 import { buffer } from 'node:stream/consumers'
 import type { TestContext } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
@@ -43,6 +43,16 @@ export async function listen(t: TestContext, server: Server, port = 0): Promise<
     server.close()
   })
   return (server.address() as AddressInfo).port
+}
+
+/** Returns a port that leads to `port` with this round trip. */
+export function startDistantRelay(t: TestContext, port: number, roundTripMs: number): Promise<number> {
+  const relay = createRelay({ noDelay: true }, near => {
+    const far = connect({ port, host: '127.0.0.1', noDelay: true })
+    far.on('error', () => {}).pipe(near)
+    near.on('error', () => {}).on('data', bytes => realClock.after(roundTripMs, () => far.write(bytes)))
+  })
+  return listen(t, relay)
 }
 
 /** `seen` has every request that reached the origin. */

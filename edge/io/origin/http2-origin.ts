@@ -12,12 +12,14 @@ import { hasConnectionLogin } from '../../proxy/connection-login.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
 import { type Field, fieldsFromRaw, fieldValue } from '../../semantics/message.ts'
 import { BodyQueue, type BodyQueueEvents } from '../body-queue.ts'
+import { firstWindowBytes, StreamWindows } from './http2-stream-windows.ts'
 import { type Connector, failureOf, type Opened, ProtocolMissing } from './origin-connector.ts'
 import type { Timeouts } from './origin-exchange.ts'
 
 interface Connection {
   readonly session: Promise<ClientHttp2Session>
   isCurrent?: Opened['isCurrent']
+  windows?: StreamWindows
   streams: number
   streamsMax: number
   idleTimer: NodeJS.Timeout | undefined
@@ -35,7 +37,7 @@ const sessionOptions = {
   // RFC 9113 §6.5.2 counts 32 bytes more for each field.
   settings: {
     enablePush: false,
-    initialWindowSize: unreadBytesMax,
+    initialWindowSize: firstWindowBytes,
     maxHeaderListSize: headBytesMax + 32 * fieldsMax,
   },
   maxHeaderListPairs: fieldsMax,
@@ -80,7 +82,13 @@ export class Http2Origin {
       const opened = await connection.session
       session = opened
       request.signal.throwIfAborted()
-      exchange = new Exchange(opened, headOf(this.#url, request), request, this.#timeouts)
+      exchange = new Exchange(
+        opened,
+        headOf(this.#url, request),
+        request,
+        this.#timeouts,
+        connection.windows!,
+      )
     } catch (error) {
       leave()
       request.signal.throwIfAborted()
@@ -103,6 +111,7 @@ export class Http2Origin {
     const session = this.#openSocket().then(({ socket, isCurrent }) => {
       connection.isCurrent = isCurrent
       const opened = connect(this.#url, { createConnection: () => socket, ...sessionOptions })
+      connection.windows = new StreamWindows(opened)
       this.#sessions.add(opened)
       opened.on('error', forget).once('goaway', forget)
       opened.once('close', () => {
@@ -171,6 +180,7 @@ class Exchange implements BodyQueueEvents {
   readonly #body = new BodyQueue(this)
   /** Aborting resets the stream. Closing it would first mark an incomplete upload as complete. */
   readonly #reset = new AbortController()
+  readonly #countConsumed: (bytes: number) => void
   #trailers: readonly Field[] | undefined
   #missingBytes = Number.NaN
   #unreadBytes = 0
@@ -180,10 +190,12 @@ class Exchange implements BodyQueueEvents {
     head: Record<string, string>,
     request: OriginRequest,
     times: Timeouts,
+    windows: StreamWindows,
   ) {
     const { body, signal } = request
     const stream = session.request(head, { endStream: body === undefined, signal: this.#reset.signal })
     this.#stream = stream
+    this.#countConsumed = windows.open(this.ended)
     const leave = (): void => {
       this.#result.reject(signal.reason)
       this.#fail('the client disconnected')
@@ -222,6 +234,7 @@ class Exchange implements BodyQueueEvents {
 
   consumed(bytes: number): void {
     this.#unreadBytes -= bytes
+    this.#countConsumed(bytes)
     if (this.#unreadBytes <= unreadBytesMax / 2) this.#stream.resume()
   }
 
