@@ -64,6 +64,7 @@ export async function checkOrigin(
       body: undefined,
       upgrade: undefined,
       client: '',
+      isProbe: true,
       signal,
     })
     if (!('failure' in outcome)) return pageResponseOf(outcome)

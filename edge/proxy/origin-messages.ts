@@ -38,6 +38,8 @@ export interface OriginRequest {
   readonly client: string
   readonly trace?: IngressRequest['trace']
   readonly check?: IngressRequest['check']
+  /** Whether the request needs its own connection of HTTP/1.1, to show that the origin still accepts new ones. */
+  readonly isProbe?: boolean
   /** The Authorization field that passed the site's access rules. Forwarded only to other edges. */
   readonly password?: string | undefined
   /** The cookies of password forms, which likewise only another edge may get. */

@@ -7,7 +7,7 @@ import type { Settings } from '../../config/all-settings.ts'
 import { createOrigin, type OriginClient } from '../../edge/io/origin/origin-client.ts'
 import { createOriginClients } from '../../edge/io/origin/origin-clients.ts'
 import { type OriginRules, originTimeouts } from '../../edge/io/origin/origin-rules.ts'
-import { endToEnd } from '../../edge/proxy/origin-messages.ts'
+import { endToEnd, isRepeatable } from '../../edge/proxy/origin-messages.ts'
 import { isNamed } from '../../edge/semantics/message.ts'
 import { siteOfVersionHost, versionLabel } from '../../edge/sites/version-hosts.ts'
 import type { Binding } from './binding-messages.ts'
@@ -70,16 +70,23 @@ export function createOutbound(
       })
     const release = await takeSlot(signal)
     const hasBody = fields.some(([name]) => /^(content-length|transfer-encoding)$/i.test(name))
+    const request = {
+      method,
+      path: pathname + search,
+      fields: endToEnd(fields, name => isNamed(name, visitField)),
+      upgrade: undefined,
+      client: '',
+      signal,
+      body: hasBody ? body : undefined,
+    }
+    // The server may have closed an idle connection while the request was on its way.
     const outcome = await open(origin)
-      .request({
-        method,
-        path: pathname + search,
-        fields: endToEnd(fields, name => isNamed(name, visitField)),
-        upgrade: undefined,
-        client: '',
-        signal,
-        body: hasBody ? body : undefined,
-      })
+      .request(request)
+      .then(first =>
+        'failure' in first && first.isWorthRetry && isRepeatable(request)
+          ? open(origin).request(request)
+          : first,
+      )
       .catch(error => {
         release()
         throw error

@@ -337,3 +337,23 @@ test('a POST takes no connection that the origin may be closing', async t => {
   assert.equal(await connectionsAfter(0, 'POST'), 3)
   assert.equal(await connectionsAfter(0, 'POST'), 4, 'this origin closes connections early')
 })
+
+for (const hasTls of [false, true])
+  test(`a WebSocket takes a kept connection ${hasTls ? 'with' : 'without'} TLS, and loses no byte`, async t => {
+    const { chain, key } = createTestCertificate('a.example')
+    const large = Array.from({ length: 400_000 }, (_, i) => i).join()
+    const answer = (socket: Socket, text: string) => {
+      if (!text.includes('websocket')) return socket.write(ok)
+      socket.write(`${head('101 OK', 'Upgrade: websocket')}first`)
+      return socket.once('data', bytes => socket.end(bytes + large))
+    }
+    const { sockets, request, read } = await open(t, answer, hasTls ? { ca: chain, key } : {})
+    const fields = [['Host', 'a.example']] as const
+    await read({ fields })
+    const outcome = await request({ fields, upgrade: 'websocket' })
+    assert.ok(!('failure' in outcome))
+    const received = await collect(outcome.tunnel!(withoutEnd('echo')), 1 << 24)
+    assert.ok(Buffer.from(received).toString() === `firstecho${large}`)
+    await outcome.ended
+    assert.equal(sockets.length, 1)
+  })

@@ -5,21 +5,17 @@
 // that the origin has closed, or on which it has sent anything, is no longer in the pool.
 //
 // The origin may still close a connection while a request is on its way. A request that cannot be repeated therefore
-// takes only a connection that is far from the end of its idle time, or else a new one.
+// takes only a connection that is far from the end of its idle time (idle-timeout.ts), or else a new one.
 
 import { requestHead } from '../../http1/request-head.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
 import { cancellationOf } from '../../semantics/cancellation.ts'
+import { briefIdleMs, IdleTimeout } from './idle-timeout.ts'
 import { OriginConnection, type Pool } from './origin-connection.ts'
 import type { Connector } from './origin-connector.ts'
 import { OriginExchange, type Timeouts } from './origin-exchange.ts'
 
 const closing: OriginFailure = { failure: 'down', what: 'the edge has closed its connections to it' }
-
-/** Servers wait for a second or more (gunicorn: 2 s). The other half is for the round trip. */
-const safeUnusedMs = 500
-/** For this long after a server closed a connection earlier than that, none counts as safe. */
-const distrustMs = 60_000
 
 /** Idle connections in all pools of a thread. Above the limit, the largest pool loses its oldest. */
 export const unusedMax = 1024
@@ -28,6 +24,7 @@ let unusedCount = 0
 const pools = new Set<Http1Origin>()
 
 export class Http1Origin implements Pool {
+  readonly idleTimeout = new IdleTimeout()
   readonly #connector: Connector
   readonly #host: string
   readonly #timeouts: Timeouts
@@ -35,7 +32,6 @@ export class Http1Origin implements Pool {
   /** Most recently used last. */
   readonly #unused: OriginConnection[] = []
   #unsent: OriginExchange[] = []
-  #distrustedUntil = 0
   /** Set once the pool is closing. */
   #closed: PromiseWithResolvers<void> | undefined
 
@@ -93,9 +89,9 @@ export class Http1Origin implements Pool {
     this.#reportClosed()
   }
 
-  closedAfter(unusedMs: number): void {
-    // Timers of servers fire a little early.
-    if (unusedMs < 1.8 * safeUnusedMs) this.#distrustedUntil = performance.now() + distrustMs
+  idleLimitMs(keepAliveS: number | undefined, now: number): number {
+    const isBrief = this.#timeouts.keepsConnections && keepAliveS === undefined
+    return isBrief ? briefIdleMs : this.idleTimeout.limitMs(keepAliveS, now)
   }
 
   #reportClosed(): void {
@@ -111,8 +107,7 @@ export class Http1Origin implements Pool {
 
   #send(exchange: OriginExchange): void {
     const name = this.#connector.serverName(exchange.head.host)
-    // A tunnel needs a socket that is a stream.
-    const unused = exchange.isUpgrade ? undefined : this.#take(name, exchange)
+    const unused = exchange.isProbe ? undefined : this.#take(name, exchange)
     if (unused !== undefined) unused.send(exchange)
     else {
       pools.add(this)
@@ -125,17 +120,23 @@ export class Http1Origin implements Pool {
     const isLast = unused.at(-1)?.serverName === name
     const at = isLast ? unused.length - 1 : unused.findLastIndex(connection => connection.serverName === name)
     const found = at === -1 ? undefined : unused[at]!
-    if (found?.isCurrent?.() && (exchange.isRepeatable || this.#staysOpen(found))) return this.#takeAt(at)
+    if (found?.isCurrent?.()) {
+      if (this.#canCarry(found, exchange)) return this.#takeAt(at)
+      // The oldest connection stays, and shows how long the origin keeps it.
+      if (at === 0) return undefined
+    }
     // The new connection replaces another, also because visitors may choose the name.
     const replaced = found ?? unused[0]
     replaced?.close()
     return undefined
   }
 
-  #staysOpen({ hasKeepAlive, releasedAt }: OriginConnection): boolean {
+  #canCarry({ hasKeepAlive, releasedAt, openingMs }: OriginConnection, exchange: OriginExchange): boolean {
     if (this.#timeouts.keepsConnections) return true
     const now = performance.now()
-    return now >= this.#distrustedUntil && (hasKeepAlive || now - releasedAt < safeUnusedMs)
+    if (exchange.isRepeatable) return !this.idleTimeout.isDue(now - releasedAt, openingMs)
+    this.idleTimeout.seenOpen(now - this.#unused[0]!.releasedAt, now)
+    return this.idleTimeout.staysOpen(now - releasedAt, openingMs, hasKeepAlive, now)
   }
 
   #takeAt(at: number): OriginConnection | undefined {

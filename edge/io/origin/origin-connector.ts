@@ -36,7 +36,7 @@ export interface Opened {
 const always = (): boolean => true
 
 /** Idle time before TCP keep-alive probes. */
-const probeAfterMs = 60_000
+export const probeAfterMs = 60_000
 
 /** All sockets read into this buffer. A stream would allocate 64 KiB for each read. */
 let shared: Buffer | undefined

@@ -3,7 +3,7 @@
 // A response that is complete when its head is read becomes plain bytes. Any other gets a body that is read on demand,
 // and the origin waits while much of it is unread.
 
-import type { Duplex } from 'node:stream'
+import type { Duplex, Readable } from 'node:stream'
 import { Fault } from '../../../base/fault.ts'
 import type { ResponseHead } from '../../http1/parse-response-head.ts'
 import type { RequestHead } from '../../http1/request-head.ts'
@@ -37,8 +37,8 @@ export interface Line {
   expectWithin(ms: number): void
   /** The exchange is over, and another one may follow. */
   release(keepAliveS: number | undefined): void
-  /** The socket now belongs to the exchange. */
-  detach(): void
+  /** The socket now belongs to the exchange, which reads from the returned stream. */
+  detach(): Readable
   close(): void
 }
 
@@ -52,7 +52,6 @@ const hasEnded = Promise.resolve()
 
 export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher {
   readonly head: RequestHead
-  readonly isUpgrade: boolean
   readonly outcome: Promise<OriginAnswer | OriginFailure>
   isOver = false
   readonly #request: OriginRequest
@@ -78,7 +77,6 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
 
   constructor(request: OriginRequest, head: RequestHead, cancellation: Cancellation, timeouts: Timeouts) {
     this.head = head
-    this.isUpgrade = request.upgrade !== undefined
     this.outcome = new Promise((resolve, reject) => {
       this.#resolve = resolve
       this.#reject = reject
@@ -92,6 +90,10 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
 
   get isRepeatable(): boolean {
     return isRepeatable(this.#request)
+  }
+
+  get isProbe(): boolean {
+    return this.#request.isProbe === true
   }
 
   /** The line is still being opened. It is closed if the exchange ends first. */
@@ -275,10 +277,10 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     }
     const { rest } = this.#parser
     this.#end()
-    this.#line!.detach()
-    if (rest.length > 0) socket.unshift(rest)
+    const incoming = this.#line!.detach()
+    if (rest.length > 0) incoming.push(rest)
     const ended = new Promise<void>(resolve => socket.once('close', () => resolve()))
-    const tunnel = tunnelOver(socket, this.#timeouts.idleMs)
+    const tunnel = tunnelOver(socket, this.#timeouts.idleMs, incoming)
     this.#resolve({ status, fields, body: noBody, trailers: noTrailers, tunnel, ended })
   }
 
@@ -286,7 +288,7 @@ export class OriginExchange implements ResponseEvents, BodyQueueEvents, Watcher 
     const parser = this.#parser
     this.#end()
     this.#body?.end(parser.trailers)
-    if (this.head.persists && this.#upload === 'sent' && parser.leavesConnectionClean) {
+    if (this.head.persists && !this.isProbe && this.#upload === 'sent' && parser.leavesConnectionClean) {
       if (this.#isPaused) this.#socket!.resume()
       this.#line!.release(parser.head!.keepAliveS)
     } else this.#line!.close()

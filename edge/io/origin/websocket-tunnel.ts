@@ -4,20 +4,20 @@
 // direction fails, both end.
 
 import type { Socket } from 'node:net'
-import type { Duplex } from 'node:stream'
+import type { Duplex, Readable } from 'node:stream'
 import type { Tunnel } from '../../semantics/message.ts'
 
 /** Maximum silence of the origin after the client has ended its side. */
 const originSilenceMs = 10_000
 
-export function tunnelOver(socket: Duplex, idleMs: number): Tunnel {
+export function tunnelOver(socket: Duplex, idleMs: number, received: Readable = socket): Tunnel {
   // The reader receives errors; this listener is for those after it has left.
   socket.on('error', () => {})
   // A client that vanished without closing would otherwise hold the connection forever.
   ;(socket as Socket).setTimeout?.(idleMs, () => socket.destroy())
   return incoming => {
     void sendAll(incoming, socket)
-    return receiveAll(socket)
+    return receiveAll(received, socket)
   }
 }
 
@@ -35,9 +35,9 @@ async function sendAll(incoming: AsyncIterable<Uint8Array>, socket: Duplex): Pro
   }
 }
 
-async function* receiveAll(socket: Duplex): AsyncGenerator<Uint8Array> {
+async function* receiveAll(received: Readable, socket: Duplex): AsyncGenerator<Uint8Array> {
   try {
-    for await (const chunk of socket) yield chunk as Uint8Array
+    for await (const chunk of received) yield chunk as Uint8Array
   } finally {
     socket.destroy()
   }
