@@ -4,7 +4,7 @@
 // by preference. This saves memory and requests to the origin.
 
 import { memoized } from '../semantics/memoized.ts'
-import { type Field, fieldLines, fieldValue } from '../semantics/message.ts'
+import { type Field, fieldLines, fieldValue, hasField } from '../semantics/message.ts'
 
 /** Returns sorted names in lower case, or '*' if no other request ever matches. */
 export function varyNames(fields: readonly Field[]): readonly string[] | '*' {
@@ -13,6 +13,15 @@ export function varyNames(fields: readonly Field[]): readonly string[] | '*' {
     .map(name => name.trim().toLowerCase())
     .filter(name => name !== '')
   return names.includes('*') ? '*' : [...new Set(names)].sort()
+}
+
+/** Adds Vary to a compressed response that lacks it, as nginx's do by default. Other clients may not decode it. */
+export function withVaryByCoding(fields: Field[]): Field[] {
+  if (!hasField(fields, 'content-encoding')) return fields
+  const names = varyNames(fields)
+  return names === '*' || names.includes('accept-encoding')
+    ? fields
+    : [...fields, ['Vary', 'Accept-Encoding']]
 }
 
 /** The normalised values of these request fields; equal texts are equivalent. */

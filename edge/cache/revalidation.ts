@@ -6,6 +6,7 @@
 import { parseTags } from '../semantics/entity-tag.ts'
 import { memoized } from '../semantics/memoized.ts'
 import { type Field, fieldLines, fieldValue, hasField } from '../semantics/message.ts'
+import { withVaryByCoding } from './match-vary.ts'
 import { dateOf } from './response-age.ts'
 
 interface Head {
@@ -83,7 +84,7 @@ export function updatedFields(stored: readonly Field[], update: readonly Field[]
   const replaced = new Set(fresh.map(([name]) => name.toLowerCase()))
   // Age belongs to the old response.
   replaced.add('age')
-  return [...stored.filter(([name]) => !replaced.has(name.toLowerCase())), ...fresh]
+  return withVaryByCoding([...stored.filter(([name]) => !replaced.has(name.toLowerCase())), ...fresh])
 }
 
 /** RFC 9110 §6.6.1: a cache adds a missing Date. */

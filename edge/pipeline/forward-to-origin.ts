@@ -7,6 +7,7 @@
 import { andThen } from '../../base/concurrency/maybe-promise.ts'
 import type { Notes } from '../../base/io/threads/notes.ts'
 import type { Meter } from '../../base/meter.ts'
+import { withVaryByCoding } from '../cache/match-vary.ts'
 import { errorPage } from '../error-page.ts'
 import {
   contentOf,
@@ -36,7 +37,7 @@ import {
 
 export interface ForwardOptions {
   readonly origin: Origin
-  /** Name of this proxy in Via and CDN-Loop: a token. */
+  /** Name of this proxy in CDN-Loop: a token. */
   readonly name: string
   /** Sends the visitor's Host to the origin instead of the origin's own name. */
   readonly passesHost?: boolean
@@ -180,7 +181,7 @@ function upgradeOf({ fields, version }: IngressRequest): string | undefined {
 
 export function responseFrom(request: IngressRequest, answer: OriginAnswer, which: string): IngressResponse {
   const { status, body, whole, trailers, tunnel } = answer
-  const fields = endToEnd(answer.fields, isLength)
+  const fields = withVaryByCoding(endToEnd(answer.fields, isLength))
   const length = fieldLines(answer.fields, 'content-length')[0]
   const sizeBytes = status === 204 ? 0 : length === undefined ? undefined : Number(length)
   if (tunnel)

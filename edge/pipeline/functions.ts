@@ -25,7 +25,7 @@ import { compressAnswer } from './compress-function-response.ts'
 import { loopDetected, originRequest, responseFrom } from './forward-to-origin.ts'
 import type { FindRules } from './site-rules.ts'
 
-/** Name of the edge in Via and CDN-Loop. */
+/** Name of the edge in CDN-Loop. */
 const proxyName = 'inxt'
 const sentAs = { name: proxyName, passesHost: true } as const
 

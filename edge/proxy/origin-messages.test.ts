@@ -24,7 +24,6 @@ test('a request never gets the fields of the one before it', () => {
       `X-Forwarded-For: ${client}`,
       `X-Forwarded-Host: ${host}`,
       `X-Forwarded-Proto: ${scheme}`,
-      `Via: ${version} ${name}`,
       `CDN-Loop: ${name}`,
     ])
   }

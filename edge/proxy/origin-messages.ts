@@ -187,7 +187,7 @@ export const spelling = memoized(name => name.toLowerCase().replace(/[^a-z0-9]/g
 const isReplaced = memoized(name => replacedFields.test(spelling(name)))
 
 /**
- * The fields that are sent to the origin. `name` identifies this proxy in Via. With `passesHost` the origin gets the
+ * The fields that are sent to the origin. `name` identifies this proxy in CDN-Loop. With `passesHost` the origin gets the
  * visitor's Host instead of its own name.
  */
 export function requestFields(
@@ -204,7 +204,7 @@ export function requestFields(
   return sent
 }
 
-interface Forwarding extends Pick<IngressRequest, 'client' | 'secure' | 'version'> {
+interface Forwarding extends Pick<IngressRequest, 'client' | 'secure'> {
   readonly authority: Authority
   readonly name: string
   readonly fields: readonly Field[]
@@ -214,8 +214,8 @@ interface Forwarding extends Pick<IngressRequest, 'client' | 'secure' | 'version
 let last: Forwarding | undefined
 
 function forwardingFields(request: IngressRequest, authority: Authority, name: string): readonly Field[] {
-  const { client, secure, version } = request
-  const isSameVisitor = last?.client === client && last.secure === secure && last.version === version
+  const { client, secure } = request
+  const isSameVisitor = last?.client === client && last.secure === secure
   if (isSameVisitor && last?.authority === authority && last.name === name) return last.fields
   const scheme = secure ? 'https' : 'http'
   const host = formatAuthority(authority)
@@ -225,10 +225,10 @@ function forwardingFields(request: IngressRequest, authority: Authority, name: s
     ['X-Forwarded-For', client],
     ['X-Forwarded-Host', host],
     ['X-Forwarded-Proto', scheme],
-    ['Via', `${version} ${name}`],
+    // No Via, although RFC 9110 §7.6.3 asks for it: by default, nginx and IIS do not compress for a request with one.
     ['CDN-Loop', name],
   ]
-  last = { client, secure, version, authority, name, fields }
+  last = { client, secure, authority, name, fields }
   return fields
 }
 

@@ -5,6 +5,7 @@ import { test } from 'node:test'
 import { utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { createMeter } from '../../base/meter.ts'
+import { updatedFields } from '../cache/revalidation.ts'
 import type { Content } from '../dependencies.ts'
 import { createIngress } from '../ingress.ts'
 import { collect } from '../semantics/body.ts'
@@ -154,6 +155,28 @@ test('a file precedes the rule, the rule precedes the 404 page', async () => {
   assert.equal((await load('http://two.inxt/x')).status, 404)
 })
 
+test('a response that the origin compressed without Vary is kept from clients with other codings', async () => {
+  const { send, requested } = bench({
+    fields: [
+      ['Cache-Control', 'max-age=60'],
+      ['Content-Encoding', 'gzip'],
+    ],
+  })
+  const withGzip = () => send('http://one.inxt/api/', { fields: [['Accept-Encoding', 'gzip']] })
+  await withGzip()
+  assert.deepEqual([fieldValue((await withGzip()).fields, 'vary'), requested.length], ['Accept-Encoding', 1])
+  await send('http://one.inxt/api/')
+  assert.equal(requested.length, 2)
+})
+
+test('a 304 with a Vary of its own leaves a compressed response varying by coding', () => {
+  const stored: Field[] = [
+    ['Content-Encoding', 'gzip'],
+    ['Vary', 'Origin, Accept-Encoding'],
+  ]
+  assert.equal(fieldValue(updatedFields(stored, [['Vary', 'Origin']]), 'vary'), 'Origin, Accept-Encoding')
+})
+
 test('header fields of requests to the origin and of its responses', async () => {
   const { send: fetchPage, requested } = bench({
     fields: [
@@ -168,10 +191,7 @@ test('header fields of requests to the origin and of its responses', async () =>
     fields: [['X-Forwarded-Host', 'forged']],
   })
   const forwardedFields = requested[0]!.fields.filter(([name]) => /^(host|x-forwarded-host|via)$/i.test(name))
-  assert.deepEqual(forwardedFields, [
-    ['X-Forwarded-Host', 'one.inxt:8080'],
-    ['Via', '1.1 inxt'],
-  ])
+  assert.deepEqual(forwardedFields, [['X-Forwarded-Host', 'one.inxt:8080']])
   const value = (name: string) => fieldValue(fields, name)
   assert.deepEqual([value('set-cookie'), value('alt-svc')], ['a=b; Path=/', undefined])
   assert.deepEqual([value('x-inxt-edge'), value('via')], ['this', '1.1 theirs, 1.1 this'])

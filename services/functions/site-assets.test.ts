@@ -34,7 +34,7 @@ test('a request that a function passes on is that of the visitor', async () => {
   const { client, secure, fields, addedFields } = await passOn(
     [visitField, token],
     ['Remote-User', 'ann'],
-    ['Via', '1.1 squid, 2 inxt'],
+    ['Via', '1.1 squid'],
     ['CDN-Loop', 'inxt'],
   )
   assert.deepEqual([client, secure, addedFields], [visit.client, true, [['Remote-User', 'ann']]])

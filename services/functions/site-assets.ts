@@ -46,15 +46,11 @@ export function assetsOf(
   }
 }
 
-/** Removes this edge from Via and CDN-Loop, because the request to the origin adds it again. */
+/** Removes this edge from CDN-Loop, because the request to the origin adds it again. */
 function withoutLastHop(fields: readonly Field[]): Field[] {
-  const lists = ['Via', 'CDN-Loop']
-  const dropped = [passedField, ...lists.map(name => name.toLowerCase())]
-  const earlier = lists.flatMap((name): Field[] => {
-    const hops = fieldValue(fields, name.toLowerCase())?.split(',').slice(0, -1).join(',')
-    return hops ? [[name, hops]] : []
-  })
-  return [...fields.filter(([name]) => !dropped.includes(name.toLowerCase())), ...earlier]
+  const hops = fieldValue(fields, 'cdn-loop')?.split(',').slice(0, -1).join(',')
+  const others = fields.filter(([name]) => ![passedField, 'cdn-loop'].includes(name.toLowerCase()))
+  return hops ? [...others, ['CDN-Loop', hops]] : others
 }
 
 /** `ownHost` returns the host under which the edge knows a host of the site, and undefined for other hosts. */

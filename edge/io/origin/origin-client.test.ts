@@ -145,7 +145,7 @@ describe('an origin behind the edge', () => {
       'x-forwarded-host': 'site.example',
       'x-forwarded-proto': 'http',
       forwarded: `for=${address};host="site.example";proto=http`,
-      via: '1.0 before, 1.1 inxt',
+      via: '1.0 before',
       'cdn-loop': 'inxt',
       'x-own': undefined,
       'x-real-ip': undefined,
