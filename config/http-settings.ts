@@ -138,11 +138,12 @@ export const httpSettings = {
     advice: 'Raise it for clients that pause, such as devices that send measurements over one long request.',
   },
   'http.keepAliveMs': {
-    default: 15_000,
+    default: 75_000,
     unit: 'ms',
     min: 0,
     max: 86_400_000,
-    description: 'How long an idle connection stays open for the next request.',
+    description:
+      'How long an idle connection stays open. If memory or descriptors are short, the idlest close after 15 s.',
     advice: 'Behind a load balancer, set it above the idle timeout of the load balancer.',
   },
   'http.rateMinBytesPerS': {

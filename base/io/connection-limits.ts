@@ -45,6 +45,8 @@ export class ConnectionLimiter {
   /** Client network of each connection. */
   readonly #all = new Map<LimitedConnection, string>()
   readonly #networks = new Map<string, Set<LimitedConnection>>()
+  /** Connections of all threads, when this thread last added or removed one. */
+  count = 0
 
   constructor(limits: ConnectionLimits, events: ConnectionLimiterEvents, counts?: ConnectionCounts) {
     this.#counts = counts
@@ -94,6 +96,7 @@ export class ConnectionLimiter {
       connection.destroy()
       return false
     }
+    this.count = full ? all - 1 : all
     this.#all.set(connection, network)
     const current = this.#networks.get(network)
     if (current === undefined) this.#networks.set(network, new Set([connection]))
@@ -110,7 +113,7 @@ export class ConnectionLimiter {
     const network = this.#all.get(connection)
     if (network === undefined) return
     this.#all.delete(connection)
-    this.#counts?.add(network, -1)
+    this.count = this.#counts?.add(network, -1).all ?? this.#all.size
     const neighbours = this.#networks.get(network)!
     neighbours.delete(connection)
     if (neighbours.size === 0) this.#networks.delete(network)

@@ -31,7 +31,7 @@ export type GatewayOptions = {
   readonly isPrivate?: () => boolean
 }
 
-/** Keep-alive timeout of edges. */
+/** Keep-alive timeout of a crowded edge. */
 const idleConnectionMs = 15_000
 /** Gateways serve the empty identity CID as a health check. */
 const emptyPath = '/ipfs/bafkqaaa?format=raw'

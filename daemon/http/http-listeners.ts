@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
+import { memoryLimits } from '../../base/io/measure-machine.ts'
 import { openFilesMax } from '../../base/io/open-files-limit.ts'
 import { type IpNetwork, parseIpNetwork } from '../../base/ip-address.ts'
 import type { Settings } from '../../config/all-settings.ts'
@@ -81,7 +82,10 @@ function trustedProxiesOf(settings: Settings): IpNetwork[] {
   })
 }
 
-/** The limits that have a setting. */
+/** Allowance for an idle connection with TLS. Such connections may fill an eighth of the memory. */
+const connectionBytes = 64 * 1024
+
+/** The limits that depend on a setting or on the machine. */
 export function limitsOf(settings: Settings): Partial<HttpLimits> {
   const requests = settings['http.requestsPerClientPerS']
   const handshakes = settings['http.handshakesPerClientPerS']
@@ -90,6 +94,9 @@ export function limitsOf(settings: Settings): Partial<HttpLimits> {
     connectionsMax: Math.min(
       settings['http.connectionsMax'],
       Math.max(4000, Math.floor(openFilesMax() / 1.5)),
+    ),
+    connectionsCrowded: Math.floor(
+      Math.min(memoryLimits().memoryBytes / 8 / connectionBytes, openFilesMax() / 2),
     ),
     connectionsPerClientMax: settings['http.connectionsPerClientMax'],
     requestsPerClientPerS: requests,

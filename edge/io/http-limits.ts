@@ -29,6 +29,8 @@ export interface HttpLimits extends CookielessHost {
   readonly lifetimeMs: number
   readonly requestsPerConnectionMax: number
   readonly connectionsMax: number
+  /** Number of connections above which idle ones are closed early, the idlest first. */
+  readonly connectionsCrowded: number
   readonly connectionsPerClientMax: number
   /** Whether the limits on connections count IPv4 clients by address or by /24. IPv6 clients count by /56. */
   readonly ipv4Bits: 24 | 32
@@ -61,10 +63,11 @@ export const defaultLimits: HttpLimits = {
   idleTimeoutMs: 30_000,
   rateMinBytesPerS: 500, // a tenth of GPRS
   lingerMs: 2_000,
-  keepAliveMs: 15_000, // longer than most pauses between two pages of a site
+  keepAliveMs: 75_000, // as in nginx
   lifetimeMs: Number.POSITIVE_INFINITY, // idle connections are closed for new ones, so busy ones may stay
   requestsPerConnectionMax: 1_000_000,
   connectionsMax: 8_192, // 160 MiB at some 20 KiB each
+  connectionsCrowded: 4_096,
   connectionsPerClientMax: 1_024, // an eighth, so that one client cannot take all
   ipv4Bits: 32,
   requestsPerClientPerS: 1_000, // enough for a company behind one address; a tenth of what a core answers

@@ -15,6 +15,8 @@ import { readRecorded, readRows, releasesWith } from './recordings.ts'
 const backupFolder = 'edge upgrade --backup-folder<>="/var/backups/inxt"'
 /** An answer may have only one address, so a shorter delay would fail visits during a restart. */
 const shutdownDelay = 'edge.shutdownDelayMs=95000'
+/** Connections stay open for longer, unless memory or descriptors are short. */
+const keepAlive = 'http.keepAliveMs=75000'
 
 /** Differences that break no script, each with its reason. */
 const accepted: Readonly<Record<string, readonly string[]>> = {
@@ -28,13 +30,14 @@ const accepted: Readonly<Record<string, readonly string[]>> = {
   '0.4.0 settings': [
     shutdownDelay,
     'http.headBytesMax=81920',
+    keepAlive,
     'cache.heuristicPercent=0',
     'functions.processesMax=64',
   ],
-  '0.5.0 settings': [shutdownDelay, 'http.headBytesMax=81920', 'cache.heuristicPercent=0'],
-  '0.6.0 settings': [shutdownDelay, 'cache.heuristicPercent=0'],
-  '0.7.0 settings': [shutdownDelay, 'cache.heuristicPercent=0'],
-  '0.8.0 settings': [shutdownDelay],
+  '0.5.0 settings': [shutdownDelay, 'http.headBytesMax=81920', keepAlive, 'cache.heuristicPercent=0'],
+  '0.6.0 settings': [shutdownDelay, keepAlive, 'cache.heuristicPercent=0'],
+  '0.7.0 settings': [shutdownDelay, keepAlive, 'cache.heuristicPercent=0'],
+  '0.8.0 settings': [shutdownDelay, keepAlive],
 }
 
 /** The arguments of commands that accept only certain words. */

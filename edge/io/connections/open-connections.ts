@@ -11,10 +11,15 @@ import type { HttpConnection } from './client-socket.ts'
 
 export interface OpenConnection extends HttpConnection, LimitedConnection {}
 
+/** Idle time that a connection gets even on a crowded server: longer than most pauses between two pages. */
+const crowdedKeepAliveMs = 15_000
+
 export class OpenConnections {
   readonly #context: ServerContext
   readonly #limiter: ConnectionLimiter
   readonly #all = new Set<OpenConnection>()
+  /** Connections that were asked to close to make room. */
+  readonly #leaving = new Set<OpenConnection>()
   #isScheduled = false
   #onEmpty: (() => void) | undefined
 
@@ -42,6 +47,7 @@ export class OpenConnections {
   remove(connection: OpenConnection): void {
     this.#limiter.remove(connection)
     this.#all.delete(connection)
+    this.#leaving.delete(connection)
     if (this.#all.size === 0) this.#onEmpty?.()
   }
 
@@ -73,8 +79,22 @@ export class OpenConnections {
       this.#isScheduled = false
       const now = this.#context.clock.now()
       for (const connection of this.#all) connection.checkTimeouts(now)
+      this.#closeIdlest(now)
       this.#schedule()
     })
+  }
+
+  /** Spares load balancers, which rely on the configured timeout. */
+  #closeIdlest(now: number): void {
+    const excess = this.#limiter.count - this.#leaving.size - this.#context.limits.connectionsCrowded
+    if (excess <= 0) return
+    const idle = [...this.#all.difference(this.#leaving)].filter(
+      one => !one.hasManyClients && now - (one.idleSince ?? now) > crowdedKeepAliveMs,
+    )
+    for (const connection of idle.sort((a, b) => a.idleSince! - b.idleSince!).slice(0, excess)) {
+      this.#leaving.add(connection)
+      connection.drain()
+    }
   }
 }
 
