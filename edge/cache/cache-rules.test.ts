@@ -360,6 +360,7 @@ describe('validation (RFC 9111 §4.3, RFC 9110 §13)', () => {
       ['ETag', '"a"'],
       ['a', '3'],
       ['New', 'n'],
+      ['Vary', 'Accept-Encoding'],
     ]
     assert.deepEqual(updatedFields(old, update), wanted)
   })

@@ -187,8 +187,8 @@ export const spelling = memoized(name => name.toLowerCase().replace(/[^a-z0-9]/g
 const isReplaced = memoized(name => replacedFields.test(spelling(name)))
 
 /**
- * The fields that are sent to the origin. `name` identifies this proxy in CDN-Loop. With `passesHost` the origin gets the
- * visitor's Host instead of its own name.
+ * The fields that are sent to the origin. `name` identifies this proxy in CDN-Loop. With `passesHost` the origin gets
+ * the visitor's Host instead of its own name.
  */
 export function requestFields(
   request: IngressRequest,

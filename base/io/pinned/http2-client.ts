@@ -4,7 +4,7 @@ import { type ClientHttp2Session, type ClientHttp2Stream, connect, constants } f
 import type { TLSSocket } from 'node:tls'
 import type { HttpRequestOptions, HttpResponse } from '../http-client.ts'
 
-/** Below the keep-alive timeout of a crowded edge, so that the edge does not close the connection as a request is sent. */
+/** Below the keep-alive timeout of a crowded edge, so that it does not close the connection as a request is sent. */
 const idleMs = 10_000
 /** The largest block arrives without waiting for a window update. */
 const streamWindowBytes = 2 * 1024 * 1024

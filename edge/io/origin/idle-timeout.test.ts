@@ -4,6 +4,7 @@ import assert from 'node:assert/strict'
 import { type Duplex, duplexPair } from 'node:stream'
 import { type TestContext, test } from 'node:test'
 import { setImmediate as turn } from 'node:timers/promises'
+import { realClock as mockedClock } from '../../../base/io/clock.ts'
 import type { OriginRequest } from '../../proxy/origin-messages.ts'
 import { createOrigin } from './origin-client.ts'
 
@@ -24,20 +25,20 @@ function simulate(t: TestContext, { closesAfterMs = 1e9, forgetsAfterMs = 1e9 }:
   const probes: number[] = []
   let receivedCount = 0
   const connect = async (): Promise<Duplex> => {
-    await new Promise(resolve => setTimeout(resolve, roundTripMs))
+    await new Promise<void>(resolve => mockedClock.after(roundTripMs, resolve))
     const [near, far] = duplexPair()
     let answeredAt = Date.now()
-    let closing: NodeJS.Timeout | undefined
+    let cancelClose = (): void => {}
     far.on('error', () => {})
     far.on('data', () => {
       // The request meets a close that is on its way.
       if (Date.now() - answeredAt + roundTripMs >= closesAfterMs) return
-      clearTimeout(closing)
+      cancelClose()
       if (Date.now() - answeredAt >= forgetsAfterMs) return
       receivedCount++
       answeredAt = Date.now()
       setImmediate(() => far.write(ok))
-      closing = setTimeout(() => far.end(), closesAfterMs)
+      cancelClose = mockedClock.after(closesAfterMs, () => far.end())
     })
     streams.push(near)
     return Object.assign(near, { setKeepAlive: (_: boolean, afterMs: number) => probes.push(afterMs) })
