@@ -1,10 +1,12 @@
 // Functions at an edge of a network. Their code comes from published sites, and their values from the key-value store.
 
+import { within } from '../../base/concurrency/within.ts'
 import { revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { answerMs } from '../key-value/io/value-exchange.ts'
 import type { KeyValueService } from '../key-value/key-value.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
+import { pollMs } from '../key-value/secret-watch.ts'
 import { databaseRoutes } from '../key-value/sql/database-routes.ts'
 import { createSiteDatabases } from '../key-value/sql/site-databases.ts'
 import { storeCheckRoute } from '../key-value/store-check.ts'
@@ -35,7 +37,7 @@ const edgesMax = 8
 
 export async function openFunctions(
   host: Host,
-  { store, values, keysOf: ownKeysOf, internalKeysOf, checkedStores }: KeyValueService,
+  { store, values, watch, keysOf: ownKeysOf, internalKeysOf, checkedStores }: KeyValueService,
 ): Promise<Service> {
   const objectsOf = await openObjects(host, internalKeysOf)
   const { settings, stack, sites, peers, clock, date, log } = host
@@ -50,7 +52,11 @@ export async function openFunctions(
   })
   stack.defer(others.close)
   const files = siteFiles(sites.getBlock)
-  const secrets = createSiteSecrets(values, createSecretCheck(sites, host.networkId), date, host.tenures)
+  const isSigned = createSecretCheck(sites, host.networkId)
+  const secrets = createSiteSecrets(values, watch, isSigned, date, host.tenures)
+  // A dead edge must not hold up the polling of the others.
+  host.every(pollMs, 'watching secrets', () => within(clock, pollMs / 4, secrets.poll()))
+  host.every(pollMs / 2, 'reading changed secrets', secrets.readChanged)
   host.siteRules.onPassword = secrets.reread
   // Secrets depend on the owner of a name, and are read again when an edge returns.
   for (const source of [sites, peers]) source.onChange(() => revokeLeases(secrets.epoch))

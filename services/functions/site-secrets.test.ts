@@ -10,10 +10,11 @@ import {
   type SiteSecret,
   secretText,
 } from '../../registry-contract/signed/site-secret.ts'
-import { answerFrom } from '../key-value/edge-messages.ts'
+import { answerFrom, type Question } from '../key-value/edge-messages.ts'
 import { openSqliteStore } from '../key-value/io/sqlite-store.ts'
 import { mayHandOver } from '../key-value/key-value.ts'
 import { ReplicatedValues } from '../key-value/replicated-values.ts'
+import { pollMs, SecretWatch } from '../key-value/secret-watch.ts'
 import { spaceOf } from '../key-value/value-spaces.ts'
 import type { ValueStore } from '../key-value/value-store.ts'
 import { createSecretCheck, createSiteSecrets, type SiteSecrets, withSecrets } from './site-secrets.ts'
@@ -39,17 +40,36 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
     live: [...names],
     silent: [] as string[],
     unwelcome: '',
+    /** Edges of release 0.8.0. */
+    earlier: [] as string[],
+    /** Edge that does not know yet that the signer of removals has the right. */
+    lagging: '',
+    asked: [] as Question['kind'][],
   }
   const now = (): number => state.now
   isSigned ??= checkFor(() => state.owner)
+  const checkAt = (self: string) => (label: string, secret: SiteSecret) =>
+    self === state.lagging && secret.value === null ? false : isSigned(label, secret)
   const flip = (bytes: Uint8Array, by: number): Uint8Array => bytes.map(byte => byte ^ by)
-  const stores = new Map<string, { disk: ValueStore; store: ValueStore }>()
+  const stores = new Map<string, { disk: ValueStore; store: ValueStore; watch: SecretWatch }>()
+  const askForChanges = async (peer: string, { kind }: Question) => {
+    state.asked.push(kind)
+    if (state.silent.includes(peer)) throw new Fault('net/unreachable', peer)
+    if (state.earlier.includes(peer))
+      throw new Fault('net/unreachable', peer, { cause: new Fault('bytes/malformed', kind) })
+    return { counters: [...stores.get(peer)!.watch.counters] }
+  }
   for (const [i, name] of names.entries()) {
     const limits = { path: ':memory:', bytesMax: 1e7, siteBytesMax: 1e6, onBroken() {} }
     const disk = await openSqliteStore({ ...limits, now })
     // Each edge has another key.
     const seal = (bytes: Uint8Array) => flip(bytes, i + 1)
-    stores.set(name, { disk, store: withSecrets(disk, { seal, open: seal }, isSigned) })
+    const watch = new SecretWatch(name, askForChanges, now, i)
+    stores.set(name, {
+      disk,
+      watch,
+      store: watch.counting(withSecrets(disk, { seal, open: seal }, checkAt(name))),
+    })
   }
   const edges = names.map(self => {
     const values = new ReplicatedValues({
@@ -58,6 +78,7 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
       store: stores.get(self)!.store,
       edgesOf: () => state.live,
       async ask(peer, question) {
+        state.asked.push(question.kind)
         const isServing = state.live.includes(self) || mayHandOver(question.site, question.kind)
         if (!state.live.includes(peer) || state.silent.includes(peer))
           throw new Fault('net/unreachable', peer)
@@ -68,14 +89,22 @@ async function network(names: readonly string[], isSigned?: ReturnType<typeof cr
     })
     return {
       values,
-      secrets: createSiteSecrets(values, isSigned, now, {
+      secrets: createSiteSecrets(values, stores.get(self)!.watch, checkAt(self), now, {
         keyOf: label => label,
         ownerOf: () => state.owner,
       }),
       ...stores.get(self)!,
     }
   })
-  return { state, edges }
+  /** Lets `spanMs` pass, while one edge does its periodic work. */
+  const idle = async ({ secrets }: { secrets: SiteSecrets }, spanMs: number): Promise<void> => {
+    for (let passedMs = 0; passedMs < spanMs; passedMs += pollMs) {
+      state.now += pollMs
+      await secrets.poll()
+      await secrets.readChanged()
+    }
+  }
+  return { state, edges, idle }
 }
 
 const site = spaceOf('mysite', 'secrets')
@@ -242,4 +271,103 @@ test('a secret that needs two copies is not stored while one edge answers', asyn
   state.silent = []
   await secrets.set('mysite', signed('two', state.now), 2)
   assert.match(Buffer.from((await edges[1]!.store.get(site, 'all'))!.value!).toString(), /"two"/)
+})
+
+/** Fails if the request would have to wait. */
+function atOnce(secrets: SiteSecrets, label = 'mysite'): object {
+  const found = secrets.of(label)
+  assert(!(found instanceof Promise), 'the request waits')
+  return found.values
+}
+
+/** Returns a network whose edges have all used the secret KEY once. */
+async function quietNetwork(names: readonly string[]) {
+  const { state, edges, idle } = await network(names)
+  await edges[0]!.secrets.set('mysite', signed('old', state.now))
+  for (const { secrets } of edges) await secrets.of('mysite')
+  return { state, edges, idle, a: edges[0]!, b: edges[1]! }
+}
+
+test('on a quiet site, no edge waits for secrets, and each learns of a change within ten seconds', async () => {
+  const { state, edges, idle } = await quietNetwork(['a', 'b', 'c', 'd', 'e'])
+  let values: object = { KEY: 'old' }
+  for (const [i, edge] of edges.entries()) {
+    await idle(edge, 60_000)
+    assert.deepEqual(atOnce(edge.secrets), values)
+    await edges.at(i - 1)!.secrets.set('mysite', signed(null, state.now))
+    await idle(edge, 10_000)
+    assert.deepEqual(atOnce(edge.secrets), {})
+    values = { KEY: `${i}` }
+    await edge.secrets.set('mysite', signed(`${i}`, state.now))
+    assert.deepEqual((await edge.secrets.of('mysite')).values, values, 'at once where it was set')
+  }
+})
+
+test('idle traffic is one request to each replica, however many sites there are', async () => {
+  const { state, idle, b } = await quietNetwork(['a', 'b', 'c'])
+  const labels = Array.from({ length: 200 }, (_, i) => `site${i}`)
+  for (const label of labels) await b.secrets.of(label)
+  for (const mode of ['none', 'silent', 'earlier'] as const) {
+    Object.assign(state, { silent: [], [mode]: ['a'] })
+    await idle(b, 10_000)
+    state.asked = []
+    await idle(b, 10 * pollMs)
+    assert.deepEqual(state.asked, Array(20).fill('changes'), mode)
+    if (mode !== 'earlier') for (const label of labels) assert.deepEqual(atOnce(b.secrets, label), {})
+  }
+})
+
+test('a dead replica delays no request, and an edge that was cut off learns what it has missed', async () => {
+  const { state, idle, a, b } = await quietNetwork(['a', 'b'])
+  await idle(b, 10_000)
+  state.silent = ['a', 'b']
+  await a.secrets.set('mysite', signed(null, state.now))
+  for (let i = 0; i < 20; i++) {
+    await idle(b, pollMs)
+    assert.deepEqual(atOnce(b.secrets), { KEY: 'old' })
+  }
+  state.silent = []
+  await idle(b, 10_000)
+  assert.deepEqual(atOnce(b.secrets), {})
+  assert.doesNotMatch(Buffer.from((await b.store.get(site, 'all'))!.value!).toString(), /"old"/)
+})
+
+test('secrets are read as before if a replica has release 0.8.0, or if polling has stopped', async () => {
+  for (const earlier of [['a'], []]) {
+    const { state, idle, a, b } = await quietNetwork(['a', 'b'])
+    await idle(b, 20_000)
+    assert.deepEqual(atOnce(b.secrets), { KEY: 'old' })
+    state.earlier = earlier
+    state.silent = ['b']
+    await a.secrets.set('mysite', signed(null, state.now))
+    state.silent = []
+    if (earlier.length > 0) await idle(b, 10_000)
+    else state.now += 10_000
+    assert.deepEqual((await b.secrets.of('mysite')).values, {})
+  }
+})
+
+test('a removal counts as soon as the edge knows its signer, though no replica changes', async () => {
+  const { state, idle, a, b } = await quietNetwork(['a', 'b'])
+  state.silent = ['b']
+  await a.secrets.set('mysite', signed(null, state.now + 1))
+  state.silent = []
+  state.lagging = 'b'
+  await idle(b, 20_000)
+  assert.deepEqual((await b.secrets.of('mysite')).values, { KEY: 'old' })
+  state.lagging = ''
+  await idle(b, 10_000)
+  assert.deepEqual((await b.secrets.of('mysite')).values, {})
+})
+
+test('a read that a live replica did not answer is not relied on', async () => {
+  const { state, idle, a, b } = await quietNetwork(['a', 'b'])
+  state.silent = ['b']
+  await a.secrets.set('mysite', signed(null, state.now + 1))
+  await b.secrets.poll()
+  state.silent = ['a']
+  await b.secrets.readChanged()
+  state.silent = []
+  await idle(b, 10_000)
+  assert.deepEqual((await b.secrets.of('mysite')).values, {})
 })

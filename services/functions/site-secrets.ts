@@ -23,6 +23,7 @@ import {
 } from '../../registry-contract/signed/site-secret.ts'
 import type { Host } from '../host.ts'
 import type { ReplicatedValues } from '../key-value/replicated-values.ts'
+import { type Marks, polledMax, type SecretWatch } from '../key-value/secret-watch.ts'
 import { isSecretSpace, isSpaceOf, labelOfSpace, spaceOf } from '../key-value/value-spaces.ts'
 import type { StoredValue, ValueStore } from '../key-value/value-store.ts'
 import { labelOfTenure, type Tenures } from '../tenures.ts'
@@ -186,28 +187,42 @@ export interface SiteSecrets extends CachedSecrets {
   list(label: string): Promise<{ key: string; at: number; by: string | undefined }[]>
   /** Resolves when `copies` edges have it on disk. Faults: secret/refused, net/unreachable, store/full. */
   set(label: string, json: unknown, copies?: number): Promise<void>
+  /** Asks the replicas of the sites in use whether secrets have changed. */
+  poll(): Promise<void>
+  /** Reads the secrets that have changed, so that the next request finds them here. */
+  readChanged(): Promise<void>
+}
+
+interface DatedSecrets {
+  readonly secrets: SecretValues
+  readonly readAt: number
+}
+
+interface LastRead {
+  readonly all: SiteSecret[]
+  readonly marks: Marks
+  readonly answered: readonly string[]
+  readonly era: number
+  /** False if a replica has a later secret whose signer this edge does not accept, at least not yet. */
+  readonly isComplete: boolean
 }
 
 /**
  * Reads the secrets of a site at most once in `freshMs`, for all callers. While they cannot be read, the last ones
  * count. `read` throws Faults, or returns undefined if no edge that answers has any. They are read again early when the
- * result of `eraOf` changes.
+ * result of `eraOf` changes. `recall` saves the read if it knows that earlier secrets were still current recently.
  */
 export function cacheSecrets(
   read: (label: string) => Promise<SecretValues | undefined>,
   now: () => number,
   freshMs: number,
   eraOf = (): number => 0,
+  recall?: (label: string) => DatedSecrets | undefined,
 ): CachedSecrets & {
   readonly reread: (label: string) => Promise<SecretValues>
   readonly forget: (label: string) => void
 } {
-  const known = new LRUCache<
-    string,
-    { readonly secrets: SecretValues; readonly readAt: number; readonly era: number }
-  >({
-    max: sitesMax,
-  })
+  const known = new LRUCache<string, DatedSecrets & { readonly era: number }>({ max: sitesMax })
   const reads = createSingleFlight<SecretValues>()
   const epoch = createEpoch()
   const forget = (label: string): void => {
@@ -219,13 +234,16 @@ export function cacheSecrets(
     // The clock may have been set back.
     return last?.era === eraOf() ? freshMs - Math.abs(now() - last.readAt) : 0
   }
+  const keep = (label: string, { secrets, readAt }: DatedSecrets, era: number): SecretValues => {
+    if (secrets.version !== (known.get(label)?.secrets ?? secrets).version) revokeLeases(epoch)
+    known.set(label, { secrets, readAt, era })
+    return secrets
+  }
   const refresh = async (label: string): Promise<SecretValues> => {
     const era = eraOf()
     try {
       const secrets = (await read(label)) ?? known.get(label)?.secrets ?? noSecrets
-      if (secrets.version !== (known.get(label)?.secrets ?? secrets).version) revokeLeases(epoch)
-      known.set(label, { secrets, readAt: now(), era })
-      return secrets
+      return keep(label, { secrets, readAt: now() }, era)
     } catch (cause) {
       if (!isFault(cause)) throw cause
       if (cause instanceof OutdatedSecrets && known.has(label)) forget(label)
@@ -238,8 +256,12 @@ export function cacheSecrets(
     }
   }
   return {
-    of: label =>
-      freshForMs(label) > 0 ? known.get(label)!.secrets : reads.join(label, () => refresh(label)),
+    of(label) {
+      if (freshForMs(label) > 0) return known.get(label)!.secrets
+      const recalled = recall?.(label)
+      if (recalled && Math.abs(now() - recalled.readAt) < freshMs) return keep(label, recalled, eraOf())
+      return reads.join(label, () => refresh(label))
+    },
     reread: label => reads.join(label, () => refresh(label)),
     forget,
     freshForMs,
@@ -248,7 +270,8 @@ export function cacheSecrets(
 }
 
 export function createSiteSecrets(
-  values: Pick<ReplicatedValues, 'copiesOf' | 'put' | 'change' | 'returns'>,
+  values: Pick<ReplicatedValues, 'copiesOf' | 'sourcesOf' | 'put' | 'change' | 'returns'>,
+  watch: SecretWatch,
   isSigned: Check,
   now: () => number,
   tenures: Pick<Tenures, 'keyOf' | 'ownerOf'>,
@@ -259,42 +282,84 @@ export function createSiteSecrets(
   const lasting = { metadata: undefined, expiresAt: undefined }
   /** Secrets last read, so that an edge never reverts to older ones when only a stale replica answers. */
   const seen = new LRUCache<string, SiteSecret[]>({ max: sitesMax })
+  const lastReads = new LRUCache<string, LastRead>({ max: sitesMax })
   /** Merges what all reachable replicas have, and gives the result to them if one lacks something. */
   const catchUp = async (tenure: string): Promise<SiteSecret[]> => {
     const space = spaceOf(tenure, 'secrets')
     const label = labelOfTenure(tenure)
-    const { copies, isBehind } = await values.copiesOf(space, secretsKey)
-    if (isBehind)
+    const before = { marks: watch.marksOf(space, values.sourcesOf(space)), era: values.returns }
+    const { copies, isBehind, answered } = await values.copiesOf(space, secretsKey)
+    if (isBehind) {
+      lastReads.delete(tenure)
       throw new OutdatedSecrets('net/unreachable', `this edge has not caught up with the secrets of ${label}`)
+    }
     const lists = copies.map(copy => decodeSecrets(copy?.value))
     const all = lists.reduce(
       (sum, list) => merge(sum, list, one => isSigned(label, one)),
       seen.get(tenure) ?? [],
     )
+    const isCovered = (one: SiteSecret): boolean => all.some(own => own.key === one.key && !isLater(one, own))
+    lastReads.set(tenure, { ...before, all, answered, isComplete: lists.flat().every(isCovered) })
     if (all.length === 0) return all
     seen.set(tenure, all)
     if (!lists.every(list => areSame(list, all)))
       await values.put(space, secretsKey, encode(all), lasting).catch(withoutFault)
     return all
   }
-  const read = async (tenure: string): Promise<SiteSecret[]> =>
-    (await catchUp(tenure)).filter(one => one.value !== null && isSigned(labelOfTenure(tenure), one))
-  const readValues = async (id: string): Promise<SecretValues> => {
-    const all = await read(tenures.keyOf(labelOfSpace(id)))
+  const inUse = (tenure: string, all: readonly SiteSecret[]): SiteSecret[] =>
+    all.filter(one => one.value !== null && isSigned(labelOfTenure(tenure), one))
+  const read = async (tenure: string): Promise<SiteSecret[]> => inUse(tenure, await catchUp(tenure))
+  const valuesFor = (id: string, all: readonly SiteSecret[]): SecretValues => {
     const isPreview = id.endsWith(previewMark)
     return valuesOf(all.filter(({ key }) => key.startsWith(previewMark) === isPreview))
   }
+  const recall = (id: string): DatedSecrets | undefined => {
+    const tenure = tenures.keyOf(labelOfSpace(id))
+    const last = lastReads.get(tenure)
+    const space = spaceOf(tenure, 'secrets')
+    const edges = values.sourcesOf(space)
+    if (!last?.isComplete || last.era !== values.returns || watch.hasChanged(space, edges, last.marks))
+      return undefined
+    return {
+      secrets: valuesFor(id, inUse(tenure, last.all)),
+      readAt: watch.confirmedAt(edges, last.answered),
+    }
+  }
+  /** Sites that the last poll covers, with their replicas. */
+  let watched = new Map<string, string[]>()
   const { of, reread, forget, freshForMs, epoch } = cacheSecrets(
-    readValues,
+    async id => valuesFor(id, await read(tenures.keyOf(labelOfSpace(id)))),
     now,
     freshMs,
     () => values.returns,
+    recall,
   )
   return {
     of: (label, isPreview) => of(idOf(label, isPreview)),
     freshForMs: (label, isPreview) => freshForMs(idOf(label, isPreview)),
     epoch,
     reread: label => reread(idOf(label)),
+    poll() {
+      const polled = new Set<string>()
+      watched = new Map()
+      for (const tenure of lastReads.keys()) {
+        const edges = values.sourcesOf(spaceOf(tenure, 'secrets'))
+        if (polled.union(new Set(edges)).size > polledMax) break
+        for (const edge of edges) polled.add(edge)
+        watched.set(tenure, edges)
+      }
+      return watch.poll([...polled])
+    },
+    async readChanged() {
+      for (const [tenure, edges] of watched) {
+        const last = lastReads.peek(tenure)
+        if (last === undefined) continue
+        if (last.era === values.returns && !watch.hasChanged(spaceOf(tenure, 'secrets'), edges, last.marks))
+          continue
+        // After a failure, the next request reads them.
+        if ((await catchUp(tenure).catch(withoutFault)) === undefined) lastReads.delete(tenure)
+      }
+    },
     list: async label =>
       (await read(tenures.keyOf(label))).map(one => ({
         key: one.key,
@@ -339,6 +404,8 @@ export function createSiteSecrets(
           throw refused('its date is too far in the past: is one of the clocks wrong?')
         return { value: encode(all), ...lasting }
       })
+      // This edge may not be a replica.
+      watch.count(space)
       forget(idOf(label, secret.key.startsWith(previewMark)))
       const hasIt = (list: SiteSecret[]): boolean =>
         list.some(one => one.key === secret.key && one.at >= secret.at)

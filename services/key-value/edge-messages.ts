@@ -13,6 +13,8 @@ export type Question = {
   /** Replaces a value if it still has the version `expected`; 0 for a key without a value. */
   | { readonly kind: 'swap'; readonly site: string; readonly expected: number; readonly value: KeyedValue }
   | { readonly kind: 'list'; readonly site: string; readonly range: KeyRange }
+  /** Requests the counters of secret-watch.ts, which cover all sites. */
+  | { readonly kind: 'changes'; readonly site: string }
 )
 
 export type KeyedValue = readonly [key: string, value: StoredValue]
@@ -24,7 +26,10 @@ export interface Answer {
   /** After a put, the highest version that was kept instead. Release 0.3.0 sends none. */
   readonly kept?: number | undefined
   readonly keys?: readonly ListedKey[]
+  readonly counters?: readonly number[] | undefined
 }
+
+export const changeCounters = 64
 
 /** Answers from this edge's own store. Faults store/full, net/unreachable. */
 export async function answerFrom(store: ValueStore, question: Question): Promise<Answer> {
@@ -34,6 +39,8 @@ export async function answerFrom(store: ValueStore, question: Question): Promise
       return { value: await store.get(site, question.key) }
     case 'list':
       return { keys: await store.list(site, question.range) }
+    case 'changes':
+      return {}
     case 'swap': {
       const [key, value] = question.value
       if (await store.swap(site, key, question.expected, value)) return { isSwapped: true }
@@ -73,6 +80,7 @@ const keyed = v.tuple([text, value])
 const countMax = v.pipe(wholeNumber, v.minValue(1), v.maxValue(1000))
 const about = { site: text, owner: v.optional(text) }
 const question = v.variant('kind', [
+  v.object({ kind: v.literal('changes'), ...about }),
   v.object({ kind: v.literal('get'), ...about, key: text }),
   v.object({ kind: v.literal('put'), ...about, values: v.array(keyed) }),
   v.object({ kind: v.literal('swap'), ...about, expected: version, value: keyed }),
@@ -86,6 +94,7 @@ const answer = v.object({
   value: v.optional(value),
   isSwapped: v.optional(v.boolean()),
   kept: v.optional(version),
+  counters: v.optional(v.pipe(v.array(version), v.length(changeCounters))),
   keys: v.optional(v.array(v.object({ ...facts, key: v.string(), isDeleted: v.boolean() }))),
 })
 const malformed = ['bytes/malformed', 'the message about stored values'] as const

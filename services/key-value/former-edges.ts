@@ -75,7 +75,7 @@ export class FormerReplicas {
   async prepare(question: Question): Promise<void> {
     const { site, kind } = question
     const handover = this.#sites.get(site)
-    if (handover === undefined || kind === 'put') return
+    if (handover === undefined || kind === 'put' || kind === 'changes') return
     // An edge that does not answer delays one list only.
     if (kind === 'list') return (handover.attempt ??= this.#copySite(site, handover))
     const key = kind === 'get' ? question.key : question.value[0]

@@ -12,9 +12,10 @@ import type { InternalKeys } from './internal-stores.ts'
 import { type AcceptClient, openRedis } from './io/open-redis-server.ts'
 import { openStores } from './io/open-stores.ts'
 import { openValueFiles } from './io/open-value-store.ts'
-import { createValueExchange } from './io/value-exchange.ts'
+import { createValueExchange, type ValueExchange } from './io/value-exchange.ts'
 import { regainValues, requireIntactValues } from './lost-values.ts'
 import { ReplicatedValues } from './replicated-values.ts'
+import { SecretWatch } from './secret-watch.ts'
 import type { KeyValues } from './site-keys.ts'
 import type { CheckedStores } from './store-check.ts'
 import { unsharedRoute } from './unshared-values.ts'
@@ -41,6 +42,7 @@ export interface SharedValues extends Service {
   /** `store` has the values at this edge, and `values` those at all edges of a site. */
   readonly store: ValueStore
   readonly values: ReplicatedValues
+  readonly watch: SecretWatch
 }
 
 export interface KeyValueService extends SharedValues {
@@ -86,12 +88,20 @@ export async function openKeyValueService(
 /** Joins the store of this edge with those of the others. `hasMoved` says whether keys are in a store with a leader. */
 export async function replicateValues(
   host: Host,
-  store: ValueStore,
+  ownStore: ValueStore,
   createExchange: typeof createValueExchange,
   hasMoved = (_space: string): boolean => false,
 ): Promise<SharedValues> {
   const { sites, tenures, peers, stack, log } = host
   const openedAt = host.clock.now()
+  const first = Math.floor(host.random.next() * 2 ** 32)
+  const watch = new SecretWatch(
+    peers.self,
+    (peer, question) => exchange.ask(peer, question),
+    host.date,
+    first,
+  )
+  const store = watch.counting(ownStore)
   const isFormer = (space: string): boolean => hasMoved(space) || isFormerSpace(tenures, space)
   const edgesOf = (space: string): string[] => {
     const label = labelOfSpace(space)
@@ -102,10 +112,11 @@ export async function replicateValues(
     text: () => formatIncomplete(values.incompleteSites()),
   })
   // Requests of other edges can arrive from here on, so nothing may be awaited until `values` exists.
-  const exchange = createExchange(
+  const exchange: ValueExchange = createExchange(
     host,
-    (space, peer, kind) => mayHandOver(space, kind) || edgesOf(space).includes(peer),
+    (space, peer, kind) => kind === 'changes' || mayHandOver(space, kind) || edgesOf(space).includes(peer),
     async question => {
+      if (question.kind === 'changes') return { counters: watch.counters }
       const local = toLocal(host, question)
       if (!hasMoved(local.site)) return values.answer(local)
       // A new replica that copies the earlier keys finds none, and so stops asking.
@@ -148,7 +159,7 @@ export async function replicateValues(
   const copies = stack.use(new CopySchedule(host.clock, () => values.copyToNewReplicas(), onBug))
   followReplicas(host, values, copies)
   host.every(repairMs, 'repairing damaged values', () => regainValues(host, values))
-  return { store, values, routes: exchange.routes }
+  return { store, values, watch, routes: exchange.routes }
 }
 
 function toShared({ tenures }: Host, question: Question): Question {

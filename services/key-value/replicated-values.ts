@@ -154,16 +154,18 @@ export class ReplicatedValues {
     site: string,
     key: string,
     countMin = 1,
-  ): Promise<{ copies: (StoredValue | undefined)[]; isBehind: boolean }> {
-    const { self, unseenOf } = this.#options
+  ): Promise<{ copies: (StoredValue | undefined)[]; isBehind: boolean; answered: string[] }> {
+    const { self } = this.#options
     const replicas = this.#rankedReplicasOf(site)
-    const others = [...new Set([...replicas, ...(unseenOf?.(site) ?? [])])].filter(edge => edge !== self)
+    const others = this.sourcesOf(site)
     const awake = others.filter(edge => !this.#isSilent(edge))
     const copies: (StoredValue | undefined)[] = []
+    const answered: string[] = []
     let withheld = 0
     const read = async (edge: string): Promise<void> => {
       try {
         const { value } = await this.#ask(edge, { kind: 'get', site, key })
+        answered.push(edge)
         if (value !== undefined || replicas.includes(edge)) copies.push(value)
       } catch (error) {
         if (!isFault(error)) throw error
@@ -178,7 +180,14 @@ export class ReplicatedValues {
     const isBehind = withheld > Math.max(0, ...copies.map(copy => copy?.version ?? 0))
     if (copies.length === 0) this.#options.requireIntact?.(site)
     if (copies.length === 0 && !isBehind && !this.#isOwn(site)) throw noReplica(site)
-    return { copies, isBehind }
+    return { copies, isBehind, answered }
+  }
+
+  /** Returns the other edges whose values `copiesOf` considers. */
+  sourcesOf(site: string): string[] {
+    const { self, unseenOf } = this.#options
+    const edges = new Set([...this.#rankedReplicasOf(site), ...(unseenOf?.(site) ?? [])])
+    return [...edges].filter(edge => edge !== self)
   }
 
   /** An edge that returns may have been restored, so it is compared with this one again. */
