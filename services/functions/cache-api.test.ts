@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
+import { openSqliteStore } from '../key-value/io/sqlite-store.ts'
+import { ReplicatedValues } from '../key-value/replicated-values.ts'
 import type { KeyOptions, KeyValues } from '../key-value/site-keys.ts'
 import { cacheBinding, createResponseCache } from './cache-api.ts'
+import { keysOf } from './site-key-values.ts'
 
 const now = (): number => 1000
 
@@ -78,4 +81,50 @@ test('a smoke test bypasses the cache, but a flood with its User-Agent does not'
   const statuses: number[] = []
   for (let i = 0; i < 300; i++) statuses.push((await cache(request as never)).status)
   assert.deepEqual([statuses[0], statuses.indexOf(200), statuses.lastIndexOf(504)], [504, 200, 199])
+})
+
+test('a lookup asks one replica, this edge if it is one, but a deletion reaches all of them', async () => {
+  const names = ['a', 'b', 'c', 'd']
+  const space = 'site responses'
+  const edges = new Map<string, ReplicatedValues>()
+  const state = { asked: 0, down: undefined as ReplicatedValues | undefined }
+  for (const self of names) {
+    const limits = { bytesMax: 1e7, siteBytesMax: 1e6, onBroken() {} }
+    const values = new ReplicatedValues({
+      self,
+      now,
+      store: await openSqliteStore({ path: ':memory:', ...limits, now }),
+      edgesOf: () => names,
+      async ask(peer, question) {
+        state.asked++
+        if (edges.get(peer) === state.down) throw new Fault('net/unreachable', peer)
+        return edges.get(peer)!.answer(question)
+      },
+    })
+    edges.set(self, values)
+  }
+  const statusAt = async (values: ReplicatedValues, method: string): Promise<number> => {
+    const body = (async function* () {
+      yield Buffer.from('HTTP/1.1 200 OK\r\nCache-Control: max-age=60\r\n\r\nhello')
+    })()
+    const cache = cacheBinding(createResponseCache(1e7), keysOf(values, space), 'site', now)
+    return (await cache({ method, url: '/a', fields: [], body } as never)).status
+  }
+  const all = [...edges.values()].sort((a, b) => a.rankOf(space) - b.rankOf(space))
+  const lookups = async (): Promise<string[]> => {
+    const results: string[] = []
+    for (const values of all) {
+      state.asked = 0
+      results.push(`${await statusAt(values, 'GET')} ${state.asked}`)
+    }
+    return results
+  }
+  const misses = ['504 1', '504 0', '504 0', '504 0']
+  assert.deepEqual(await lookups(), misses)
+  state.down = all[3]
+  await statusAt(all[1]!, 'PUT')
+  state.down = undefined
+  assert.deepEqual(await lookups(), ['200 1', '200 0', '200 0', '504 0'])
+  assert.equal(await statusAt(all[3]!, 'PURGE'), 200, 'at the replica that lacks the response')
+  assert.deepEqual(await lookups(), misses)
 })

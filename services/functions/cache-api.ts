@@ -50,10 +50,11 @@ export function cacheBinding(
 ): Binding {
   const bypasses = new TokenBucket(bypassLimit.perS, now(), bypassLimit.burst)
   const localKey = (key: string): string => `${site} ${key}`
-  const read = (key: string): Promise<KeyValue | undefined> => shared.get(key).catch(withoutFault)
+  const read = (key: string, mayBeOld = false): Promise<KeyValue | undefined> =>
+    shared.get(key, mayBeOld).catch(withoutFault)
 
   async function find(key: string): Promise<CachedResponse | undefined> {
-    const found = await read(key)
+    const found = await read(key, true)
     const own = cache.get(localKey(key))
     if (own === undefined || own.expiresAt <= now()) return responseIn(found)
     const isCurrent = own.digest === undefined || (found !== undefined && own.digest.equals(found.value))

@@ -2,11 +2,13 @@
 
 import type { ReplicatedValues } from '../key-value/replicated-values.ts'
 import type { KeyValues } from '../key-value/site-keys.ts'
+import { isCachedSpace } from '../key-value/value-spaces.ts'
 
 export function keysOf(values: ReplicatedValues, site: string): KeyValues {
   return {
-    async get(key) {
-      const found = await values.get(site, key)
+    async get(key, mayBeOld) {
+      // Computing a response again is usually quicker than asking distant replicas for it.
+      const found = await values.get(site, key, mayBeOld && isCachedSpace(site) ? 'nearest' : 'any')
       return found?.value && { value: found.value, metadata: found.metadata }
     },
     put: (key, value, options) => values.put(site, key, value, options),

@@ -55,6 +55,8 @@ export interface ReplicatedValuesOptions {
 
 export type ValueOptions = Pick<StoredValue, 'metadata' | 'expiresAt'>
 
+type Reading = Promise<StoredValue | undefined>
+
 interface KeyPage {
   readonly keys: readonly ListedKey[]
   /** Key after which the next page begins; undefined on the last page. */
@@ -81,7 +83,7 @@ export class ReplicatedValues {
   readonly #former: FormerReplicas
   readonly #copies: HotCopies
   /** Concurrent reads of a key share one question to another edge. */
-  readonly #reads = new Map<string, Promise<StoredValue | undefined>>()
+  readonly #reads = { nearest: new Map<string, Reading>(), any: new Map<string, Reading>() }
   readonly #inTurn = createKeyedMutex()
   readonly #silentUntil = new Map<string, number>()
   /** Replicas that have received all of a site's values from this edge. */
@@ -121,19 +123,20 @@ export class ReplicatedValues {
 
   /**
    * Undefined also if no edge with the value answers. What this edge often reads from others may be a second old. Fault
-   * net/unreachable if this edge does not serve the site.
+   * net/unreachable if this edge does not serve the site. With `nearest`, only the first replica that answers is asked.
    */
-  async get(site: string, key: string): Promise<StoredValue | undefined> {
+  async get(site: string, key: string, reach: 'nearest' | 'any' = 'any'): Promise<StoredValue | undefined> {
     this.#requireClock()
     const id = valueId(site, key)
     const known = this.rankOf(site) < 0 ? this.#copies.get(id) : undefined
     if (known !== undefined) return known.value && known
-    let reading = this.#reads.get(id)
+    const reads = this.#reads[reach]
+    let reading = reads.get(id)
     if (reading === undefined) {
-      reading = this.#read(site, key).finally(() => {
-        if (this.#reads.get(id) === reading) this.#reads.delete(id)
+      reading = this.#read(site, key, reach).finally(() => {
+        if (reads.get(id) === reading) reads.delete(id)
       })
-      this.#reads.set(id, reading)
+      reads.set(id, reading)
     }
     const found = await reading
     return found?.value && found
@@ -141,7 +144,7 @@ export class ReplicatedValues {
 
   /** Undefined only if every replica says that it lacks the value. Fault net/unreachable. */
   async getOrConfirmAbsent(site: string, key: string): Promise<StoredValue | undefined> {
-    const found = await this.#read(site, key, true)
+    const found = await this.#read(site, key, 'all')
     return found?.value && found
   }
 
@@ -199,7 +202,7 @@ export class ReplicatedValues {
   }
 
   /** The result may be a deletion. */
-  async #read(site: string, key: string, needsAll = false): Promise<StoredValue | undefined> {
+  async #read(site: string, key: string, reach: 'nearest' | 'any' | 'all' = 'any'): Reading {
     this.#requireClock()
     let isAnswered = false
     let fault: unknown
@@ -207,6 +210,7 @@ export class ReplicatedValues {
       try {
         const { value } = await this.#ask(replica, { kind: 'get', site, key })
         isAnswered = true
+        if (value === undefined && reach === 'nearest') break
         // A replica that is new may lack the value.
         if (value === undefined) continue
         if (replica !== this.#options.self) this.#copies.note(valueId(site, key), value)
@@ -216,7 +220,7 @@ export class ReplicatedValues {
         fault = error
       }
     }
-    if (needsAll && fault !== undefined) throw fault
+    if (reach === 'all' && fault !== undefined) throw fault
     if (isAnswered) return undefined
     this.#options.requireIntact?.(site)
     if (!this.#isOwn(site)) throw fault ?? noReplica(site)
@@ -403,7 +407,7 @@ export class ReplicatedValues {
     const forget = (): void => {
       for (const [key] of values) {
         this.#copies.delete(valueId(site, key))
-        this.#reads.delete(valueId(site, key))
+        for (const reads of Object.values(this.#reads)) reads.delete(valueId(site, key))
       }
     }
     forget()
