@@ -87,12 +87,12 @@ test('a lookup asks one replica, this edge if it is one, but a deletion reaches 
   const names = ['a', 'b', 'c', 'd']
   const space = 'site responses'
   const edges = new Map<string, ReplicatedValues>()
-  const state = { asked: 0, down: undefined as ReplicatedValues | undefined }
+  const state = { now: now(), asked: 0, down: undefined as ReplicatedValues | undefined }
   for (const self of names) {
     const limits = { bytesMax: 1e7, siteBytesMax: 1e6, onBroken() {} }
     const values = new ReplicatedValues({
       self,
-      now,
+      now: () => state.now++,
       store: await openSqliteStore({ path: ':memory:', ...limits, now }),
       edgesOf: () => names,
       async ask(peer, question) {

@@ -53,7 +53,7 @@ export class SecretWatch {
     this.counters[slotOf(space)]!++
   }
 
-  /** Counts the writes to `store` that change secrets. Counting the others would make each repair cause another read. */
+  /** Counts the writes to `store` that change secrets. Otherwise each repair would cause another read. */
   counting(store: ValueStore): ValueStore {
     const counted = async <Result>(site: string, key: string, write: () => Result | Promise<Result>) => {
       if (!isSpaceOf('secrets', site)) return write()
