@@ -123,7 +123,7 @@ async function addWorker(draft: SiteDraft, config: Wrangler, runsTools: boolean)
   const code =
     (program && (await bundleByWrangler(draft, config, program, entry))) ||
     (await bundleWithoutWrangler(draft, config, main, entry))
-  await noteHandlers(draft, main)
+  await checkHandlers(draft, main)
   draft.omit(main)
   draft.omitted.push(`/${workerName}`, `/${routesFile}`)
   const first = assets?.run_worker_first
@@ -198,13 +198,18 @@ async function bundleWithoutWrangler(
   return bundleWorker(draft.root, entryOf(main, config, { ...entry, isListener }), bundleOptionsOf(config))
 }
 
-async function noteHandlers(draft: SiteDraft, main: string): Promise<void> {
+async function checkHandlers(draft: SiteDraft, main: string): Promise<void> {
   const text = /\.[cm]?[jt]sx?$/.test(main) ? readFileSync(main, 'utf8') : ''
   if (!uncalledHandlers.some(name => text.includes(name))) return
   // The bundler has accepted the module, so an error here only means that its syntax is newer.
   const exports = await readExports(main, main).catch(withoutFault)
   for (const name of uncalledHandlers.filter(one => exports?.defaultMembers.includes(one)))
-    draft.notes.push(`the handler "${name}" is never called: edges call only fetch and scheduled`)
+    if (name === 'email')
+      draft.refuse(
+        'the handler "email"',
+        'Edges receive no mail: have a mail service post it to the fetch handler.',
+      )
+    else draft.notes.push(`the handler "${name}" is never called: edges call only fetch and scheduled`)
 }
 
 function bindingsOf(config: Wrangler | undefined): (string | undefined)[] {

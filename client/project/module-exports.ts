@@ -69,7 +69,10 @@ export async function readExports(path: string, shown: string): Promise<ModuleEx
     if (node?.type === 'CallExpression') return within(node.arguments)
     if (node?.type === 'LogicalExpression') return within([node.left])
     if (node?.type === 'SpreadElement') return within([node.argument])
-    return node && 'key' in node && 'computed' in node && !node.computed ? [keyOf(node.key)] : []
+    if (!(node && 'key' in node && 'computed' in node) || node.computed) return []
+    // An option of a library may have the name of a handler.
+    const isData = /Literal$|^(Object|Array)Expression$/.test(definitionOf(node.value)?.type ?? '')
+    return isData ? [] : [keyOf(node.key)]
   }
   return {
     defaultMembers: membersOf(exported.get('default')),

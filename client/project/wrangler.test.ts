@@ -7,6 +7,7 @@ import { type TestContext, test } from 'node:test'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { writeWhole } from '../../base/io/file.ts'
 import { stackTranslator } from '../../content/source-lines.ts'
+import { prepareFolder } from './folder-request.ts'
 import { type BuildTarget, Project, type ProjectSite } from './project.ts'
 import { SiteDraft } from './site-draft.ts'
 import { checkKeys, verdictOf } from './wrangler-keys.ts'
@@ -93,15 +94,29 @@ test('an environment inherits settings, but neither variables nor bindings', asy
   assert.deepEqual(optionsOf(await unnamed.site()).env, { API: 'live' }, 'its own build may choose one')
 })
 
-test('handlers that edges never call are named', async t => {
+test('a handler for mail is refused, and others that edges never call are named', async t => {
   for (const code of [
     'export default { fetch() {}, async email() {} } satisfies object',
     'class Worker { fetch() {} email() {} }; export default Worker',
     'const more = { email() {} }; export default Object.freeze({ ...more, fetch() {} })',
-  ])
-    assert.match((await (await projectOf(t, worker({}, code))).site()).notes.join(), /handler "email"/, code)
-  const other = worker({}, 'export default { fetch: () => Response.json({ email: 1 }) }')
-  assert.deepEqual((await (await projectOf(t, other)).site()).notes, [])
+  ]) {
+    const project = await projectOf(t, worker({}, code))
+    const refusal = { code: 'publish/unsupported', message: /handler "email"\. Edges receive no mail/ }
+    await assert.rejects(prepareFolder(project, undefined, {}), refusal, code)
+    const { notes } = await prepareFolder(project, undefined, { skipUnsupported: true })
+    assert.deepEqual(notes, ['left out: the handler "email"'], code)
+  }
+  const tail = await (await projectOf(t, worker({}, 'export default { fetch() {}, tail() {} }'))).site()
+  assert.deepEqual(tail.unsupported, [])
+  assert.match(tail.notes.join(), /handler "tail" is never called/)
+  for (const code of [
+    'export default { fetch: () => Response.json({ email: 1 }) }',
+    'const app = options => ({ fetch: () => Response.json(options) }); export default app({ email: { on: true } })',
+    'export default class { email = "ann@example.com"; fetch() {} }',
+  ]) {
+    const { notes, unsupported } = await (await projectOf(t, worker({}, code))).site()
+    assert.deepEqual([notes, unsupported], [[], []], code)
+  }
 })
 
 test('a stack trace names the line of the author', async t => {
