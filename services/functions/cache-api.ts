@@ -50,11 +50,12 @@ export function cacheBinding(
 ): Binding {
   const bypasses = new TokenBucket(bypassLimit.perS, now(), bypassLimit.burst)
   const localKey = (key: string): string => `${site} ${key}`
-  const read = (key: string, mayBeOld = false): Promise<KeyValue | undefined> =>
-    shared.get(key, mayBeOld).catch(withoutFault)
+  const read = (key: string, cacheMs?: number): Promise<KeyValue | undefined> =>
+    shared.get(key, cacheMs).catch(withoutFault)
 
   async function find(key: string): Promise<CachedResponse | undefined> {
-    const found = await read(key, true)
+    // A lookup accepts an old answer, so that it asks only the nearest replica.
+    const found = await read(key, 0)
     const own = cache.get(localKey(key))
     if (own === undefined || own.expiresAt <= now()) return responseIn(found)
     const isCurrent = own.digest === undefined || (found !== undefined && own.digest.equals(found.value))

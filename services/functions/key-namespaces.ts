@@ -43,18 +43,19 @@ export function openNamespaces(
     }))
   return name => {
     /** Without a key, the layout holds for all keys. */
-    const layoutFor = async (key?: string): Promise<Layout> => {
+    const layoutFor = async (key?: string, cacheMs = 0): Promise<Layout> => {
       // Reads must work while the store takes no writes. The next write repeats a failed attempt, and reports it.
       if (!isUsed) record().catch(() => {})
       isUsed = true
       if (name !== undefined) return namedLayout(`${name}:`)
-      const recorded = key === undefined || prefixed.test(key) ? await readNames(store, true) : []
+      const recorded = key === undefined || prefixed.test(key) ? await readNames(store, cacheMs) : []
       return defaultLayout([reservedNamespace, ...declared, ...recorded])
     }
-    const locate = async (key: string): Promise<string> => (await layoutFor(key)).storedKeyOf(key)
+    const locate = async (key: string, cacheMs?: number): Promise<string> =>
+      (await layoutFor(key, cacheMs)).storedKeyOf(key)
     return {
       ...store,
-      get: async (key, mayBeOld) => store.get(await locate(key), mayBeOld),
+      get: async (key, cacheMs) => store.get(await locate(key, cacheMs), cacheMs),
       async put(key, value, options) {
         await record()
         await store.put(await locate(key), value, options)
@@ -65,8 +66,8 @@ export function openNamespaces(
   }
 }
 
-async function readNames(store: KeyValues, mayBeOld: boolean): Promise<string[]> {
-  const found = await store.get(namesKey, mayBeOld)
+async function readNames(store: KeyValues, cacheMs?: number): Promise<string[]> {
+  const found = await store.get(namesKey, cacheMs)
   return new TextDecoder().decode(found?.value.subarray(0, namesBytesMax)).match(/\S+/g) ?? []
 }
 
@@ -76,7 +77,7 @@ async function recordNames(
   warn: (warning: string) => void,
 ): Promise<void> {
   if (declared.length === 0) return
-  const recorded = await readNames(store, false)
+  const recorded = await readNames(store)
   const added = declared.filter(name => !recorded.includes(name))
   if (added.length === 0) return
   const hasKeys = async (prefix: string): Promise<boolean> =>

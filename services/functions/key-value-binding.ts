@@ -29,7 +29,7 @@ export function keyValueBinding(keys: KeyValues, now: () => number): Binding {
       if (method === 'GET' && key === '') return await list(keys, url.searchParams)
       if (method === 'POST' && key === 'bulk/get') return await getMany(keys, request)
       if (utf8(key).length > keyBytesMax) return keyTooLong()
-      if (method === 'GET') return await get(keys, key, url.searchParams.has('cache_ttl'))
+      if (method === 'GET') return await get(keys, key, cacheMsOf(url.searchParams.get('cache_ttl')))
       if (method === 'PUT')
         return await inTurnIfLarge(turns, request, body =>
           put(keys, key, { ...request, body }, url.searchParams, now()),
@@ -58,8 +58,11 @@ const keyTooLong = (): BindingResponse => refusal(414, `a key can have at most $
 const metadataText = (stored: string): string => Buffer.from(stored, 'latin1').toString()
 
 /** A function that passes `cacheTtl` accepts an old value. */
-async function get(keys: KeyValues, key: string, mayBeOld: boolean): Promise<BindingResponse> {
-  const found = await keys.get(key, mayBeOld)
+const cacheMsOf = (cacheTtl: unknown): number | undefined =>
+  cacheTtl === undefined || cacheTtl === null ? undefined : 1000 * Number(cacheTtl) || 0
+
+async function get(keys: KeyValues, key: string, cacheMs: number | undefined): Promise<BindingResponse> {
+  const found = await keys.get(key, cacheMs)
   if (found === undefined) return textResponse(404)
   const fields = found.metadata === undefined ? [] : [[metadataField, found.metadata] as const]
   return { status: 200, fields: [...fields, ['Content-Length', `${found.value.length}`]], body: found.value }
@@ -141,7 +144,7 @@ async function getMany(keys: KeyValues, { body }: BindingRequest): Promise<Bindi
   let bytes = 0
   const found = await Promise.all(
     names.map(async name => {
-      const one = await keys.get(`${name}`, cacheTtl !== undefined)
+      const one = await keys.get(`${name}`, cacheMsOf(cacheTtl))
       if (one === undefined) return [name, null]
       bytes += one.value.length
       if (bytes > valueBytesMax)

@@ -10,8 +10,8 @@ export function watchLargeReads(retire: () => void): (keys: KeyValues) => KeyVal
   let hasReadLarge = false
   return keys => ({
     ...keys,
-    async get(key, mayBeOld) {
-      const found = await keys.get(key, mayBeOld).catch(error => {
+    async get(key, cacheMs) {
+      const found = await keys.get(key, cacheMs).catch(error => {
         if (hasReadLarge && isFault(error, 'function/limited')) retire()
         throw error
       })

@@ -6,9 +6,13 @@ import { isCachedSpace } from '../key-value/value-spaces.ts'
 
 export function keysOf(values: ReplicatedValues, site: string): KeyValues {
   return {
-    async get(key, mayBeOld) {
+    async get(key, cacheMs) {
       // Computing a response again is usually quicker than asking distant replicas for it.
-      const found = await values.get(site, key, mayBeOld && isCachedSpace(site) ? 'nearest' : 'any')
+      const found = await values.get(
+        site,
+        key,
+        cacheMs !== undefined && isCachedSpace(site) ? 'nearest' : 'any',
+      )
       return found?.value && { value: found.value, metadata: found.metadata }
     },
     put: (key, value, options) => values.put(site, key, value, options),

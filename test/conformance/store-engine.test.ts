@@ -85,17 +85,37 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     assert.deepEqual((await survivor.multi().select(1).zcard('set').exec())![1], [null, 1])
   })
 
+  test('a read with cacheTtl sees the writes of Redis clients and an expiry, and needs no leader otherwise', async () => {
+    const edges = await openTestStores(stack, { edges: 2, settings })
+    const client = clientOf({ port: edges[0]!.port })
+    await client.set('key', 'first')
+    const leader = edges.find(edge => edge.leads('shop'))!
+    const follower = edges.find(edge => edge !== leader)!
+    const read = async (): Promise<string> =>
+      `${Buffer.from((await follower.keysOf('shop').get('key', 300_000))?.value ?? [])}`
+    assert.equal(await read(), 'first')
+    await client.set('key', 'second', 'PX', 4000)
+    await eventually('the write is seen', async () => (await read()) === 'second')
+    await eventually('the expiry is seen', async () => (await read()) === '')
+    await client.set('key', 'last')
+    await eventually('the last write is seen', async () => (await read()) === 'last')
+    const readAt = performance.now()
+    await leader.stop()
+    await eventually('the copy is a second old', () => performance.now() > readAt + 1000)
+    assert.equal(await read(), 'last')
+  })
+
   test('functions and Redis clients share keys, sites share nothing, and a full store evicts', async () => {
     const [edge] = await openTestStores(stack, {
       settings: { ...settings, 'functions.storeBytesMax': 2 ** 21 },
     })
     const [keys, client] = [edge!.keysOf('shop'), clientOf({ port: edge!.port })]
-    const read = async (key: string, mayBeOld = false) => {
-      const found = await keys.get(key, mayBeOld)
+    const read = async (key: string, cacheMs?: number) => {
+      const found = await keys.get(key, cacheMs)
       return found && [Buffer.from(found.value).toString(), found.metadata]
     }
     for (const key of ['b*', 'a', 'b*ä', 'bc']) await keys.put(key, utf8(key), { ...plain, metadata: '1' })
-    assert.deepEqual(await read('a', true), ['a', '1'])
+    assert.deepEqual(await read('a', 0), ['a', '1'])
     await client.multi().set('a', 'other').hset('b*h', 'x', 'y').rpush('b*list', 'x').exec()
     assert.deepEqual(
       [await read('a'), await read('b*h')],
@@ -112,7 +132,7 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     )
     assert.deepEqual([page.keys[0]!.metadata, rest.next], ['1', undefined])
     await keys.delete('a')
-    assert.equal(await read('a', true), undefined)
+    assert.equal(await read('a', 0), undefined)
     assert.equal(await clientOf({ port: edge!.port }, 'blog').dbsize(), 0)
     for (const command of [
       'CONFIG SET dir /',

@@ -4,7 +4,7 @@ import type { Duplex } from 'node:stream'
 import { onlyInternal } from '../internal-stores.ts'
 import { readLimitOf, sizeOnly } from '../large-values.ts'
 import type { Engine } from '../leader/engine.ts'
-import type { KeyRequest, KeyResult } from '../leader/store-messages.ts'
+import { type KeyRequest, type KeyResult, neverExpires } from '../leader/store-messages.ts'
 import { writeReply } from '../redis-protocol.ts'
 import type { StoreAccount } from '../store-accounts.ts'
 import { type Change, type KeyRange, type StoredValue, sizeOf } from '../value-store.ts'
@@ -32,7 +32,8 @@ export async function runRequest(
       const found = await values.get(site, request.key)
       const bytes = found?.value?.length ?? 0
       if (bytes > readLimitOf(request)) return sizeOnly(request, bytes)
-      return { found: found?.value && { value: found.value, metadata: found.metadata } }
+      const expiresAt = found?.expiresAt ?? neverExpires
+      return { found: found?.value && { value: found.value, metadata: found.metadata, expiresAt } }
     }
     case 'list': {
       const listed = await values.list(site, request)

@@ -28,13 +28,16 @@ const functions = `local function metadata(key, value)
   return string.sub(stored, 1, 40) == redis.sha1hex(value or redis.call('GET', key)) and string.sub(stored, 41)
 end
 `
+/** An operator's own server may be older than PEXPIRETIME. */
 const getScript = `${functions}local kind = redis.call('TYPE', KEYS[1]).ok
-if kind == 'hash' then return {redis.call('HGETALL', KEYS[1])} end
+local expiry = redis.pcall('PEXPIRETIME', KEYS[1])
+if type(expiry) ~= 'number' then expiry = 0 end
+if kind == 'hash' then return {redis.call('HGETALL', KEYS[1]), expiry} end
 if kind ~= 'string' then return {} end
 local bytes = redis.call('STRLEN', KEYS[1])
 if bytes > tonumber(ARGV[1]) then return {bytes} end
 local value = redis.call('GET', KEYS[1])
-return {value, metadata(KEYS[1], value)}`
+return {value, expiry, metadata(KEYS[1], value)}`
 /** Unlike a transaction, this script also runs while the store is full. */
 const deleteScript = `redis.call('DEL', KEYS[1])
 redis.call('SELECT', ${metadataDatabase})
@@ -102,7 +105,7 @@ export async function runInEngine(
 ): Promise<KeyResult> {
   switch (request.kind) {
     case 'get': {
-      const [found, metadata] = await send<[Buffer[] | Buffer | number, Buffer?] | []>([
+      const [found, expiresAt, metadata] = await send<[Buffer[] | Buffer | number, number?, Buffer?] | []>([
         'EVAL',
         getScript,
         '1',
@@ -113,7 +116,9 @@ export async function runInEngine(
       if (typeof found === 'number') return sizeOnly(request, found)
       const value = Array.isArray(found) ? encodeFields(fieldsIn(found)) : found
       if (value.length > readLimitOf(request)) return sizeOnly(request, value.length)
-      return { found: { value, metadata: Array.isArray(found) ? hashMetadata : metadata?.toString() } }
+      return {
+        found: { value, expiresAt, metadata: Array.isArray(found) ? hashMetadata : metadata?.toString() },
+      }
     }
     case 'put': {
       const { key, value, metadata, expiresAt } = request

@@ -106,6 +106,14 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     isInternalSpace(space) ? undefined : servers.get(labelOfSpace(space))
   const run: SiteStores['run'] = (space, request) =>
     ownServerOf(space)?.run(request) ?? stores.run(space, request)
+  /** A member receives every write as an entry of its log, also those of Redis clients. */
+  const positionOf = (space: string): string | undefined => {
+    if (ownServerOf(space) !== undefined || logs.isSalvaging()) return undefined
+    const { members, pointer, last, isFull } = logs.of(space)
+    const lists = [members?.list, pointer?.members, context.edgesOf(space).admitted]
+    if (isFull || !lists.every(list => list?.includes(peers.self))) return undefined
+    return JSON.stringify([pointer!.id, last])
+  }
   const checked: CheckedStores = {
     isAdmitted: space => context.edgesOf(space).admitted.includes(peers.self),
     exists: async space => ownServerOf(space) !== undefined || stores.isKnown(space),
@@ -115,7 +123,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   return {
     routes: recoveryRoute(host, stores),
     checked,
-    keysOf: createSiteKeys(withLargeValues(run, host), clock.now),
+    keysOf: createSiteKeys(withLargeValues(run, host), clock.now, { positionOf, date }),
     internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),
     async attach(space, client, first) {
       const server = servers.get(labelOfSpace(space))

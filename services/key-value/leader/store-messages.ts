@@ -76,6 +76,9 @@ const keyRequests = [
 ] as const
 export type KeyRequest = Infer<(typeof keyRequests)[number]>
 
+/** The `expiresAt` of a found value without an expiry, as in the reply of PEXPIRETIME. */
+export const neverExpires = -1
+
 const keyResult = v.object({
   found: v.optional(v.object({ value: bytes, ...options })),
   keys: v.optional(v.array(v.object({ ...keyAndValue, ...options }))),
