@@ -153,3 +153,17 @@ test('the values of a former owner are deleted after 30 days, whatever restarts'
   await network.pass(2 * 24 * hourMs, hourMs)
   assert.deepEqual([await disk.get(former, 'key'), await get(again)], [undefined, 'new'])
 })
+
+test('an edge learns from the counters of another one that its secrets have changed', async () => {
+  const [, first, second] = (await setUp(1, 2)) as [TestStores, Edge, Edge]
+  const edges = [TestNetwork.peerOf(2)]
+  const spaceAt = ({ host }: Edge): string => spaceOf(host.tenures.keyOf('shop'), 'secrets')
+  const changes = async (text: string, version: number): Promise<boolean> => {
+    await first.watch.poll(edges)
+    const marks = first.watch.marksOf(spaceAt(first), edges)
+    await second.store.put(spaceAt(second), 'all', { ...plain, value: utf8(text), version })
+    await first.watch.poll(edges)
+    return first.watch.hasChanged(spaceAt(first), edges, marks)
+  }
+  assert.deepEqual([await changes('a', 1), await changes('a', 2), await changes('b', 3)], [true, false, true])
+})

@@ -8,6 +8,7 @@ import { TestEdges } from '../../../overlay/io/testing-channel.ts'
 import type { Peer } from '../../host.ts'
 import { addTestPeer } from '../../io/testing-peers.ts'
 import { decodeAnswer, encodeMessage, type Question } from '../edge-messages.ts'
+import { SecretWatch } from '../secret-watch.ts'
 import { createValueExchange } from './value-exchange.ts'
 
 const question: Question = { kind: 'get', site: 'site', key: 'key' }
@@ -78,4 +79,18 @@ test('the HTTP route refuses forged, old and repeated questions, and an edge at 
   await assert.rejects(askOverHttp(repeating, home), /answered before/)
   addresses.set(peer, addresses.get(other.peer)!)
   await assert.rejects(askOverHttp(host, home), { code: 'net/unreachable' })
+})
+
+test('an edge that does not know the request for changes is not taken for a silent one', async t => {
+  const { add } = createNetwork(t)
+  const [asker, other] = [await add(), await add()]
+  const unknown = { kind: 'unknown' } as unknown as Question
+  const watch = new SecretWatch(
+    asker.peer,
+    peer => asker.ask(peer, unknown),
+    () => 1000,
+    0,
+  )
+  for (let i = 0; i < 3; i++) await watch.poll([other.peer])
+  assert.equal(watch.confirmedAt([other.peer], [other.peer]), -Infinity)
 })
