@@ -85,7 +85,7 @@ describe('stores on a real engine', { skip: toolsMissing('redis-check-rdb', 'bwr
     assert.deepEqual((await survivor.multi().select(1).zcard('set').exec())![1], [null, 1])
   })
 
-  test('a read with cacheTtl sees the writes of Redis clients and an expiry, and needs no leader otherwise', async () => {
+  test('a read with cacheTtl sees the writes of Redis clients and an expiry, and outlasts the leader', async () => {
     const edges = await openTestStores(stack, { edges: 2, settings })
     const client = clientOf({ port: edges[0]!.port })
     await client.set('key', 'first')
