@@ -198,6 +198,8 @@ test('a shield that is named by its address relays nothing', async t => {
 
 test('a WebSocket passes the shield in both directions, and ends with the visitor', async t => {
   const { edge, server } = await relayed(t, echo)
+  // The WebSocket then finds a used stream.
+  await edge.send('/')
   const headers = { host: 'shop.example', connection: 'upgrade', upgrade: 'websocket' }
   const sent = request({ host: '127.0.0.1', port: edge.port, headers, agent: false }).end()
   const [from, far] = await once(server, 'upgrade')
