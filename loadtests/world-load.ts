@@ -1,6 +1,7 @@
-// `npm run load -- world`: which edge visitors on several continents get through real resolvers, beside GeoDNS.
+// `npm run load -- world`: which edge visitors on several continents get through real resolvers, beside GeoDNS,
+// and how long their requests to a distant origin take, beside nginx.
 //
-//   npm run load -- world [--row continents] [--row detours] [--row failover] [--row restart]
+//   npm run load -- world [--row continents] [--row detours] [--row failover] [--row restart] [--row ocean]
 //                         [--network private] [--network open] [--details] [--json] [--set NAME=VALUE]
 //
 // Needs root, for a test bed. A row takes about three minutes. `--details` adds a line for each city and each kind of
@@ -88,7 +89,8 @@ for (const row of rows.filter(({ name }) => flags.row.includes(name))) {
     interrupted = stack.disposeAsync().finally(() => process.exit(130))
   })
   await using _cleanUp = { [Symbol.asyncDispose]: () => interrupted ?? stack.disposeAsync() }
-  const measured = await row.measure(await setUpScene(row, geography, kinds, flags.set, stack))
+  const used = row.isPrivateOnly ? [privateNetwork, geoDns] : kinds
+  const measured = await row.measure(await setUpScene(row, geography, used, flags.set, stack))
   const shown = measured.filter(({ isDetail }) => flags.details || !isDetail)
   if (flags.json) console.log(JSON.stringify({ row: row.name, conditions, note: row.note, lines: shown }))
   lines.push(...shown)

@@ -5,11 +5,12 @@
 import { join } from 'node:path'
 import { countryCodes, placeOfCountry } from '../../base/geography/countries.ts'
 import { distanceKm } from '../../base/geography/globe.ts'
-import { outputOf, ran, until } from '../../test/harness/processes.ts'
+import { until } from '../../test/harness/processes.ts'
 import { loadPage } from '../../test/harness/visitor.ts'
 import { addressTtlS, type CdnKind, page } from './cdn.ts'
 import { placeOf } from './cities.ts'
 import { type CountryNetwork, dotted } from './country-networks.ts'
+import { startNginx } from './nginx.ts'
 import type { Host, World } from './world.ts'
 
 const zone = 'geo.example.org'
@@ -35,7 +36,7 @@ export const geoDns: CdnKind = {
     ]
     const nets = await world.write(servers[0]!, 'nets', netsFile(world.networks, servers))
     // A server that fails its first check is down for the next twenty.
-    for (const host of servers) await startNginx(world, host)
+    for (const host of servers) await servePage(world, host)
     for (const host of servers) {
       await world.write(host, `zones/${zone}`, `${records.join('\n')}\n`)
       await world.write(host, 'config', gdnsdConfig(host, servers, nets))
@@ -92,28 +93,9 @@ function netsFile(networks: readonly CountryNetwork[], servers: readonly Host[])
     .join('')
 }
 
-async function startNginx(world: World, host: Host): Promise<void> {
-  const { address, folder } = host
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-    kind => `${kind}_temp_path ${kind};`,
-  )
-  const config = await world.write(
-    host,
-    'nginx.conf',
-    `daemon off; master_process off; pid nginx.pid; events {}
-http {
-  access_log off; ${temporary.join(' ')}
-  server {
-    listen ${address}:80; listen ${address}:443 ssl http2;
-    ssl_protocols TLSv1.3; ssl_certificate site.crt; ssl_certificate_key site.key;
-    return 200 "${page}";
-  }
-}`,
-  )
-  const key = ['-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-keyout', 'site.key']
-  outputOf(
-    await ran('openssl', ['req', '-x509', ...key, '-subj', '/CN=site', '-out', 'site.crt'], { cwd: folder }),
-  )
-  world.start(host, 'nginx', '-p', folder, '-e', 'stderr', '-c', config)
+async function servePage(world: World, host: Host): Promise<void> {
+  const { address } = host
+  const server = `server { listen ${address}:80; listen ${address}:443 ssl http2; return 200 "${page}"; }`
+  await startNginx(world, host, 'site', server)
   await until(`nginx listens in ${host.city}`, 60_000, () => loadPage({ address, host: zone, path: '/' }))
 }

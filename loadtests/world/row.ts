@@ -27,6 +27,8 @@ export interface Row {
   readonly visitors: readonly City[]
   /** Further hosts, such as an origin, on which `measure` starts programs. */
   readonly hosts?: readonly HostPlan[]
+  /** Whether the row runs with a private network, whatever `--network` says. */
+  readonly isPrivateOnly?: boolean
   /** Limit of the resolvers' cache time. Default: none. */
   readonly cacheS?: number
   /** Sentences for the report. */

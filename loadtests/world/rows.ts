@@ -1,5 +1,6 @@
 // The rows of `npm run load -- world`.
 
+import { oceanRow } from './ocean.ts'
 import { type Area, failoverRow, restartRow } from './outages.ts'
 import type { Row } from './row.ts'
 import { steeringRow } from './steering.ts'
@@ -25,4 +26,5 @@ export const rows: readonly Row[] = [
   ),
   failoverRow(asia),
   restartRow(asia),
+  oceanRow,
 ]

@@ -1,9 +1,12 @@
 // The program on the host of a city's visitors. It runs the tasks that visitors.ts sends over the IPC channel.
 
 import { loadPage, NoConnection, stubResolver } from '../../test/harness/visitor.ts'
+import { timedVisit } from './timed-visit.ts'
 
 /** `from` is one of the host's addresses. */
 const tasks = {
+  timedVisit,
+
   /** Returns no addresses if the lookup fails. */
   lookUp(from: string, resolver: string, name: string): Promise<string[]> {
     // The defaults of resolv.conf(5).

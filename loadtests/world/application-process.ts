@@ -1,0 +1,17 @@
+// The application behind the origin's nginx. `?kb=` sets the size of a response, and `?ms=` the time that it takes.
+
+import { randomBytes } from 'node:crypto'
+import { createServer } from 'node:http'
+import { finished } from 'node:stream/promises'
+import { delay } from '../../base/io/clock.ts'
+
+const incompressible = randomBytes(100_000)
+
+createServer({ keepAliveTimeout: 0 }, async (request, response) => {
+  const { pathname, searchParams } = new URL(request.url!, 'http://application')
+  await finished(request.resume()).catch(() => {})
+  if (searchParams.has('ms')) await delay(Number(searchParams.get('ms')))
+  response.setHeader('content-type', 'image/webp')
+  response.setHeader('cache-control', pathname.startsWith('/pictures/') ? 'max-age=3600' : 'no-store')
+  response.end(incompressible.subarray(0, 1000 * Number(searchParams.get('kb') ?? 2)))
+}).listen(8000, '127.0.0.1', () => console.log('listening'))
