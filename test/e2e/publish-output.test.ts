@@ -74,7 +74,7 @@ describe('the output of publishing', { skip: toolsMissing('curl') }, () => {
     assert.match(await succeed(undo), /live already/)
     const replaced = new URL(/still online at (\S+)/.exec(output)![1]!).hostname
     assert.equal(`${(await fetchSite(network.edges[0]!, replaced, '/')).body}`, 'fix')
-    await succeed(/offline: inxt (.*)/.exec(output)![1]!)
+    await succeed(/earlier versions: inxt (.*)/.exec(output)![1]!)
     for (const edge of network.edges) assert.equal((await fetchSite(edge, replaced, '/')).status, 404)
   })
 
