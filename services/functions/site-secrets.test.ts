@@ -371,3 +371,15 @@ test('a read that a live replica did not answer is not relied on', async () => {
   await idle(b, 10_000)
   assert.deepEqual((await b.secrets.of('mysite')).values, {})
 })
+
+test('a read that the disk of this edge did not answer is not relied on', async t => {
+  const { state, edges, idle } = await network(['a'])
+  const a = edges[0]!
+  await a.secrets.set('mysite', signed('old', state.now))
+  await a.secrets.set('mysite', signed(null, state.now + 1))
+  const broken = t.mock.method(a.disk, 'get', () => Promise.reject(new Fault('net/unreachable', 'the disk')))
+  await a.secrets.of('mysite')
+  broken.mock.restore()
+  await idle(a, 10_000)
+  assert.deepEqual((await a.secrets.of('mysite')).values, {})
+})

@@ -110,9 +110,10 @@ export class SecretWatch {
 
   /**
    * Returns when all `edges` were last asked; -Infinity if one is unknown. Like a read, it does without an edge that is
-   * silent. Every other edge must be among those that have `answered` the read.
+   * silent. This edge and every other one must be among those that have `answered` the read.
    */
   confirmedAt(edges: readonly string[], answered: readonly string[]): number {
+    if (!answered.includes(this.#self)) return -Infinity
     const times = edges.map(edge => {
       const report = this.#reports.get(edge)
       if (report === undefined) return -Infinity

@@ -92,5 +92,5 @@ test('an edge that does not know the request for changes is not taken for a sile
     0,
   )
   for (let i = 0; i < 3; i++) await watch.poll([other.peer])
-  assert.equal(watch.confirmedAt([other.peer], [other.peer]), -Infinity)
+  assert.equal(watch.confirmedAt([other.peer], [asker.peer, other.peer]), -Infinity)
 })
