@@ -1,12 +1,10 @@
 // Functions at an edge of a network. Their code comes from published sites, and their values from the key-value store.
 
-import { within } from '../../base/concurrency/within.ts'
 import { revokeLeases } from '../../base/io/threads/leased-answers.ts'
 import type { Host, Peer, Service } from '../host.ts'
 import { answerMs } from '../key-value/io/value-exchange.ts'
 import type { KeyValueService } from '../key-value/key-value.ts'
 import { smallValueBytesMax } from '../key-value/large-values.ts'
-import { pollMs } from '../key-value/secret-watch.ts'
 import { databaseRoutes } from '../key-value/sql/database-routes.ts'
 import { createSiteDatabases } from '../key-value/sql/site-databases.ts'
 import { storeCheckRoute } from '../key-value/store-check.ts'
@@ -29,7 +27,7 @@ import { scheduleStore } from './schedule-store.ts'
 import { requireAdmitted, secretRoutes } from './secret-routes.ts'
 import { openShutdownLog } from './shutdown-log.ts'
 import { keysOf } from './site-key-values.ts'
-import { createSecretCheck, createSiteSecrets } from './site-secrets.ts'
+import { createSecretCheck, createSiteSecrets, keepSecretsCurrent } from './site-secrets.ts'
 import { smokeTestRoute } from './smoke-test-route.ts'
 
 /** An edge without functions considers this many others for a request. */
@@ -54,9 +52,7 @@ export async function openFunctions(
   const files = siteFiles(sites.getBlock)
   const isSigned = createSecretCheck(sites, host.networkId)
   const secrets = createSiteSecrets(values, watch, isSigned, date, host.tenures)
-  // A dead edge must not hold up the polling of the others.
-  host.every(pollMs, 'watching secrets', () => within(clock, pollMs / 4, secrets.poll()))
-  host.every(pollMs / 2, 'reading changed secrets', secrets.readChanged)
+  keepSecretsCurrent(host, secrets)
   host.siteRules.onPassword = secrets.reread
   // Secrets depend on the owner of a name, and are read again when an edge returns.
   for (const source of [sites, peers]) source.onChange(() => revokeLeases(secrets.epoch))

@@ -17,7 +17,14 @@ import { ReplicatedValues } from '../key-value/replicated-values.ts'
 import { pollMs, SecretWatch } from '../key-value/secret-watch.ts'
 import { spaceOf } from '../key-value/value-spaces.ts'
 import type { ValueStore } from '../key-value/value-store.ts'
-import { createSecretCheck, createSiteSecrets, type SiteSecrets, withSecrets } from './site-secrets.ts'
+import { TestNetwork } from '../testing-host.ts'
+import {
+  createSecretCheck,
+  createSiteSecrets,
+  keepSecretsCurrent,
+  type SiteSecrets,
+  withSecrets,
+} from './site-secrets.ts'
 
 const [owner, stranger] = [1, 2].map(i => new Wallet(`0x${`${i}`.repeat(64)}`)) as [Wallet, Wallet]
 
@@ -382,4 +389,15 @@ test('a read that the disk of this edge did not answer is not relied on', async 
   broken.mock.restore()
   await idle(a, 10_000)
   assert.deepEqual((await a.secrets.of('mysite')).values, {})
+})
+
+test('a single server does no periodic work for secrets until a second edge joins', async t => {
+  const edges = new TestNetwork()
+  const [poll, readChanged] = [t.mock.fn(async () => {}), t.mock.fn(async () => {})]
+  keepSecretsCurrent(edges.start(1), { poll, readChanged })
+  await edges.pass(60_000, 500)
+  assert.deepEqual([poll.mock.callCount(), readChanged.mock.callCount()], [0, 0])
+  edges.start(2)
+  await edges.pass(30_000, 500)
+  assert(poll.mock.callCount() >= 10 && readChanged.mock.callCount() >= 20)
 })

@@ -9,6 +9,7 @@ import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
+import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { DamageFault } from '../../base/io/damaged-files.ts'
 import { createEpoch, type Epoch, revokeLeases } from '../../base/io/threads/leased-answers.ts'
@@ -23,7 +24,7 @@ import {
 } from '../../registry-contract/signed/site-secret.ts'
 import type { Host } from '../host.ts'
 import type { ReplicatedValues } from '../key-value/replicated-values.ts'
-import { type Marks, polledMax, type SecretWatch } from '../key-value/secret-watch.ts'
+import { type Marks, polledMax, pollMs, type SecretWatch } from '../key-value/secret-watch.ts'
 import { isSecretSpace, isSpaceOf, labelOfSpace, spaceOf } from '../key-value/value-spaces.ts'
 import type { StoredValue, ValueStore } from '../key-value/value-store.ts'
 import { labelOfTenure, type Tenures } from '../tenures.ts'
@@ -412,6 +413,21 @@ export function createSiteSecrets(
       await requireCopies(hasIt, 'the secret is in use, but not safe')
     },
   }
+}
+
+/** A single server has nobody to ask, and only checks now and then whether that is still so. */
+export function keepSecretsCurrent(host: Host, secrets: Pick<SiteSecrets, 'poll' | 'readChanged'>): void {
+  const { peers, clock } = host
+  const isAlone = (): boolean => peers.registered().every(({ peer }) => peer === peers.self)
+  const every = (intervalMs: number, what: string, task: () => Promise<void>): void =>
+    host.every(
+      () => (isAlone() ? freshMs : intervalMs),
+      what,
+      async () => (isAlone() ? undefined : task()),
+    )
+  // A dead edge must not hold up the polling of the others.
+  every(pollMs, 'watching secrets', () => within(clock, pollMs / 4, secrets.poll()))
+  every(pollMs / 2, 'reading changed secrets', secrets.readChanged)
 }
 
 function valuesOf(secrets: readonly SiteSecret[]): SecretValues {
