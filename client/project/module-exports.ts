@@ -17,6 +17,8 @@ export interface ModuleExports {
 
 export const computed = Symbol('computed')
 
+const calledHandlers = ['fetch', 'scheduled']
+
 /** `shown` is the path for errors. Faults: config/invalid, config/unreadable, tool/missing. */
 export async function readExports(path: string, shown: string): Promise<ModuleExports> {
   const { body } = await parseModule(
@@ -65,12 +67,19 @@ export async function readExports(path: string, shown: string): Promise<ModuleEx
     const within = (nodes: readonly AnyNode[]): string[] => nodes.flatMap(one => membersOf(one, depth + 1))
     if (node?.type === 'ObjectExpression') return within(node.properties)
     if (node?.type === 'ClassDeclaration' || node?.type === 'ClassExpression') return within(node.body.body)
-    // Libraries wrap the handlers, and bundlers add a fallback for them.
-    if (node?.type === 'CallExpression') return within(node.arguments)
+    // Libraries wrap the handlers, and bundlers add a fallback for them. Other arguments are options.
+    if (node?.type === 'CallExpression')
+      return node.arguments
+        .map(argument => within([argument]))
+        .filter(
+          members => isMethodOfObject(node.callee) || members.some(name => calledHandlers.includes(name)),
+        )
+        .flat()
     if (node?.type === 'LogicalExpression') return within([node.left])
     if (node?.type === 'SpreadElement') return within([node.argument])
     if (!(node && 'key' in node && 'computed' in node) || node.computed) return []
-    // An option of a library may have the name of a handler.
+    if (!node.value || ('static' in node && node.static) || ('kind' in node && node.kind === 'get')) return []
+    // A setting may have the name of a handler.
     const isData = /Literal$|^(Object|Array)Expression$/.test(definitionOf(node.value)?.type ?? '')
     return isData ? [] : [keyOf(node.key)]
   }
@@ -94,3 +103,7 @@ async function parseModule(code: string, shown: string): Promise<Program> {
 
 const keyOf = (node: AnyNode): string =>
   node.type === 'Identifier' ? node.name : `${(node as { value?: unknown }).value}`
+
+/** Whether a call is one such as `Object.assign(app, { email })`. */
+const isMethodOfObject = (callee: AnyNode): boolean =>
+  callee.type === 'MemberExpression' && keyOf(callee.object) === 'Object'

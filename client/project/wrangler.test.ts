@@ -99,6 +99,8 @@ test('a handler for mail is refused, and others that edges never call are named'
     'export default { fetch() {}, async email() {} } satisfies object',
     'class Worker { fetch() {} email() {} }; export default Worker',
     'const more = { email() {} }; export default Object.freeze({ ...more, fetch() {} })',
+    'const app = { fetch() {} }; export default Object.assign(app, { email() {} })',
+    'const wrap = (options, handlers) => handlers; export default wrap({}, { fetch() {}, email() {} })',
   ]) {
     const project = await projectOf(t, worker({}, code))
     const refusal = { code: 'publish/unsupported', message: /handler "email"\. Edges receive no mail/ }
@@ -112,7 +114,11 @@ test('a handler for mail is refused, and others that edges never call are named'
   for (const code of [
     'export default { fetch: () => Response.json({ email: 1 }) }',
     'const app = options => ({ fetch: () => Response.json(options) }); export default app({ email: { on: true } })',
+    'const app = options => ({ fetch: () => Response.json(options) }); export default app({ email: new Map() })',
+    'const app = options => ({ fetch: options.email }); export default app({ email: () => new Response() })',
     'export default class { email = "ann@example.com"; fetch() {} }',
+    'export default class { email; fetch() {} }',
+    'export default class { get email() { return "" } static email() {} fetch() {} }',
   ]) {
     const { notes, unsupported } = await (await projectOf(t, worker({}, code))).site()
     assert.deepEqual([notes, unsupported], [[], []], code)
