@@ -401,3 +401,18 @@ test('a single server does no periodic work for secrets until a second edge join
   await edges.pass(30_000, 500)
   assert(poll.mock.callCount() >= 10 && readChanged.mock.callCount() >= 20)
 })
+
+test('a replica that has refused a removal receives it again, and no request waits afterwards', async () => {
+  const { state, idle, a, b } = await quietNetwork(['a', 'b'])
+  state.lagging = 'b'
+  await a.secrets.set('mysite', signed(null, state.now + 1))
+  await idle(a, 20_000)
+  await a.secrets.of('mysite')
+  state.lagging = ''
+  await idle(a, 10_000)
+  await a.secrets.of('mysite')
+  await idle(a, 20_000)
+  assert.deepEqual(atOnce(a.secrets), {})
+  state.silent = ['a']
+  assert.deepEqual((await b.secrets.of('mysite')).values, {})
+})

@@ -204,7 +204,7 @@ interface LastRead {
   readonly marks: Marks
   readonly answered: readonly string[]
   readonly era: number
-  /** False if a replica has a later secret whose signer this edge does not accept, at least not yet. */
+  /** False if a replica and this edge differ, because one of them may accept the signer of a secret only later. */
   readonly isComplete: boolean
 }
 
@@ -289,7 +289,7 @@ export function createSiteSecrets(
     const space = spaceOf(tenure, 'secrets')
     const label = labelOfTenure(tenure)
     const before = { marks: watch.marksOf(space, values.sourcesOf(space)), era: values.returns }
-    const { copies, isBehind, answered } = await values.copiesOf(space, secretsKey)
+    const { copies, atReplicas, isBehind, answered } = await values.copiesOf(space, secretsKey)
     if (isBehind) {
       lastReads.delete(tenure)
       throw new OutdatedSecrets('net/unreachable', `this edge has not caught up with the secrets of ${label}`)
@@ -300,7 +300,8 @@ export function createSiteSecrets(
       seen.get(tenure) ?? [],
     )
     const isCovered = (one: SiteSecret): boolean => all.some(own => own.key === one.key && !isLater(one, own))
-    lastReads.set(tenure, { ...before, all, answered, isComplete: lists.flat().every(isCovered) })
+    const isShared = atReplicas.every(copy => areSame(decodeSecrets(copy?.value), all))
+    lastReads.set(tenure, { ...before, all, answered, isComplete: isShared && lists.flat().every(isCovered) })
     if (all.length === 0) return all
     seen.set(tenure, all)
     if (!lists.every(list => areSame(list, all)))

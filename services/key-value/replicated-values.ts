@@ -57,6 +57,14 @@ export type ValueOptions = Pick<StoredValue, 'metadata' | 'expiresAt'>
 
 type Reading = Promise<StoredValue | undefined>
 
+interface Copies {
+  readonly copies: readonly (StoredValue | undefined)[]
+  /** Those of `copies` that a write would replace. */
+  readonly atReplicas: readonly (StoredValue | undefined)[]
+  readonly isBehind: boolean
+  readonly answered: readonly string[]
+}
+
 interface KeyPage {
   readonly keys: readonly ListedKey[]
   /** Key after which the next page begins; undefined on the last page. */
@@ -153,22 +161,20 @@ export class ReplicatedValues {
    * not give it to this one yet. Edges that were silent are asked only to reach `countMin`.
    * Fault net/unreachable if none answers.
    */
-  async copiesOf(
-    site: string,
-    key: string,
-    countMin = 1,
-  ): Promise<{ copies: (StoredValue | undefined)[]; isBehind: boolean; answered: string[] }> {
+  async copiesOf(site: string, key: string, countMin = 1): Promise<Copies> {
     const { self } = this.#options
     const replicas = this.#rankedReplicasOf(site)
     const others = this.sourcesOf(site)
     const awake = others.filter(edge => !this.#isSilent(edge))
     const copies: (StoredValue | undefined)[] = []
+    const atReplicas: (StoredValue | undefined)[] = []
     const answered: string[] = []
     let withheld = 0
     const read = async (edge: string): Promise<void> => {
       try {
         const { value } = await this.#ask(edge, { kind: 'get', site, key })
         answered.push(edge)
+        if (replicas.includes(edge)) atReplicas.push(value)
         if (value !== undefined || replicas.includes(edge)) copies.push(value)
       } catch (error) {
         if (!isFault(error)) throw error
@@ -183,7 +189,7 @@ export class ReplicatedValues {
     const isBehind = withheld > Math.max(0, ...copies.map(copy => copy?.version ?? 0))
     if (copies.length === 0) this.#options.requireIntact?.(site)
     if (copies.length === 0 && !isBehind && !this.#isOwn(site)) throw noReplica(site)
-    return { copies, isBehind, answered }
+    return { copies, atReplicas, isBehind, answered }
   }
 
   /** Returns the other edges whose values `copiesOf` considers. */
