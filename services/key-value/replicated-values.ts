@@ -59,7 +59,7 @@ type Reading = Promise<StoredValue | undefined>
 
 interface Copies {
   readonly copies: readonly (StoredValue | undefined)[]
-  /** Those of `copies` that a write would replace. */
+  /** Holds the copies that a write would replace. */
   readonly atReplicas: readonly (StoredValue | undefined)[]
   readonly isBehind: boolean
   readonly answered: readonly string[]
