@@ -7,7 +7,7 @@ import { createOrigin, type OriginClient } from '../../../edge/io/origin/origin-
 import { originTimeouts } from '../../../edge/io/origin/origin-rules.ts'
 import { isRepeatable, type Origin } from '../../../edge/proxy/origin-messages.ts'
 import type { ShieldUse } from '../../../edge/proxy/other-edges.ts'
-import { withChanges } from '../../../edge/semantics/message.ts'
+import { isNamed, withChanges } from '../../../edge/semantics/message.ts'
 import type { PeerId } from '../../../overlay/peer-id.ts'
 
 export const purgesField = 'inxt-purges'
@@ -58,8 +58,9 @@ export class ShieldClients {
         if (use === 'relay' && shield.relayedCount >= relayedMax)
           return { failure: 'busy', what: 'too many requests are relayed' }
         meter.count('origin.shielded')
+        const fields = request.fields.filter(([name]) => !isNamed(name, purgesField))
         const sending = (isRepeatable(request) ? shield.client : shield.onceClient).request(
-          withChanges(request, { fields: [...request.fields, [purgesField, chosen.purges]] }),
+          withChanges(request, { fields: [...fields, [purgesField, chosen.purges]] }),
         )
         if (use === 'relay') {
           const release = (): void => void shield.relayedCount--

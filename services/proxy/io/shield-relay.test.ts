@@ -45,7 +45,8 @@ async function relayed(t: TestContext, answer: RequestListener, setup: Setup = {
     sites: { labelOf: () => 'shop', trustedEdgesOf: () => [{ peer: 'edge' }] },
     peers: { channel: { listen: (_: string, given: ChannelService) => (service = given) } },
   } as unknown as Host
-  serveAsShield(host, { hasAll: () => setup.hasPurges ?? true }, () => setup.pipeline ?? shield.ingress)
+  const hasAll = (_: string, purges: string): boolean => setup.hasPurges ?? purges === ''
+  serveAsShield(host, { hasAll }, () => setup.pipeline ?? shield.ingress)
   const streams: Socket[] = []
   const accept = (socket: Socket): void => {
     streams.push(socket)
@@ -83,6 +84,14 @@ test('the origin gets bodies of any size, and the address and host of the visito
   for (const body of ['', 'a=b', large])
     for (const framing of [{}, chunked]) assert.ok((await post(body, framing)).text === body)
   assert.deepEqual(proxiesPassed(), Array(7).fill(2))
+})
+
+test('a visitor cannot make the shield decline by naming a purge', async t => {
+  const { edge, post, proxiesPassed } = await relayed(t, echo)
+  const headers = { 'Inxt-Purges': 'a=9' }
+  await edge.send('/', { headers })
+  await post('a=b', headers)
+  assert.deepEqual(proxiesPassed(), [2, 2])
 })
 
 test('early hints, bytes of fields and trailers reach the visitor', async t => {
