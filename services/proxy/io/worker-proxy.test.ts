@@ -17,14 +17,15 @@ async function bench(t: TestContext) {
   }
   const { host, purges } = start(1)
   t.mock.method(realClock, 'now', host.clock.now)
-  const noShield = { chooseShield: () => assert.fail(), connect: () => assert.fail() }
+  const chooseShield = t.mock.fn(async () => undefined)
+  const noShield = { chooseShield, connect: () => assert.fail() }
   shareProxyService(group, { peers: host.peers, purges, ...noShield, connectWebServer: () => assert.fail() })
   const { main, thread } = linkPair(t)
   group.add(main)
   const { settings, meter } = host
   const context = { settings, meter, stack: new AsyncDisposableStack(), link: thread }
   const reader = await openWorkerProxyService(context)
-  return { network, start, reader }
+  return { network, start, reader, chooseShield }
 }
 
 test('a thread asks about purges again only when its lease ends or the members change', async t => {
@@ -36,4 +37,11 @@ test('a thread asks about purges again only when its lease ends or the members c
     assert.equal(await asked, true)
     assert.equal(reader.knowsPurges(), true)
   }
+})
+
+test('a thread remembers that a site has no shield', async t => {
+  const { reader, chooseShield } = await bench(t)
+  for (const label of ['shop', 'shop', 'blog'])
+    assert.equal(await reader.shieldOf(label, 'https://origin.example', true, 'relay'), undefined)
+  assert.equal(chooseShield.mock.callCount(), 2)
 })

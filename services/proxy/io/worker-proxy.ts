@@ -2,6 +2,7 @@
 // Purges themselves need no message, because the cache is in shared memory.
 
 import type { Duplex } from 'node:stream'
+import { LRUCache } from 'lru-cache'
 import { realClock } from '../../../base/io/clock.ts'
 import {
   createEpoch,
@@ -28,6 +29,8 @@ const webServerStreams = streamTopic<WebServerOfEdge>('proxy.webServer')
 const membersTopic = topic<readonly PeerId[]>('proxy.members')
 
 const renewMs = 500
+/** Most requests have no shield, as on a single server. They should not each wait for the main thread. */
+const withoutShield = { max: 1000, ttl: 1000 }
 
 interface MainParts {
   readonly peers: Pick<Host['peers'], 'members' | 'onChange'>
@@ -62,11 +65,21 @@ export async function openWorkerProxyService({
 }: Pick<Host, 'settings' | 'meter' | 'stack'> & { readonly link: Link }): Promise<OtherEdges> {
   const connect = (peer: PeerId) => openStream(link, shieldStreams, peer)
   const shields = new ShieldClients({ settings, meter, now: realClock.now, connect })
-  link.handle(membersTopic, members => shields.keepOnly(members))
+  const direct = new LRUCache<string, true>(withoutShield)
+  link.handle(membersTopic, members => {
+    shields.keepOnly(members)
+    direct.clear()
+  })
   stack.defer(() => shields.keepOnly([]))
   return {
     knowsPurges: leasedKnowledge(link, await link.call(epochTopic, undefined)),
-    shieldOf: async (...question) => shields.wayTo(await link.call(shieldTopic, question), question[3]),
+    async shieldOf(...question) {
+      const key = question.join(' ')
+      if (direct.has(key)) return undefined
+      const chosen = await link.call(shieldTopic, question)
+      if (chosen === undefined) direct.set(key, true)
+      return shields.wayTo(chosen, question[3])
+    },
     connectWebServer: server => openStream(link, webServerStreams, server),
   }
 }
