@@ -98,8 +98,11 @@ function useOf({ request, isShared, isVersionHost }: RequestContext): ShieldUse 
 
 /** Returns undefined if the request may still go to the origin directly. */
 function finalFailure(outcome: OriginAnswer | OriginFailure, mayRepeat: boolean): OriginFailure | undefined {
-  if ('failure' in outcome)
-    return outcome.failure === 'silent' || (wasSent(outcome.failure) && !mayRepeat) ? outcome : undefined
+  if ('failure' in outcome) {
+    if (outcome.failure === 'silent') return outcome
+    const what = 'the connection to its shield was lost'
+    return wasSent(outcome.failure) && !mayRepeat ? { ...outcome, what } : undefined
+  }
   const mark = fieldValue(outcome.fields, shieldField)
   return wasSent(mark) ? { failure: mark, what: 'it did not answer the shield' } : undefined
 }
