@@ -190,7 +190,8 @@ describe('the time limits of HTTP/2 streams', () => {
   })
 
   test('a client that stops in the middle of a frame is disconnected', async () => {
-    const { request, pass, send, socket } = connect()
+    // Its upload is reset, and the connection then ends like any idle one.
+    const { request, pass, send, socket } = connect({ context: serverWith({ keepAliveMs: 15_000 }) })
     send(frame(frameTypes.data, 0, request('POST', '/'), Buffer.alloc(1000)).subarray(0, 500))
     await pass(70)
     assert.ok(socket.destroyed)
