@@ -129,6 +129,17 @@ describe('a publication session', () => {
     )
   })
 
+  test('a deletion that no edge accepts is reported, although no earlier version is online', async t => {
+    await using session = await openSession(await serve(t), 'archive')
+    const { account, confirm, steps } = session
+    const name = await ownName(account, 'archive', version(1), confirm, steps)
+    t.mock.method(session.monitor, 'live', () => [])
+    const note = t.mock.method(steps, 'note')
+    const next = { root: formatCid(version(1)), dropEarlier: true }
+    await keepVersions(session, name, next, { notes: [], listedAt: [] })
+    assert.match(`${note.mock.calls.map(call => call.arguments)}`, /no edge has dropped the earlier versions/)
+  })
+
   test('an encrypted version deletes nothing if no edge tells whether the last one was plain', async t => {
     const options = await serve(t)
     await using first = await openSession(options, 'diary')

@@ -202,7 +202,7 @@ export async function keepVersions(
       return { edges: [], refusal: error, expiresAt: undefined }
     },
   )
-  const isIgnored = isDropped && sent.edges.length === 0
+  const isIgnored = (isDropped || dropEarlier === true) && sent.edges.length === 0
   if (isIgnored)
     await session.steps.note(
       `no edge has dropped the earlier versions: ${sent.refusal?.message ?? 'none answers'}`,
