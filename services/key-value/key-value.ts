@@ -50,6 +50,8 @@ export interface KeyValueService extends SharedValues {
   readonly keysOf: (tenure: string) => KeyValues
   /** Takes a space of one of the `internalKinds`. */
   readonly internalKeysOf: (space: string) => InternalKeys
+  /** Returns the live edge that leads a site's stores, also while they sleep. Asks no other edge. */
+  readonly homeOf: (label: string) => string | undefined
   readonly acceptClient: AcceptClient
   readonly checkedStores: CheckedStores
 }
@@ -74,6 +76,7 @@ export async function openKeyValueService(
     ...shared,
     acceptClient,
     checkedStores: stores.checked,
+    homeOf: stores.homeOf,
     keysOf: stores.keysOf,
     internalKeysOf: stores.internalKeysOf,
     routes: {

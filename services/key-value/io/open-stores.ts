@@ -15,6 +15,7 @@ import { recoveryText, storeApi } from '../api/recovery.ts'
 import { inParts, recordOf } from '../embedded/value-records.ts'
 import { createInternalKeys, type InternalKeys } from '../internal-stores.ts'
 import { withLargeValues } from '../large-values.ts'
+import { likelyLeaderOf } from '../leader/home-edge.ts'
 import { missingEngine } from '../leader/missing-engine.ts'
 import { regainStores } from '../leader/regain-stores.ts'
 import { isWritten } from '../leader/replica.ts'
@@ -40,6 +41,7 @@ export interface Stores {
   readonly checked: CheckedStores
   readonly keysOf: (space: string) => KeyValues
   readonly internalKeysOf: (space: string) => InternalKeys
+  readonly homeOf: (label: string) => string | undefined
   readonly attach: ConnectionOptions['attach']
   /** Removes all traces of a store from this edge. */
   readonly erase: (space: string) => void
@@ -125,6 +127,10 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
     checked,
     keysOf: createSiteKeys(withLargeValues(run, host), clock.now, { positionOf, date }),
     internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),
+    homeOf: label =>
+      servers.has(label) || logs.isSalvaging()
+        ? undefined
+        : likelyLeaderOf(context, host.tenures.keyOf(label)),
     async attach(space, client, first) {
       const server = servers.get(labelOfSpace(space))
       if (server === undefined) await relay.attach(space, client, first)
