@@ -6,6 +6,9 @@
 //
 // The origin may still close a connection while a request is on its way. A request that cannot be repeated therefore
 // takes only a connection that is far from the end of its idle time (idle-timeout.ts), or else a new one.
+//
+// Some servers, such as Python's HTTPServer, serve one connection at a time, so an idle one blocks all other clients.
+// Idle connections therefore stay for long only once the origin has served a second connection beside them.
 
 import { requestHead } from '../../http1/request-head.ts'
 import type { OriginAnswer, OriginFailure, OriginRequest } from '../../proxy/origin-messages.ts'
@@ -16,6 +19,7 @@ import type { Connector } from './origin-connector.ts'
 import { OriginExchange, type Timeouts } from './origin-exchange.ts'
 
 const closing: OriginFailure = { failure: 'down', what: 'the edge has closed its connections to it' }
+const ignore = (): void => {}
 
 /** Idle connections in all pools of a thread. Above the limit, the largest pool loses its oldest. */
 export const unusedMax = 1024
@@ -32,6 +36,8 @@ export class Http1Origin implements Pool {
   /** Most recently used last. */
   readonly #unused: OriginConnection[] = []
   #unsent: OriginExchange[] = []
+  #isConcurrent: boolean
+  #hasTriedHandshake = false
   /** Set once the pool is closing. */
   #closed: PromiseWithResolvers<void> | undefined
 
@@ -39,6 +45,7 @@ export class Http1Origin implements Pool {
     this.#connector = connector
     this.#host = connector.url.host
     this.#timeouts = timeouts
+    this.#isConcurrent = timeouts.isConcurrent === true
   }
 
   request(request: OriginRequest): Promise<OriginAnswer | OriginFailure> {
@@ -73,6 +80,10 @@ export class Http1Origin implements Pool {
       return
     }
     this.#unused.push(connection)
+    if (!this.#isConcurrent) {
+      if (this.#unused.length > 1) this.#noteConcurrency()
+      else if (!this.#hasTriedHandshake && !connection.hasKeepAlive) this.#tryHandshakeBeside(connection)
+    }
     if (++unusedCount <= unusedMax) return
     let largest = this.#unused
     for (const pool of pools) if (pool.#unused.length > largest.length) largest = pool.#unused
@@ -90,8 +101,24 @@ export class Http1Origin implements Pool {
   }
 
   idleLimitMs(keepAliveS: number | undefined, now: number): number {
-    const isBrief = this.#timeouts.keepsConnections && keepAliveS === undefined
+    const isBrief = keepAliveS === undefined && (this.#timeouts.keepsConnections || !this.#isConcurrent)
     return isBrief ? briefIdleMs : this.idleTimeout.limitMs(keepAliveS, now)
+  }
+
+  #noteConcurrency(): void {
+    this.#isConcurrent = true
+    const limitMs = this.idleLimitMs(undefined, performance.now())
+    for (const connection of this.#unused) if (!connection.hasKeepAlive) connection.expectWithin(limitMs)
+  }
+
+  /** The kernel completes a TCP handshake by itself, but a TLS handshake needs the server. */
+  #tryHandshakeBeside(first: OriginConnection): void {
+    this.#hasTriedHandshake = true
+    if (this.#connector.url.protocol !== 'https:') return
+    this.#connector.open('http/1.1', first.serverName).then(({ socket }) => {
+      socket.on('error', ignore).end(() => socket.destroy())
+      if (this.#all.has(first)) this.#noteConcurrency()
+    }, ignore)
   }
 
   #reportClosed(): void {
@@ -123,7 +150,7 @@ export class Http1Origin implements Pool {
     if (found?.isCurrent?.()) {
       if (this.#canCarry(found, exchange)) return this.#takeAt(at)
       // The oldest connection stays, and shows how long the origin keeps it.
-      if (at === 0) return undefined
+      if (at === 0 && this.#isConcurrent) return undefined
     }
     // The new connection replaces another, also because visitors may choose the name.
     const replaced = found ?? unused[0]

@@ -16,9 +16,14 @@ interface Behaviour {
   readonly closesAfterMs?: number
   /** Pause after which a NAT drops everything, although it answers keep-alive probes. */
   readonly forgetsAfterMs?: number
+  /** Whether the edge knows from the start that the origin serves several connections at once. */
+  readonly isConcurrent?: boolean
 }
 
-function simulate(t: TestContext, { closesAfterMs = 1e9, forgetsAfterMs = 1e9 }: Behaviour) {
+function simulate(
+  t: TestContext,
+  { closesAfterMs = 1e9, forgetsAfterMs = 1e9, isConcurrent = true }: Behaviour,
+) {
   t.mock.timers.enable({ apis: ['setTimeout', 'Date'] })
   t.mock.method(performance, 'now', () => Date.now())
   const streams: Duplex[] = []
@@ -43,7 +48,14 @@ function simulate(t: TestContext, { closesAfterMs = 1e9, forgetsAfterMs = 1e9 }:
     streams.push(near)
     return Object.assign(near, { setKeepAlive: (_: boolean, afterMs: number) => probes.push(afterMs) })
   }
-  const origin = createOrigin({ url: 'http://origin', connectMs: 5000, headMs, idleMs: headMs, connect })
+  const origin = createOrigin({
+    url: 'http://origin',
+    connectMs: 5000,
+    headMs,
+    idleMs: headMs,
+    isConcurrent,
+    connect,
+  })
   t.after(() => origin.close())
   const pause = async (ms: number): Promise<void> => {
     for (let leftMs = ms; leftMs > 0; leftMs -= 100) {
@@ -135,4 +147,14 @@ test('a health check neither takes nor leaves a connection', async t => {
   await after(0, 'GET')
   for (const method of ['HEAD', 'GET']) assert.equal(await after(100, method, { isProbe: true }), 'new')
   assert.deepEqual([openCount(), await after(100, 'GET')], [1, 'kept'])
+})
+
+test('until an origin has served two connections at once, it gets only one, which ends after 4 s', async t => {
+  const { after, pause, openCount } = simulate(t, { isConcurrent: false })
+  await after(0, 'GET')
+  assert.deepEqual([await after(2000, 'POST'), openCount()], ['new', 1])
+  await pause(4100)
+  assert.equal(openCount(), 0)
+  await Promise.all([after(0, 'GET'), after(0, 'GET')])
+  assert.deepEqual([await after(20_100, 'GET'), openCount()], ['kept', 2])
 })

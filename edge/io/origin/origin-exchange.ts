@@ -29,6 +29,8 @@ export interface Timeouts {
   readonly idleMs: number
   /** Whether the server is known to keep an unused connection open for five seconds or more. */
   readonly keepsConnections?: boolean
+  /** Whether the server is known to serve several connections at once. */
+  readonly isConcurrent?: boolean
 }
 
 /** What an exchange needs from its connection. */

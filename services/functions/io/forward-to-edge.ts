@@ -49,7 +49,8 @@ export function createOtherEdges({ edgesOf, now, ...client }: OtherEdgesOptions)
   const requestAt = async (edge: OtherEdge, request: OriginRequest): Promise<OriginAnswer | undefined> => {
     const { connect } = edge
     const origin =
-      origins.get(poolOf(edge)) ?? createOrigin({ ...client, url: urlOf(edge), ...(connect && { connect }) })
+      origins.get(poolOf(edge)) ??
+      createOrigin({ ...client, url: urlOf(edge), isConcurrent: true, ...(connect && { connect }) })
     origins.set(poolOf(edge), origin)
     const fields: Field[] = [...request.fields, [passedField, 'passed']]
     // The other edge applies the access rules again.

@@ -87,7 +87,8 @@ export class ShieldClients {
   #open({ peer, address }: ChosenShield): Shield {
     const { settings, connect } = this.#options
     const url = `http://${address}`
-    const open = () => createOrigin({ url, ...originTimeouts(settings), connect: () => connect(peer) })
+    const open = () =>
+      createOrigin({ url, ...originTimeouts(settings), isConcurrent: true, connect: () => connect(peer) })
     const shield = { client: open(), onceClient: open(), relayedCount: 0, skippedUntil: 0 }
     this.#shields.set(peer, shield)
     return shield
