@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
+import { setImmediate as turn } from 'node:timers/promises'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
+import { openSqliteLogs } from './io/sqlite-logs.ts'
 import { openTestStores } from './io/testing-stores.ts'
+import type { Entry } from './leader/store-log.ts'
 import { neverExpires } from './leader/store-messages.ts'
+import { bytesOf } from './redis-protocol.ts'
 import { createSiteKeys, type KeyValues } from './site-keys.ts'
 
 const cacheMs = 300_000
@@ -14,37 +18,111 @@ async function textAt(keys: KeyValues, key: string): Promise<string | undefined>
   return found && fromUtf8(found.value)
 }
 
-test('a copy lasts until a write, its expiry or the end of cacheTtl, and otherwise a second', async () => {
-  const initial = {
+const change = (...args: string[]): Entry => ({ epoch: 1, kind: 'change', bytes: bytesOf(args) })
+
+/** A follower with a real log. Its leader answers with `state.value`, once `state.reply` has resolved. */
+async function openFollower() {
+  const logs = await openSqliteLogs({ path: ':memory:', bytesMax: 2 ** 30, onBroken: () => assert.fail() })
+  const log = logs.of('site')
+  const setGeneration = (generation: number): void =>
+    log.setState({ id: { generation, foundedAt: 1, nonce: 1 }, vote: { epoch: 1 }, isVoter: true })
+  setGeneration(1)
+  log.write(1, [change('SET', 'key', 'on')])
+  const state = {
     now: 0,
-    position: 'first' as string | undefined,
+    reads: 0,
+    value: 'on',
+    isMember: true,
     expiresAt: neverExpires as number | undefined,
+    reply: Promise.resolve(),
   }
-  const rows: [string, Partial<typeof initial>, Partial<typeof initial>, number][] = [
-    ['no change', {}, { now: cacheMs - 1 }, 1],
-    ['the end of cacheTtl', {}, { now: cacheMs }, 2],
-    ['a write', {}, { now: 1000, position: 'second' }, 2],
-    ['no longer a member', {}, { now: 1000, position: undefined }, 2],
-    ['no member, within a second', { position: undefined }, { now: 999 }, 1],
-    ['no member', { position: undefined }, { now: 1000 }, 2],
-    ['before the expiry', { expiresAt: 5000 }, { now: 4999 }, 1],
-    ['the expiry', { expiresAt: 5000 }, { now: 5000 }, 2],
-    ['a leader of release 0.8.0', { expiresAt: undefined }, { now: 1000 }, 2],
+  const run: Parameters<typeof createSiteKeys>[0] = async (_space, request) => {
+    if (request.kind === 'put') state.value = fromUtf8(request.value)!
+    if (request.kind !== 'get') return {}
+    state.reads++
+    const found = { value: utf8(state.value), expiresAt: state.expiresAt }
+    return state.reply.then(() => ({ found }))
+  }
+  const now = (): number => state.now
+  const keysOf = createSiteKeys(run, now, { logOf: () => (state.isMember ? log : undefined), date: now })
+  const append = (...entries: Entry[]): void => log.write(log.last.index + 1, entries)
+  const receive = (...entries: Entry[]): void => {
+    append(...entries)
+    keysOf.onEntries('site')
+  }
+  return { state, log, setGeneration, append, receive, keys: keysOf('site') }
+}
+
+test('a copy lasts until its key changes or expires, or cacheTtl ends, and otherwise a second', async () => {
+  type Follower = Awaited<ReturnType<typeof openFollower>>
+  type Step = (follower: Follower) => unknown
+  const set =
+    (values: Partial<Follower['state']>): Step =>
+    ({ state }) =>
+      Object.assign(state, values)
+  const nothing = set({})
+  const many = Array.from({ length: 100 }, () => change('SET', 'other', '1'))
+  const piece: Entry = { ...change('SET', 'key', 'off'), kind: 'more' }
+  const rows: [string, Step, Step, number, number][] = [
+    ['no change', nothing, nothing, cacheMs - 1, 1],
+    ['the end of cacheTtl', nothing, nothing, cacheMs, 2],
+    ['another key', nothing, ({ receive }) => receive(change('SET', 'other', '1')), 1000, 1],
+    ['a write at the leader', nothing, ({ append }) => append(change('key', 'off', '', '')), 1000, 2],
+    ['a Redis client', nothing, ({ append }) => append(change('RENAME', 'other', 'key')), 1000, 2],
+    ['FLUSHALL', nothing, ({ receive }) => receive(change('flushall')), 1000, 2],
+    ['a change in pieces', nothing, ({ receive }) => receive(piece, change('PING')), 1000, 2],
+    ['too many changes to search', nothing, ({ receive }) => receive(...many), 1000, 2],
+    ['a replaced entry', nothing, ({ log }) => log.write(1, [{ ...change('PING'), epoch: 2 }]), 1000, 2],
+    ['a recovered store', nothing, ({ setGeneration }) => setGeneration(2), 1000, 2],
+    ['no longer a member', nothing, set({ isMember: false }), 1000, 2],
+    ['no member, within a second', set({ isMember: false }), nothing, 999, 1],
+    ['no member', set({ isMember: false }), nothing, 1000, 2],
+    ['before the expiry', set({ expiresAt: 5000 }), nothing, 4999, 1],
+    ['the expiry', set({ expiresAt: 5000 }), nothing, 5000, 2],
+    ['a leader of release 0.8.0', set({ expiresAt: undefined }), nothing, 1000, 2],
   ]
-  for (const [name, before, after, wanted] of rows) {
-    const state = { ...initial, ...before, reads: 0 }
-    const run = async () => {
-      state.reads++
-      return { found: { value: utf8('on'), expiresAt: state.expiresAt } }
-    }
-    const now = (): number => state.now
-    const keys = createSiteKeys(run, now, { positionOf: () => state.position, date: now })('site')
+  for (const [name, before, after, now, wanted] of rows) {
+    const follower = await openFollower()
+    const { state, keys } = follower
+    before(follower)
     await textAt(keys, 'key')
-    Object.assign(state, after)
+    after(follower)
+    state.now = now
     assert.deepEqual([await textAt(keys, 'key'), state.reads], ['on', wanted], name)
     await keys.get('key')
     assert.equal(state.reads, wanted + 1, 'a read without cacheTtl uses no copy')
   }
+})
+
+test('a follower reads a changed key again by itself, and uses the former value for at most a second', async () => {
+  const { state, receive, keys } = await openFollower()
+  await textAt(keys, 'key')
+  const reply = Promise.withResolvers<void>()
+  Object.assign(state, { now: 5000, value: 'second', reply: reply.promise })
+  receive(change('SET', 'key', 'second'))
+  state.value = 'third'
+  for (let i = 0; i < 10; i++) receive(change('SET', 'key', 'third'))
+  state.now = 5999
+  assert.deepEqual([await textAt(keys, 'key'), state.reads], ['on', 2])
+  reply.resolve()
+  await turn()
+  state.now = 60_000
+  assert.deepEqual([await textAt(keys, 'key'), state.reads], ['third', 3])
+
+  state.reply = new Promise(() => {})
+  receive(change('DEL', 'key'))
+  state.now += 1000
+  assert.equal(await Promise.race([textAt(keys, 'key'), turn('waits')]), 'waits')
+})
+
+test('an edge reads its own write at once, and stops reading a key that nobody wants', async () => {
+  const { state, receive, keys } = await openFollower()
+  await textAt(keys, 'key')
+  await keys.put('key', utf8('own'), { metadata: undefined, expiresAt: undefined })
+  assert.deepEqual([await textAt(keys, 'key'), state.reads], ['own', 2])
+  state.now = cacheMs
+  receive(change('SET', 'key', 'later'))
+  assert.equal(state.reads, 2)
 })
 
 test('every edge sees a write and an expiry, and a member that is cut off answers from its copy', async () => {

@@ -1,8 +1,7 @@
 // The keys of a site in the form that its functions use.
 
-import { createSieve } from '../../base/sieve-cache.ts'
-import { type KeyRequest, type KeyResult, neverExpires } from './leader/store-messages.ts'
-import { valueId } from './value-store.ts'
+import { KeyCopies, type KeyCopiesOptions } from './key-copies.ts'
+import type { KeyRequest, KeyResult } from './leader/store-messages.ts'
 
 export interface KeyValue {
   readonly value: Uint8Array
@@ -34,57 +33,25 @@ export interface KeyValues {
   }>
 }
 
-interface Copy {
-  readonly askedAt: number
-  readonly found: Promise<KeyValue | undefined>
-  readonly bytes: number
-  /** Set when the read has ended, if the copy can be used for longer than `copyMs`. */
-  readonly lasting?: { readonly position: string; readonly expiresAt: number }
-}
+type Run = (space: string, request: KeyRequest) => Promise<KeyResult>
 
-interface StoreChanges {
-  /** Returns a text that changes with every write to a store; undefined if this edge does not learn of writes. */
-  readonly positionOf: (space: string) => string | undefined
-  readonly date: () => number
-}
-
-const copyMs = 1000
-const copiesBytesMax = 16 * 1024 * 1024
-
-/** `now` is a monotonic clock in ms. */
+/** `now` is a monotonic clock in ms. Call `onEntries` when the log of a store may have grown. */
 export function createSiteKeys(
-  run: (space: string, request: KeyRequest) => Promise<KeyResult>,
+  run: Run,
   now: () => number,
-  changes?: StoreChanges,
-): (space: string) => KeyValues {
-  const copies = createSieve<Copy>({ bytesMax: copiesBytesMax, bytesOf: ({ bytes }) => bytes })
-  return space => {
-    const isUsable = ({ askedAt, lasting }: Copy, cacheMs: number): boolean => {
-      const ageMs = now() - askedAt
-      if (ageMs < copyMs) return true
-      if (lasting === undefined || ageMs >= cacheMs) return false
-      return lasting.position === changes!.positionOf(space) && changes!.date() < lasting.expiresAt
-    }
+  logs: Pick<KeyCopiesOptions, 'logOf' | 'date'> = { logOf: () => undefined, date: now },
+): ((space: string) => KeyValues) & { onEntries(space: string): void } {
+  const read = (space: string, key: string): Promise<KeyResult> => run(space, { kind: 'get', key })
+  const copies = new KeyCopies({ read, now, ...logs })
+  const keysOf = (space: string): KeyValues => {
     const write = async (request: KeyRequest & { readonly key: string }): Promise<void> => {
-      await run(space, request).finally(() => copies.delete(valueId(space, request.key)))
+      await run(space, request).finally(() => copies.replace(space, request.key))
     }
     return {
       async get(key, cacheMs) {
-        if (cacheMs === undefined) return valueIn(await run(space, { kind: 'get', key }))
-        const id = valueId(space, key)
-        const known = copies.get(id)
-        if (known !== undefined && isUsable(known, cacheMs)) return known.found
-        // The position comes first, so that a write during the read ends the copy.
-        const position = changes?.positionOf(space)
-        const reading = run(space, { kind: 'get', key })
-        const copy = { askedAt: now(), found: reading.then(valueIn), bytes: id.length }
-        copies.set(id, copy)
-        const found = await copy.found
-        const expiresAt = expiryIn(await reading)
-        const lasting = position !== undefined && { lasting: { position, expiresAt } }
-        if (copies.get(id) === copy)
-          copies.set(id, { ...copy, ...lasting, bytes: id.length + (found?.value.length ?? 0) })
-        return found
+        const found =
+          cacheMs === undefined ? (await read(space, key)).found : await copies.get(space, key, cacheMs)
+        return found && { value: found.value, metadata: found.metadata }
       },
       put: (key, value, options) => write({ kind: 'put', key, value, ...options }),
       delete: key => write({ kind: 'delete', key }),
@@ -94,12 +61,5 @@ export function createSiteKeys(
       },
     }
   }
-}
-
-const valueIn = ({ found }: KeyResult): KeyValue | undefined =>
-  found && { value: found.value, metadata: found.metadata }
-
-/** An expiry is no write. A leader of release 0.8.0 does not state it, so its values may expire at any time. */
-function expiryIn({ found }: KeyResult): number {
-  return found === undefined || found.expiresAt === neverExpires ? Infinity : (found.expiresAt ?? 0)
+  return Object.assign(keysOf, { onEntries: (space: string) => copies.refresh(space) })
 }

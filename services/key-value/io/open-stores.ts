@@ -21,7 +21,7 @@ import { regainStores } from '../leader/regain-stores.ts'
 import { isWritten } from '../leader/replica.ts'
 import { SiteStores } from '../leader/site-stores.ts'
 import { membersWanted, type StoreContext, witnessesMax } from '../leader/store-context.ts'
-import { embeddedFormat, type StoreLogs } from '../leader/store-log.ts'
+import { embeddedFormat, type StoreLog, type StoreLogs } from '../leader/store-log.ts'
 import type { Reply } from '../redis-protocol.ts'
 import type { ReplicatedValues } from '../replicated-values.ts'
 import { createSiteEdges } from '../site-edges.ts'
@@ -62,8 +62,13 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   accounts.databaseBytesOf = space => databases.bytesOf(space)
   const registered = memoize(peers.registered, edges => new Map(edges.map(edge => [edge.peer, edge])))
   const seen = new Set<string>()
+  let onEntries = (_space: string): void => {}
   const context: StoreContext = {
-    ...openExchange(host, () => stores.local),
+    ...openExchange(
+      host,
+      () => stores.local,
+      space => onEntries(space),
+    ),
     self: peers.self,
     clock,
     date,
@@ -109,13 +114,14 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   const run: SiteStores['run'] = (space, request) =>
     ownServerOf(space)?.run(request) ?? stores.run(space, request)
   /** A member receives every write as an entry of its log, also those of Redis clients. */
-  const positionOf = (space: string): string | undefined => {
+  const logOf = (space: string): StoreLog | undefined => {
     if (ownServerOf(space) !== undefined || logs.isSalvaging()) return undefined
-    const { members, pointer, last, isFull } = logs.of(space)
-    const lists = [members?.list, pointer?.members, context.edgesOf(space).admitted]
-    if (isFull || !lists.every(list => list?.includes(peers.self))) return undefined
-    return JSON.stringify([pointer!.id, last])
+    const log = logs.of(space)
+    const lists = [log.members?.list, log.pointer?.members, context.edgesOf(space).admitted]
+    return !log.isFull && lists.every(list => list?.includes(peers.self)) ? log : undefined
   }
+  const keysOf = createSiteKeys(withLargeValues(run, host), clock.now, { logOf, date })
+  onEntries = keysOf.onEntries
   const checked: CheckedStores = {
     isAdmitted: space => context.edgesOf(space).admitted.includes(peers.self),
     exists: async space => ownServerOf(space) !== undefined || stores.isKnown(space),
@@ -125,7 +131,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   return {
     routes: recoveryRoute(host, stores),
     checked,
-    keysOf: createSiteKeys(withLargeValues(run, host), clock.now, { positionOf, date }),
+    keysOf,
     internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),
     homeOf: label =>
       servers.has(label) || logs.isSalvaging()

@@ -37,7 +37,11 @@ const messageBytesMax = 1024 * 1024
 const queuedBytesMax = 8 * 1024 * 1024
 const reconnectMs = 250
 
-export function openExchange(host: ExchangeHost, local: () => LocalStores): Exchange {
+export function openExchange(
+  host: ExchangeHost,
+  local: () => LocalStores,
+  onEntries?: (space: string) => void,
+): Exchange {
   const { peers, log } = host
   const onBug = (err: unknown): void => log.error({ err }, 'a message about a store failed because of a bug')
   const open = (name: string, timeoutMs: number, bytesMax = requestBytesMax): PeerRequests =>
@@ -65,7 +69,9 @@ export function openExchange(host: ExchangeHost, local: () => LocalStores): Exch
   const send = openMessages(host, (bytes, from) => {
     try {
       const { id, message, ...about } = decode(memberMessage, bytes)
-      local().receive(from, spaceIn(host, about), id, message)
+      const space = spaceIn(host, about)
+      local().receive(from, space, id, message)
+      if (message.kind === 'append') onEntries?.(space)
     } catch (error) {
       if (!isFault(error)) onBug(error)
     }
