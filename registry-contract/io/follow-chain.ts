@@ -43,7 +43,7 @@ export interface FollowOptions {
   readonly quorum?: number
   readonly addresses: Addresses
   readonly checkpointFile?: string
-  /** URLs of edges whose registry may be copied on the first start. */
+  /** URLs of edges whose registry may be copied. With any list, registered edges serve as a last resort. */
   readonly edges?: readonly string[]
   readonly pollMs?: number
   readonly schedule?: PollSchedule | undefined
@@ -174,17 +174,19 @@ export async function followChain(given: FollowOptions): Promise<Follower> {
 type Settled = Required<Pick<FollowOptions, 'clock' | 'onFault'>> & FollowOptions & typeof defaults
 
 /** The contracts of the first deployment have other views, and few names. */
-function snapshotsOf({ rpc, addresses, edges = [], onWarning }: Settled): Snapshots | undefined {
-  if (edges.length === 0 || addresses.format === 1) return undefined
+function snapshotsOf({ rpc, addresses, edges, onWarning }: Settled): Snapshots | undefined {
+  if (edges === undefined || addresses.format === 1) return undefined
+  if (edges.length === 0 && isPrivateNetwork(addresses)) return undefined
   const endpoints = [rpc].flat()
-  // Loaded for a first start only, because it needs the interfaces of the contracts.
+  // Loaded only when it is used, because it needs the interfaces of the contracts.
   let opened: Promise<Snapshots> | undefined
   const open = (): Promise<Snapshots> =>
     (opened ??= import('./registry-from-edge.ts').then(
       ({ EdgeSnapshots }) => new EdgeSnapshots({ endpoints, addresses, edges, onWarning }),
     ))
   return {
-    next: async draft => (await open()).next(draft),
+    next: async (draft, further) =>
+      edges.length + further.length > 0 ? (await open()).next(draft, further) : undefined,
     isTrue: async (draft, latest) => (await open()).isTrue(draft, latest),
   }
 }
@@ -351,6 +353,8 @@ export class Follower {
     const options = this.#options
     const chain = this.#chain
     const { addresses, clock } = options
+    const { address, blockNumber } = addresses.contracts.NameRegistry
+    const isChecked = addresses.format !== 1 && !isPrivateNetwork(addresses)
     return new RegistrySync({
       ...options,
       chain,
@@ -368,6 +372,7 @@ export class Follower {
       now: clock.now,
       confirm: () => checkChain(chain, addresses),
       confirmHistory: () => checkHistory(chain, addresses),
+      hasHistory: async () => !isChecked || (await chain.hasLogs(blockNumber, address)),
       addresses: watched.flatMap(name => addresses.contracts[name]?.address ?? []),
       deployedAtBlock: addresses.deployedAtBlock,
       onGap: options.onFault,

@@ -54,6 +54,8 @@ const together = 4
 const failuresMax = 3
 /** Delay before the next pass over all edges. */
 const passPauseMs = 60_000
+/** Registered edges that are asked after the configured ones. */
+const furtherMax = 16
 
 export class EdgeSnapshots implements Snapshots {
   readonly #options: SnapshotOptions
@@ -68,9 +70,10 @@ export class EdgeSnapshots implements Snapshots {
     this.#options = options
   }
 
-  async next(draft: Draft): Promise<Draft | undefined> {
-    const { edges, onWarning } = this.#options
+  async next(draft: Draft, further: readonly EdgeEntry[]): Promise<Draft | undefined> {
+    const { onWarning } = this.#options
     if (realClock.now() >= this.#nextPassAt) {
+      const edges = [...new Set([...this.#options.edges, ...urlsOf(further)])]
       this.#nextPassAt = Number.POSITIVE_INFINITY
       this.#waiting = [...edges]
       this.#namesMin = median(await Promise.all(edges.map(url => this.#nameCountAt(url).catch(() => 0))))
@@ -149,6 +152,15 @@ export class EdgeSnapshots implements Snapshots {
       throw new Fault('state/broken', `It answered with status ${status}.`)
     draft.restore(new Uint8Array(body.buffer, body.byteOffset, body.length), { isForeign: true })
   }
+}
+
+/** Prefers the edges that have renewed their entries last, because these are probably alive. */
+function urlsOf(edges: readonly EdgeEntry[]): string[] {
+  return edges
+    .filter(({ address }) => address !== '')
+    .sort((a, b) => (b.renewedBlock ?? 0) - (a.renewedBlock ?? 0))
+    .slice(0, furtherMax)
+    .map(({ address, httpPort }) => `http://${address}:${httpPort}`)
 }
 
 function refuse(what: string): never {

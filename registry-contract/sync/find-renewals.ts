@@ -1,7 +1,9 @@
 // Finds the last renewal of entries that lack it: a checkpoint of release 0.7.0 has none, and that of another edge is
 // not believed. The logs are read backwards, and only as far as they can keep an entry from lapsing.
+// If the endpoints lack those logs, an entry lapses when this edge has itself seen no renewal for as long.
 
 import { Fault } from '../../base/fault.ts'
+import type { Addresses } from '../deployment/contract-addresses.ts'
 import { edgeKey } from '../names/apply-event.ts'
 import { decodeEvent, eventName } from '../names/decode-events.ts'
 import { lapseMs, minedAtOf } from '../names/lapse.ts'
@@ -25,28 +27,34 @@ function* renewalsIn(logs: readonly MinedLog[]): Iterable<[key: string, block: n
 
 /** Returns a function that reads one range of blocks, if there is anything to find. Faults of the chain. */
 export function createRenewalSearch(
-  chain: Pick<Chain, 'block' | 'logsBetween'>,
+  chain: Pick<Chain, 'block' | 'logsBetween' | 'hasLogs'>,
   registry: Pick<Registry, 'edges' | 'head' | 'setRenewed'>,
-  contract: { readonly address: string; readonly deployedAtBlock: number },
+  { format, contracts, deployedAtBlock }: Addresses,
 ): (headMinedAt: number) => Promise<void> {
   let wanted = new Set<string>()
+  let began = { block: 0, minedAt: 0 }
   let to = 0
   return async headMinedAt => {
-    if (wanted.size === 0) {
-      const unknown = registry.edges().filter(({ renewedBlock }) => renewedBlock === undefined)
-      if (unknown.length === 0) return
-      wanted = new Set(unknown.map(({ peerKey, owner }) => edgeKey(peerKey, owner)))
+    const unknown = registry.edges().filter(({ renewedBlock }) => renewedBlock === undefined)
+    const keys = new Set(unknown.map(({ peerKey, owner }) => edgeKey(peerKey, owner)))
+    if (!keys.isSubsetOf(wanted)) {
       to = registry.head()!.number
+      began = { block: to, minedAt: headMinedAt }
     }
-    const from = Math.max(contract.deployedAtBlock, to - stepBlocks + 1)
-    const logs = await chain.logsBetween(from, to, [contract.address])
+    wanted = keys
+    if (headMinedAt - began.minedAt >= lapseMs)
+      for (const key of wanted) registry.setRenewed(key, began.block)
+    if (wanted.size === 0 || to < deployedAtBlock) return
+    const from = Math.max(deployedAtBlock, to - stepBlocks + 1)
+    const logs = await chain.logsBetween(from, to, [contracts.EdgeRegistry.address])
     const isOld = (await minedAtOf(chain, from)) <= headMinedAt - lapseMs
     for (const [key, block] of renewalsIn(logs)) if (wanted.delete(key)) registry.setRenewed(key, block)
     to = from - 1
-    if (wanted.size === 0 || (!isOld && from > contract.deployedAtBlock)) return
-    const missing = wanted
-    wanted = new Set()
-    if (!isOld) throw new Fault('chain/unreachable', 'the endpoints omit events of registered edges')
-    for (const key of missing) registry.setRenewed(key, from)
+    if (wanted.size === 0 || (!isOld && from > deployedAtBlock)) return
+    const { blockNumber, address } = contracts.NameRegistry
+    const isComplete = isOld && (format === 1 || (await chain.hasLogs(blockNumber, address)))
+    to = -1
+    if (!isComplete) throw new Fault('chain/unreachable', 'the endpoints omit events of registered edges')
+    for (const key of wanted) registry.setRenewed(key, from)
   }
 }

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
+import { isDeepStrictEqual } from 'node:util'
 import fc from 'fast-check'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { integerBelow, seededRandom } from '../../base/random.ts'
 import type { Log } from '../names/decode-events.ts'
 import { childNode } from '../names/label.ts'
@@ -71,7 +72,7 @@ function createFakeChain(before: () => void = () => {}) {
   }
 }
 
-type More = Partial<Pick<SyncOptions, 'confirm' | 'onGap' | 'onRange' | 'registry' | 'draft' | 'behindMax'>>
+type More = Partial<SyncOptions>
 
 function createSynced(view: Chain, more: More = {}) {
   const { registry = createRegistry(contracts) } = more
@@ -463,5 +464,87 @@ describe('sync', () => {
         await sync.round().catch(error => assert.ok(isFault(error), error))
       }
     }
+  })
+})
+
+describe('an edge that has missed blocks', () => {
+  const owner = `0x${'a1'.repeat(20)}`
+  const refusal = (): never => {
+    throw new Fault('chain/unreachable', 'Ask our sales team.')
+  }
+
+  /** The edge misses a new name, and 200 blocks. `limit` returns what the endpoint does differently from then on. */
+  async function missBlocks(limit: (view: Chain, oldest: number) => Partial<Chain>, isAlone = false) {
+    const chain = createFakeChain()
+    const view = { ...chain.view }
+    const seen = { asked: 0, gaps: [] as string[] }
+    const stale = createRegistry(contracts)
+    let offers: Registry[] = []
+    let now = 0
+    const { registry, sync } = createSynced(
+      { ...view, logsBetween: (...range) => view.logsBetween(...range) },
+      {
+        now: () => now,
+        hasHistory: async () => (await view.logsBetween(1, 1, [])).length > 0,
+        onGap: ({ message }) => seen.gaps.push(message),
+        snapshots: {
+          async next(draft) {
+            seen.asked++
+            const offer = offers.shift()
+            if (offer !== undefined) draft.restore(Buffer.concat([...offer.checkpoint()]))
+            return offer && draft
+          },
+          isTrue: async () => true,
+        },
+      },
+    )
+    chain.mine(registration('early', owner))
+    await sync.round()
+    stale.restore(Buffer.concat([...registry.checkpoint()]))
+    chain.mine(registration('missed', owner))
+    for (let i = 0; i < 200; i++) chain.mine()
+    seen.asked = 0
+    offers = isAlone ? [] : [stale, chain.folded()]
+    Object.assign(view, limit(chain.view, chain.height() - 128))
+    const follow = async (seconds: number): Promise<void> => {
+      for (let i = 0; i < seconds; i++, now += 1000) await sync.round().catch(withoutFault)
+    }
+    const isRight = (): boolean => isDeepStrictEqual(facts(registry), facts(chain.folded()))
+    return { seen, follow, isRight, repair: () => Object.assign(view, chain.view) }
+  }
+
+  const omitting = (view: Chain, oldest: number): Partial<Chain> => ({
+    logsBetween: (from, to) => view.logsBetween(Math.max(from, oldest), to, []),
+  })
+
+  test('takes a newer registry after a lasting refusal in any words', async () => {
+    const edge = await missBlocks((view, oldest) => ({
+      logsBetween: async (from, to) => (from < oldest ? refusal() : view.logsBetween(from, to, [])),
+    }))
+    await edge.follow(10)
+    assert.equal(edge.seen.asked, 0)
+    await edge.follow(10)
+    assert.ok(edge.isRight())
+  })
+
+  test('takes it at once if the endpoint omits old events', async () => {
+    const edge = await missBlocks(omitting)
+    await edge.follow(2)
+    assert.ok(edge.isRight())
+  })
+
+  test('names the events as missing if no edge has them either', async () => {
+    const edge = await missBlocks(omitting, true)
+    await edge.follow(2)
+    assert.match(edge.seen.gaps.join(), /^Events after block 1 may be missing/)
+  })
+
+  test('asks no edge while the endpoint lists no events at all, as at a rate limit', async () => {
+    const edge = await missBlocks(() => ({ logsBetween: async () => refusal() }))
+    await edge.follow(600)
+    edge.repair()
+    await edge.follow(1)
+    assert.ok(edge.isRight())
+    assert.equal(edge.seen.asked, 0)
   })
 })

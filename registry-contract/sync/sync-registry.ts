@@ -10,12 +10,14 @@
 // logs are read again in the same two ways (missing-logs.ts), or into a copy when the caller asks for it.
 
 import { concatBytes } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { Changes, Draft, Registry } from '../names/registry.ts'
+import type { EdgeEntry } from '../names/registry-state.ts'
 import type { Chain, FollowedChain } from './endpoint-quorum.ts'
 import { Repair } from './missing-logs.ts'
 import type { Header } from './parse-answers.ts'
 import { applyRange, holds, RecentBlocks } from './recent-blocks.ts'
+import { RefusedBlocks } from './refused-blocks.ts'
 
 export interface SyncOptions {
   readonly chain: FollowedChain
@@ -27,6 +29,8 @@ export interface SyncOptions {
   readonly confirm: () => Promise<void>
   /** Throws a Fault if the endpoints lack the logs since the deployment. */
   readonly confirmHistory?: () => Promise<void>
+  /** Returns whether the endpoints list the logs of the deployment. Otherwise they may omit later ones too. */
+  readonly hasHistory?: () => Promise<boolean>
   readonly addresses: readonly string[]
   readonly deployedAtBlock: number
   /** Number of blocks in the registry's journal. */
@@ -37,7 +41,7 @@ export interface SyncOptions {
   readonly behindMax?: number
   /** Unfinished registry from an earlier run. */
   readonly draft?: Draft | undefined
-  /** The registry of another edge replaces the history at the first start, and when the endpoints have deleted it. */
+  /** The registry of another edge replaces the history at the first start, and when the endpoints lack it. */
   readonly snapshots?: Snapshots | undefined
   /** Clock for sizing ranges so that each takes a few seconds. */
   readonly now?: () => number
@@ -47,13 +51,13 @@ export interface SyncOptions {
   readonly onChanges?: (changes: Changes) => void
   /** Called for each block, even before readers see it. */
   readonly onBlock?: (changes: Changes) => void
-  /** Called when logs are still missing after a reread. */
+  /** Called when logs are still missing after a reread, or may have been omitted. */
   readonly onGap?: (fault: Fault) => void
 }
 
 export interface Snapshots {
   /** Fills `draft` with the registry of the next edge that offers one; undefined if no edge is left. */
-  next(draft: Draft): Promise<Draft | undefined>
+  next(draft: Draft, further: readonly EdgeEntry[]): Promise<Draft | undefined>
   /**
    * Returns whether `draft` agrees with the block `latest`. After a Fault of an endpoint, the next call continues where
    * this one stopped.
@@ -88,15 +92,11 @@ async function commonAncestor(chain: Chain, registry: Registry, latest: Header):
   return undefined
 }
 
-/** geth and reth refuse with "pruned history unavailable" (EIP-4444). A quorum gives that Fault as its cause. */
-function isPruned(error: unknown): boolean {
-  return isFault(error) && (/\bpruned\b/i.test(error.message) || isPruned(error.cause))
-}
-
 export class RegistrySync {
   readonly #options: SyncOptions & Required<Pick<SyncOptions, keyof typeof defaults>>
   readonly #repair: Repair
   readonly #recent: RecentBlocks
+  readonly #refused: RefusedBlocks
   /** Blocks per range, chosen so that a range takes a few seconds. */
   #rangeWidth: number
   #behindRounds = 0
@@ -111,6 +111,7 @@ export class RegistrySync {
     this.#options = { ...defaults, ...options }
     this.#repair = new Repair(options)
     this.#recent = new RecentBlocks(this.#options)
+    this.#refused = new RefusedBlocks(this.#options.now)
     this.#rangeWidth = Math.min(firstRange, this.#options.rangeMax)
     this.#draft = options.draft
   }
@@ -147,12 +148,11 @@ export class RegistrySync {
     if (!this.#draft && (registry.head()?.hash === latest.hash || this.#isBehind(latest))) return 'level'
     if (latest.number < deployedAtBlock)
       throw new Fault('chain/mismatch', 'The chain is shorter than when the contracts were deployed.')
-    const target = await this.#prepare(latest)
-    const isLevel = await this.#readUpTo(target, latest).catch(async error => {
-      if (isPruned(error) && (await this.#takeOver())) return false
+    const isLevel = await this.#catchUp(latest).catch(async error => {
+      if ((await this.#isRefused(error, latest)) && (await this.#skipAhead())) return false
       throw error
     })
-    if ((await this.#readMissingLogs(target, latest)) || !isLevel) return 'moved'
+    if ((await this.#readMissingLogs(this.#target(), latest)) || !isLevel) return 'moved'
     if (this.#draft && !(await this.#install(this.#draft, latest))) return 'moved'
     this.#repair.level()
     return 'level'
@@ -169,9 +169,40 @@ export class RegistrySync {
     return mayFit && this.#behindRounds <= behindMax
   }
 
+  #target(): Registry {
+    return this.#draft ?? this.#options.registry
+  }
+
+  #height(): number {
+    return this.#target().head()?.number ?? this.#options.deployedAtBlock - 1
+  }
+
+  /** Returns false if the round must be repeated. */
+  async #catchUp(latest: Header): Promise<boolean> {
+    const { depthMax, onGap } = this.#options
+    const target = await this.#prepare(latest)
+    if (latest.number - this.#height() > depthMax && (await this.#mayOmit())) {
+      if (await this.#skipAhead()) return false
+      const what = `Events after block ${this.#height()} may be missing: the endpoints omit old ones, and no edge has them.`
+      onGap?.(new Fault('chain/unreachable', what, { hint: 'Set an endpoint with an archive in chain.rpc.' }))
+    }
+    return this.#readUpTo(target, latest)
+  }
+
+  /** An endpoint that refuses the question does not omit silently. */
+  async #mayOmit(): Promise<boolean> {
+    return (await this.#options.hasHistory?.().catch(withoutFault)) === false
+  }
+
+  async #isRefused(error: unknown, { number }: Header): Promise<boolean> {
+    const { chain, addresses, snapshots } = this.#options
+    if (snapshots === undefined || !isFault(error) || error.code === 'chain/mismatch') return false
+    return this.#refused.isLasting(this.#height(), () => chain.logsBetween(number, number, addresses))
+  }
+
   /** Returns the registry to fill, rewound to the common ancestor. */
   async #prepare(latest: Header): Promise<Registry> {
-    const target = this.#draft ?? this.#options.registry
+    const target = this.#target()
     const ancestor = await commonAncestor(this.#options.chain, target, latest)
     if (ancestor !== undefined && this.#rewind(target, ancestor)) return target
     const begun = await this.#beginDraft()
@@ -236,7 +267,10 @@ export class RegistrySync {
   async #beginReread(depth: RereadDepth): Promise<void> {
     const { registry } = this.#options
     if (this.#draft !== undefined || registry.head() === undefined) return
-    if (depth === 'history') return void ((await this.#takeOver()) ?? (await this.#beginDraft()))
+    if (depth === 'history') {
+      const hasHistory = (await this.#options.hasHistory?.().catch(() => false)) ?? true
+      return void ((await this.#takeOver(hasHistory ? [] : registry.edges())) ?? (await this.#beginDraft()))
+    }
     const draft = registry.draft()
     draft.restore((this.#rereadFrom ??= concatBytes([...registry.checkpoint()])))
     draft.rewindTo(draft.known().at(-1)!.number)
@@ -252,9 +286,16 @@ export class RegistrySync {
     return (this.#draft = registry.draft())
   }
 
-  /** Returns undefined if no edge offers a registry. */
-  async #takeOver(): Promise<Draft | undefined> {
-    const offered = await this.#options.snapshots?.next(this.#options.registry.draft())
+  /** The configured edges may be long gone, so the registered ones are asked too. */
+  #skipAhead(): Promise<Draft | undefined> {
+    return this.#takeOver(this.#options.registry.edges(), this.#height())
+  }
+
+  /** Returns undefined if no edge offers a registry that is beyond the block `after`. */
+  async #takeOver(further: readonly EdgeEntry[] = [], after = -1): Promise<Draft | undefined> {
+    const offered = await this.#options.snapshots?.next(this.#options.registry.draft(), further)
+    if (offered !== undefined && (offered.head()?.number ?? -1) <= after)
+      return this.#takeOver(further, after)
     if (offered !== undefined) this.#draft = this.#unchecked = offered
     return offered
   }

@@ -32,7 +32,7 @@ const askMs = { usual: 86_400_000, returned: 600_000 }
 const askedMax = 32
 
 export interface RenewalSources {
-  readonly chain: Pick<Chain, 'block' | 'logsBetween'>
+  readonly chain: Pick<Chain, 'block' | 'logsBetween' | 'hasLogs'>
   readonly follower: Pick<Follower, 'registry' | 'status'>
   readonly addresses: Addresses
 }
@@ -62,10 +62,8 @@ export class Renewals {
   #file!: StateFile<Infer<typeof content>>
 
   private constructor(sources: RenewalSources) {
-    const { contracts, deployedAtBlock } = sources.addresses
-    const contract = { address: contracts.EdgeRegistry.address, deployedAtBlock }
     this.#sources = sources
-    this.#search = createRenewalSearch(sources.chain, sources.follower.registry, contract)
+    this.#search = createRenewalSearch(sources.chain, sources.follower.registry, sources.addresses)
   }
 
   static async open(
@@ -117,8 +115,11 @@ export class Renewals {
     const { follower } = this.#sources
     const now = follower.status().minedAt
     if (now === undefined) return false
-    const overdue = await notRenewedSince(follower.registry.edges(), now - overdueMs, this.#minedAt)
-    const lapsed = await notRenewedSince(overdue, now - lapseMs, this.#minedAt)
+    const edges = follower.registry.edges()
+    // The registry of another edge has no renewals, and must not bring abandoned entries back.
+    const unproven = edges.filter(edge => edge.renewedBlock === undefined && this.isAbandoned(edge))
+    const overdue = [...unproven, ...(await notRenewedSince(edges, now - overdueMs, this.#minedAt))]
+    const lapsed = [...unproven, ...(await notRenewedSince(overdue, now - lapseMs, this.#minedAt))]
     await this.#ask(overdue, now, liveness)
     const isSilent = ({ peerKey }: Keyed): boolean =>
       (this.#abandoned.has(peerKey) || this.#askedAt.has(peerKey)) &&
