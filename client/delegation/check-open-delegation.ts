@@ -12,6 +12,7 @@ import {
 import type { Candidate } from './choose-name-servers.ts'
 import {
   canServe,
+  confirmedPlan,
   countWorking,
   delegationOf,
   findWorking,
@@ -49,7 +50,7 @@ export async function checkOpenDelegation(
     const aged = await readCandidates(chain, present.servers).catch(withoutFault)
     if (aged !== undefined) working = await workingOf(aged)
   }
-  const { add, remove } = planDelegation(present, working)
+  const { add, remove } = await confirmedPlan(present, working)
   const changes = { missing: add.map(recordLine), outdated: remove.map(recordLine) }
   if (parent.kind === 'unclear') return { ...changes, unclear: parent.why }
   const workingCount = countWorking(

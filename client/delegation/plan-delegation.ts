@@ -6,7 +6,7 @@ import type { LookupResult } from '../../resolver/delegation/iterative-lookup.ts
 import { nameText } from '../../resolver/wire/name.ts'
 import { type DelegationRecord, hostOf, recordsOf } from '../checks/delegation.ts'
 import { type Candidate, chooseNameServers } from './choose-name-servers.ts'
-import { probesOf, workingEdges } from './probe-name-servers.ts'
+import { filter, isVouchedFor, probesOf, workingEdges } from './probe-name-servers.ts'
 
 /** What the parent zone has for the suffix. */
 export interface Delegation {
@@ -77,6 +77,18 @@ export function planDelegation(present: Delegation, working: readonly Candidate[
     addresses: edge.addresses,
   }))
   return changesTo(servers, present)
+}
+
+/** Keeps the name servers that the chosen ones still list: this machine may have a bad route, or a lagging endpoint. */
+export async function confirmedPlan(
+  present: Delegation,
+  working: readonly Candidate[],
+): Promise<DelegationPlan> {
+  const { servers } = planDelegation(present, working)
+  const hosts = working.map(edge => hostOf(present.suffix, edge))
+  const doubted = present.servers.filter(({ host }) => !hosts.includes(host))
+  const kept = await filter(doubted, server => isVouchedFor(present, server, servers))
+  return changesTo([...servers, ...kept], present)
 }
 
 /** Removes no other name server while fewer than two are wanted, because the fault may be at this machine. */

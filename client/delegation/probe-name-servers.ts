@@ -4,6 +4,7 @@ import { edgeApi } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { addressText } from '../../base/ip-address.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { oldestDistinct } from '../../registry-contract/payments/choose-edges.ts'
 import { queryDns } from '../../resolver/io/dns-client.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
@@ -43,9 +44,36 @@ export async function answersFor({ suffix, ds }: ProbedZone, address: string): P
     isSigned ? ask(address, suffix, types.DNSKEY, true) : undefined,
   ])
   if (apex === undefined || rcodeOf(apex) !== rcodes.NOERROR || missing?.answers.length !== 0) return false
-  if (!isSigned) return true
+  return !isSigned || (keys !== undefined && (await validates({ suffix, ds }, keys, apex)))
+}
+
+async function validates({ suffix, ds }: ProbedZone, keys: Message, apex: Message): Promise<boolean> {
   const { checkSignatures } = await import('../checks/dnssec.ts')
-  return keys !== undefined && checkSignatures(suffix, ds, [keys, apex], Date.now() / 1000).state !== 'failed'
+  return checkSignatures(suffix, ds, [keys, apex], Date.now() / 1000).state !== 'failed'
+}
+
+/** No route or endpoint causes this fault, and other edges do not notice it. */
+async function signsWrongly(zone: ProbedZone, address: string): Promise<boolean> {
+  if (zone.ds.length === 0) return false
+  const [keys, apex] = await Promise.all(
+    [types.DNSKEY, types.A].map(type => ask(address, zone.suffix, type, true)),
+  )
+  return keys !== undefined && apex !== undefined && !(await validates(zone, keys, apex))
+}
+
+async function listsHost(server: string, host: string, address: string | undefined): Promise<boolean> {
+  const { answers = [] } = (await ask(server, host, types.A)) ?? {}
+  return answers.some(({ data }) => data.kind === 'address' && addressText(data.bytes) === address)
+}
+
+/** Whether at least half of `judges` have `server` among their live name servers. */
+export async function isVouchedFor(
+  zone: ProbedZone,
+  { host, addresses: [address] }: NameServer,
+  judges: readonly NameServer[],
+): Promise<boolean> {
+  const vouching = await filter(judges, judge => listsHost(judge.addresses[0]!, host, address))
+  return vouching.length >= Math.max(1, judges.length / 2) && !(await signsWrongly(zone, address!))
 }
 
 export interface Probes {
@@ -59,10 +87,7 @@ export function probesOf(zone: ProbedZone): Probes {
   return {
     answers: edge => answersFor(zone, edge.address),
     provesKey: async edge => !!(await callEdge(edge, edgeApi.status, { timeoutMs }).catch(withoutFault)),
-    async lists(server, edge) {
-      const { answers = [] } = (await ask(server, hostOf(zone.suffix, edge), types.A)) ?? {}
-      return answers.some(({ data }) => data.kind === 'address' && addressText(data.bytes) === edge.address)
-    },
+    lists: (server, edge) => listsHost(server, hostOf(zone.suffix, edge), edge.address),
   }
 }
 

@@ -10,6 +10,7 @@ import type { Candidate } from '../../../client/delegation/choose-name-servers.t
 import { ParentPrimary } from '../../../client/delegation/parent-primary.ts'
 import {
   canServe,
+  confirmedPlan,
   type Delegation,
   type DelegationPlan,
   delegationOf,
@@ -61,7 +62,7 @@ export async function checkParent(chain: OpenChain, options: DelegationOptions):
       hint: 'Check that this machine can reach other name servers at port 53.',
     })
   const present = delegationOf(suffix, parent)
-  const plan = planDelegation(present, await requireWorking(chain, present))
+  const plan = await confirmedPlan(present, await requireWorking(chain, present))
   printPlan(suffix, plan, options, ['add', 'remove'])
   if (plan.add.length + plan.remove.length > 0) process.exitCode = differsExitCode
 }
@@ -71,7 +72,7 @@ export async function updateParent(chain: OpenChain, options: DelegationOptions)
   const server = parseListenAddress('--update', options.update!, 53)
   const primary = new ParentPrimary(server, await readTsigFile(options.tsigFile!), suffix)
   const present = await primary.read()
-  const { servers } = planDelegation(present, await requireWorking(chain, present))
+  const { servers } = await confirmedPlan(present, await requireWorking(chain, present))
   printPlan(suffix, await primary.write(servers, present), options, ['added', 'removed'])
 }
 
