@@ -1,4 +1,5 @@
-// A wallet extension for the browser of a test (EIP-6963): it has a real key, and confirms everything at once.
+// A wallet extension for the browser of a test (EIP-6963): it has a real key, and confirms everything at once. It
+// begins on another chain, and like MetaMask neither sends nor signs typed data until the right one is selected.
 
 import type { BrowserContext } from 'playwright-core'
 import type { TypedText, Wallet } from '../../registry-contract/io/wallet/wallet.ts'
@@ -9,9 +10,17 @@ interface Payload extends TypedText {
 
 type Method = (wallet: Wallet, params: readonly unknown[]) => unknown
 
+const otherChainId = 1
+const switched = new WeakSet<Wallet>()
+const needingChain = ['eth_signTypedData_v4', 'eth_sendTransaction']
+
 const methods: Readonly<Record<string, Method>> = {
   eth_requestAccounts: ({ address }) => [address],
-  eth_chainId: ({ chainId }) => `0x${chainId.toString(16)}`,
+  eth_chainId: wallet => `0x${(switched.has(wallet) ? wallet.chainId : otherChainId).toString(16)}`,
+  wallet_switchEthereumChain: (wallet, [wanted]) => {
+    if (Number((wanted as { chainId: string }).chainId) === wallet.chainId) switched.add(wallet)
+    return null
+  },
   personal_sign: (wallet, [text]) => wallet.sign(Buffer.from(`${text}`.slice(2), 'hex').toString()),
   eth_signTypedData_v4: (wallet, [, payload]) => {
     const { domain, types, message } = JSON.parse(`${payload}`) as Payload
@@ -31,6 +40,8 @@ export async function answerAsWallet(
 ): Promise<object> {
   const answer = methods[method]
   if (answer === undefined) return { error: { code: 4200, message: `no method ${method}` } }
+  if (needingChain.includes(method) && !switched.has(wallet))
+    return { error: { code: -32603, message: `the active chain is ${otherChainId}` } }
   return { result: await answer(wallet, params) }
 }
 

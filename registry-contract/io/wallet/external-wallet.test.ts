@@ -68,3 +68,15 @@ test('the chain is offered for adding after every error but a rejection by the o
     assert.equal(asked.includes('wallet_addEthereumChain'), code !== 4001, `${code}`)
   }
 })
+
+test('a wallet on another network changes it before it signs typed data', async () => {
+  const text = { domain: { chainId: 5 }, types: { Note: [{ name: 'a', type: 'uint8' }] }, message: { a: 1 } }
+  const signature = await key.signTypedData(text.domain, text.types, text.message)
+  let selected = '0x1'
+  const wallet = walletWith({
+    eth_chainId: () => selected,
+    wallet_switchEthereumChain: () => (selected = '0x5'),
+    eth_signTypedData_v4: () => (selected === '0x5' ? signature : refuse(-32603)()),
+  })
+  assert.equal(await wallet.signTyped(text), signature)
+})

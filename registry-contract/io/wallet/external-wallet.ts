@@ -57,7 +57,7 @@ export function createExternalWallet(options: ExternalWalletOptions): Wallet {
     }
   }
 
-  /** A wallet sends to the network that is selected in it. */
+  /** A wallet sends to the network that is selected in it, and signs typed data only for that one (EIP-712). */
   const selectChain = async (): Promise<void> => {
     const wanted = { chainId: quantity(chainId) }
     const isSelected = async (): Promise<boolean> =>
@@ -122,6 +122,7 @@ export function createExternalWallet(options: ExternalWalletOptions): Wallet {
       return requireOwn(signature, verifyMessage(text, signature))
     },
     async signTyped({ domain, types, message }: TypedText) {
+      await selectChain()
       const payload = JSON.stringify(TypedDataEncoder.getPayload(domain, { ...types }, { ...message }))
       const answer = await request('eth_signTypedData_v4', [address, payload])
       const signature = parseData(answer, 'signature', { bytes: 65 })
