@@ -28,7 +28,7 @@ export async function doctor(site: string | undefined, options: DoctorOptions): 
     return (await import('./resolver/control.ts')).resolverDoctor(options.resolver, options.json)
   }
   const { verdict, checks } = await diagnosisFor(site, options)
-  const runsOut = checks.some(({ name, state }) => name === 'deposit' && state === 'failed')
+  const runsOut = checks.some(({ name, state }) => ['deposit', 'funds'].includes(name) && state === 'failed')
   if (hasFailed(verdict) || runsOut) markFailed()
   if (options.json) return printJson({ verdict, checks })
   const terminal = createTerminal()

@@ -101,6 +101,7 @@ function startRenewing(
       chain.follower.wake()
     },
     endpoint: () => healthyEndpoint(chain),
+    chainId: chain.addresses.chainId,
     problems,
     now: realClock.now,
   })

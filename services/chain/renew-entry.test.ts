@@ -1,14 +1,16 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
 import { Fault } from '../../base/fault.ts'
+import { quantity } from '../../registry-contract/io/log-reader.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
 import { EntryRenewal } from './renew-entry.ts'
 
 const dayMs = 86_400_000
+const layer1Fee = 1_000_000
 
 /** An edge whose entry was renewed at time 0. Gas costs 1 wei. */
-function edgeWith(balance: number) {
-  const edge = { balance, sent: 0, problem: '', hint: '' }
+function edgeWith(balance: number, chainId = 1) {
+  const edge = { balance, baseFee: 1, sent: 0, problem: '', hint: '' }
   let now = 0
   const renewal = new EntryRenewal({
     entry: () => ({ renewedBlock: 1, operatorKey: '0xabc' }) as EdgeEntry,
@@ -19,8 +21,14 @@ function edgeWith(balance: number) {
       edge.sent++
     },
     endpoint: () => ({
-      call: async method => (method === 'eth_gasPrice' ? '0x1' : `0x${edge.balance.toString(16)}`),
+      async call(method, [block]) {
+        const baseFeePerGas = quantity(block === 'latest' ? edge.baseFee : 1)
+        if (method === 'eth_getBlockByNumber') return { baseFeePerGas }
+        if (method === 'eth_call') return `0x${layer1Fee.toString(16).padStart(64, '0')}`
+        return quantity({ eth_getBalance: edge.balance, eth_gasPrice: edge.baseFee }[method] ?? 0)
+      },
     }),
+    chainId,
     problems: { set: (_, problem = '', hint = '') => void Object.assign(edge, { problem, hint }) },
     now: () => now,
   })
@@ -55,4 +63,23 @@ test('an edge warns while it can still renew, names the day of the lapse, and re
   edge.balance = 1e9
   await edge.checkAt(7.1)
   assert.deepEqual([edge.sent, edge.problem], [1, ''])
+})
+
+test('a spike of the gas price is waited out, but only until a week before the lapse', async () => {
+  const [passing, lasting] = [edgeWith(1e9), edgeWith(1e9)]
+  passing.baseFee = lasting.baseFee = 4
+  await passing.checkAt(7)
+  await lasting.checkAt(20.9)
+  assert.deepEqual([passing.sent, lasting.sent, lasting.problem], [0, 0, ''])
+  passing.baseFee = 3
+  await passing.checkAt(7.001)
+  await lasting.checkAt(21)
+  assert.deepEqual([passing.sent, lasting.sent], [1, 1])
+})
+
+test('the warning counts the fee for layer 1 of a rollup', async () => {
+  const [onEthereum, onBase] = [edgeWith(8 * layer1Fee), edgeWith(8 * layer1Fee, 8453)]
+  await Promise.all([onEthereum.checkAt(1), onBase.checkAt(1)])
+  assert.equal(onEthereum.problem, '')
+  assert.match(onBase.problem, /fewer than 8 weekly renewals/)
 })

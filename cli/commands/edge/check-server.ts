@@ -25,7 +25,7 @@ import { checkUnit } from './check-unit.ts'
 
 type ServerOptions = EdgeOptions & { readonly roots?: string | undefined }
 
-/** Faults in these checks stop changes, and all others stop visitors. */
+/** Faults in these checks stop changes. Those of the funds stop neither, and all others stop visitors. */
 const checksOfChanges = ['endpoint', 'changes', 'split', 'disk']
 
 const notStarted = unknown(
@@ -75,7 +75,9 @@ export async function checkServer(options: ServerOptions): Promise<CheckResult[]
     one => one.name !== 'delegation' || !isAmong(network ?? [], one, settings['edge.address']),
   )
   return [
-    ...kept.map(one => affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one)),
+    ...kept.map(one =>
+      one.name === 'funds' ? one : affecting(checksOfChanges.includes(one.name) ? 'changes' : 'readers', one),
+    ),
     ...(network ?? []).filter(({ what }) => !kept.some(one => one.what === what)),
   ]
 }

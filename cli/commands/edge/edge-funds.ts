@@ -8,7 +8,12 @@ import {
   createEdgeTransactions,
   type EdgeState,
 } from '../../../registry-contract/io/wallet/edge-transactions.ts'
-import { estimateCommit, estimateGas, guessGas } from '../../../registry-contract/io/wallet/fees.ts'
+import {
+  estimateCommit,
+  estimateGas,
+  guessGas,
+  readLayer1Fee,
+} from '../../../registry-contract/io/wallet/fees.ts'
 import { renewalGas } from '../../../registry-contract/names/lapse.ts'
 import { registerGas } from './register.ts'
 
@@ -22,7 +27,7 @@ export interface EdgeFunds {
   readonly stake: bigint
   /** ETH that the registration may cost. */
   readonly fee: bigint
-  /** Returns the present cost of an amount of gas. */
+  /** Returns the present cost of one transaction. */
   feeFor(gas: number): bigint
 }
 
@@ -38,14 +43,15 @@ export async function readEdgeFunds(
   const owner = settings['chain.owner'].toLowerCase() || operator
   // Only view functions are called, so no wallet is needed.
   const registry = createEdgeTransactions({ wallet: reader as never, addresses, owner })
-  const [balances, price, commitGas, stakeMin, state] = await Promise.all([
+  const [balances, price, layer1Fee, commitGas, stakeMin, state] = await Promise.all([
     chain.balancesOf(operator),
     rpc.call('eth_gasPrice', []),
+    readLayer1Fee(rpc, addresses.chainId),
     estimateCommit(call => estimateGas(rpc, chain.reader.address, call), addresses),
     registry.stakeMin(),
     peerKey === undefined ? undefined : registry.edgeState(peerKey),
   ])
-  const feeFor = (gas: number): bigint => BigInt(String(price)) * BigInt(guessGas(gas, commitGas))
+  const feeFor = (gas: number): bigint => BigInt(String(price)) * BigInt(guessGas(gas, commitGas)) + layer1Fee
   const wanted = BigInt(settings['chain.stakeInxt']) * 10n ** 18n
   const stake = wanted > stakeMin ? wanted : stakeMin
   return {
@@ -60,7 +66,7 @@ export async function readEdgeFunds(
 
 /** Returns the ETH that an operator should send: for the registration, a year of renewals, and leaving. */
 export function advisedEth({ fee, feeFor }: EdgeFunds): bigint {
-  return fee + feeFor(52 * renewalGas)
+  return fee + 52n * feeFor(renewalGas)
 }
 
 /** Returns '' if the wallet can pay for the registration. */

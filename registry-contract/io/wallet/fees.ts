@@ -57,12 +57,17 @@ export async function readFees(rpc: Rpc): Promise<Fees> {
 const gasPriceOracle = '0x420000000000000000000000000000000000000f'
 const sampleBytes = 1000n
 
-async function readLayer1PerByte(rpc: Rpc): Promise<bigint | undefined> {
+async function readLayer1PerByte(rpc: Pick<Rpc, 'call'>): Promise<bigint | undefined> {
   const data = selector('getL1FeeUpperBound(uint256)') + sampleBytes.toString(16).padStart(64, '0')
   const answer = await rpc.call('eth_call', [{ to: gasPriceOracle, data }, 'latest'])
   const fee = parseData(answer, 'fee for layer 1', { bytesMax: 32 })
   // A development node can have the id of an OP chain without its contracts.
   return fee === '0x' ? undefined : (BigInt(fee) + sampleBytes - 1n) / sampleBytes
+}
+
+/** Returns the most that an OP chain charges for a usual transaction, beside its gas. Throws `chain/unreachable`. */
+export async function readLayer1Fee(rpc: Pick<Rpc, 'call'>, chainId: number): Promise<bigint> {
+  return knownChain(chainId).hasLayer1Fee ? ((await readLayer1PerByte(rpc)) ?? 0n) * sampleBytes : 0n
 }
 
 /** Throws `chain/unreachable`. */
