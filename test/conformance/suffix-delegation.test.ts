@@ -196,6 +196,14 @@ zone "example.org" { type primary; file "bind.zone"; ${policy} };\n`,
     }
   })
 
+  test('a name server that only this machine cannot reach stays, because the others list it', async () => {
+    await running.get(2)!.stop()
+    const result = await update(knot)
+    await start(2)
+    assert.equal(outputOf(result), '')
+    await assertDelegated(knot, 1, 2, 3)
+  })
+
   test('new entries get only the place of a name server that fails', async () => {
     await passDays(15)
     for (const n of [4, 5, 6, 7, 8]) await Promise.all([register(n, n), start(n)])
