@@ -63,6 +63,10 @@ export async function proxy(typed: string, origin: string, options: ProxyOptions
   if (options.json) return printJson({ ...published, origin, health })
   terminal.line(`\n  ${name} comes from ${origin}, live on ${counted(servingCount(published), 'edge')}`)
   printAddresses(terminal, published.urls, network)
+  if (settings.shield === true && shield === undefined)
+    terminal.line(
+      '  The edge nearest to the origin is its shield, and relays for the others. --no-shield turns that off.',
+    )
   printHealth(terminal, health)
   terminal.line(
     options.folder === undefined
