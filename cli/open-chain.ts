@@ -7,7 +7,7 @@ import { openChainAt } from '../client/wallet/network-chain.ts'
 import type { SentTransaction } from '../registry-contract/io/wallet/sent-transactions.ts'
 import { readPassphrase } from './passphrase-prompt.ts'
 import { type PrintOptions, printingWallet } from './print-transactions.ts'
-import { createTerminal } from './terminal.ts'
+import { createTerminal, printWarning } from './terminal.ts'
 
 export interface AccountOptions extends NetworkOptions, PrintOptions {
   readonly wallet?: string
@@ -23,6 +23,7 @@ export async function openChainFor(options: AccountOptions, openWallet?: OpenWal
     askPassphrase,
     openWallet: openWallet ?? printingWallet(options, walletFileOf(options, network), askPassphrase),
     onEarlier: noteEarlier,
+    onWarning: printWarning,
   })
 }
 

@@ -485,6 +485,17 @@ export const edgeApi = defineRoutes({
     needsKey: true,
     response: v.object({ blocks: v.array(wholeNumber) }),
   },
+  teams: {
+    method: 'GET',
+    path: '/inxt/accounts/<account>/teams',
+    summary: 'Lists up to 50 teams of an open network that have named an account as a member or a key.',
+    caller: 'anybody',
+    needsKey: true,
+    response: v.object({
+      teams: v.array(hex(20)),
+      changes: about(wholeNumber, 'How many changes of all teams the edge has read.'),
+    }),
+  },
   registry: {
     method: 'GET',
     path: '/inxt/registry',
@@ -506,3 +517,6 @@ export type RecordsResponse = ResponseOf<typeof edgeApi.records>
 export const problemSubjectsMax = 50
 /** An edge lists at most this many entries of the registry. Each takes about 250 bytes of the response. */
 export const listedEdgesMax = 1000
+/** Limits on the claims to one domain, and on the changed blocks of one name, that an edge lists. */
+export const listedClaimsMax = 100
+export const listedChangesMax = 50

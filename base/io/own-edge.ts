@@ -11,6 +11,7 @@ export interface OwnEdge {
   /** Whether a web server on this machine has the registered ports, and passes visitors on to the edge. */
   readonly hasFront?: boolean
   readonly listensAt: string
+  /** The first are those of HTTP. */
   readonly ports: readonly { readonly registered: number; readonly listening: number }[]
 }
 
@@ -21,12 +22,14 @@ interface Destination {
 
 const listeners = new Map<string, Destination & Pick<OwnEdge, 'hasAddress' | 'hasFront'>>()
 let ownAddress: string | undefined
+let ownHttpPort: number | undefined
 let isFixed = false
 
 /** Makes the later connections of this process to the edge go to its listeners. */
 export function useOwnEdge({ address, hasAddress, hasFront = false, listensAt: host, ports }: OwnEdge): void {
   if (isFixed) return
   ownAddress = address
+  ownHttpPort = ports[0]?.registered
   const localPorts = ports.flatMap(({ registered, listening }) =>
     hasFront ? [registered, listening] : listening,
   )
@@ -43,6 +46,11 @@ export function fixOwnEdge(): void {
 /** Returns the registered address, or undefined on a machine without an edge. */
 export function ownEdgeAddress(): string | undefined {
   return ownAddress
+}
+
+/** Returns undefined on a machine without an edge. */
+export function ownEdgeEndpoint(): { address: string; httpPort: number } | undefined {
+  return ownAddress && ownHttpPort ? { address: ownAddress, httpPort: ownHttpPort } : undefined
 }
 
 export function knowsOwnEdge(): boolean {

@@ -15,7 +15,7 @@ import { Fault, isFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { eventually } from '../../base/io/eventually.ts'
 import { poll } from '../../base/io/poll.ts'
-import { changeBlocksOf, listClaims } from '../../client/edges/registry-from-edges.ts'
+import { historyHelp, listClaims } from '../../client/edges/registry-from-edges.ts'
 import { openChain } from '../../client/wallet/chain-access.ts'
 import { createRegistryRoutes } from '../../daemon/http/registry-routes.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
@@ -113,9 +113,9 @@ describe('an endpoint with narrow ranges', () => {
     const { addresses, rpc } = chain
     const node = childNode(addresses.suffixNode, 'mysite')
     await assert.rejects(nameHistory(narrow, addresses, node, 9), /1 blocks at a time/)
-    const blocksOf = (failure: Fault) => changeBlocksOf({ edges }, 'mysite', failure)
+    const help = historyHelp({ rpc, addresses, edges }, 'mysite')
     assert.deepEqual(
-      await nameHistory(narrow, addresses, node, 9, blocksOf),
+      await nameHistory(narrow, addresses, node, 9, help),
       await nameHistory(rpc, addresses, node, 9),
     )
   })

@@ -3,8 +3,8 @@
 import { withoutFault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { domainsClaimedBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { domainsClaimedBy } from '../edges/account-lists.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
 import type { EdgeReport } from '../edges/status.ts'
 import { inBatches } from '../payments/paid-edges.ts'
@@ -81,7 +81,7 @@ export async function hostsOfSite(chain: OpenChain, site: string): Promise<Chose
     readTeam(rpc, addresses),
   ])
   const claimsOfOwner = async (): Promise<ClaimEntry[]> => {
-    const names = await domainsClaimedBy(rpc, addresses, owner)
+    const names = await domainsClaimedBy(chain, owner)
     return (await inBatches(names, name => listClaims(chain, name))).flat().map(({ claim }) => claim)
   }
   const all = team?.claims() ?? (await claimsOfOwner().catch(withoutFault))

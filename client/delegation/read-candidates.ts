@@ -1,48 +1,46 @@
 // Reads the edges that could be name servers, with the age of their entries.
 
-import { edgeApi, listedEdgesMax, type RegisteredEdge } from '../../base/api/edge.ts'
-import { isFault, withoutFault } from '../../base/fault.ts'
+import { listedEdgesMax } from '../../base/api/edge.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { callEdge } from '../../base/io/edge-client.ts'
+import { logsSince } from '../../registry-contract/io/contract-logs.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { blockTime } from '../../registry-contract/io/name-history.ts'
-import { logsFrom, registryOf } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { readEdge, readEdgeCounter } from '../../registry-contract/io/read-edge.ts'
+import { registryOf } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
 import { lapseMs, notRenewedSince } from '../../registry-contract/names/lapse.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
-import { readEdgeEntry } from '../../registry-contract/payments/io/read-payments.ts'
 import { parseQuantity } from '../../registry-contract/sync/parse-answers.ts'
 import { Voting } from '../../registry-contract/sync/vote-on-answer.ts'
+import { askEdgeLists, listsFromEdges, mergeEdgeLists } from '../edges/ask-edges.ts'
 import { inBatches } from '../payments/paid-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type Candidate, longServingMs } from './choose-name-servers.ts'
 
 type Chain = Pick<OpenChain, 'endpoints' | 'addresses' | 'edges'>
 
-const askedMax = 16
-/** Limit on the entries beyond the usual length of a list. Each costs a request to the endpoints. */
-const extraMax = 100
-const timeoutMs = 3000
-const idPattern = /^0x[0-9a-f]{64} 0x[0-9a-f]{40}$/
+/** Steps of the search for the block of a date. */
+const guessesMax = 3
+const toleranceMs = 3_600_000
 
-/** Reads the chain alone, unless the endpoints cannot list the events since the deployment. Faults of the chain. */
+/**
+ * Only events tell when each entry was made, so they are read if one request lists them all. Otherwise edges supply the
+ * list, and only without any edge is the history read in parts. Faults of the chain.
+ */
 export async function readCandidates(chain: Chain, delegated: readonly NameServer[]): Promise<Candidate[]> {
-  try {
-    return await agreed(chain, rpc => fromEvents(rpc, chain))
-  } catch (error) {
-    const listed = isFault(error) ? await fromEdges(chain, delegated) : []
-    if (listed.length === 0) throw error
-    return listed
-  }
+  const atOnce = await agreed(chain, rpc => fromEvents(rpc, chain, { requestsMax: 1 })).catch(withoutFault)
+  const listed = atOnce ?? (await fromEdges(chain, delegated))
+  return atOnce ?? (listed.length > 0 ? listed : await agreed(chain, rpc => fromEvents(rpc, chain)))
 }
 
 /** An endpoint that decided alone could invent old entries, and so take over the suffix. */
-function agreed({ endpoints }: Chain, read: (rpc: Rpc) => Promise<Candidate[]>): Promise<Candidate[]> {
+function agreed<T>({ endpoints }: Chain, read: (rpc: Rpc) => Promise<T>): Promise<T> {
   return new Voting({ endpoints, now: realClock.now }).vote('the registered edges', read, JSON.stringify)
 }
 
-async function fromEvents(rpc: Rpc, { addresses }: Chain): Promise<Candidate[]> {
-  const logs = await logsFrom(rpc, addresses, 'EdgeRegistry', [])
+async function fromEvents(rpc: Rpc, { addresses }: Chain, limit = {}): Promise<Candidate[]> {
+  const logs = await logsSince(rpc, addresses, { address: addresses.contracts.EdgeRegistry.address }, limit)
   const edges = registryOf(addresses, logs).edges()
   /** Block of each registration, oldest first. */
   const blocks: number[] = []
@@ -77,40 +75,40 @@ async function countLongServing(rpc: Rpc, blocks: readonly number[], now: number
   return low
 }
 
-/** Merges the lists of several edges, so that none can hide the others. The age of an entry stays unknown. */
+/** Merges the lists of several edges, so that none can hide the others. */
 async function fromEdges(chain: Chain, delegated: readonly NameServer[]): Promise<Candidate[]> {
+  const { addresses } = chain
+  if (!listsFromEdges(chain)) return []
   const servers = delegated.flatMap(({ addresses: [address] }) => (address ? { address, httpPort: 80 } : []))
-  const answers = await Promise.all(
-    [...servers, ...chain.edges]
-      .slice(0, askedMax)
-      .map(edge => callEdge(edge, edgeApi.edges, { timeoutMs }).catch(withoutFault)),
-  )
-  const lists = answers
-    .flatMap(answer => (answer?.edges.length ? [answer.edges] : []))
-    .sort((a, b) => a.length - b.length)
-  const usualLength = lists[(lists.length - 1) >> 1]?.length ?? 0
+  const others = chain.edges.filter(edge => !servers.some(({ address }) => address === edge.address))
+  // Asked apart, so that strangers cannot outnumber the name servers, and dead name servers do not hide the others.
+  const answers = await Promise.all([servers, others].map(edges => askEdgeLists({ addresses, edges })))
+  const lists = new Map(answers.flat().map(({ from, edges }) => [from.address, edges]))
+  const { entries, usualLength } = mergeEdgeLists([...lists.values()])
   // Lists are sorted by key, so in one that was cut, new entries can have replaced all others.
   if (usualLength === 0 || usualLength >= listedEdgesMax) return []
-  const copies = lists.flatMap(list => [...new Map(list.map(edge => [idOf(edge), edge])).values()])
-  const valid = copies.filter(edge => idPattern.test(idOf(edge)))
-  // Entries that many edges list come first, so that invented ones cannot crowd them out.
-  const listed = commonFirst(valid, idOf)
-    .slice(0, usualLength + extraMax)
-    .map(group => commonFirst(group, edge => `${edge.isLapsed} ${edge.httpPort} ${edge.overlayPort}`)[0]![0]!)
-  const registry = chain.addresses.contracts.EdgeRegistry.address
-  const confirm = async (rpc: Rpc, edge: RegisteredEdge): Promise<Candidate[]> => {
-    const { entry, hasLeft, ipv4: address } = await readEdgeEntry(rpc, registry, edge.peerKey, edge.owner)
-    if (entry === 0 || hasLeft) return []
-    // Only the IPv4 address is confirmed, so another one counts if the parent zone has it already.
-    const glue = delegated.find(server => server.addresses[0] === address)?.addresses ?? []
-    const addresses = [address, ...glue.filter(one => one.includes(':'))]
-    return [{ ...edge, address, addresses, dnsPort: 53, entry, isLongServing: false }]
-  }
-  return await agreed(chain, async rpc => (await inBatches(listed, edge => confirm(rpc, edge))).flat())
+  const [found, oldCount = 0] = await Promise.all([
+    agreed(chain, rpc => inBatches(entries, edge => readEdge(rpc, addresses, edge))),
+    agreed(chain, rpc => countOldEntries(rpc, chain)).catch(withoutFault),
+  ])
+  return found.flatMap(one => {
+    if (one === undefined) return []
+    const { edge, entry } = one
+    const address = edge.addresses.find(text => !text.includes(':')) ?? ''
+    return { ...edge, address, entry, isLongServing: entry <= oldCount }
+  })
 }
 
-const idOf = ({ peerKey, owner }: RegisteredEdge): string => `${peerKey} ${owner}`
-
-function commonFirst<T>(items: readonly T[], keyOf: (item: T) => string): T[][] {
-  return [...Map.groupBy(items, keyOf).values()].sort((a, b) => b.length - a.length)
+/** Entries are numbered, so their count in an old block tells which are old. The endpoint needs that block's state. */
+async function countOldEntries(rpc: Rpc, { addresses }: Chain): Promise<number> {
+  const first = addresses.contracts.EdgeRegistry.blockNumber
+  let block = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
+  let [firstAt, at] = await Promise.all([blockTime(rpc, first), blockTime(rpc, block)])
+  const wantedAt = at - longServingMs
+  for (let guesses = 0; guesses < guessesMax && firstAt > 0 && firstAt < wantedAt; guesses++) {
+    block = first + Math.floor(((block - first) * (wantedAt - firstAt)) / (at - firstAt))
+    at = await blockTime(rpc, block)
+    if (at > 0 && at <= wantedAt + toleranceMs) return readEdgeCounter(rpc, addresses, 'entryCount', block)
+  }
+  return 0
 }

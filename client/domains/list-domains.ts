@@ -1,10 +1,10 @@
 // The DNS keys and the changes of many domains at once, for the lists of a team.
 
 import { withoutFault } from '../../base/fault.ts'
-import { labelOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { Wallet } from '../../registry-contract/io/wallet/wallet.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
+import { labelOf } from '../edges/account-lists.ts'
 import { edgesInRegistry, listClaims } from '../edges/registry-from-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { type DnsChange, dnsChangesOf } from './domain-history.ts'
@@ -24,7 +24,7 @@ export async function listDnsKeys(
   const { found, unread } = await fromLogs(chain, claims, async (log, claim) => {
     if (log.keys.length === 0) return []
     const team = await teamOf(chain, claim.owner)
-    const label = team.labelOf(claim.site) ?? (await labelOn(chain.rpc, chain.addresses, claim.site))
+    const label = team.labelOf(claim.site) ?? (await labelOf(chain, claim.site))
     return dnsKeysOf(log, team, { claim, label }, Date.now())
   })
   return { keys: found, unread }

@@ -2,11 +2,11 @@
 
 import { type FaultCode, isFault } from '../../base/fault.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { claimsBy, labelOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { may } from '../../registry-contract/names/rights.ts'
 import { holderOf, Team } from '../../registry-contract/names/team.ts'
 import type { Author } from '../../resolver/changes/change-key.ts'
+import { claimsBy, labelOf } from '../edges/account-lists.ts'
 import { teamsOf } from '../team/open-teams.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { DomainRequest, DomainSession } from './domain-session.ts'
@@ -59,13 +59,12 @@ function ofPrivateNetwork(team: Team, account: string): OwnDomain[] {
 }
 
 async function ofOpenNetwork(chain: OpenChain, account: string): Promise<OwnDomain[]> {
-  const { rpc, addresses } = chain
   const owners = [{ address: account, rights: new Team() }, ...(await teamsOf(chain, account))]
   const labels = new Map<string, string | undefined>()
   const found: OwnDomain[] = []
   for (const { address, rights } of owners) {
-    for (const claim of await claimsBy(rpc, addresses, address)) {
-      if (!labels.has(claim.site)) labels.set(claim.site, await labelOn(rpc, addresses, claim.site))
+    for (const claim of await claimsBy(chain, address)) {
+      if (!labels.has(claim.site)) labels.set(claim.site, await labelOf(chain, claim.site))
       found.push(withRights(rights, account, claim, labels.get(claim.site)))
     }
   }

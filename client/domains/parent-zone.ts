@@ -6,7 +6,6 @@
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { typedLine } from '../../base/io/shell.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { labelOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import type { Entry, Signing } from '../../resolver/changes/change.ts'
 import type { ChangeLog } from '../../resolver/changes/change-log.ts'
@@ -18,6 +17,7 @@ import { types } from '../../resolver/wire/codes.ts'
 import { parseName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import { dataOctets } from '../../resolver/wire/rdata.ts'
+import { labelOf } from '../edges/account-lists.ts'
 import { nameServersFor } from './admit-edges.ts'
 import { askParent, type Parent } from './ask-parent.ts'
 import { changeZone } from './change-zone.ts'
@@ -90,8 +90,7 @@ export async function openParentZone(session: DomainSession): Promise<DomainSess
   if (claim === undefined) return undefined
   const chain = await session.chain()
   const { rpc, addresses } = chain
-  const label =
-    (await readTeam(rpc, addresses))?.labelOf(claim.site) ?? (await labelOn(rpc, addresses, claim.site))
+  const label = (await readTeam(rpc, addresses))?.labelOf(claim.site) ?? (await labelOf(chain, claim.site))
   const above = await sessionOn(chain, session, { claim, label })
   return above.zone.log.hasZone ? above : undefined
 }

@@ -1,8 +1,8 @@
 // Finds the domains below a domain that belong to the same team or owner. Edges delegate them without stored records.
 
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { claimsBy } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { claimsBy } from '../edges/account-lists.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { DomainSession } from './domain-session.ts'
 
@@ -14,7 +14,7 @@ export async function subdomainsOf(session: DomainSession): Promise<string[]> {
 /** Returns all claims of the domain's team or owner. Faults: chain/*. */
 export async function claimsBeside({ chain, zone }: DomainSession): Promise<readonly ClaimEntry[]> {
   const { rpc, addresses } = await chain()
-  return (await readTeam(rpc, addresses))?.claims() ?? (await claimsBy(rpc, addresses, zone.log.id.owner))
+  return (await readTeam(rpc, addresses))?.claims() ?? (await claimsBy(await chain(), zone.log.id.owner))
 }
 
 /** Returns only those that the team of a private network has added, which edges always answer for. Faults: chain/*. */

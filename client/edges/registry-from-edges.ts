@@ -1,58 +1,82 @@
-// What edges tell of the registry: its edges, the claims to a domain, and where the events of a name are. Commands read
-// the chain themselves if their endpoint lists enough events.
+// The registered edges, the claims to a domain, and where the events of a name are. In an open network, edges supply
+// these lists, the newest blocks complete them, and the contracts confirm each entry. If no edge answers, the events
+// since the deployment are read.
 
-import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
-import { callEdge, type EdgeEndpoint, endpointOf } from '../../base/io/edge-client.ts'
+import { edgeApi, listedChangesMax, listedClaimsMax, type RegisteredEdge } from '../../base/api/edge.ts'
+import { Fault, isFault } from '../../base/fault.ts'
+import { callEdge, endpointOf } from '../../base/io/edge-client.ts'
+import { recentLogs } from '../../registry-contract/io/contract-logs.ts'
+import type { HistoryHelp } from '../../registry-contract/io/name-history.ts'
+import { readEdge, readEdgeCounter } from '../../registry-contract/io/read-edge.ts'
 import {
   claimsOn,
-  confirmClaims,
   edgesOn,
-  labelOn,
+  presentClaims,
+  registryOf,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
+import { type ClaimEntry, domainHash } from '../../registry-contract/names/domain-claims.ts'
 import { childNode, isLabel } from '../../registry-contract/names/label.ts'
-import { readEdgeEntry } from '../../registry-contract/payments/io/read-payments.ts'
 import { firstAnswer } from '../../registry-contract/sync/first-answer.ts'
 import { takeFirstEdges } from '../io/first-reads.ts'
 import { addressesOf, isDevnet, type Network, type NetworkEdge } from '../network/network-profile.ts'
 import { copiesNeeded } from '../publish/store-copies.ts'
 import { type OpenChain, openEndpoints, type Patience } from '../wallet/chain-access.ts'
+import { claimsFromEdges, type ListSource, labelOf } from './account-lists.ts'
+import { askEdgeLists, askEdges, type EdgeSource, listsFromEdges, mergeEdgeLists } from './ask-edges.ts'
 import { edgeReports, isDead } from './status.ts'
 
 /** Edges that are queried at a time. Each of them knows the others, and can look up the holders of a CID. */
 const askedMax = 8
 
-type EdgeSource = Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>
+/** Maximum concurrent calls. */
+const callsMax = 20
+/** A command needs the list several times. An entry can lapse without a change of the contract. */
+const keptMs = 10_000
+const kept = new WeakMap<object, { key: string; until: number; edges: readonly RegisteredEdge[] }>()
 
-/** The first answer of an edge. If there is none, `failure` is thrown: why the chain was not read. */
-function askEdges<T>(
-  edges: readonly EdgeEndpoint[],
-  failure: Fault,
-  ask: (edge: EdgeEndpoint) => Promise<T>,
-): Promise<T> {
-  return Promise.any(edges.slice(0, askedMax).map(ask)).catch(() => {
-    throw failure
-  })
+/** All registered edges, by key. Fewer than `listsMin` answers of edges count as none. Faults of the chain. */
+export async function listEdges(source: EdgeSource, listsMin = 1): Promise<readonly RegisteredEdge[]> {
+  const { rpc, addresses } = source
+  if (!listsFromEdges(source))
+    return await edgesOn(rpc, addresses).catch(error => unconfirmedEdges(source, error))
+  const sequence = await readEdgeCounter(rpc, addresses, 'sequence')
+  // The first edge of a new network has nobody to ask.
+  if (sequence === 0) return []
+  const key = `${rpc.url} ${sequence} ${listsMin}`
+  const earlier = kept.get(addresses)
+  if (earlier?.key === key && Date.now() < earlier.until) return earlier.edges
+  const lists = (await askEdgeLists(source)).map(({ edges }) => edges)
+  const edges = lists.length < listsMin ? [] : await confirmEdges(source, lists)
+  if (edges.length === 0) return await edgesOn(rpc, addresses)
+  kept.set(addresses, { key, until: Date.now() + keptMs, edges })
+  return edges
 }
 
-/** An edge that has not read the chain yet lists nothing, and must not be the first to answer. */
-function requireSome<T>(list: readonly T[]): readonly T[] {
-  if (list.length === 0) throw new Fault('edge/failed', 'the edge knows nothing yet')
-  return list
+async function confirmEdges({ rpc, addresses }: EdgeSource, lists: readonly (readonly RegisteredEdge[])[]) {
+  const logs = await recentLogs(rpc, { address: addresses.contracts.EdgeRegistry.address })
+  const added = registryOf(addresses, logs).edges()
+  const changed = new Set(logs.map(({ topics }) => topics[1]))
+  const listed = mergeEdgeLists(lists).entries.filter(
+    one => !added.some(edge => edge.peerKey === one.peerKey),
+  )
+  const waiting = [
+    ...added,
+    ...listed.map(one => (changed.has(one.peerKey) ? { ...one, isLapsed: false } : one)),
+  ]
+  const found = new Map<string, RegisteredEdge>()
+  while (waiting.length > 0)
+    // Anybody can make an entry with the key of another edge. The owner that most lists name comes first.
+    for (const one of await Promise.all(
+      waiting.splice(0, callsMax).map(edge => readEdge(rpc, addresses, edge)),
+    ))
+      if (one !== undefined && !found.has(one.edge.peerKey)) found.set(one.edge.peerKey, one.edge)
+  return [...found.values()].sort((a, b) => (a.peerKey < b.peerKey ? -1 : 1))
 }
 
-/**
- * All registered edges, from the chain, or from an edge if the endpoint cannot list the events since the deployment.
- * Faults of the chain.
- */
-export async function listEdges({ rpc, addresses, edges }: EdgeSource): Promise<readonly RegisteredEdge[]> {
-  try {
-    return await edgesOn(rpc, addresses)
-  } catch (error) {
-    if (!isFault(error)) throw error
-    return askEdges(edges, error, async edge => requireSome((await callEdge(edge, edgeApi.edges)).edges))
-  }
+async function unconfirmedEdges(source: EdgeSource, failure: unknown): Promise<readonly RegisteredEdge[]> {
+  const [first] = isFault(failure) ? await askEdgeLists(source) : []
+  if (first === undefined) throw failure
+  return first.edges
 }
 
 /** Returns those of `edges` that gossip has given up. */
@@ -73,58 +97,59 @@ export async function withoutAbandoned(edges: readonly RegisteredEdge[]): Promis
   return edges.filter(edge => !(edge.isLapsed && dead.has(edge)))
 }
 
-/** As `listEdges`, but the key and the IPv4 address in the list of an edge are confirmed on the chain. */
-export async function provenEdges(source: EdgeSource): Promise<readonly RegisteredEdge[]> {
-  const { rpc, addresses } = source
-  const fromChain = await edgesOn(rpc, addresses).catch(withoutFault)
-  if (fromChain !== undefined) return fromChain
-  const proven: RegisteredEdge[] = []
-  for (const edge of await listEdges(source)) {
-    const { ipv4 } = await readEdgeEntry(
-      rpc,
-      addresses.contracts.EdgeRegistry.address,
-      edge.peerKey,
-      edge.owner,
-    )
-    if (ipv4 === edge.addresses[0]) proven.push(edge)
-  }
-  return proven
+/** As `listEdges`, but never an unconfirmed list, not even while the chain of a private network is silent. */
+export function provenEdges(source: EdgeSource, listsMin = 1): Promise<readonly RegisteredEdge[]> {
+  return listsFromEdges(source) ? listEdges(source, listsMin) : edgesOn(source.rpc, source.addresses)
 }
 
-/**
- * Valid claims to a domain with the names of their sites, from the chain, or from an edge as above: then each claim is
- * checked on the chain. Faults of the chain.
- */
+/** Valid claims to a domain, with the names of their sites. Faults of the chain. */
 export async function listClaims(
-  { rpc, reader, addresses, edges }: EdgeSource & Pick<OpenChain, 'reader'>,
+  source: ListSource,
   domain: string,
 ): Promise<{ claim: ClaimEntry; label: string | undefined }[]> {
-  try {
-    const claims = await claimsOn(rpc, addresses, domain)
-    return await Promise.all(
-      claims.map(async claim => ({ claim, label: await labelOn(rpc, addresses, claim.site) })),
+  const { rpc, reader, addresses } = source
+  const lists = listsFromEdges(source)
+    ? await askEdges(source, (edge, call) =>
+        callEdge(edge, edgeApi.domainClaims, { ...call, params: { domain } }),
+      )
+    : []
+  const named = lists
+    .flatMap(({ claims }) => claims.slice(0, listedClaimsMax))
+    .filter(({ label }) => isLabel(label))
+  const labels = new Map(named.map(({ label }) => [childNode(addresses.suffixNode, label), label]))
+  const confirm = async (): Promise<ClaimEntry[] | undefined> => {
+    // Anybody can claim a domain, and so push its owner's claim off the list.
+    if (lists.some(({ claims }) => claims.length >= listedClaimsMax))
+      return claimsFromEdges(source, ({ name }) => name === domain)
+    const filter = { address: addresses.contracts.DomainClaims.address, topics: [null, domainHash(domain)] }
+    const recent = (await recentLogs(rpc, filter)).flatMap(({ topics }) => topics[2] ?? [])
+    const owners = [...named.map(({ owner }) => owner), ...recent.map(topic => `0x${topic.slice(26)}`)]
+    return presentClaims(
+      reader,
+      addresses,
+      owners.map(owner => ({ name: domain, owner })),
     )
-  } catch (error) {
-    if (!isFault(error)) throw error
-    const { claims } = await askEdges(edges, error, edge =>
-      callEdge(edge, edgeApi.domainClaims, { params: { domain } }),
-    )
-    const named = claims.filter(({ label }) => isLabel(label))
-    const labels = new Map(named.map(({ label }) => [childNode(addresses.suffixNode, label), label]))
-    const confirmed = await confirmClaims(reader, addresses, domain, named)
-    return confirmed.map(claim => ({ claim, label: labels.get(claim.site) }))
   }
+  const claims = (lists.length > 0 ? await confirm() : undefined) ?? (await claimsOn(rpc, addresses, domain))
+  return Promise.all(
+    claims.map(async claim => ({
+      claim,
+      label: labels.get(claim.site) ?? (await labelOf(source, claim.site)),
+    })),
+  )
 }
 
-/** The newest blocks in which a name changed, from an edge. `failure` as in `askEdges`. */
-export async function changeBlocksOf(
-  { edges }: Pick<EdgeSource, 'edges'>,
-  label: string,
-  failure: Fault,
-): Promise<readonly number[]> {
-  return askEdges(edges, failure, async edge =>
-    requireSome((await callEdge(edge, edgeApi.nameChanges, { params: { label } })).blocks),
-  )
+/** Lets the history of a name ask edges for its blocks, and warn of changes that nobody lists. */
+export function historyHelp(source: EdgeSource & Pick<OpenChain, 'onWarning'>, label: string): HistoryHelp {
+  return {
+    async blocks() {
+      const lists = await askEdges(source, (edge, call) =>
+        callEdge(edge, edgeApi.nameChanges, { ...call, params: { label } }),
+      )
+      return [...new Set(lists.flatMap(({ blocks }) => blocks.slice(0, listedChangesMax)))]
+    },
+    onMissing: ({ message }) => source.onWarning?.(message),
+  }
 }
 
 export async function edgesInRegistry(source: EdgeSource): Promise<NetworkEdge[]> {

@@ -2,10 +2,10 @@
 
 import { readNames } from '../../registry-contract/io/read-names.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { domainsClaimedBy, namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
 import { type Action, actions, may } from '../../registry-contract/names/rights.ts'
 import { holderOf, type Team } from '../../registry-contract/names/team.ts'
 import type { TeamRole } from '../../registry-contract/names/team-change.ts'
+import { domainsClaimedBy, namesHeldBy } from '../edges/account-lists.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
 import type { SiteHealth } from '../health/site-state.ts'
 import { inBatches } from '../payments/paid-edges.ts'
@@ -48,11 +48,7 @@ export async function ownSites(chain: OpenChain, account: string): Promise<OwnSi
 }
 
 async function sitesOf(chain: OpenChain, owner: string): Promise<OwnSite[]> {
-  const { rpc, addresses } = chain
-  const [names, claimed] = await Promise.all([
-    namesHeldBy(chain, owner),
-    domainsClaimedBy(rpc, addresses, owner),
-  ])
+  const [names, claimed] = await Promise.all([namesHeldBy(chain, owner), domainsClaimedBy(chain, owner)])
   const domains = await inBatches(claimed, async domain => {
     const own = (await listClaims(chain, domain)).find(({ claim }) => holderOf(claim) === owner)
     return { domain, site: own?.claim.site }

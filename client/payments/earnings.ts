@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
-import { Fault, isFault } from '../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { total } from '../../registry-contract/payments/bills.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
@@ -100,14 +100,17 @@ async function readUnpaid(
   const peerKey = `0x${toHex((await identityIn(data)).publicKey)}`
   const contracts = new PaymentContracts(chain)
   const time = { now: await newestTime(chain), periodS: await contracts.periodS() }
-  const registered = (await listEdges(chain)).find(one => one.peerKey === peerKey)?.owner
+  const registered = async () => (await listEdges(chain)).find(one => one.peerKey === peerKey)?.owner
   const entryOf = async (owner: string | undefined) => {
     const edge = owner === undefined ? undefined : await contracts.entryOf(peerKey, owner)
     if (edge?.entry) return edge
     throw new Fault('input/invalid', `This edge is not registered: ${peerKey}.`)
   }
   if (await contracts.takesVouchers()) {
-    const unpaid = await unpaidByReports(chain, contracts, await entryOf(registered), { ...time, hasBonus })
+    const unpaid = await unpaidByReports(chain, contracts, await entryOf(await registered()), {
+      ...time,
+      hasBonus,
+    })
     return { ...unpaid, peerKey, takesVouchers: true }
   }
   if (!existsSync(join(data, ledgerFile)))
@@ -117,7 +120,12 @@ async function readUnpaid(
   using database = await openLedgerFile(data)
   const ledger = new Ledger(database, time.periodS)
   ledger.importReports(peerKey)
-  const edge = await entryOf(registered ?? ledger.owner)
+  // The ledger knows the owner, so a stopped edge needs no other one.
+  const owner = await registered().catch(error => {
+    if (ledger.owner === undefined) throw error
+    return withoutFault(error)
+  })
+  const edge = await entryOf(owner ?? ledger.owner)
   const all = await inBatches([...ledger.payers()], payer =>
     readDue({ ledger, contracts }, edge, payer, time, hasBonus),
   )

@@ -106,6 +106,7 @@ export async function openChainOf(options: SessionOptions, edges: readonly Netwo
     passphrase,
     openWallet,
     onEarlier,
+    onWarning: options.onWarning,
   })
 }
 

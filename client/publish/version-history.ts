@@ -5,7 +5,7 @@ import { versionId } from '../../edge/sites/version-hosts.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { readRights, requireAnyRight } from '../access/rights.ts'
-import { changeBlocksOf } from '../edges/registry-from-edges.ts'
+import { historyHelp } from '../edges/registry-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { cidOf, followsText } from './point-name.ts'
@@ -26,13 +26,13 @@ export interface SiteVersion {
 
 /** Returns the versions since the last registration of the name, with the live one first. Faults: chain/*. */
 export async function siteHistory(
-  { rpc, addresses, edges }: Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>,
+  chain: Pick<OpenChain, 'rpc' | 'addresses' | 'edges' | 'onWarning'>,
   label: string,
   countMax: number,
 ): Promise<SiteVersion[]> {
+  const { rpc, addresses } = chain
   const node = childNode(addresses.suffixNode, label)
-  const blocksOf = (why: Fault) => changeBlocksOf({ edges }, label, why)
-  const changes = await contentHistory(rpc, addresses, node, countMax, blocksOf)
+  const changes = await contentHistory(rpc, addresses, node, countMax, historyHelp(chain, label))
   return changes.map(({ contenthash, blockAt, blockNumber, sender }) => {
     const follows = followsText(contenthash)
     return {

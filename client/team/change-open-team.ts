@@ -5,7 +5,6 @@
 import { Fault } from '../../base/fault.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import type { Call } from '../../registry-contract/io/wallet/contract-reader.ts'
-import { domainsClaimedBy, namesHeldBy } from '../../registry-contract/io/wallet/held-names.ts'
 import {
   consentText,
   createTeamCall,
@@ -19,6 +18,7 @@ import type { TeamKey, TeamMember } from '../../registry-contract/names/roster.t
 import { isKeyName, type Sites, type TeamRole } from '../../registry-contract/names/team-change.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
 import { parseLogs } from '../../registry-contract/sync/parse-answers.ts'
+import { domainsClaimedBy, namesHeldBy } from '../edges/account-lists.ts'
 import { listClaims } from '../edges/registry-from-edges.ts'
 import { leftBehind } from '../keys/revoke-key.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
@@ -161,7 +161,7 @@ export async function leftByMember(chain: OpenChain, { address, roster }: OpenTe
     owner === address ? label : [],
   )
   const domains: string[] = []
-  for (const domain of await domainsClaimedBy(chain.rpc, chain.addresses, account)) {
+  for (const domain of await domainsClaimedBy(chain, account)) {
     const claims = await listClaims(chain, domain)
     if (claims.some(({ claim, label }) => claim.owner === account && sites.includes(label ?? '')))
       domains.push(domain)

@@ -5,7 +5,7 @@ import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
 import { eventsOf } from '../../registry-contract/names/event-signatures.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
-import { changeBlocksOf } from '../edges/registry-from-edges.ts'
+import { historyHelp } from '../edges/registry-from-edges.ts'
 import { cidOf } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
@@ -15,7 +15,7 @@ export async function lastPublication(
   name: string,
 ): Promise<{ readonly by: string; readonly at: number; readonly root: string | undefined } | undefined> {
   const node = childNode(addresses.suffixNode, name)
-  const [last] = await contentHistory(rpc, addresses, node, 1, why => changeBlocksOf({ edges }, name, why))
+  const [last] = await contentHistory(rpc, addresses, node, 1, historyHelp({ rpc, addresses, edges }, name))
   return last && { by: last.sender.toLowerCase(), at: last.blockAt, root: cidOf(last.contenthash) }
 }
 

@@ -1,16 +1,17 @@
 // Finds and reads the teams of an open network (docs/open-networks/teams.md).
 
+import { edgeApi } from '../../base/api/edge.ts'
 import { Fault } from '../../base/fault.ts'
-import { logsSince } from '../../registry-contract/io/name-history.ts'
+import { callEdge } from '../../base/io/edge-client.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
-import { readOpenTeams } from '../../registry-contract/io/read-open-teams.ts'
+import { readOpenTeams, teamsNaming } from '../../registry-contract/io/read-open-teams.ts'
 import { teamRegistryOf } from '../../registry-contract/io/wallet/team-transactions.ts'
-import { teamTopic } from '../../registry-contract/names/event-signatures.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 import type { Team } from '../../registry-contract/names/team.ts'
+import { askEdges } from '../edges/ask-edges.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
-type Chain = Pick<OpenChain, 'rpc' | 'reader' | 'addresses'>
+type Chain = Pick<OpenChain, 'rpc' | 'reader' | 'addresses' | 'edges'>
 
 export interface OpenTeam {
   /** Account that owns the team's names. */
@@ -52,10 +53,16 @@ const teamsMax = 50
 export async function teamsOf(chain: Chain, account: string): Promise<OpenTeam[]> {
   const contract = chain.addresses.contracts.TeamRegistry
   if (contract === undefined) return []
-  const topics = [teamTopic, null, `0x${account.slice(2).padStart(64, '0')}`]
-  const logs = await logsSince(chain.rpc, { address: contract.address, topics }, contract.blockNumber)
-  const addresses = new Set(logs.flatMap(({ topics: [, team] }) => (team ? `0x${team.slice(26)}` : [])))
-  const teams = await teamsAmong(chain, [...addresses].slice(-teamsMax))
+  const params = { account: account.toLowerCase() }
+  const lists = await askEdges(chain, (edge, call) => callEdge(edge, edgeApi.teams, { ...call, params }))
+  // The contract has the changes that edges have not read yet. Edges of release 0.8.0 have no such list.
+  const known = lists.length === 0 ? 0 : Math.min(...lists.map(({ changes }) => changes))
+  const later = await teamsNaming({ rpc: chain.rpc, contract: contract.address }, params.account, known)
+  const addresses = new Set([
+    ...lists.flatMap(({ teams }) => teams.slice(-teamsMax)),
+    ...later.slice(-teamsMax),
+  ])
+  const teams = await teamsAmong(chain, [...addresses])
   return teams.filter(
     ({ roster }) => (roster.member(account)?.isRemoved ?? roster.key(account)?.isRevoked) === false,
   )

@@ -6,8 +6,6 @@ import { listed } from '../../base/text/counted.ts'
 import type { LabelledName } from '../../registry-contract/io/read-names.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
 import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
-import { labelOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { domainsClaimedBy } from '../../registry-contract/io/wallet/held-names.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { holderOf } from '../../registry-contract/names/team.ts'
 import { signerOfText } from '../../registry-contract/signed/signed-text.ts'
@@ -19,6 +17,7 @@ import {
   type NamedFile,
   readPublishedFile,
 } from '../domains/published-file.ts'
+import { domainsClaimedBy, labelOf } from '../edges/account-lists.ts'
 import { outdatedEdges, readFeatures } from '../edges/edge-features.ts'
 import { edgesInRegistry } from '../edges/registry-from-edges.ts'
 import { cidOf, followsPins } from '../publish/point-name.ts'
@@ -74,8 +73,8 @@ export async function planInheritance(chain: OpenChain, leaver: Leaver): Promise
   )
   const domains = await Promise.all(
     team === undefined
-      ? (await domainsClaimedBy(rpc, addresses, account)).map(async domain => ({ domain, site: undefined }))
-      : moved.map(async ({ name, site }) => ({ domain: name, site: await labelOn(rpc, addresses, site) })),
+      ? (await domainsClaimedBy(chain, account)).map(async domain => ({ domain, site: undefined }))
+      : moved.map(async ({ name, site }) => ({ domain: name, site: await labelOf(chain, site) })),
   )
   const liveVersions = await Promise.all(
     (isRemoved ? names : []).map(async ({ label }) => {

@@ -10,14 +10,15 @@ import { setTextCall } from '../../registry-contract/io/text-records.ts'
 import { type Call, zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import {
   claimCall,
-  confirmClaims,
   logsFrom,
+  presentClaims,
 } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
 import type { ClaimEntry } from '../../registry-contract/names/domain-claims.ts'
 import { refusalOf } from '../../registry-contract/names/rights.ts'
 import { generationKey } from '../../registry-contract/signed/access-rules.ts'
 import { purgeGenerationKey } from '../../registry-contract/signed/purge-key.ts'
+import { reportedClaims } from '../edges/account-lists.ts'
 import { readGeneration } from '../keys/key-generation.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import type { OpenTeam } from './open-teams.ts'
@@ -34,26 +35,25 @@ export interface MovePlan {
   readonly hasDelegates: boolean
 }
 
-/** Anybody can claim a domain for a site, so only the oldest claims of others are checked. */
+/** Anybody can claim a domain for a site, so only some claims of others are checked. */
 const otherClaimsMax = 100
 
-async function claimsFor(
-  { rpc, reader, addresses }: OpenChain,
-  label: string,
-  node: string,
-  account: string,
-) {
-  const logs = await logsFrom(rpc, addresses, 'DomainClaims', [null, null, null, node])
-  const events = logs.flatMap(log => {
-    const event = decodeEvent('DomainClaims', log)
-    return event?.event === 'DomainClaimed' ? [event] : []
-  })
-  const all = [...new Map(events.map(event => [event.domain + event.owner, event])).values()]
-  const others = all.filter(({ owner }) => owner !== account).slice(0, otherClaimsMax)
-  const claims: ClaimEntry[] = []
-  for (const { name, owner } of [...all.filter(event => event.owner === account), ...others])
-    claims.push(...(await confirmClaims(reader, addresses, name, [{ owner, label }])))
-  return claims
+async function claimsFor(chain: OpenChain, node: string, account: string): Promise<ClaimEntry[]> {
+  const { rpc, reader, addresses } = chain
+  let others = 0
+  const isChecked = ({ owner }: { owner: string }): boolean => owner === account || others++ < otherClaimsMax
+  const logs = async () => logsFrom(rpc, addresses, 'DomainClaims', [null, null, null, node])
+  const reported =
+    (await reportedClaims(chain)) ??
+    (await logs()).flatMap(log => {
+      const event = decodeEvent('DomainClaims', log)
+      return event?.event === 'DomainClaimed' ? event : []
+    })
+  const distinct = new Map(
+    reported.filter(({ site }) => site === node).map(one => [one.name + one.owner, one]),
+  )
+  const claims = await presentClaims(reader, addresses, [...distinct.values()].filter(isChecked))
+  return claims.filter(({ site }) => site === node)
 }
 
 /** Faults: name/taken, access/denied, and those of the chain. */
@@ -76,7 +76,7 @@ export async function planMove(
       meaning: `You would lose ${label}. Nothing was changed.`,
       hint: 'An administrator of the team gives you the right with `inxt team add` or `inxt team role`.',
     })
-  const claims = await claimsFor(chain, label, node, account)
+  const claims = await claimsFor(chain, node, account)
   const own = claims.filter(claim => claim.owner === account)
   const after = own.map(claim => ({
     what: `claim ${claim.name} again`,

@@ -31,7 +31,7 @@ export interface ChainOptions {
   /** Endpoints are separated by commas. The first one is used, and all of them confirm block headers. */
   readonly rpc: string
   readonly addresses: Addresses
-  /** Edges to query if the endpoint cannot list registry events. */
+  /** Edges that supply the lists of an open network. */
   readonly edges?: readonly EdgeEndpoint[]
   readonly walletFile: string
   /** Opens an external wallet instead of the wallet file. */
@@ -40,6 +40,8 @@ export interface ChainOptions {
   readonly passphrase: (walletFile: string) => Promise<string>
   /** Called for a transaction sent by an earlier run. */
   readonly onEarlier?: WalletOptions['onEarlier']
+  /** Called for history that neither an edge nor the endpoint has. */
+  readonly onWarning?: ((text: string) => void) | undefined
 }
 
 export interface OpenChain extends AsyncDisposable {
@@ -48,6 +50,7 @@ export interface OpenChain extends AsyncDisposable {
   readonly endpoints: readonly Rpc[]
   readonly addresses: Addresses
   readonly edges: readonly EdgeEndpoint[]
+  readonly onWarning?: ChainOptions['onWarning']
   readonly walletFile: string
   /** Reads contracts without an account. */
   readonly reader: Reader
@@ -93,6 +96,7 @@ export async function openChain(options: ChainOptions): Promise<OpenChain> {
     endpoints,
     addresses,
     edges: options.edges ?? [],
+    onWarning: options.onWarning,
     walletFile,
     reader: createReader({ rpc, chainId }),
     openWallet,

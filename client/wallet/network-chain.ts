@@ -7,7 +7,9 @@ import { findNetwork, type NetworkOptions, walletFileOf } from '../io/find-netwo
 import { addressesOf, type Network } from '../network/network-profile.ts'
 import type { ChainOptions, OpenChain } from './chain-access.ts'
 
-export interface WalletChoice extends NetworkOptions, Pick<ChainOptions, 'openWallet' | 'onEarlier'> {
+export interface WalletChoice
+  extends NetworkOptions,
+    Pick<ChainOptions, 'openWallet' | 'onEarlier' | 'onWarning'> {
   readonly wallet?: string
   readonly passphraseFile?: string
   /** Returns the passphrase of the wallet file. By default it comes from `passphraseFile` or the environment. */
@@ -26,15 +28,19 @@ export async function openNetworkChain(
 export async function openChainAt(network: Network, options: WalletChoice): Promise<OpenChain> {
   // Contracts and wallets take half a second to load, which commands without them should not wait for.
   const { openChain } = await import('./chain-access.ts')
+  const addresses = await addressesOf(network)
   return openChain({
     rpc: network.rpc,
     patience: options.patience,
-    addresses: await addressesOf(network),
-    edges: network.edges,
+    addresses,
+    edges: addresses.builtIn
+      ? network.edges
+      : await (await import('../io/known-edges.ts')).knownEdges(network),
     walletFile: walletFileOf(options, network),
     passphrase: options.askPassphrase ?? (walletFile => requirePassphrase(options, walletFile)),
     openWallet: options.openWallet,
     onEarlier: options.onEarlier,
+    onWarning: options.onWarning,
   })
 }
 

@@ -45,6 +45,7 @@ export function apiRoutes(
     registry: network.follower.registry,
     lapsed: network.renewals?.lapsed,
     changeBlocks: sources.api.changeBlocks,
+    team: network.team,
     now: realClock.now,
     file: join(folder, 'registry.bin'),
   })

@@ -1,9 +1,8 @@
 // What this edge has read from the chain: registered edges, claims to a domain, and the blocks in which a name changed.
 //
-// Some Ethereum endpoints list the events of so few blocks at a time that a command could not read the history itself.
-// Commands check on the chain what they get here.
+// Commands take their lists from here, so that they need no old events, and confirm the entries on the chain.
 
-import { edgeApi, listedEdgesMax } from '../../base/api/edge.ts'
+import { edgeApi, listedChangesMax, listedClaimsMax, listedEdgesMax } from '../../base/api/edge.ts'
 import type { ResponseOf } from '../../base/api/route.ts'
 import { Fault } from '../../base/fault.ts'
 import { networkOf } from '../../base/ip-address.ts'
@@ -14,11 +13,12 @@ import { encodeJson } from '../../edge/json-response.ts'
 import { serve } from '../../edge/serve-route.ts'
 import type { ChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { readCheckpoint } from '../../registry-contract/io/checkpoint-file.ts'
+import { OpenTeams } from '../../registry-contract/names/open-teams.ts'
 import type { Registry } from '../../registry-contract/names/registry.ts'
 import type { EdgeEntry } from '../../registry-contract/names/registry-state.ts'
+import type { Team } from '../../registry-contract/names/team.ts'
 
-const claimsMax = 100
-const blocksMax = 50
+const teamsMax = 50
 
 /** Limits on concurrent downloads. A million names keep the disk busy for a second. */
 const copiesMax = { all: 8, client: 2 }
@@ -51,6 +51,7 @@ export interface RegistryRoutesOptions {
   /** Returns the keys of the lapsed entries in an open network. */
   readonly lapsed?: (() => ReadonlySet<string>) | undefined
   readonly changeBlocks: ChangeBlocks
+  readonly team?: () => Team
   /** Path of the stored registry. */
   readonly file: string
   /** Returns a monotonic time in ms. */
@@ -61,6 +62,7 @@ export function createRegistryRoutes({
   registry,
   lapsed,
   changeBlocks,
+  team,
   file,
   now,
 }: RegistryRoutesOptions): Routes {
@@ -92,13 +94,19 @@ export function createRegistryRoutes({
     }),
     ...serve(edgeApi.edges, () => edgeList()),
     ...serve(edgeApi.domainClaims, ({ params }) => ({
-      claims: (claimsOf().get(params.domain) ?? []).slice(0, claimsMax).flatMap(({ owner, site }) => {
+      claims: (claimsOf().get(params.domain) ?? []).slice(0, listedClaimsMax).flatMap(({ owner, site }) => {
         const label = registry.labelOf(site)
         return label === undefined ? [] : [{ owner, label }]
       }),
     })),
+    ...serve(edgeApi.teams, ({ params }) => {
+      const teams = team?.()
+      return teams instanceof OpenTeams
+        ? { teams: teams.teamsNaming(params.account).slice(-teamsMax), changes: teams.changeCount }
+        : { teams: [], changes: 0 }
+    }),
     ...serve(edgeApi.nameChanges, async ({ params: { label }, client }) => ({
-      blocks: await limits.lookUp(client, label, () => changeBlocks.find(label, blocksMax)),
+      blocks: await limits.lookUp(client, label, () => changeBlocks.find(label, listedChangesMax)),
     })),
   }
 }

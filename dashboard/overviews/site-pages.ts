@@ -3,6 +3,8 @@
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../base/cache-bound.ts'
 import { scopesOf } from '../../client/access/rights.ts'
+import { type ListSource, reportedClaims, reportedLabels } from '../../client/edges/account-lists.ts'
+import { listClaims } from '../../client/edges/registry-from-edges.ts'
 import type { OwnSite } from '../../client/names/own-sites.ts'
 import { inBatches } from '../../client/payments/paid-edges.ts'
 import { cidOf, followsText } from '../../client/publish/point-name.ts'
@@ -11,8 +13,9 @@ import { teamsOf } from '../../client/team/open-teams.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { type LabelledName, namesFromEvents, readNames } from '../../registry-contract/io/read-names.ts'
 import { readTeam } from '../../registry-contract/io/read-team.ts'
-import { claimsOn, labelOn, logsFrom } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { labelOn, logsFrom } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { decodeEvent } from '../../registry-contract/names/decode-events.ts'
+import { childNode } from '../../registry-contract/names/label.ts'
 import { type Action, actions, may, nameOf, type Target } from '../../registry-contract/names/rights.ts'
 import { holderOf, Team } from '../../registry-contract/names/team.ts'
 
@@ -49,10 +52,10 @@ const labels = new LRUCache<string, string>(entriesUpTo(20_000))
 
 /** Methods throw the Faults of the chain. */
 export class AccountSites {
-  readonly #chain: Pick<OpenChain, 'rpc' | 'reader' | 'addresses'>
+  readonly #chain: ListSource
   readonly #account: string
 
-  constructor(chain: Pick<OpenChain, 'rpc' | 'reader' | 'addresses'>, account: string) {
+  constructor(chain: ListSource, account: string) {
     this.#chain = chain
     this.#account = account.toLowerCase()
   }
@@ -122,6 +125,8 @@ export class AccountSites {
   /** Returns the names that an account has received, and has not given away since. */
   async #names(account: string): Promise<{ node: string; label: string }[]> {
     const { rpc, addresses } = this.#chain
+    const reported = await reportedLabels(this.#chain, account)
+    if (reported) return reported.map(label => ({ node: childNode(addresses.suffixNode, label), label }))
     // The third topic has the new owner, the delegate or the sender of a transfer. The fourth has its receiver.
     const logs = await Promise.all([
       logsFrom(rpc, addresses, 'NameRegistry', [null, null, topicOf(account)]),
@@ -148,6 +153,8 @@ export class AccountSites {
   /** Returns the domains that an account has claimed at some time or inherited. */
   async #claimed(team: Team, account: string): Promise<Claimed> {
     const { rpc, addresses } = this.#chain
+    const reported = await reportedClaims(this.#chain)
+    if (reported) return bySite(reported.filter(({ owner }) => owner === account))
     const logs = await logsFrom(rpc, addresses, 'DomainClaims', [null, null, topicOf(account)])
     const made = logs.flatMap(log => {
       const event = decodeEvent('DomainClaims', log)
@@ -157,14 +164,13 @@ export class AccountSites {
   }
 
   async #describe(name: LabelledName, holders: readonly Holder[]): Promise<AccountSite | undefined> {
-    const { rpc, addresses } = this.#chain
     const { label, node, owner, delegate, expiresAt, contenthash } = name
     const { team, address, claimed } = holders.find(one => one.address === owner) ?? holders[0]!
     if (expiresAt === 0) return undefined
     const domains = await inBatches([...(claimed.get(node) ?? [])].sort(), async domain => {
       if (address === undefined) return domain
-      const claims = await claimsOn(rpc, addresses, domain)
-      return claims.some(claim => holderOf(claim) === address && claim.site === node) ? domain : []
+      const claims = await listClaims(this.#chain, domain)
+      return claims.some(({ claim }) => holderOf(claim) === address && claim.site === node) ? domain : []
     })
     const delegateScopes = delegate === this.#account ? await scopesOf(this.#chain, label, delegate) : []
     const rights = this.#rights(team, { label, owner, delegate, delegateScopes }, domains.flat())

@@ -2,7 +2,7 @@
 // them may get the key of another.
 
 import type { Fault } from '../../base/fault.ts'
-import { changeBlocksOf } from '../../client/edges/registry-from-edges.ts'
+import { historyHelp } from '../../client/edges/registry-from-edges.ts'
 import type { OpenChain } from '../../client/wallet/chain-access.ts'
 import { type NameChange, nameHistory } from '../../registry-contract/io/name-history.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
@@ -13,8 +13,14 @@ export async function siteKeyName(chain: OpenChain, label: string, visitor: stri
   const { node, owner, expiresAt } = await readName(reader, addresses, label)
   // The publication registers a free name for the visitor.
   const isFree = (await reader.now()) * 1000 >= expiresAt
-  const blocksOf = (why: Fault) => changeBlocksOf(chain, label, why)
-  const changes = expiresAt === 0 ? [] : await nameHistory(rpc, addresses, node, 0, blocksOf)
+  // A missing change could hide an earlier owner.
+  const onMissing = (fault: Fault): never => {
+    throw fault
+  }
+  const changes =
+    expiresAt === 0
+      ? []
+      : await nameHistory(rpc, addresses, node, 0, { ...historyHelp(chain, label), onMissing })
   return keyNameOf(`${label}.${addresses.suffix}`, isFree ? visitor : owner, changes)
 }
 

@@ -27,6 +27,8 @@ export interface LogReader {
 const together = 4
 /** Factor by which a range shrinks after a timeout. */
 const timeoutDivisor = 8
+/** Factor by which `readNewest` shrinks a range after a refusal that names no limit. */
+const refusalDivisor = 8
 
 interface Rejection {
   readonly fault: Fault
@@ -70,6 +72,26 @@ async function request(
   }
 }
 
+/** Reads backwards from `range.to` with at most `requestsMax` requests. The logs are in rising order. */
+export async function readNewest(rpc: Pick<Rpc, 'request' | 'host'>, range: LogRange, requestsMax: number) {
+  let logs: MinedLog[] = []
+  let { to } = range
+  let width = to - range.from + 1
+  for (let sent = 0; sent < requestsMax && to >= range.from && width > 0; sent++) {
+    const from = Math.max(range.from, to - width + 1)
+    const answer = await request(rpc, range, from, to)
+    if ('fault' in answer) {
+      const count = to - from + 1
+      const isNamed = answer.width !== undefined && answer.width !== Math.floor(count / 2)
+      width = isNamed ? answer.width : Math.floor(count / refusalDivisor)
+    } else {
+      logs = answer.concat(logs)
+      to = from - 1
+    }
+  }
+  return { logs, isComplete: to < range.from }
+}
+
 export function createLogReader(rpc: Pick<Rpc, 'request' | 'host'>): LogReader {
   let width = Number.POSITIVE_INFINITY
   let widthMax = Number.POSITIVE_INFINITY
@@ -78,7 +100,7 @@ export function createLogReader(rpc: Pick<Rpc, 'request' | 'host'>): LogReader {
     if (count / width <= requestsMax) return
     const what = `${rpc.host} lists the events of ${width} blocks at a time, and there are ${count}.`
     throw new Fault('chain/unreachable', what, {
-      hint: 'Use an endpoint that accepts larger ranges, with --rpc.',
+      hint: 'Use an endpoint that accepts larger ranges.',
     })
   }
   return {

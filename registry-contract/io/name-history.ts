@@ -1,15 +1,25 @@
 // The history of one name, from the events of the registry, oldest first.
 //
-// An edge stores only the present state, so the history comes from an endpoint. If that lists the events of few blocks
-// at a time, edges say which blocks to ask for.
+// An edge stores only the present state, so the history comes from an endpoint. If that cannot list all blocks at once,
+// edges say which ones to ask for. The changes of a name are numbered, so its record tells whether any is missing.
 
-import { type Fault, isFault } from '../../base/fault.ts'
-import { isEdgeUrls } from '../built-in/edge-urls.ts'
+import { keccak_256 } from '@noble/hashes/sha3.js'
+import { toHex, utf8 } from '../../base/bytes.ts'
+import { Fault } from '../../base/fault.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { decodeEvent, type LabelEvent, type NameEvent } from '../names/decode-events.ts'
 import { type MinedLog, parseData, parseLogs, parseQuantity } from '../sync/parse-answers.ts'
+import {
+  archiveHint,
+  logsBetween,
+  logsMax,
+  logsSince,
+  newestLogs,
+  noLogs,
+  recentLogs,
+} from './contract-logs.ts'
 import type { Rpc } from './json-rpc.ts'
-import { createLogReader, quantity } from './log-reader.ts'
+import { quantity } from './log-reader.ts'
 
 export type NameChange = (NameEvent | LabelEvent) & {
   readonly blockNumber: number
@@ -17,55 +27,68 @@ export type NameChange = (NameEvent | LabelEvent) & {
   readonly blockAt: number
 }
 
-/** Twenty years of hourly changes. */
-const changesMax = 200_000
-/** A command should not take more than about a minute. */
-const requestsMax = 1000
-
 /** Low, because looking up a sender takes two requests. */
 const sendersMax = 4
 
-function logsOf(rpc: Rpc, filter: object, from: number, to: number): Promise<MinedLog[]> {
-  return createLogReader(rpc).read({ filter, from, to, logsMax: changesMax, requestsMax })
+export interface HistoryHelp {
+  /** Returns the newest blocks with events of the name, as far as an edge knows them. */
+  readonly blocks: () => Promise<readonly number[]>
+  /** Called if the oldest changes are left out. */
+  readonly onMissing?: ((fault: Fault) => void) | undefined
 }
 
-/** Returns all logs of a filter from this block on, oldest first. Faults: `chain/unreachable`, `bytes/malformed`. */
-export async function logsSince(rpc: Rpc, filter: object, from: number): Promise<MinedLog[]> {
-  if (isEdgeUrls(rpc.url)) {
-    // The built-in chain takes any range, and refuses only too many logs.
-    const answer = await rpc.request('eth_getLogs', [
-      { ...filter, fromBlock: quantity(from), toBlock: 'latest' },
-    ])
-    if ('result' in answer) return parseLogs(answer.result, changesMax)
-  }
-  const height = parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
-  return logsOf(rpc, filter, Math.min(from, height), height)
+/** Edges never load ethers, so the call is encoded here. */
+async function changeCount(rpc: Rpc, { format, contracts }: Addresses, node: string): Promise<number> {
+  const data = `0x${toHex(keccak_256(utf8('record(bytes32)')).subarray(0, 4))}${node.slice(2)}`
+  const answer = await rpc.call('eth_call', [{ to: contracts.NameRegistry.address, data }, 'latest'])
+  const at = 2 + 64 * (format === 1 ? 3 : 4)
+  return parseQuantity(
+    `0x${parseData(answer, 'record', { bytesMax: 65_536 }).slice(at + 52, at + 64)}`,
+    'record',
+  )
 }
 
-/** The newest blocks with events of a name. Called if the endpoint cannot list all events: `why`. */
-export type BlocksOf = (why: Fault) => Promise<readonly number[]>
+/** Returns the newest changes that have no gap between them. Fault `chain/unreachable` if there is none. */
+async function readChanges(rpc: Rpc, addresses: Addresses, node: string, help: HistoryHelp | undefined) {
+  const { address } = addresses.contracts.NameRegistry
+  const filter = { address, topics: [null, node] }
+  const changesIn = (logs: readonly MinedLog[]) =>
+    logs.flatMap(log => {
+      const event = log.address === address ? decodeEvent('NameRegistry', log) : undefined
+      return event === undefined || !('node' in event) || event.node !== node
+        ? []
+        : [{ ...(event as NameEvent | LabelEvent), blockNumber: log.blockNumber }]
+    })
+  if (addresses.builtIn || help === undefined) return changesIn(await logsSince(rpc, addresses, filter))
+  const count = await changeCount(rpc, addresses, node)
+  let { logs } = await newestLogs(rpc, filter, addresses.deployedAtBlock, 1)
+  if (changesIn(logs).length >= count) return changesIn(logs)
+  const blocks = await help.blocks()
+  const parts = blocks.map(block => logsBetween(rpc, filter, block, block, 1))
+  parts.push(blocks.length > 0 ? recentLogs(rpc, filter) : logsSince(rpc, addresses, filter))
+  logs = logs.concat(...(await Promise.all(parts.map(part => part.catch(noLogs)))))
+  const numbered = new Map(changesIn(logs).map(change => ['sequence' in change && change.sequence, change]))
+  const changes = []
+  for (let number = count; numbered.has(number); number--) changes.unshift(numbered.get(number)!)
+  if (changes.length === count) return changes
+  const what = `${count - changes.length} of the name's ${count} changes are missing from its history`
+  const fault = new Fault('chain/unreachable', `${what}: neither ${rpc.host} nor an edge lists them.`, {
+    hint: archiveHint,
+  })
+  if (changes.length === 0) throw fault
+  help.onMissing?.(fault)
+  return changes
+}
 
-/** All changes of a node, oldest first; times only for the newest `timesMax`. Faults as above, and of `blocksOf`. */
+/** The changes of a node, oldest first; times only for the newest `timesMax`. Faults: `chain/*`, `bytes/malformed`. */
 export async function nameHistory(
   rpc: Rpc,
   addresses: Addresses,
   node: string,
   timesMax: number,
-  blocksOf?: BlocksOf,
+  help?: HistoryHelp,
 ): Promise<NameChange[]> {
-  const { address } = addresses.contracts.NameRegistry
-  const filter = { address, topics: [null, node] }
-  const logs = await logsSince(rpc, filter, addresses.deployedAtBlock).catch(async error => {
-    if (!isFault(error, 'chain/unreachable') || blocksOf === undefined) throw error
-    const blocks = [...(await blocksOf(error))].sort((a, b) => a - b)
-    return (await Promise.all(blocks.map(block => logsOf(rpc, filter, block, block)))).flat()
-  })
-  const changes = logs.flatMap(log => {
-    const event = log.address === address ? decodeEvent('NameRegistry', log) : undefined
-    return event === undefined || !('node' in event) || event.node !== node
-      ? []
-      : [{ ...(event as NameEvent | LabelEvent), blockNumber: log.blockNumber }]
-  })
+  const changes = await readChanges(rpc, addresses, node, help)
   const timeless = changes.length - timesMax
   const times = new Map<number, Promise<number>>()
   const timeOf = (block: number): Promise<number> => {
@@ -93,9 +116,9 @@ export async function contentHistory(
   addresses: Addresses,
   node: string,
   countMax: number,
-  blocksOf?: BlocksOf,
+  help?: HistoryHelp,
 ): Promise<ContentChange[]> {
-  const own = await contentChanges(rpc, addresses, node, blocksOf)
+  const own = await contentChanges(rpc, addresses, node, help)
   return Promise.all(
     own
       .slice(-countMax)
@@ -116,9 +139,9 @@ export async function contentSenders(
   addresses: Addresses,
   node: string,
   isWanted: (contenthash: string) => boolean,
-  blocksOf?: BlocksOf,
+  help?: HistoryHelp,
 ): Promise<string[]> {
-  const changes = await contentChanges(rpc, addresses, node, blocksOf)
+  const changes = await contentChanges(rpc, addresses, node, help)
   const wanted = changes.filter(({ contenthash }) => isWanted(contenthash)).slice(-sendersMax)
   return Promise.all(wanted.map(change => senderOf(rpc, addresses, node, change)))
 }
@@ -128,9 +151,9 @@ export async function contenthashHistory(
   rpc: Rpc,
   addresses: Addresses,
   node: string,
-  blocksOf?: BlocksOf,
+  help?: HistoryHelp,
 ): Promise<{ contenthashes: string[]; changedAt: number }> {
-  const changes = await contentChanges(rpc, addresses, node, blocksOf)
+  const changes = await contentChanges(rpc, addresses, node, help)
   const last = changes.at(-1)
   return {
     contenthashes: changes.map(({ contenthash }) => contenthash),
@@ -138,10 +161,16 @@ export async function contenthashHistory(
   }
 }
 
-async function contentChanges(rpc: Rpc, addresses: Addresses, node: string, blocksOf: BlocksOf | undefined) {
-  const changes = await nameHistory(rpc, addresses, node, 0, blocksOf)
+async function contentChanges(rpc: Rpc, addresses: Addresses, node: string, help: HistoryHelp | undefined) {
+  let missing: Fault | undefined
+  const onMissing = (fault: Fault): void => void (missing = fault)
+  const changes = await readChanges(rpc, addresses, node, help && { ...help, onMissing })
   const registered = changes.findLastIndex(({ event }) => /^Name(Registered|Assigned)$/.test(event))
-  return changes.slice(registered + 1).filter(change => change.event === 'ContenthashChanged')
+  const own = changes.slice(registered + 1).filter(change => change.event === 'ContenthashChanged')
+  if (missing === undefined || registered >= 0) return own
+  if (own.length === 0) throw missing
+  help?.onMissing?.(missing)
+  return own
 }
 
 /** The account that sent the transaction with this change. */
@@ -154,7 +183,7 @@ async function senderOf(
   const { address } = contracts.NameRegistry
   const [fromBlock, toBlock] = [quantity(change.blockNumber), quantity(change.blockNumber)]
   const raw = await rpc.call('eth_getLogs', [{ address, topics: [null, node], fromBlock, toBlock }])
-  const index = parseLogs(raw, changesMax).findIndex(log => {
+  const index = parseLogs(raw, logsMax).findIndex(log => {
     const event = decodeEvent('NameRegistry', log)
     return event !== undefined && 'sequence' in event && event.sequence === change.sequence
   })

@@ -66,6 +66,19 @@ export async function readOpenTeams(source: TeamSource, accounts: readonly strin
   return teams
 }
 
+/** Returns the teams whose changes after the first `skipped` of all teams name an account. Faults as above. */
+export async function teamsNaming(source: TeamSource, account: string, skipped: number): Promise<string[]> {
+  const teams: string[] = []
+  for (let read = skipped, count = skipped + 1; read < count; read += pageLengthMax) {
+    const next = await readPage(source, allTeams, read, 'latest')
+    teams.push(
+      ...next.page.map(decodeChange).flatMap(change => (change.account === account ? change.team : [])),
+    )
+    count = next.count
+  }
+  return teams
+}
+
 /**
  * Passes the changes of all teams after `from` to `take`, as they are at a block. Returns undefined if they do not
  * continue `from`, which a reorganisation causes. Faults: chain/unreachable, bytes/malformed.

@@ -104,6 +104,7 @@ const defaultChangesMax = 200_000
 export class OpenTeams extends Team {
   readonly #rosters = new Map<string, Roster>()
   readonly #changes: StoredChange[] = []
+  readonly #teamsByAccount = new Map<string, Set<string>>()
   readonly #changesMax: number
   readonly #dropped = new Set<string>()
 
@@ -116,6 +117,15 @@ export class OpenTeams extends Team {
   /** Returns undefined without an owner, because the network as a whole is not a team. */
   override rosterOf(owner = ''): Roster | undefined {
     return this.#rosters.get(owner)
+  }
+
+  /** Returns the teams that have ever had the account as a member or a key. */
+  teamsNaming(account: string): string[] {
+    return [...(this.#teamsByAccount.get(account) ?? [])]
+  }
+
+  get changeCount(): number {
+    return this.#changes.length
   }
 
   get isFull(): boolean {
@@ -138,6 +148,10 @@ export class OpenTeams extends Team {
     const roster = this.#rosters.get(team)
     if (roster === undefined) return
     this.#changes.push(change)
+    this.#teamsByAccount.set(
+      change.account,
+      (this.#teamsByAccount.get(change.account) ?? new Set<string>()).add(team),
+    )
     for (const event of eventsOf(change)) roster.apply(event)
   }
 }

@@ -39,9 +39,9 @@ export function agreedSenders(endpoints: readonly Rpc[], addresses: Addresses, c
   const voting = votingOf(endpoints)
   return (label: string, isWanted: (contenthash: string) => boolean): Promise<string[]> =>
     voting.vote('the history of a name', endpoint =>
-      contentSenders(endpoint, addresses, childNode(addresses.suffixNode, label), isWanted, () =>
-        changeBlocks.find(label, changesMax),
-      ),
+      contentSenders(endpoint, addresses, childNode(addresses.suffixNode, label), isWanted, {
+        blocks: () => changeBlocks.find(label, changesMax),
+      }),
     )
 }
 
@@ -54,8 +54,8 @@ export function agreedLastChange(
   const voting = votingOf(endpoints)
   async function readAt(endpoint: Rpc, label: string): Promise<ContentChange> {
     const node = childNode(addresses.suffixNode, label)
-    const blocksOf = () => changeBlocks.find(label, changesMax)
-    const { contenthashes, changedAt } = await contenthashHistory(endpoint, addresses, node, blocksOf)
+    const help = { blocks: () => changeBlocks.find(label, changesMax) }
+    const { contenthashes, changedAt } = await contenthashHistory(endpoint, addresses, node, help)
     const current = contenthashes.at(-1) ?? '0x'
     const earlier = contenthashes.slice(0, -1)
     return {

@@ -18,7 +18,7 @@ const dayText = (seconds: number): string => new Date(seconds * 1000).toISOStrin
 export async function powersShow(options: AccountOptions & { json: boolean }): Promise<void> {
   await using chain = await openChainFor(options)
   const now = Math.max(await chain.reader.now(), Math.floor(realClock.now() / 1000))
-  const grants = await grantsOn(chain.rpc, chain.addresses, now)
+  const grants = await grantsOn(chain.rpc, chain.addresses, now, chain.onWarning)
   if (options.json) return printJson(grants)
   const terminal = createTerminal()
   terminal.line()

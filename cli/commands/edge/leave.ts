@@ -16,7 +16,7 @@ import { amountText } from '../../../base/text/token-amount.ts'
 import { isDelegable, isLastNameServer, readParent } from '../../../client/checks/delegation.ts'
 import { delegationOf } from '../../../client/delegation/plan-delegation.ts'
 import { answersFor } from '../../../client/delegation/probe-name-servers.ts'
-import { countedEdges } from '../../../client/edges/registry-from-edges.ts'
+import { countedEdges, provenEdges } from '../../../client/edges/registry-from-edges.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { collectLastEarnings } from '../../../client/payments/last-earnings.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
@@ -184,8 +184,7 @@ async function ownState(
 ): Promise<EdgeState> {
   const state = await operator.edgeState(peerKey)
   if (state.owner === operator.address) return state
-  const edges = await edgesOn(chain.rpc, chain.addresses)
-  const owner = state.owner ?? edges.find(edge => edge.peerKey === peerKey)?.owner
+  const owner = state.owner ?? (await provenEdges(chain)).find(edge => edge.peerKey === peerKey)?.owner
   if (owner === undefined) {
     throw new Fault('input/invalid', `This edge is not registered: ${peerKey}.`, {
       hint: isWithdrawn(data)

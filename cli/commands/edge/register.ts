@@ -13,14 +13,14 @@ import { Fault } from '../../../base/fault.ts'
 import { readJson } from '../../../base/io/file.ts'
 import { hex, type Infer, parse, wholeNumber } from '../../../base/schema.ts'
 import { amountText } from '../../../base/text/token-amount.ts'
+import { provenEdges } from '../../../client/edges/registry-from-edges.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { type EdgeOptions, edgeAccount, edgeSettings } from '../../../client/server/edge-settings.ts'
 import { withUsualPaths } from '../../../client/server/usual-paths.ts'
+import type { OpenChain } from '../../../client/wallet/chain-access.ts'
 import type { Expense } from '../../../client/wallet/gas-cost.ts'
 import { requireAddress } from '../../../client/wallet/parse-address.ts'
 import { confirmContracts } from '../../../registry-contract/io/deployment/deploy-contracts.ts'
-import type { Rpc } from '../../../registry-contract/io/json-rpc.ts'
-import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
   createEdgeTransactions,
   type EdgeTransactionsOptions,
@@ -93,7 +93,7 @@ export async function edgeRegister(file: string, options: RegisterOptions): Prom
     })
   }
   const account = { wallet, addresses: chain.addresses }
-  const offered = await acceptStep(chain.rpc, account, authorization)
+  const offered = await acceptStep(chain, account, authorization)
   const step = offered ?? (await nextStep(account, authorization, options.stake ?? 0))
   const { inxt } = await chain.balancesOf(owner)
   await confirmExpenses(wallet, [step.expense], options, inxt)
@@ -112,12 +112,12 @@ interface Step {
 
 /** Returns undefined if nobody offers the edge to the wallet. */
 async function acceptStep(
-  rpc: Rpc,
+  chain: OpenChain,
   options: EdgeTransactionsOptions,
   { place: { peerKey }, proof }: Authorization,
 ): Promise<Step | undefined> {
-  const { wallet, addresses } = options
-  const owner = (await edgesOn(rpc, addresses)).find(edge => edge.peerKey === peerKey)?.owner
+  const { wallet } = options
+  const owner = (await provenEdges(chain)).find(edge => edge.peerKey === peerKey)?.owner
   if (owner === undefined || owner === wallet.address) return undefined
   const call = await acceptCall(options, peerKey, owner, proof)
   if (call === undefined) return undefined

@@ -3,7 +3,7 @@
 import { type Fault, isFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { readRights, type SiteRights } from '../../../client/access/rights.ts'
-import { changeBlocksOf } from '../../../client/edges/registry-from-edges.ts'
+import { historyHelp } from '../../../client/edges/registry-from-edges.ts'
 import { dayText } from '../../../client/names/change-name.ts'
 import { type ProvenName, prove } from '../../../client/names/prove-name.ts'
 import { cidOf, followsText } from '../../../client/publish/point-name.ts'
@@ -41,9 +41,8 @@ export async function nameShow(typed: string, options: AccountOptions & { json: 
   }
   const node = childNode(chain.addresses.suffixNode, name.label)
   const { rpc, addresses } = chain
-  const blocksOf = (fault: Fault) => changeBlocksOf(chain, name.label, fault)
   let unread: Fault | undefined
-  const changes = await nameHistory(rpc, addresses, node, changesShown, blocksOf).catch(
+  const changes = await nameHistory(rpc, addresses, node, changesShown, historyHelp(chain, name.label)).catch(
     (error): NameChange[] => {
       if (!isFault(error, 'chain/unreachable') && !isFault(error, 'access/denied')) throw error
       unread = error

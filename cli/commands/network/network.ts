@@ -1,6 +1,6 @@
 // `inxt network`: adds networks by their profile, lists them, chooses the one that commands use.
 
-import { Fault, isFault } from '../../../base/fault.ts'
+import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { withoutKeys } from '../../../base/text/endpoint-url.ts'
 import { delegationRecords, nameServersOf, unfitEdges } from '../../../client/checks/delegation.ts'
 import { agreedServing } from '../../../client/checks/named-edges.ts'
@@ -110,6 +110,8 @@ export async function networkDelegation(options: NetworkOptions & DelegationOpti
     throw new Fault('input/invalid', '--check and --update are for open networks', {
       hint: 'In a private network, `inxt status` prints the records that must change.',
     })
+  // A later run needs today's edges if the name servers and those of the profile have gone by then.
+  if (!builtIn) await findEdges(options).catch(withoutFault)
   const { checkParent, chooseServers, updateParent } = await import('./open-delegation.ts')
   if (options.update !== undefined) return await updateParent(chain, options)
   if (options.check) return await checkParent(chain, options)

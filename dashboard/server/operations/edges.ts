@@ -4,9 +4,9 @@ import * as v from 'valibot'
 import { checkDelegation, isDelegable, readParent } from '../../../client/checks/delegation.ts'
 import { addDenyRule, listDenyRules, removeDenyRule } from '../../../client/content/deny-rules.ts'
 import { checkOpenDelegation } from '../../../client/delegation/check-open-delegation.ts'
+import { provenEdges } from '../../../client/edges/registry-from-edges.ts'
 import { edgeSettings } from '../../../client/server/edge-settings.ts'
 import { openNetworkChain } from '../../../client/wallet/network-chain.ts'
-import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { serverOperation, text } from './operation.ts'
 
 const rule = text(4096)
@@ -22,7 +22,7 @@ export const edgeOperations = {
       const roots = (await edgeSettings(server)).settings['domains.roots'].split(',')
       await using chain = await openNetworkChain(commandOptions)
       const { suffix, builtIn } = chain.addresses
-      const registered = await edgesOn(chain.rpc, chain.addresses)
+      const registered = await provenEdges(chain)
       if (builtIn || !isDelegable(suffix, registered)) return await checkDelegation(suffix, registered, roots)
       return await checkOpenDelegation(await readParent(suffix, roots), {
         roots,

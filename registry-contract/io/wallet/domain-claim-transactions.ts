@@ -21,8 +21,8 @@ import { lapseMs, minedAtOf, notRenewedSince } from '../../names/lapse.ts'
 import { createRegistry, type Registry } from '../../names/registry.ts'
 import type { MinedLog } from '../../sync/parse-answers.ts'
 import { createChain } from '../chain-endpoint.ts'
+import { logsSince } from '../contract-logs.ts'
 import type { Rpc } from '../json-rpc.ts'
-import { logsSince } from '../name-history.ts'
 import { readTeam } from '../read-team.ts'
 import type { Call, Reader } from './contract-reader.ts'
 
@@ -90,24 +90,29 @@ async function claimsIn(rpc: Rpc, addresses: Addresses, topics: (string | null)[
   return valid.map(({ domain, name, owner, site, token }) => ({ domain, name, owner, site, token }))
 }
 
+/** Maximum concurrent calls. */
+const callsMax = 20
+
 /**
- * Verifies the reported claims of these owners against the contract. The first deployment has no such view, and rejects
- * the call. Faults as above, and `chain/reverted`.
+ * Returns those of the reported claims that are valid now, each with its present site. The first deployment has no such
+ * view, and rejects the call. Faults as above, and `chain/reverted`.
  */
-export async function confirmClaims(
+export async function presentClaims(
   reader: Pick<Reader, 'read'>,
   addresses: Addresses,
-  domain: string,
-  named: readonly { readonly owner: string; readonly label: string }[],
+  reported: readonly Pick<ClaimEntry, 'name' | 'owner'>[],
 ): Promise<ClaimEntry[]> {
   const to = addresses.contracts.DomainClaims.address
-  const isReal = async (claim: ClaimEntry): Promise<boolean> => {
-    const data = claims().encodeFunctionData('siteOf', [claim.domain, claim.owner])
-    return (await reader.read({ to, data })) === claim.site
+  const read = async ({ name, owner }: Pick<ClaimEntry, 'name' | 'owner'>): Promise<ClaimEntry[]> => {
+    const domain = domainHash(name)
+    if (domain === undefined) return []
+    const site = await reader.read({ to, data: claims().encodeFunctionData('siteOf', [domain, owner]) })
+    return site === noSite ? [] : [{ domain, name, owner, site, token: tokenOf(domain, owner) }]
   }
-  const found = named.map(({ owner, label }) => claimOf(addresses, domain, owner, label))
-  const checked = await Promise.all(found.map(isReal))
-  return found.filter((_, i) => checked[i])
+  const waiting = [...new Map(reported.map(claim => [`${claim.name} ${claim.owner}`, claim])).values()]
+  const found: ClaimEntry[] = []
+  while (waiting.length > 0) found.push(...(await Promise.all(waiting.splice(0, callsMax).map(read))).flat())
+  return found.sort((a, b) => (a.domain + a.owner < b.domain + b.owner ? -1 : 1))
 }
 
 /** The label of a node; undefined for one that was never registered. Faults as above. */
@@ -162,11 +167,11 @@ export function registryOf(addresses: Addresses, logs: MinedLog[]): Registry {
 
 export async function logsFrom(
   rpc: Rpc,
-  { contracts, deployedAtBlock }: Addresses,
+  addresses: Addresses,
   source: Source & ContractName,
   topics: readonly (string | null)[],
 ): Promise<MinedLog[]> {
-  const { address } = contracts[source]
-  const logs = await logsSince(rpc, { address, topics }, deployedAtBlock)
+  const { address } = addresses.contracts[source]
+  const logs = await logsSince(rpc, addresses, { address, topics })
   return logs.filter(log => log.address === address)
 }

@@ -5,14 +5,17 @@ import { Fault } from '../../../base/fault.ts'
 import type { Addresses, ContractName } from '../../deployment/contract-addresses.ts'
 import { powerCalls, treasuryCalls } from '../../deployment/contract-functions.ts'
 import { createViewCaller } from '../contract-call.ts'
+import { archiveHint, logsBetween, newestLogs, noLogs } from '../contract-logs.ts'
 import type { Rpc } from '../json-rpc.ts'
-import { logsSince } from '../name-history.ts'
-import type { Call, Reader } from './contract-reader.ts'
+import { type Call, createReader, type Reader } from './contract-reader.ts'
 
 const calls = new Interface([...powerCalls, ...treasuryCalls])
 const events = new Interface([
   'event PowerChanged(bytes32 indexed power, address indexed holder, uint64 startsAt, uint64 endsAt, uint64 sequence)',
   'event PowerLocked(bytes32 indexed power, uint64 sequence)',
+  'function powerSequence() view returns (uint64)',
+  'function grants(bytes32 power, address holder) view returns (uint64 startsAt, uint64 endsAt)',
+  'function isLocked(bytes32 power) view returns (bool)',
 ])
 
 /** The powers of each contract beside `governor`. */
@@ -22,6 +25,13 @@ const powersOf = {
   PaymentAccounts: 'collector',
   Treasury: 'spender',
 } as const satisfies Partial<Record<ContractName, string>>
+
+/** The contracts to which a deployment gives these powers. */
+const usualHolders: Partial<Record<ContractName, ContractName>> = {
+  NameRegistry: 'NameRegistrar',
+  EdgeRegistry: 'SlashPolicy',
+  PaymentAccounts: 'EdgePayments',
+}
 
 export interface Grant {
   readonly contract: ContractName
@@ -36,43 +46,62 @@ export interface Grant {
   readonly isLocked: boolean
 }
 
-/** Grants that are not over at `now`, in seconds. Faults of `logsSince`. */
+/** For the newest blocks, and as many for those of the deployment. */
+const requestsMax = 4
+/** The deployment hands its powers over within this many blocks after its last contract. */
+const handOverBlocks = 200
+
+/**
+ * Grants that are not over at `now`, in seconds. No edge lists them, so events name the holders, and the contracts tell
+ * their grants. `onWarning` is called if holders may be missing. Faults of the chain.
+ */
 export async function grantsOn(
   rpc: Rpc,
-  { contracts, deployedAtBlock }: Addresses,
+  addresses: Addresses,
   now: number,
+  onWarning?: (text: string) => void,
 ): Promise<Grant[]> {
-  const names = new Map(
-    (Object.keys(powersOf) as (keyof typeof powersOf)[]).flatMap(name =>
-      contracts[name] === undefined ? [] : [[contracts[name].address, name] as const],
-    ),
+  const { chainId, contracts, deployedAtBlock, format } = addresses
+  const names = (Object.keys(powersOf) as (keyof typeof powersOf)[]).filter(
+    name => contracts[name] && format !== 1,
   )
+  if (names.length === 0) return []
   const topics = [['PowerChanged', 'PowerLocked'].map(name => events.getEvent(name)!.topicHash)]
-  const filter = { address: [...names.keys()], topics }
-  const grants = new Map<string, Grant>()
-  const locked = new Set<string>()
-  for (const log of await logsSince(rpc, filter, deployedAtBlock)) {
-    const { name, args } = events.parseLog({ topics: [...log.topics], data: log.data })!
-    const contract = names.get(log.address)!
-    const power = decodeBytes32String(args.power)
-    if (name === 'PowerLocked') {
-      locked.add(`${contract} ${power}`)
-      continue
+  const filter = { address: names.map(name => contracts[name]!.address), topics }
+  const newest = await newestLogs(rpc, filter, deployedAtBlock, requestsMax)
+  const lastCreated = Math.max(...names.map(name => contracts[name]!.blockNumber))
+  const oldest = newest.isComplete
+    ? []
+    : await logsBetween(rpc, filter, deployedAtBlock, lastCreated + handOverBlocks, requestsMax).catch(noLogs)
+  const callView = createViewCaller(createReader({ rpc, chainId }))
+  const grants: Grant[] = []
+  let missing = 0
+  for (const contract of names) {
+    const { address } = contracts[contract]!
+    const view = (name: string, ...values: unknown[]) => callView(address, events, name, ...values)
+    const logs = [...oldest, ...newest.logs].filter(log => log.address === address)
+    const changes = logs.map(({ topics, data }) => events.parseLog({ topics: [...topics], data })!.args)
+    missing += Math.max(
+      0,
+      Number((await view('powerSequence'))[0]) - new Set(changes.map(one => one.sequence)).size,
+    )
+    const named = changes.flatMap(({ power, holder }) =>
+      holder ? { power: decodeBytes32String(power), holder: `${holder}`.toLowerCase() } : [],
+    )
+    const usual = usualHolders[contract] && contracts[usualHolders[contract]]
+    if (usual) named.push({ power: powersOf[contract], holder: usual.address })
+    for (const { power, holder } of new Map(named.map(one => [one.power + one.holder, one])).values()) {
+      const [startsAt, endsAt] = (await view('grants', encodeBytes32String(power), holder)).map(Number)
+      if (!startsAt || (endsAt && endsAt <= now)) continue
+      const [isLocked] = await view('isLocked', encodeBytes32String(power))
+      grants.push({ contract, power, holder, startsAt, endsAt: endsAt!, isLocked })
     }
-    const holder = String(args.holder).toLowerCase()
-    const [startsAt, endsAt] = [Number(args.startsAt), Number(args.endsAt)]
-    grants.set(`${contract} ${power} ${holder}`, {
-      contract,
-      power,
-      holder,
-      startsAt,
-      endsAt,
-      isLocked: false,
-    })
   }
-  return [...grants.values()]
-    .filter(({ startsAt, endsAt }) => startsAt !== 0 && (endsAt === 0 || endsAt > now))
-    .map(grant => ({ ...grant, isLocked: locked.has(`${grant.contract} ${grant.power}`) }))
+  if (missing > 0)
+    onWarning?.(
+      `Holders may be missing, because ${rpc.host} does not list ${missing} changes of powers. ${archiveHint}`,
+    )
+  return grants
 }
 
 /** Faults: `chain/*`. */

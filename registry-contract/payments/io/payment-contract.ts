@@ -5,8 +5,8 @@ import { Fault } from '../../../base/fault.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { accountCalls, edgePaymentCalls } from '../../deployment/contract-functions.ts'
 import { createViewCaller } from '../../io/contract-call.ts'
+import { archiveHint, keepsHistory, newestLogs } from '../../io/contract-logs.ts'
 import type { Rpc } from '../../io/json-rpc.ts'
-import { logsSince } from '../../io/name-history.ts'
 import type { Reader } from '../../io/wallet/contract-reader.ts'
 import { type Prices, priceNames } from '../prices.ts'
 import { billIn, type PaymentContracts, type SentBill, voucherEvent } from './read-payments.ts'
@@ -81,12 +81,29 @@ export function termsCall({ from, pricesMax, caps, dropped = [] }: Terms): strin
   ])
 }
 
-type Source = { readonly rpc: Rpc; readonly addresses: Addresses }
+interface Source {
+  readonly rpc: Rpc
+  readonly addresses: Addresses
+  /** Called if older bills are missing. Without it, that is a Fault. */
+  readonly onWarning?: ((text: string) => void) | undefined
+}
 
-const paymentLogs = ({ rpc, addresses }: Source, filter: object) =>
-  logsSince(rpc, filter, addresses.contracts.PaymentAccounts!.blockNumber)
+/** No edge lists the bills of all edges, so they come from the endpoint. */
+const requestsMax = 12
 
-/** Returns the bills that match `PaymentContracts.billFilter`, oldest first. Faults of `logsSince`. */
+async function paymentLogs({ rpc, addresses, onWarning }: Source, filter: object) {
+  const [{ logs, isComplete }, hasOld] = await Promise.all([
+    newestLogs(rpc, filter, addresses.contracts.PaymentAccounts!.blockNumber, requestsMax),
+    keepsHistory(rpc, addresses),
+  ])
+  if (isComplete && hasOld) return logs
+  const what = `Older bills are missing, because ${rpc.host} lists only the newest events.`
+  if (onWarning === undefined) throw new Fault('chain/unreachable', what, { hint: archiveHint })
+  onWarning(`${what} ${archiveHint}`)
+  return logs
+}
+
+/** Returns the bills that match `PaymentContracts.billFilter`, oldest first. Faults of the chain. */
 export async function billsOn(source: Source, filter: object): Promise<SentBill[]> {
   return (await paymentLogs(source, filter)).map(billIn)
 }
@@ -95,7 +112,7 @@ const chargedEvent = new Interface([
   'event Charged(address indexed payer, address indexed to, uint96 amount, uint96 unpaid, uint24 sequence)',
 ])
 
-/** Returns the paid vouchers, oldest first. `amount` is what their `payers` were asked for. Faults of `logsSince`. */
+/** Returns the paid vouchers, oldest first. `amount` is what their `payers` were asked for. Faults of the chain. */
 export async function vouchersOn(source: Source, { accounts, voucherContract }: PaymentContracts) {
   const topics = [[chargedEvent.getEvent('Charged')!.topicHash, voucherEvent]]
   const vouchers: (SentBill & { readonly payers: readonly string[] })[] = []
