@@ -14,9 +14,12 @@ const account = `0x${'1'.repeat(40)}`
 function endpointWith(ipv4: string): Rpc {
   const call = async (method: string, [{ data = '' } = {}]: { data?: string }[]) =>
     method === 'eth_call'
-      ? `0x${word(0).repeat(3)}${data.slice(10, 74)}${word(0)}${ipv4.padEnd(64, '0')}${word(0).repeat(5)}`
+      ? `0x${word(0)}${word(1)}${word(0)}${data.slice(10, 74)}${word(0)}${ipv4.padEnd(64, '0')}${word(0).repeat(5)}`
       : '0x1'
-  const request = async () => ({ refusal: { code: -32601, message: 'no such method' } })
+  const request = async (method: string, params: { data?: string }[]) =>
+    method === 'eth_call'
+      ? { result: await call(method, params) }
+      : { refusal: { code: -32601, message: 'no such method' } }
   return { url: 'http://127.0.0.1:1', host: ipv4, call, request } as unknown as Rpc
 }
 
@@ -30,7 +33,11 @@ async function candidatesOf(count: number, endpoints: readonly Rpc[]) {
   await once(server.listen(0, '127.0.0.1'), 'listening')
   const chain = {
     endpoints,
-    addresses: { deployedAtBlock: 0, contracts: { EdgeRegistry: { address: account } } },
+    addresses: {
+      suffix: 'inxt',
+      deployedAtBlock: 0,
+      contracts: { EdgeRegistry: { address: account, blockNumber: 0 } },
+    },
     edges: [{ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }],
   }
   return await readCandidates(chain as unknown as Parameters<typeof readCandidates>[0], [])

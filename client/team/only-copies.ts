@@ -1,7 +1,6 @@
 // The step before an edge leaves or is removed: other edges take over what only it stores.
 
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import {
   awaitSharedValues,
   awaitSharedZones,
@@ -9,17 +8,18 @@ import {
   handOverCopies,
   OnlyCopyFault,
 } from '../content/hand-over-copies.ts'
+import { provenEdges } from '../edges/registry-from-edges.ts'
 import { createSteps } from '../operations/progress.ts'
 import type { SignedRequest } from '../operations/signed-request.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 /** Calls this server's edge at `own`, which must answer. Faults: content/missing, net/unreachable, chain/*. */
 export async function requireOtherCopies(
-  { rpc, addresses }: OpenChain,
+  chain: OpenChain,
   { peerKey, own }: { readonly peerKey?: string | undefined; readonly own?: EdgeEndpoint },
   { onProgress, onWarning }: Pick<SignedRequest, 'onProgress' | 'onWarning'>,
 ): Promise<void> {
-  const edges = (await edgesOn(rpc, addresses)).map(edge => ({ ...edge, address: edge.addresses[0]! }))
+  const edges = (await provenEdges(chain)).map(edge => ({ ...edge, address: edge.addresses[0]! }))
   const leaving = own ? { ...own, peerKey: peerKey! } : edges.find(edge => edge.peerKey === peerKey)
   if (leaving === undefined) return
   const copies = await copiesAt(leaving)

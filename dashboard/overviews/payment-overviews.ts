@@ -31,8 +31,8 @@ export interface PaymentSources {
   readonly rpc: { call(method: string, params: readonly unknown[]): Promise<unknown> }
   readonly addresses: Addresses
   registeredEdges(): Promise<readonly RegisteredEdge[]>
-  /** Returns the bills that match a filter for logs, oldest first. */
-  bills(filter: object): Promise<readonly SentBill[]>
+  /** Returns the bills that match a filter for logs, oldest first. `onMissing` says why some may be absent. */
+  bills(filter: object, onMissing: (text: string) => void): Promise<readonly SentBill[]>
   /** Only a server reads the public reports of a network that takes vouchers. */
   vouchers?(contracts: PaymentContracts): Promise<VoucherContract>
 }
@@ -56,8 +56,8 @@ export class PaymentOverviews {
     const account = summarizeAccount(payer, await contracts.funds(payer), now)
     const reported = await this.#reported(contracts, now, payer)
     if (reported !== undefined) return { ...account, spending: useByDay(reported, now) }
-    const bills = await this.#sources.bills(contracts.billFilter({ payer }))
-    return { ...account, spending: billsByDay(bills, now), withheld: privateUse }
+    const { bills, withheld } = await this.#bills(contracts.billFilter({ payer }))
+    return { ...account, spending: billsByDay(bills, now), withheld }
   }
 
   /** Fault `input/invalid` for an edge that is not registered. */
@@ -66,7 +66,7 @@ export class PaymentOverviews {
     const edge = (await this.#sources.registeredEdges()).find(one => one.addresses.includes(address))
     if (edge === undefined) throw new Fault('input/invalid', `This edge is not registered: ${address}.`)
     const entry = await contracts.entryOf(edge.peerKey, edge.owner)
-    const bills = await this.#sources.bills(contracts.billFilter({ entry: entry.entry }))
+    const { bills, withheld } = await this.#bills(contracts.billFilter({ entry: entry.entry }))
     const recent = bills.filter(({ end }) => end > now - shownS)
     return {
       peerKey: edge.peerKey,
@@ -87,7 +87,7 @@ export class PaymentOverviews {
         days: billsByDay(bills, now),
         seen: { periods: 0, of: 0 },
         verified: { by: 0, of: 0 },
-        withheld: privateUse,
+        withheld,
       }),
     }
   }
@@ -114,6 +114,12 @@ export class PaymentOverviews {
     })
   }
 
+  async #bills(filter: object) {
+    const notes = [privateUse]
+    const bills = await this.#sources.bills(filter, text => notes.push(text))
+    return { bills, withheld: notes.join(' ') }
+  }
+
   async #vouchers(contracts: PaymentContracts): Promise<VoucherContract | undefined> {
     return (await contracts.takesVouchers()) ? this.#sources.vouchers?.(contracts) : undefined
   }
@@ -137,7 +143,7 @@ export class PaymentOverviews {
     const addresses = new Map<number, string | undefined>()
     for (const edge of edges)
       addresses.set((await contracts.entryOf(edge.peerKey, edge.owner)).entry, edge.addresses[0])
-    const bills = await this.#sources.bills(contracts.billFilter(payer === undefined ? {} : { payer }))
+    const { bills } = await this.#bills(contracts.billFilter(payer === undefined ? {} : { payer }))
     return bills.map(bill => ({
       address: addresses.get(bill.entry) ?? 'not registered any more',
       charges: [chargeOfBill(bill)],

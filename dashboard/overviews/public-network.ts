@@ -5,6 +5,7 @@
 import { edgeApi, type RegisteredEdge, type WhyResponse } from '../../base/api/edge.ts'
 import { type JsonRoute, readResponse } from '../../base/api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../../base/api/route.ts'
+import { withoutFault } from '../../base/fault.ts'
 import type { Addresses } from '../../registry-contract/deployment/contract-addresses.ts'
 import { billIn } from '../../registry-contract/payments/io/read-payments.ts'
 import { parseLogs } from '../../registry-contract/sync/parse-answers.ts'
@@ -39,10 +40,20 @@ export class PublicNetwork {
       rpc,
       addresses,
       registeredEdges: () => this.#registered(),
-      async bills(filter) {
-        const fromBlock = `0x${addresses.contracts.PaymentAccounts!.blockNumber.toString(16)}`
-        const logs = await rpc.call('eth_getLogs', [{ ...filter, fromBlock, toBlock: 'latest' }])
-        return parseLogs(logs, billsMax).map(billIn)
+      async bills(filter, onMissing) {
+        const { PaymentAccounts, NameRegistry } = addresses.contracts
+        const logsOf = (wanted: object, from: number, toBlock = `0x${from.toString(16)}`) =>
+          rpc
+            .call('eth_getLogs', [{ ...wanted, fromBlock: `0x${from.toString(16)}`, toBlock }])
+            .catch(withoutFault)
+        // An endpoint that silently omits old events also lacks that of the registry's constructor.
+        const [logs, first] = await Promise.all([
+          logsOf(filter, PaymentAccounts!.blockNumber, 'latest'),
+          logsOf({ address: NameRegistry.address }, NameRegistry.blockNumber),
+        ])
+        if (logs === undefined || parseLogs(first ?? [], billsMax).length === 0)
+          onMissing('Bills are missing, because the Ethereum endpoint does not list all events.')
+        return parseLogs(logs ?? [], billsMax).map(billIn)
       },
     })
   }

@@ -21,7 +21,7 @@ test('a page reads only its own sites, and leaves out those that the account no 
   await names.setDelegate('birch', guest.address)
 
   const read = t.mock.fn(wallet.read.bind(wallet))
-  const chain = { rpc: edge.rpc, reader: { ...wallet, read }, addresses }
+  const chain = { rpc: edge.rpc, reader: { ...wallet, read }, addresses, edges: [] }
   const [own, ofGuest] = [new AccountSites(chain, wallet.address), new AccountSites(chain, guest.address)]
   const listed = async (sites: AccountSites, search: string, first: number, size: number) => {
     const page = await sites.page(search, first, size)
@@ -52,7 +52,7 @@ test('in a team, a member has the sites and domains that its role allows, whoeve
     await by.send(claimCall(addresses, claimOf(addresses, domain, by.address, 'birch')))
   await wallet.send(teamCall({ kind: 'founded', administrators: [] }))
   const account = guest.address.toLowerCase()
-  const sites = new AccountSites({ rpc: edge.rpc, reader: wallet, addresses }, account)
+  const sites = new AccountSites({ rpc: edge.rpc, reader: wallet, addresses, edges: [] }, account)
   const listed = async () =>
     (await sites.page('', 0, 5)).sites.map(({ name, domains, actions }) => `${name} ${domains} ${actions}`)
   assert.deepEqual(await listed(), ['birch guest.test dns'])

@@ -62,7 +62,7 @@ function overviewsOn(chain: OpenChain): PaymentOverviews {
     rpc,
     addresses,
     registeredEdges: () => listEdges(chain),
-    bills: filter => billsOn(chain, filter),
+    bills: (filter, onWarning) => billsOn({ rpc, addresses, onWarning }, filter),
     vouchers: async contracts => new VoucherContract(contracts, reportsOfEdges(await countedEdges(chain))),
   })
 }

@@ -8,10 +8,10 @@ import { fileLimits, readTextFile } from '../../../base/io/file.ts'
 import { lockOwner } from '../../../base/io/folder-lock.ts'
 import { retry } from '../../../base/io/poll.ts'
 import { printableText } from '../../../base/text/printable-text.ts'
+import { provenEdges } from '../../../client/edges/registry-from-edges.ts'
 import { identityIn } from '../../../client/io/edge-identity.ts'
 import { readNetwork } from '../../../client/network/network-profile.ts'
 import { edgeAccount } from '../../../client/server/edge-settings.ts'
-import { edgesOn } from '../../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { recordDestination } from '../../../services/backups/io/destinations.ts'
 import { refusedCopy } from '../../../services/backups/io/restored-copy.ts'
 import { readSchedule, resultOf } from '../../../services/backups/io/schedule.ts'
@@ -176,7 +176,7 @@ async function findRecovery({ data, config }: ServicePaths): Promise<Recovery | 
   const find = async () => {
     const { settings } = await readSettingsFile(config)
     await using chain = await openChainFor(edgeAccount(data, settings))
-    const edges = await edgesOn(chain.rpc, chain.addresses)
+    const edges = await provenEdges(chain)
     if (!edges.some(({ addresses }) => addresses.includes(settings['edge.address'])))
       throw new Fault('net/unreachable', 'the edge has not registered its new address yet')
     const records = await findRecordChanges(chain, edges, settings)

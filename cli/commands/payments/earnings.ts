@@ -136,7 +136,7 @@ export async function earningsVerify(options: AccountOptions & { json: boolean }
       })),
     )
   const terminal = createTerminal()
-  if (bills.length === 0) return terminal.line('\n  There is no recent bill to check.\n')
+  if (bills.length === 0) return terminal.line('\n  No recent bill was found.\n')
   terminal.line()
   terminal.table(
     ['edge', 'from', 'to (UTC)', 'claimed, INXT', 'recomputed', ''],

@@ -1,0 +1,220 @@
+// Lists of an open network behind the endpoints that users get for free, with the routes of a real edge.
+
+import assert from 'node:assert/strict'
+import { once } from 'node:events'
+import { readFile } from 'node:fs/promises'
+import { createServer } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { join } from 'node:path'
+import { after, before, describe, test } from 'node:test'
+import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
+import { fromHex } from '../../base/bytes.ts'
+import { realClock } from '../../base/io/clock.ts'
+import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
+import { createRegistryRoutes } from '../../daemon/http/registry-routes.ts'
+import { callRoute } from '../../edge/testing-routes.ts'
+import { openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
+import { type Devchain, startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
+import { followChain } from '../../registry-contract/io/follow-chain.ts'
+import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
+import { nameHistory } from '../../registry-contract/io/name-history.ts'
+import { createReader } from '../../registry-contract/io/wallet/contract-reader.ts'
+import { claimCall, claimOf, edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { grantsOn } from '../../registry-contract/io/wallet/powers.ts'
+import { childNode } from '../../registry-contract/names/label.ts'
+import { createEdgeKey } from '../../registry-contract/names/testing-edge-keys.ts'
+import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
+import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
+import { claimsBy, namesHeldBy } from './account-lists.ts'
+import { historyHelp, listClaims, listEdges } from './registry-from-edges.ts'
+
+type Limit = 'narrow' | 'refusing' | 'forgetful'
+const limits: Limit[] = ['narrow', 'refusing', 'forgetful']
+/** Blocks that an endpoint lists at a time, or keeps. */
+const depth = 60
+
+describe('lists on an old chain', () => {
+  const stack = new AsyncDisposableStack()
+  let chain: Devchain
+  let owner: string
+  let honest: EdgeEndpoint
+  let lying: EdgeEndpoint
+  let requests = 0
+
+  async function addEdge(number: number): Promise<void> {
+    const key = createEdgeKey(number)
+    const place = {
+      peerKey: key.peerKey,
+      address: `192.0.2.${number}`,
+      dnsPort: 53,
+      httpPort: 80,
+      overlayPort: 4001,
+    }
+    await (await chain.operator(0)).registerEdge(place, bytes => fromHex(key.sign(bytes))!)
+  }
+
+  async function addSite(label: string): Promise<void> {
+    await (await chain.registrar(0)).register(label)
+    const claim = claimOf(chain.addresses, `${label}.example`, owner, label)
+    await (await chain.wallet(0)).send(claimCall(chain.addresses, claim))
+  }
+
+  async function listen(answer: (url: string) => Promise<unknown>): Promise<EdgeEndpoint> {
+    const server = createServer(async ({ url = '' }, response) => {
+      const body = await answer(url)
+      response.end(body instanceof Uint8Array ? body : JSON.stringify(body))
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    stack.defer(() => void server.close().closeAllConnections())
+    return { address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }
+  }
+
+  before(async () => {
+    chain = await startDevchain()
+    stack.defer(() => chain.stop())
+    owner = (await chain.wallet(0)).address
+    for (const label of ['early', 'given']) await addSite(label)
+    for (const number of [1, 2]) await addEdge(number)
+    await chain.rpc.call('anvil_mine', [400])
+    const file = join(chain.folder, 'registry.bin')
+    const changeBlocks = openChangeBlocks(join(chain.folder, 'changes.bin'))
+    const follower = await followChain({
+      rpc: chain.rpc,
+      addresses: chain.addresses,
+      checkpointFile: file,
+      onBlock: ({ block = 0, labels }) => changeBlocks.add(block, labels),
+    })
+    await follower.caughtUp(30_000)
+    // The edge lags from here on.
+    await follower.stop()
+    await addSite('late')
+    await addEdge(3)
+    await (await chain.registrar(0)).transfer('given', (await chain.wallet(1)).address)
+    await (await chain.registrar(0)).renew('early', 1)
+
+    const routes = createRegistryRoutes({
+      registry: follower.registry,
+      changeBlocks,
+      now: realClock.now,
+      file,
+    })
+    const edgeList = async () => (await callRoute(routes, edgeApi.edges)) as { edges: RegisteredEdge[] }
+    honest = await listen(async url => {
+      if (url === edgeApi.registry.path) return readFile(file)
+      if (url === edgeApi.edges.path) return edgeList()
+      const [, , what, name = ''] = url.split('/')
+      const route = what === 'names' ? edgeApi.nameChanges : edgeApi.domainClaims
+      return callRoute(routes, route, { params: { label: name, domain: name } })
+    })
+    lying = await listen(async () => {
+      const moved = { ...(await edgeList()).edges[0], addresses: ['192.0.2.66'] }
+      const invented = { ...moved, peerKey: createEdgeKey(9).peerKey }
+      return {
+        edges: [moved, invented],
+        claims: [{ owner: `0x${'ee'.repeat(20)}`, label: 'early' }],
+        blocks: [],
+      }
+    })
+  })
+  after(() => stack.disposeAsync())
+
+  function sourceWith(limit: Limit, edges = [lying, honest]) {
+    const request: Rpc['request'] = async (method, params) => {
+      requests++
+      if (method !== 'eth_getLogs') return chain.rpc.request(method, params)
+      const filter = params[0] as { fromBlock: string; toBlock: string }
+      const [from, to] = [Number(filter.fromBlock), Number(filter.toBlock)]
+      const oldest = Number(await chain.rpc.call('eth_blockNumber', [])) - depth
+      const refuse = (message: string) => ({ refusal: { code: -32_602, message, data: '0x' } })
+      if (limit === 'narrow' && to - from >= depth)
+        return refuse(`eth_getLogs is limited to a ${depth} range`)
+      if (limit === 'narrow' || from >= oldest) return chain.rpc.request(method, params)
+      if (limit === 'refusing') return refuse('Archive requests require a personal token.')
+      if (to < oldest) return { result: [] }
+      return chain.rpc.request(method, [{ ...filter, fromBlock: `0x${oldest.toString(16)}` }])
+    }
+    const rpc = { ...chain.rpc, request }
+    const warnings: string[] = []
+    const onWarning = (text: string): void => void warnings.push(text)
+    const addresses = { ...chain.addresses }
+    return { rpc, addresses, edges, reader: createReader({ rpc, chainId: 31_337 }), onWarning, warnings }
+  }
+
+  async function listsAt(source: ReturnType<typeof sourceWith>) {
+    const claimed = async (domain: string) => (await listClaims(source, domain)).map(({ label }) => label)
+    return {
+      edges: await listEdges(source),
+      names: (await namesHeldBy(source, owner)).map(({ label }) => label),
+      domains: (await claimsBy(source, owner)).map(({ name }) => name).sort(),
+      claims: await Promise.all(['early.example', 'given.example', 'late.example'].map(claimed)),
+    }
+  }
+
+  for (const limit of limits)
+    test(`behind a ${limit} endpoint, lists are right although one edge lags and one lies`, async () => {
+      const edges = await edgesOn(chain.rpc, chain.addresses)
+      assert.equal(edges.length, 3)
+      assert.deepEqual(await listsAt(sourceWith(limit)), {
+        edges,
+        names: ['early', 'late'],
+        domains: ['early.example', 'late.example'],
+        claims: [['early'], [], ['late']],
+      })
+    })
+
+  test('without an edge, an endpoint that omits old events causes an error and no empty list', async () => {
+    const source = sourceWith('forgetful', [])
+    const lists = [listEdges(source), namesHeldBy(source, owner), listClaims(source, 'early.example')]
+    await Promise.all(lists.map(list => assert.rejects(list, /does not list old events/)))
+    assert.equal((await namesHeldBy(sourceWith('narrow', []), owner)).length, 2)
+  })
+
+  test('a history is complete, or says how many changes it lacks', async () => {
+    const historyAt = (source: ReturnType<typeof sourceWith>, label = 'early') =>
+      nameHistory(
+        source.rpc,
+        source.addresses,
+        childNode(source.addresses.suffixNode, label),
+        0,
+        historyHelp(source, label),
+      )
+    const all = await nameHistory(
+      chain.rpc,
+      chain.addresses,
+      childNode(chain.addresses.suffixNode, 'early'),
+      0,
+    )
+    for (const limit of limits) {
+      const source = sourceWith(limit)
+      assert.deepEqual(await historyAt(source), limit === 'narrow' ? all : all.slice(-1))
+      assert.match(`${source.warnings}`, limit === 'narrow' ? /^$/ : /^1 of the name's 2 changes are missing/)
+      assert.deepEqual(await historyAt(source, 'unknown'), [])
+    }
+  })
+
+  test('missing bills and holders of powers are named', async () => {
+    const now = await (await chain.wallet(0)).now()
+    const all = await grantsOn(chain.rpc, chain.addresses, now, assert.fail)
+    const source = sourceWith('forgetful')
+    const found = await grantsOn(source.rpc, source.addresses, now, source.onWarning)
+    assert.deepEqual(
+      found,
+      all.filter(({ power }) => ['registrar', 'slasher', 'collector'].includes(power)),
+    )
+    const filter = new PaymentContracts(source).billFilter({})
+    await billsOn(source, filter)
+    assert.match(`${source.warnings}`, /^Holders may be missing.*Older bills are missing/)
+    await assert.rejects(billsOn({ ...source, onWarning: undefined }, filter), /Older bills are missing/)
+  })
+
+  test('the requests do not grow with the age of the chain', async () => {
+    const counts: number[] = []
+    for (const blocks of [300, 600]) {
+      await chain.rpc.call('anvil_mine', [blocks])
+      requests = 0
+      await listsAt(sourceWith('narrow'))
+      counts.push(requests)
+    }
+    assert.equal(counts[1], counts[0])
+  })
+})
