@@ -38,16 +38,17 @@ export async function openServices(
     rules.secretStore = store
     return secretsInStore(host)(store)
   })
+  const proxy = openProxyService(host, keyValue.homeOf)
   return combineServices({
     payments,
     discovery,
     domains,
     keyValue,
     tunnelOrigins: openTunnelOrigins(host, discovery.carriers),
-    functions: await openFunctions(host, keyValue),
+    functions: await openFunctions(host, keyValue, proxy.proxy?.shieldOf),
     hosting: await openHosting(host, keyValue.acceptClient, checks),
     handover: await openHandover(host),
-    proxy: openProxyService(host),
+    proxy,
     requestLog: openRequestLog(host),
     rules: { routes: ruleRoutes(host, rules, addRule) },
     bans: { routes: banRoutes(host, rules, [applicationSource]) },

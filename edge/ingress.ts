@@ -5,10 +5,11 @@
 //   ├─ pageProbes ─ edgeHost: the edge's own address ── gateway ─ edgeRoutes ─ edgeHomepage
 //   ├─ routesForSites: public state of the network, for pages ─ startPage: the suffix itself
 //   ├─ tunnelledService: a machine behind a router, after siteRules
-//   └─ previewLinks ─ versionHosts/cidHosts/findSite ─ siteRules ─ earlierFiles ─ rulesAndSecurityHeaders ───┐
+//   └─ previewLinks ─ versionHosts/cidHosts/findSite ─ answerAsHome ─ siteRules ─ earlierFiles ──────────────┐
 //   ┌────────────────────────────────────────────────────────────────────────────────────────────────────────┘
-//   └─ accessRules ─ functions ─ originForOtherMethods ─ allowedMethods ─ fileOrRedirect (or proxy/origin-pull.ts) ─
-//      protectedFiles ─ chooseCompression ─ preconditions ─ serveRange ─ sendFile
+//   └─ rulesAndSecurityHeaders ─ accessRules ─ functions ─ originForOtherMethods ─ allowedMethods ─
+//      fileOrRedirect (or proxy/origin-pull.ts) ─ protectedFiles ─ chooseCompression ─ preconditions ─
+//      serveRange ─ sendFile
 //
 // Each step sees the responses of all steps below it, so `finishResponse` and `handleFaults` handle every response.
 // The coding is chosen before its ETag is compared, and preconditions are evaluated before ranges (RFC 9110 §13.2.2).
@@ -52,6 +53,7 @@ import { fitPathsOnly, validateRequest } from './pipeline/validate-request.ts'
 import type { Welcome } from './pipeline/welcome-page.ts'
 import { withFailurePage } from './proxy/failure-page.ts'
 import { type OriginPull, pullByName } from './proxy/origin-pull.ts'
+import { answerAsHome } from './proxy/placement.ts'
 import { limitPreviews } from './proxy/preview-origins.ts'
 import type { IngressStep, RequestContext } from './request-context.ts'
 import { AccessGuard, type CountryOf, type HasCertificate } from './rules/access-guard.ts'
@@ -173,6 +175,7 @@ export function createIngress(options: IngressOptions): Handler {
       tunnelledService(options.findTunnelled, suffixes[0]!, ownRules),
       previewLinks(options.privacy, sites, suffixes, guard),
       versionHosts(sites, suffixes, currentAccessRules(sites, ruleCache, access), otherHosts),
+      answerAsHome(options.functions),
       ownRules,
       earlierFiles({ sites, content, ruleCache, functions: options.functions }),
       rulesAndSecurityHeaders(content, ruleCache, securityFields),

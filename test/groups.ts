@@ -26,6 +26,7 @@ const sharing = [
   'publishing',
   'gate',
   'projects',
+  'placement',
   'sale',
   'ipfs',
 ].map(e2eFile)

@@ -5,6 +5,7 @@ import { dirname, join, relative, resolve } from 'node:path'
 import * as v from 'valibot'
 import { Fault } from '../../base/fault.ts'
 import { type Infer, parse, recordOf } from '../../base/schema.ts'
+import { placementSchema } from '../../edge/sites/function-routes.ts'
 import { flagNotes } from './compatibility-flags.ts'
 import { firstExisting, isEmpty, readConfig } from './config-files.ts'
 import type { SiteDraft } from './site-draft.ts'
@@ -45,6 +46,7 @@ const schema = v.looseObject({
   secrets: v.optional(v.object({ required: texts })),
   images: v.optional(v.object({ binding: v.optional(v.string()) })),
   version_metadata: v.optional(v.object({ binding: v.string() })),
+  placement: v.optional(v.looseObject({ mode: v.optional(v.picklist(['off', 'smart', 'targeted'])) })),
   rules: v.optional(v.array(v.object({ type: v.string(), globs: v.array(v.string()) }))),
   no_bundle: v.optional(v.boolean()),
   find_additional_modules: v.optional(v.boolean()),
@@ -187,7 +189,9 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
 
 /** Returns the content of `_functions.json`. */
 export function functionOptionsOf(config: Wrangler | undefined) {
+  const isPlaced = !isEmpty(config?.placement) && config?.placement?.mode !== 'off'
   return {
+    ...(isPlaced && { $schema: placementSchema }),
     compatibilityDate: config?.compatibility_date,
     compatibilityFlags: config?.compatibility_flags,
     crons: config?.triggers?.crons?.map(withSundayAsZero),

@@ -29,12 +29,12 @@ const verdicts: ReadonlyMap<string, Verdict> = new Map([
     kv_namespaces.binding hyperdrive.binding r2_buckets.binding r2_buckets.bucket_name r2_buckets.jurisdiction
     services.binding services.service services.entrypoint services.environment services.props
     d1_databases.binding d1_databases.database_name d1_databases.migrations_dir d1_databases.migrations_table
-    d1_databases.migrations_pattern`,
+    d1_databases.migrations_pattern placement.mode`,
     { kind: 'applied' },
   ),
   // Settings for the account, Wrangler's own commands, or Cloudflare's metrics.
   ...each(
-    `$schema account_id workers_dev preview_urls placement dev keep_vars upload_source_maps send_metrics usage_model
+    `$schema account_id workers_dev preview_urls dev keep_vars upload_source_maps send_metrics usage_model
     python_modules first_party_worker dependencies_instrumentation build.watch_dir access.dev legacy_env
     topLevelName configPath userConfigPath definedEnvironments targetEnvironment
     observability.enabled observability.head_sampling_rate observability.issues observability.logs.enabled
@@ -55,6 +55,10 @@ const verdicts: ReadonlyMap<string, Verdict> = new Map([
   ),
   ...noted('cache', 'the Worker runs for every request, and can use the Cache API'),
   ...noted('compliance_region', 'any edge of the network may run the Worker'),
+  ...noted(
+    'placement.hint placement.region placement.host placement.hostname',
+    "with `placement`, the Worker runs at the site's home edge",
+  ),
   ...noted('migrations', 'edges have no Durable Objects'),
   ...noted('previews.*', 'previews have the settings of the site, with data of their own'),
   ...refused(

@@ -49,6 +49,26 @@ test("every key of Wrangler's schema is applied, harmless or named", async () =>
   }
 })
 
+test('every form of placement but "off" is marked in a key that release 0.8.0 ignores', async t => {
+  const rows = [
+    [{ mode: 'smart' }, true, false],
+    [{ region: 'aws:us-east-1' }, true, true],
+    [{ mode: 'targeted', host: 'db.example:5432' }, true, true],
+    [{ mode: 'off' }, false, false],
+    [{}, false, false],
+  ] as const
+  for (const [placement, isPlaced, isNoted] of rows) {
+    const site = await (await projectOf(t, worker({ placement }))).site()
+    const { $schema, placement: key } = optionsOf(site)
+    assert.deepEqual(
+      [$schema, key, site.notes.some(note => note.includes('home edge'))],
+      [isPlaced ? 'inxt:placement' : undefined, undefined, isNoted],
+    )
+  }
+  const mistyped = async () => (await projectOf(t, worker({ placement: { mode: 'smrat' } }))).site()
+  await assert.rejects(mistyped, /placement\.mode/)
+})
+
 test('a Worker that is private at Cloudflare gets a warning', async t => {
   const rows = [
     [{ workers_dev: false }, true],

@@ -29,7 +29,7 @@ import {
   privateIndexFile,
   privatePathOf,
 } from '../../content/private-files.ts'
-import { FunctionRoutes, optionsFile } from '../../edge/sites/function-routes.ts'
+import { FunctionRoutes, optionsFile, placementSchema } from '../../edge/sites/function-routes.ts'
 import { parseRedirects } from '../../edge/sites/redirects.ts'
 import { parseRoutes, routesFile } from '../../edge/sites/routes-file.ts'
 import { ruleFiles } from '../../edge/sites/rule-files.ts'
@@ -61,7 +61,7 @@ export async function sealPrivateFiles(
       'config/invalid',
       `a site with functions cannot have a folder ${privateFolder}/: rename it`,
     )
-  const { crons, pages, answersRest } = await readOptions(scan)
+  const { crons, pages, answersRest, $schema } = await readOptions(scan)
   const rules = await textOf(scan, routesFile)
   const routing = { pages: pages === true, answersRest: answersRest === true }
   const routes = new FunctionRoutes(paths, {
@@ -99,10 +99,11 @@ export async function sealPrivateFiles(
     throw new Fault('bytes/too-large', `the list of private files exceeds ${sizeText(privateIndexBytesMax)}`)
   const key = createHmac('sha256', secret).update('index').update(index).digest()
   const sealed = { keyId: keyIdOf(key), entries: routes.entries, hasGuardedFiles: guarded.length > 0 }
+  const placement = $schema === placementSchema && { $schema }
   const added = [
     ...encrypted,
     generatedFile(privateIndexFile, cipherAt(key).update(index)),
-    generatedFile(optionsFile, utf8(JSON.stringify({ crons, ...routing, private: sealed }))),
+    generatedFile(optionsFile, utf8(JSON.stringify({ crons, ...routing, ...placement, private: sealed }))),
   ]
   const detours = guarded.flatMap(({ path }) => detoursTo(path, routes))
   if (detours.length > 0) added.push(generatedFile('_redirects', utf8(`${detours.join('\n')}\n${redirects}`)))

@@ -3,6 +3,7 @@
 import { publicPorts } from '../../config/public-ports.ts'
 import { createIngress } from '../../edge/ingress.ts'
 import type { Pipeline } from '../../edge/io/workers/http-thread.ts'
+import type { OtherEdges } from '../../edge/proxy/other-edges.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import { resolveHost } from '../../edge/sites/host-names.ts'
 import { SiteVersions } from '../../edge/sites/site-versions.ts'
@@ -33,9 +34,10 @@ export async function openEdgePipeline(context: WorkerContext, askMain: Handler)
     openWorkerContent(context),
     hasApplications ? openWorkerApplications(context) : undefined,
   ])
+  const shieldOf: OtherEdges['shieldOf'] = async (...question) => origins.otherEdges?.shieldOf(...question)
   const [decisions, functions] = await Promise.all([
     openDecisions(link, hosts),
-    hasFunctions ? openWorkerFunctions(context, { countryOf }) : undefined,
+    hasFunctions ? openWorkerFunctions(context, { countryOf, shieldOf }) : undefined,
   ])
   const { findVersion, mayRun, keepsFiles, accessTo, isServed, challenges, hasCertificate } = decisions
   const { find, pending, earlierRoots, labelOfDomain, tenureOf } = hosts

@@ -9,6 +9,7 @@ import type { BodyFilesOptions } from '../../edge/io/body-files.ts'
 import { createOriginRules, type OriginRules } from '../../edge/io/origin/origin-rules.ts'
 import type { OriginPull } from '../../edge/proxy/origin-pull.ts'
 import type { OriginMemory, OriginState } from '../../edge/proxy/origin-state.ts'
+import type { OtherEdges } from '../../edge/proxy/other-edges.ts'
 import type { Handler } from '../../edge/semantics/message.ts'
 import type { Service } from '../../services/host.ts'
 import { openWorkerProxyService } from '../../services/proxy/io/worker-proxy.ts'
@@ -50,7 +51,7 @@ interface WorkerSources extends Pick<OriginSources, 'secretsOf' | 'tenureOf' | '
 export async function openWorkerOrigins(
   context: WorkerContext,
   { isOurs, rules: given, ...sources }: WorkerSources,
-): Promise<{ pull: OriginPull | undefined }> {
+): Promise<{ pull: OriginPull | undefined; otherEdges: OtherEdges | undefined }> {
   const { memory, bodies, hasOtherEdges } = await context.link.call(joinTopic, undefined)
   const otherEdges = hasOtherEdges ? await openWorkerProxyService(context) : undefined
   const resolve = createHostResolver({ shared: new SharedCache(memory.addresses) })
@@ -60,6 +61,7 @@ export async function openWorkerOrigins(
   const connectTunnel = otherEdges && ((host: string) => openStream(context.link, tunnelTopic, host))
   return {
     pull: openOrigins(context, rules, { ...sources, otherEdges, connectTunnel, shared }),
+    otherEdges,
   }
 }
 

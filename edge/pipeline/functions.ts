@@ -95,7 +95,7 @@ export function answerByFunction(
     ).then(
       answer => compressAnswer(request, withClientTag(request, responseOf(answer))),
       error => {
-        if (isFault(error) && error.code.startsWith('function/')) return failed(error)
+        if (isFault(error) && error.code.startsWith('function/')) return functionFailed(error)
         throw error
       },
     )
@@ -118,7 +118,7 @@ function failureBehind({ fields }: OriginAnswer): string | undefined {
 
 const retryAfterS = 5
 
-function failed(fault: Fault): IngressResponse {
+export function functionFailed(fault: Fault): IngressResponse {
   const [what, meaning, hint] = fault.responseLines()
   const isBusy = fault.code !== 'function/failed'
   const retry: Field[] = isBusy ? [['Retry-After', `${retryAfterS}`]] : []

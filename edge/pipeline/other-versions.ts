@@ -46,7 +46,9 @@ export function versionHosts(
       if (site === undefined) return notKept(host)
       return (
         refusal(context, site.label, site.root) ??
-        andThen(guard({ ...context, site, isVersionHost: true }, next), withoutIndexing)
+        andThen(guard({ ...context, site, isVersionHost: true }, next), response =>
+          context.request.isFromEdge ? response : withoutIndexing(response),
+        )
       )
     })
   }

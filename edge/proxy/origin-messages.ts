@@ -46,6 +46,8 @@ export interface OriginRequest {
   readonly passwordCookies?: string | undefined
   /** Set for a function that may pass the request on to an origin. */
   readonly visit?: Visit | undefined
+  /** Set at the home edge of a site: what the visitor's edge would put into `request.cf`. */
+  readonly nearEdge?: { readonly address: string; readonly country: string | undefined }
   /** Can be created on first use: copy a request with `withChanges`. */
   readonly signal: AbortSignal
   /** Receives interim responses except 100 and 101. */

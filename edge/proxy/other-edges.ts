@@ -6,8 +6,11 @@ import type { Origin } from './origin-messages.ts'
 
 export type PurgeKnowledge = boolean | 'cut off'
 
-/** `cache`: the shield may answer from its cache. `relay`: it only passes the request on. */
-export type ShieldUse = 'cache' | 'relay'
+/**
+ * `cache`: the shield may answer from its cache. `relay`: it only passes the request on. `function`: the site's home
+ * edge is the shield, whatever the origin and the choice, and runs the function (placement.ts).
+ */
+export type ShieldUse = 'cache' | 'relay' | 'function'
 
 export interface WebServerOfEdge {
   readonly site: string

@@ -31,6 +31,7 @@ import {
   type Origin,
   type OriginAnswer,
   type OriginFailure,
+  type OriginRequest,
   shieldField,
   wasSent,
 } from './origin-messages.ts'
@@ -46,7 +47,8 @@ interface ShieldOptions {
 /** Follows the version in a relayed request. Release 0.8.0 takes it for another version, and declines. */
 const relayMark = '; relay'
 /** The interim status with which the shield accepts a relayed body. */
-const processing = 102
+export const processing = 102
+export const relayedMethods = /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/
 
 export function throughShield({ find, name, now }: ShieldOptions): IngressStep {
   return async (context, next) => {
@@ -57,31 +59,50 @@ export function throughShield({ find, name, now }: ShieldOptions): IngressStep {
     const visit = { ...context, request: withChanges(request, { target: request.proxied!.publicTarget }) }
     const { root } = required(context, 'site')
     const sent = await originRequest(visit, { name, passesHost: true })
-    const body = sent.body && new HeldBody(sent.body)
-    const fields: Field[] = [...sent.fields, [shieldField, use === 'relay' ? root + relayMark : root]]
-    const interim = (status: number, received: readonly Field[]): void =>
-      hasField(received, shieldField) ? body?.accept() : sent.interim?.(status, received)
     const beganAt = now()
-    const outcome = await shield.request(withChanges(sent, { fields, body, interim })).catch(reason => {
-      body?.close()
-      throw reason
-    })
-    const isAnswered = !('failure' in outcome) && fieldValue(outcome.fields, shieldField) === root
-    if (isAnswered && (use === 'relay' || !isGuessed(outcome, request))) {
-      if (body) void outcome.ended.then(() => body.close())
-      if (request.trace) Object.assign(request.trace, { origin: shield.name, originMs: now() - beganAt })
-      const response = responseFrom(request, outcome, shield.name)
-      // It would describe the first request in every later hit.
-      return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }
-    }
-    if (!('failure' in outcome)) discard(outcome.body)
-    const failure = finalFailure(outcome, isRepeatable(sent))
-    const whole = failure === undefined ? (body === undefined ? noBody : body.takeBack()) : undefined
-    if (whole !== undefined) return next({ ...context, request: withChanges(request, { body: whole }) })
-    body?.close()
+    const outcome = await askShield(
+      shield,
+      sent,
+      use === 'relay' ? root + relayMark : root,
+      answer =>
+        fieldValue(answer.fields, shieldField) === root && (use === 'relay' || !isGuessed(answer, request)),
+    )
+    if ('unsent' in outcome)
+      return next({ ...context, request: withChanges(request, { body: outcome.unsent ?? noBody }) })
     if (request.trace) request.trace.origin = shield.name
-    return failed(request, failure ?? { failure: 'down', what: 'the shield could not pass the upload on' })
+    if ('failure' in outcome) return failed(request, outcome)
+    if (request.trace) request.trace.originMs = now() - beganAt
+    const response = responseFrom(request, outcome, shield.name)
+    // It would describe the first request in every later hit.
+    return { ...response, fields: response.fields.filter(([field]) => !isNamed(field, 'cache-status')) }
   }
+}
+
+/** `mark` is the value of the shield's field. Returns the body as `unsent` if this edge may still answer by itself. */
+export async function askShield(
+  shield: Origin,
+  sent: OriginRequest,
+  mark: string,
+  isUsable: (answer: OriginAnswer) => boolean,
+): Promise<OriginAnswer | OriginFailure | { readonly unsent: OriginRequest['body'] }> {
+  const body = sent.body && new HeldBody(sent.body)
+  const fields: Field[] = [...sent.fields, [shieldField, mark]]
+  const interim = (status: number, received: readonly Field[]): void =>
+    hasField(received, shieldField) ? body?.accept() : sent.interim?.(status, received)
+  const outcome = await shield.request(withChanges(sent, { fields, body, interim })).catch(reason => {
+    body?.close()
+    throw reason
+  })
+  if (!('failure' in outcome) && isUsable(outcome)) {
+    if (body) void outcome.ended.then(() => body.close())
+    return outcome
+  }
+  if (!('failure' in outcome)) discard(outcome.body)
+  const failure = finalFailure(outcome, isRepeatable(sent))
+  const unsent = body?.takeBack()
+  if (failure === undefined && (body === undefined || unsent !== undefined)) return { unsent }
+  body?.close()
+  return failure ?? { failure: 'down', what: 'the shield could not pass the upload on' }
 }
 
 function useOf({ request, isShared, isVersionHost }: RequestContext): ShieldUse | undefined {
@@ -93,7 +114,7 @@ function useOf({ request, isShared, isVersionHost }: RequestContext): ShieldUse 
   // The HTTP/1.1 between edges cannot carry these, nor all methods.
   if (isGrpc(fields) || hasConnectionLogin(fields)) return undefined
   if (hasField(fields, 'upgrade') && announcesContent(request)) return undefined
-  return /^(GET|HEAD|POST|PUT|PATCH|DELETE|OPTIONS)$/.test(method) ? 'relay' : undefined
+  return relayedMethods.test(method) ? 'relay' : undefined
 }
 
 /** Returns undefined if the request may still go to the origin directly. */

@@ -10,6 +10,7 @@ import { createSiteDatabases } from '../key-value/sql/site-databases.ts'
 import { storeCheckRoute } from '../key-value/store-check.ts'
 import { tenureOfSpace } from '../key-value/value-spaces.ts'
 import { siteFiles } from '../site-files.ts'
+import { usageUnits } from '../usage/api/usage.ts'
 import type { MigrationTarget } from './apply-migrations.ts'
 import { codeKeyRoutes, readCodeKey } from './code-keys.ts'
 import { followPublications, type PublicationOptions } from './follow-publications.ts'
@@ -17,7 +18,7 @@ import { createOtherEdges } from './io/forward-to-edge.ts'
 import { acceptVisits, connectForVisits, wayTo } from './io/forwarded-visits.ts'
 import { functionTimeouts } from './io/function-requests.ts'
 import { openObjects } from './io/open-objects.ts'
-import { FunctionRunner } from './io/run-functions.ts'
+import { FunctionRunner, type FunctionSources } from './io/run-functions.ts'
 import { functionService } from './io/share-functions.ts'
 import { LiveMigrations } from './live-migrations.ts'
 import { envOf } from './load-program.ts'
@@ -35,7 +36,8 @@ const edgesMax = 8
 
 export async function openFunctions(
   host: Host,
-  { store, values, watch, keysOf: ownKeysOf, internalKeysOf, checkedStores }: KeyValueService,
+  { store, values, watch, keysOf: ownKeysOf, internalKeysOf, checkedStores, homeOf }: KeyValueService,
+  shieldOf?: FunctionSources['shieldOf'],
 ): Promise<Service> {
   const objectsOf = await openObjects(host, internalKeysOf)
   const { settings, stack, sites, peers, clock, date, log } = host
@@ -93,10 +95,13 @@ export async function openFunctions(
     databasesOf,
     migrations,
     elsewhere: others.request,
+    shieldOf,
+    storeRttMs: label => peers.rttMs(homeOf(label) ?? peers.self),
     onShutdownLog: await openShutdownLog(host),
     rules: host.origins,
     isIsolated: sites.isIsolated,
-    use: usage => host.usage.add({ service: 'functions', ...usage }),
+    use: usage =>
+      host.usage.add({ service: usage.unit in usageUnits.functions ? 'functions' : 'traffic', ...usage }),
     onLog: (tenure, line) => sites.logs.add(tenure, { at: date(), ...line }),
   })
   const onPublication = (what: string, task: PublicationOptions['task']): void => {

@@ -4,7 +4,12 @@
 
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
 import { Fault, isFault } from '../../base/fault.ts'
-import { type FunctionRoutes, functionsFolderOf, workerName } from '../../edge/sites/function-routes.ts'
+import {
+  type FunctionRoutes,
+  functionsFolderOf,
+  placementSchema,
+  workerName,
+} from '../../edge/sites/function-routes.ts'
 import { routesBytesMax, routesFile } from '../../edge/sites/routes-file.ts'
 import { isEnvName } from '../../registry-contract/signed/site-secret.ts'
 import { migrationBytesOf } from '../key-value/api/database-options.ts'
@@ -52,6 +57,7 @@ export async function loadProgram(
       pages: options.pages,
       answersRest: options.answersRest,
       isPrivate: options.private !== undefined,
+      isPlaced: options.$schema === placementSchema,
     }
     return { options, modules, routing, routes: routesOf(routing) }
   }

@@ -32,6 +32,8 @@ export interface FunctionOptions extends LinkOptions {
   /** `inxt publish` writes the remaining members. `RoutingOptions` explains the first two. */
   readonly pages: boolean
   readonly answersRest: boolean
+  /** May be `placementSchema`. */
+  readonly $schema?: unknown
   /** Identifies the key that encrypts the code and the other options (content/private-files.ts). */
   readonly private: { readonly keyId: string; readonly entries: readonly string[] } | undefined
 }

@@ -12,6 +12,7 @@ interface ValidRouting {
   readonly pages: boolean
   readonly answersRest: boolean
   readonly isPrivate: boolean
+  readonly isPlaced?: boolean
 }
 
 export type Routing = ValidRouting | { readonly problem: string }
@@ -28,6 +29,8 @@ export function routesOf({ paths, rules, pages, answersRest }: ValidRouting): Fu
 export class RouteTable implements FunctionTable {
   /** The author's error that keeps all functions from running. */
   readonly problem: string | undefined
+  /** Whether the functions run at the site's home edge. */
+  readonly isPlaced: boolean = false
   readonly #routes: FunctionRoutes | undefined
   readonly #isPrivate: boolean = false
 
@@ -36,6 +39,7 @@ export class RouteTable implements FunctionTable {
     else {
       this.#routes = routesOf(routing)
       this.#isPrivate = routing.isPrivate
+      this.isPlaced = routing.isPlaced === true
     }
   }
 

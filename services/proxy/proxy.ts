@@ -18,7 +18,7 @@ import { shareProxyService } from './io/worker-proxy.ts'
 import { Purges } from './purges.ts'
 import { ShieldChoice } from './shield-choice.ts'
 
-export function openProxyService(host: Host): Service {
+export function openProxyService(host: Host, homeOf: (label: string) => string | undefined): Service {
   const { peers, settings, meter, clock, stack } = host
   const purges = new Purges(host, exchangeJson(host, 'purges'))
   const choice = new ShieldChoice(host, exchangeJson(host, 'shields'), origin => measureOrigin(host, origin))
@@ -31,7 +31,11 @@ export function openProxyService(host: Host): Service {
   peers.onChange(() => shields.keepOnly(peers.members().map(({ peer }) => peer)))
   stack.defer(() => shields.keepOnly([]))
   const chooseShield = async (label: string, origin: string, wanted: string | true, use: ShieldUse) => {
-    const shield = use === 'relay' ? choice.relayFor(label, origin) : await choice.of(label, origin, wanted)
+    const shield = await {
+      cache: () => choice.of(label, origin, wanted),
+      relay: () => choice.relayFor(label, origin),
+      function: () => choice.trusted(label, homeOf(label)),
+    }[use]()
     if (shield === undefined || shield.peer === peers.self) return undefined
     return { peer: shield.peer, address: shield.address, purges: purges.recentOf(label) }
   }

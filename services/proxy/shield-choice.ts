@@ -91,6 +91,11 @@ export class ShieldChoice {
     return shield && this.#isQuicker.get(`${shield.peer} ${origin}`) ? shield : undefined
   }
 
+  /** Returns the edge if it is alive, and if the site trusts both it and this one. */
+  trusted(site: string, peer: string | undefined): Peer | undefined {
+    return this.#edgesOf(site).find(edge => edge.peer === peer)
+  }
+
   #edgesOf(site: string): readonly Peer[] {
     const edges = this.#host.sites.trustedEdgesOf(site)
     return edges.length > 1 && edges.some(({ peer }) => peer === this.#host.peers.self) ? edges : []

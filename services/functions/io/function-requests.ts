@@ -12,6 +12,8 @@ import type {
   OriginFailure,
   OriginRequest,
 } from '../../../edge/proxy/origin-messages.ts'
+import type { OtherEdges as Neighbours } from '../../../edge/proxy/other-edges.ts'
+import { runAtHome } from '../../../edge/proxy/placement.ts'
 import { discard } from '../../../edge/semantics/body.ts'
 import { memoized } from '../../../edge/semantics/memoized.ts'
 import { type Field, fieldValue, withChanges } from '../../../edge/semantics/message.ts'
@@ -29,7 +31,14 @@ import type { FunctionProcess } from './function-process.ts'
 export interface FunctionUsage {
   readonly site: string
   /** services/usage/api/usage.ts explains the units. */
-  readonly unit: 'requests' | 'cpu-ms' | 'byte-hours' | 'errors'
+  readonly unit:
+    | 'requests'
+    | 'cpu-ms'
+    | 'byte-hours'
+    | 'errors'
+    | 'function-ms'
+    | 'distant-store-ms'
+    | 'placed'
   readonly amount: number
 }
 
@@ -43,9 +52,11 @@ export interface RequestSources extends Pick<Host, 'settings' | 'meter'> {
   readonly acquire: (site: FunctionVersion, client: string) => ClientLease | Promise<ClientLease>
   /** Reads `ProcessMemory.storeDelays`. */
   readonly storeDelays: () => number
-  readonly use: (usage: FunctionUsage & { readonly unit: 'requests' | 'errors' }) => void
+  readonly use: (usage: FunctionUsage) => void
   readonly countryOf?: ((client: string) => string | undefined) | undefined
   readonly elsewhere?: OtherEdges['request']
+  /** Returns the way to the home edge of a site. */
+  readonly shieldOf?: Neighbours['shieldOf'] | undefined
   readonly visitKey: Uint8Array
   readonly showsErrors?: boolean
   /** Running calls of service bindings, which only the main thread receives. */
@@ -81,6 +92,7 @@ interface VisitorFields {
   readonly client: string
   readonly route: string
   readonly country: string | undefined
+  readonly address: string
   readonly added: readonly Field[]
 }
 
@@ -100,47 +112,73 @@ export class FunctionRequests {
     request: OriginRequest,
     { isOnlyHere } = anywhere,
   ): Promise<OriginAnswer> {
-    const { meter, find, calls, storeDelays, use, elsewhere, showsErrors = false } = this.#sources
+    const { meter, find, calls, storeDelays, use, elsewhere, shieldOf, showsErrors = false } = this.#sources
     const { label } = site
-    const table = find(site, request)
-    const problem = (table instanceof Promise ? await table : table)?.problem
-    if (problem !== undefined) throw new Fault('function/failed', problem)
-    meter.count('functions.requests')
-    use({ site: label, unit: 'requests', amount: 1 })
+    const found = find(site, request)
+    const table = found instanceof Promise ? await found : found
+    if (table?.problem !== undefined) throw new Fault('function/failed', table.problem)
     const call = calls?.find(label, request.fields)
+    const mustStay = isOnlyHere || request.nearEdge !== undefined
+    // Only this edge knows what a call of a service binding stands for.
+    const home = table?.isPlaced && !mustStay && !call && (await shieldOf?.(label, '', true, 'function'))
+    if (home) {
+      const outcome = await runAtHome(home, { ...site, route, ...this.#nearEdgeOf(request) }, request)
+      if (!('unsent' in outcome)) return outcome
+      request = withChanges(request, { body: outcome.unsent })
+    }
+    if (table?.isPlaced && !site.isPreview) use({ site: label, unit: 'placed', amount: 1 })
     const own = this.#fieldsOf(request, route)
     if (request.visit) own.push([visitField, visitToken(this.#sources.visitKey, site, request.visit)])
     const fields = call === undefined ? own : withCallFields(own, call)
     const delaysBefore = storeDelays()
+    const beganAt = realClock.now()
+    let isHandedBack = false
     try {
       const answer = await this.send(site, withChanges(request, { fields }))
+      use({ site: label, unit: 'function-ms', amount: realClock.now() - beganAt })
       return withoutError(answer, label, showsErrors, storeDelays() !== delaysBefore)
     } catch (error) {
+      isHandedBack = request.nearEdge !== undefined && isFault(error, 'function/unavailable')
       // Another edge would take the call of a preview for a visit of the live version.
-      const mayMove = !isOnlyHere && !call?.isOwn && isFault(error, 'function/unavailable')
+      const mayMove = !mustStay && !call?.isOwn && isFault(error, 'function/unavailable')
       const other = mayMove && (await elsewhere?.(label, request))
       if (other) return other
-      if (isFault(error)) {
+      if (isFault(error) && !isHandedBack) {
         meter.count('functions.failed')
         use({ site: label, unit: 'errors', amount: 1 })
       }
       throw error
+    } finally {
+      if (!isHandedBack) {
+        meter.count('functions.requests')
+        use({ site: label, unit: 'requests', amount: 1 })
+      }
     }
   }
 
-  #fieldsOf({ fields: sent, client }: OriginRequest, route: string): Field[] {
-    const address = this.#sources.settings['edge.address']
+  #nearEdgeOf({ nearEdge, client }: OriginRequest): OriginRequest['nearEdge'] & {} {
+    const { settings, countryOf } = this.#sources
+    return nearEdge ?? { address: settings['edge.address'], country: countryOf?.(client) }
+  }
+
+  #fieldsOf(request: OriginRequest, route: string): Field[] {
+    const { fields: sent, client } = request
+    const { address, country } = this.#nearEdgeOf(request)
     const localHost = isDevnet(this.#sources.settings) ? fieldValue(sent, localHostField) : undefined
     // Visitors must not set the edge's own fields.
     const isReplaced = localHost === undefined ? isOwnField : isOwnOrHostField
     const fields = sent.filter(field => !isReplaced(field[0]))
     if (localHost !== undefined) fields.push(['Host', localHost], ['X-Forwarded-Host', localHost])
-    const country = this.#sources.countryOf?.(client)
     let last = this.#lastVisitor
-    if (last?.client !== client || last.route !== route || last.country !== country) {
+    if (
+      last?.client !== client ||
+      last.route !== route ||
+      last.country !== country ||
+      last.address !== address
+    ) {
       const added: Field[] = country === undefined ? [] : [[countryField, country]]
       added.push([clientField, client], [routeField, requestProperties(route, country, address)])
-      last = this.#lastVisitor = { client, route, country, added }
+      last = this.#lastVisitor = { client, route, country, address, added }
     }
     for (const field of last.added) fields.push(field)
     return fields

@@ -21,6 +21,7 @@ import type { Binding } from '../binding-messages.ts'
 import { cacheBinding, createResponseCache } from '../cache-api.ts'
 import { runSchedules } from '../cron-schedule.ts'
 import { databaseBindings } from '../d1-binding.ts'
+import { timeDistantCalls } from '../distant-calls.ts'
 import type { FunctionSite } from '../function-site.ts'
 import { openNamespaces } from '../key-namespaces.ts'
 import { keyValueBinding } from '../key-value-binding.ts'
@@ -46,7 +47,13 @@ import { AssetServers } from './asset-servers.ts'
 import { probeProcess } from './background-work.ts'
 import type { OtherEdges } from './forward-to-edge.ts'
 import { type FunctionProcess, type LogLine, removeLeftovers, startProcess } from './function-process.ts'
-import { FunctionRequests, type FunctionUsage, isDevnet, openProcessClient } from './function-requests.ts'
+import {
+  FunctionRequests,
+  type FunctionUsage,
+  isDevnet,
+  openProcessClient,
+  type RequestSources,
+} from './function-requests.ts'
 import { installRuntime, openSandbox, openSandboxIfPossible, type Sandbox } from './sandbox.ts'
 import { stripTypes } from './strip-types.ts'
 import { TcpTunnels } from './tcp-tunnels.ts'
@@ -79,6 +86,9 @@ export interface FunctionSources
   readonly use: (usage: FunctionUsage) => void
   /** Passes a request to another edge if this one cannot run functions. */
   readonly elsewhere?: OtherEdges['request']
+  readonly shieldOf?: RequestSources['shieldOf']
+  /** Returns the round trip to the edge that leads the stores of a site. */
+  readonly storeRttMs?: (label: string) => number | undefined
   /** Whether visitors see the errors of functions, as in local development. */
   readonly showsErrors?: boolean
   /** Called with each line that the functions of a site print. */
@@ -332,7 +342,7 @@ export class FunctionRunner {
 
   async #start(site: FunctionSite): Promise<Process> {
     const { label, tenure, root, isPreview } = site
-    const { settings, meter, log, keysOf, onLog, migrations } = this.sources
+    const { settings, meter, log, keysOf, onLog, migrations, storeRttMs, use } = this.sources
     const rules = outboundRulesOf(site, this.sources)
     const sandbox = await this.#openSandbox()
     const { program, filesRoot } = await this.#programOf(site)
@@ -357,14 +367,19 @@ export class FunctionRunner {
     const responses = spaceOf(tenure, isPreview ? 'preview-responses' : 'responses')
     const impaired = Promise.withResolvers<void>()
     const watched = watchLargeReads(impaired.resolve)
-    const keysFor = (name?: string): Binding => keyValueBinding(watched(namespaceOf(name)), Date.now)
+    const timed = timeDistantCalls(
+      realClock.now,
+      () => storeRttMs?.(label) ?? 0,
+      amount => use({ site: label, unit: 'distant-store-ms', amount }),
+    )
+    const keysFor = (name?: string): Binding => timed(keyValueBinding(watched(namespaceOf(name)), Date.now))
     const callTo = this.#calls.bindingsOf({ label, root, isPreview })
     const links = Object.entries(program.options.services ?? {}).map(
       ([name, to]) => [name, callTo(to)] as const,
     )
     for (const [name, bucket] of Object.entries(program.options.buckets ?? {})) {
       const objects = await this.sources.objectsOf(spaceOf(tenure, isPreview ? 'preview-objects' : 'objects'))
-      links.push([name, bucketBinding(new Bucket(objects, bucket))])
+      links.push([name, timed(bucketBinding(new Bucket(objects, bucket)))])
     }
     const onFailure = (text: string): void =>
       onLog(tenure, { level: 'error', text: isPreview ? `[preview] ${text}` : text })
@@ -384,7 +399,7 @@ export class FunctionRunner {
         ...Object.fromEntries(program.options.kv.map(name => [keysBinding(name), keysFor(name)])),
         ...Object.fromEntries(links.map(([name, link]) => [linkBinding(name), link])),
         kv: keysFor(),
-        ...Object.fromEntries(databases),
+        ...Object.fromEntries(databases.map(([name, database]) => [name, timed(database)])),
         cache: cacheBinding(this.#responses, keysOf(responses), responses, Date.now),
         assets: assetsOf(this.pipeline, `${label}.${settings['edge.suffix']}`, filesOf, this.visitKey),
         internet: withOwnSite(internet, this.pipeline, hostname => this.#ownHost(site, hostname), isPreview),

@@ -16,7 +16,12 @@ import { assetsOf } from '../site-assets.ts'
 import type { BindingsServer } from './bindings-server.ts'
 import { BorrowedProcesses } from './borrowed-processes.ts'
 import { createOtherEdges, type OtherEdges } from './forward-to-edge.ts'
-import { FunctionRequests, functionTimeouts, type RequestSources } from './function-requests.ts'
+import {
+  FunctionRequests,
+  type FunctionUsage,
+  functionTimeouts,
+  type RequestSources,
+} from './function-requests.ts'
 import { toMain, toWorker } from './function-topics.ts'
 
 const versionsMax = 20_000
@@ -25,7 +30,7 @@ const sitesMax = 1000
 
 export async function openWorkerFunctions(
   host: WorkerHost,
-  { countryOf }: Pick<RequestSources, 'countryOf'> = {},
+  { countryOf, shieldOf }: Pick<RequestSources, 'countryOf' | 'shieldOf'> = {},
 ): Promise<Required<SiteFunctions>> {
   const { link, settings, meter, stack } = host
   const state = await link.call(toMain.state, undefined)
@@ -43,6 +48,7 @@ export async function openWorkerFunctions(
     settings,
     meter,
     countryOf,
+    shieldOf,
     showsErrors,
     visitKey,
     find,
@@ -78,14 +84,16 @@ function cacheTables(link: Link): RequestSources['find'] {
 }
 
 function sumUsage({ link, onReport }: WorkerHost): RequestSources['use'] {
-  const sums = { requests: new Map<string, number>(), errors: new Map<string, number>() }
+  const sums = new Map<FunctionUsage['unit'], Map<string, number>>()
   onReport(() => {
-    for (const unit of ['requests', 'errors'] as const) {
-      for (const [site, amount] of sums[unit]) link.send(toMain.usage, { site, unit, amount })
-      sums[unit].clear()
-    }
+    for (const [unit, bySite] of sums)
+      for (const [site, amount] of bySite) link.send(toMain.usage, { site, unit, amount })
+    sums.clear()
   })
-  return ({ site, unit, amount }) => void sums[unit].set(site, (sums[unit].get(site) ?? 0) + amount)
+  return ({ site, unit, amount }) => {
+    const bySite = sums.get(unit) ?? new Map<string, number>()
+    sums.set(unit, bySite.set(site, (bySite.get(site) ?? 0) + amount))
+  }
 }
 
 function otherEdgesOf({ link, settings, stack }: WorkerHost): OtherEdges {

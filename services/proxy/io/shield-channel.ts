@@ -6,6 +6,7 @@
 import { isIP } from 'node:net'
 import { Fault } from '../../../base/fault.ts'
 import { type StreamRequest, StreamServer } from '../../../edge/io/serve-stream.ts'
+import { isPlaced } from '../../../edge/proxy/placement.ts'
 import { isForRelay } from '../../../edge/proxy/shield.ts'
 import {
   type Answer,
@@ -45,7 +46,8 @@ export function serveAsShield(
     const label = sites.labelOf((fieldValue(fields, 'host') ?? '').replace(/:\d+$/, ''))
     const isTrusted =
       label !== undefined && sites.trustedEdgesOf(label).some(({ peer }) => peer === from.peer)
-    if (!isTrusted || (method !== 'GET' && !isForRelay(request))) return emptyResponse(403, [])
+    if (!isTrusted || (method !== 'GET' && !isForRelay(request) && !isPlaced(request)))
+      return emptyResponse(403, [])
     if (!purges.hasAll(label, fieldValue(fields, purgesField) ?? '')) return emptyResponse(409, [])
     const visitor = fieldValue(fields, 'x-forwarded-for') ?? ''
     return handler({

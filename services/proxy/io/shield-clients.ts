@@ -55,14 +55,14 @@ export class ShieldClients {
     return {
       name: shield.client.name,
       async request(request) {
-        if (use === 'relay' && shield.relayedCount >= relayedMax)
+        if (use !== 'cache' && shield.relayedCount >= relayedMax)
           return { failure: 'busy', what: 'too many requests are relayed' }
-        meter.count('origin.shielded')
+        if (use !== 'function') meter.count('origin.shielded')
         const fields = request.fields.filter(([name]) => !isNamed(name, purgesField))
         const sending = (isRepeatable(request) ? shield.client : shield.onceClient).request(
           withChanges(request, { fields: [...fields, [purgesField, chosen.purges]] }),
         )
-        if (use === 'relay') {
+        if (use !== 'cache') {
           const release = (): void => void shield.relayedCount--
           shield.relayedCount++
           sending.then(outcome => ('failure' in outcome ? undefined : outcome.ended)).then(release, release)

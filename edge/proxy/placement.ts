@@ -1,0 +1,98 @@
+// Runs the functions of a version with `placement` at the site's home edge, over the path to a shield (shield.ts).
+//
+// The visitor's edge has applied all rules, and sends the request as it would to its own process. The shield's field,
+// which no visitor can set, says the rest. The home edge never passes the request on, and sets the same field in every
+// response after which the function may have run. Without it, the visitor's edge runs the function.
+
+import { Fault, isFault } from '../../base/fault.ts'
+import type { FunctionVersion, SiteFunctions } from '../dependencies.ts'
+import { originRequest, responseFrom } from '../pipeline/forward-to-origin.ts'
+import { functionFailed } from '../pipeline/functions.ts'
+import { type IngressStep, type RequestContext, required } from '../request-context.ts'
+import {
+  emptyResponse,
+  type Field,
+  fieldValue,
+  type IngressRequest,
+  isNamed,
+  withChanges,
+} from '../semantics/message.ts'
+import {
+  endToEnd,
+  failureField,
+  isGrpc,
+  type Origin,
+  type OriginRequest,
+  shieldField,
+} from './origin-messages.ts'
+import { askShield, processing, relayedMethods } from './shield.ts'
+
+type Call = FunctionVersion &
+  OriginRequest['nearEdge'] &
+  Pick<OriginRequest, 'visit'> & { readonly route: string }
+
+/** Precedes the call, as JSON in base64. Release 0.8.0 takes the value for another version, and declines. */
+const callMark = 'function '
+const ran: Field = [shieldField, 'ran']
+
+export const isPlaced = ({ fields }: Pick<IngressRequest, 'fields'>): boolean =>
+  fieldValue(fields, shieldField)?.startsWith(callMark) ?? false
+
+/** Returns the body as `unsent` if the function has to run here. Fault function/limited if it may have run already. */
+export async function runAtHome(home: Origin, call: Call, request: OriginRequest) {
+  const { method, upgrade, body, visit } = request
+  if (!relayedMethods.test(method) || (upgrade && body) || isGrpc(request.fields)) return { unsent: body }
+  const mark = callMark + Buffer.from(JSON.stringify({ ...call, visit })).toString('base64')
+  const outcome = await askShield(
+    home,
+    request,
+    mark,
+    ({ fields }) => fieldValue(fields, shieldField) === ran[1],
+  )
+  if (!('failure' in outcome)) return outcome
+  throw new Fault('function/limited', `the home edge of ${call.label} did not answer`, {
+    meaning: 'The function may have run there, so the request was not repeated.',
+    hint: 'Check whether the request has had its effect, and try again.',
+  })
+}
+
+export function answerAsHome(service: SiteFunctions | undefined): IngressStep {
+  return (context, next) =>
+    service && context.request.isFromEdge && isPlaced(context.request)
+      ? runHere(service, context)
+      : next(context)
+}
+
+async function runHere(service: SiteFunctions, context: RequestContext) {
+  const { request } = context
+  const site = required(context, 'site')
+  const text = fieldValue(request.fields, shieldField)!.slice(callMark.length)
+  const { root, isPreview, route, visit, address, country }: Call = JSON.parse(
+    `${Buffer.from(text, 'base64')}`,
+  )
+  const isSame = root === site.root && Boolean(isPreview) === Boolean(site.isPreview)
+  if (!isSame || !(await service.find(site, request))) return emptyResponse(409, [])
+  const received = await originRequest(context, { name: '' })
+  // The other edge can take a large body back until the function's process reads it.
+  async function* accepted(body: AsyncIterable<Uint8Array>) {
+    request.interim?.(processing, [ran])
+    yield* body
+  }
+  const sent = withChanges(received, {
+    fields: endToEnd(request.fields, name => isNamed(name, shieldField)),
+    body: received.body && accepted(received.body),
+    visit,
+    nearEdge: { address, country },
+  })
+  try {
+    const response = responseFrom(request, await service.request(site, route, sent), 'function')
+    const fields = response.fields.filter(([name]) => !isNamed(name, shieldField))
+    return { ...response, fields: [...fields, ran], isRelayed: true }
+  } catch (error) {
+    if (!isFault(error)) throw error
+    if (error.code === 'function/unavailable') return emptyResponse(503, [])
+    const page = functionFailed(error)
+    const failure: Field = [failureField, Buffer.from(page.failure ?? '').toString('base64')]
+    return { ...page, fields: [...page.fields, failure, ran] }
+  }
+}
