@@ -131,6 +131,8 @@ const dayMs = 86_400_000
 const timeoutMs = 5000
 const concurrentMax = 8
 const listedMax = 100
+/** Less waiting in all says nothing about a site. */
+const waitedMinMs = 1000
 export const statisticsDaysMax = 400
 
 /** Returns the traffic of each site, as its edges counted it. Faults: input/invalid, access/denied, net/*. */
@@ -226,6 +228,7 @@ async function askEdges(request: StatisticsRequest, authorization: string): Prom
     notes: [
       ...valid.flatMap(({ address, usage }) => noteOn(address, usage) ?? []),
       ...onAssets,
+      ...placementNotes(all),
       ...(hidesPaths
         ? ['Paths may be private links, so they are shown only with the right to read logs.']
         : []),
@@ -303,6 +306,19 @@ function assetNotes(name: string, usage: Usage): string[] {
     .sort()
     .at(-1)
   return lastDay === undefined ? [] : [assetNote(name, sumsOf(rows, '').get('uncached-assets')!, lastDay)]
+}
+
+/** Considers only the days after the last one on which the site had `placement`. */
+function placementNotes(usage: Usage): string[] {
+  const placedDays = [...sumsOf(usage, 'placed', (_, day) => day).keys()]
+  const later = usage.filter(({ day }) => placedDays.every(placed => placed < day))
+  const sums = sumsOf(later, '')
+  if ((sums.get('distant-store-ms') ?? 0) < Math.max(waitedMinMs, (sums.get('function-ms') ?? 0) / 2))
+    return []
+  return [
+    'The functions spend most of their time waiting for a distant store. To run them at the edge that leads it, add ' +
+      '"placement": { "mode": "smart" } to the Wrangler file, and publish again.',
+  ]
 }
 
 function countriesOf(usage: Usage): [country: string, requests: number][] {

@@ -143,6 +143,26 @@ test('sums the statistics of all edges for the owner, and names edges that canno
   await assert.rejects(refused, error => isFault(error, 'access/denied'))
 })
 
+test('advises placement if functions mostly wait for a distant store, until the site has it', async t => {
+  const rows = (day: string, amounts: Record<string, number>) =>
+    Object.entries(amounts).flatMap(([unit, amount]) => lie(unit, amount, day).usage)
+  const waiting = { 'function-ms': 9000, 'distant-store-ms': 8000 }
+  const cases = [
+    [rows('2026-12-23', waiting), true],
+    [rows('2026-12-23', { 'function-ms': 9000 }), false],
+    [rows('2026-12-23', { 'function-ms': 9000, 'distant-store-ms': 4000 }), false],
+    [rows('2026-12-23', { 'function-ms': 200, 'distant-store-ms': 160 }), false],
+    [rows('2026-12-23', { ...waiting, placed: 1 }), false],
+    [[...rows('2026-12-21', waiting), ...rows('2026-12-22', { placed: 1 })], false],
+    [[...rows('2026-12-22', { placed: 1 }), ...rows('2026-12-23', waiting)], true],
+  ] as const
+  for (const [usage, isAdvised] of cases) {
+    const edges = [await openEdge(t, lying({ usage }))]
+    const { notes } = await siteStatistics({ wallet: signing(owner), edges, name: 'mysite', days: 3, now })
+    assert.equal(notes.join().includes('"placement"'), isAdvised, JSON.stringify(usage))
+  }
+})
+
 test('shows the edges of each country with shares and round trips, also beside an edge of 0.8.0', async t => {
   const rows = (day: string, countries: Record<string, number>) =>
     Object.entries(countries).flatMap(([code, amount]) => lie(`requests-${code}`, amount, day).usage)
