@@ -2,6 +2,7 @@
 
 import { oceanRow } from './ocean.ts'
 import { type Area, failoverRow, restartRow } from './outages.ts'
+import { placementRow } from './placement.ts'
 import type { Row } from './row.ts'
 import { steeringRow } from './steering.ts'
 
@@ -27,4 +28,5 @@ export const rows: readonly Row[] = [
   failoverRow(asia),
   restartRow(asia),
   oceanRow,
+  placementRow,
 ]
