@@ -160,6 +160,7 @@ async function startParts(
   naming.domainZones.beginSync()
   core.health.watchZones(() => naming.domainZones.syncStatus().isRunning)
   await openListeners(context, { core, early, naming, reports, sites, workers, dashboard, notify })
+  naming.domainZones.protocols.startNotifying()
   await registerEdge(context, chain, overlay, problems)
   chain.builtIn?.watch(problems)
   closeInvitationsOfDevices(context, chain)

@@ -46,24 +46,28 @@ test('the next owner of a domain gets no record of the one before, whatever its 
   assert.equal(secondaries.changesSince(domain, later, 2, '192.0.2.53'), undefined)
 })
 
-test('a test restore sends NOTIFY only after it has replaced its original', async () => {
-  await using stack = new AsyncDisposableStack()
-  let isUnconfirmed = true
-  const notified: unknown[] = []
-  const secondaries = new Secondaries({
-    host: { stack, mayBeTestRestore: () => isUnconfirmed, addresses: { listening: ['192.0.2.1'] } },
-    secrets: { tsigKeys: () => new Map([['key', {}]]) },
-    sockets: { notify: ({ to }: { to: unknown }) => notified.push(to) },
-    permits: () => true,
-  } as unknown as SecondariesOptions)
-  const secondary = { address: '192.0.2.53', key: 'key' }
-  const built = builtBy('ann', 1)
-  Object.assign(built.log, { settings: { secondaries: [secondary] } })
-  secondaries.notify(built)
-  secondaries.round()
-  assert.deepEqual(notified, [])
-  isUnconfirmed = false
-  secondaries.round()
-  secondaries.round()
-  assert.deepEqual(notified, [secondary])
-})
+for (const last of ['listens', 'has replaced its original'])
+  test(`an edge sends NOTIFY only after it ${last}`, async () => {
+    await using stack = new AsyncDisposableStack()
+    let isUnconfirmed = true
+    const notified: unknown[] = []
+    const secondaries = new Secondaries({
+      host: { stack, mayBeTestRestore: () => isUnconfirmed, addresses: { listening: ['192.0.2.1'] } },
+      secrets: { tsigKeys: () => new Map([['key', {}]]) },
+      sockets: { notify: ({ to }: { to: unknown }) => notified.push(to) },
+      permits: () => true,
+    } as unknown as SecondariesOptions)
+    const secondary = { address: '192.0.2.53', key: 'key' }
+    const built = builtBy('ann', 1)
+    Object.assign(built.log, { settings: { secondaries: [secondary] } })
+    if (last === 'listens') isUnconfirmed = false
+    else secondaries.startNotifying()
+    secondaries.notify(built)
+    secondaries.round()
+    assert.deepEqual(notified, [])
+    if (last === 'listens') secondaries.startNotifying()
+    else isUnconfirmed = false
+    secondaries.round()
+    secondaries.round()
+    assert.deepEqual(notified, [secondary])
+  })

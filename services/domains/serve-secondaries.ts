@@ -51,9 +51,10 @@ export class Secondaries {
   readonly #options: SecondariesOptions
   readonly #versions = new Map<string, Version>()
   readonly #notified = new Map<string, { serial: number; stop: AbortController; problems: string[] }>()
-  /** Zones that a test restore announces when it has replaced its original. */
+  /** Zones to announce once the edge listens, and is no test restore. */
   readonly #deferred = new Map<string, Built>()
   readonly #mutex = createKeyedMutex()
+  #isListening = false
 
   constructor(options: SecondariesOptions) {
     this.#options = options
@@ -114,7 +115,7 @@ export class Secondaries {
   notify(built: Built): void {
     const { host, secrets, permits, sockets } = this.#options
     const { log, zone } = built
-    if (host.mayBeTestRestore()) return void this.#deferred.set(log.id.domain, built)
+    if (!this.#isListening || host.mayBeTestRestore()) return void this.#deferred.set(log.id.domain, built)
     this.#deferred.delete(log.id.domain)
     const { secondaries = [] } = log.settings
     const last = this.#notified.get(log.id.domain)
@@ -137,8 +138,14 @@ export class Secondaries {
     }
   }
 
+  /** Call it when the edge listens. A secondary whose transfer is refused tries again only after an hour. */
+  startNotifying(): void {
+    this.#isListening = true
+    this.round()
+  }
+
   round(): void {
-    if (this.#deferred.size === 0 || this.#options.host.mayBeTestRestore()) return
+    if (!this.#isListening || this.#options.host.mayBeTestRestore()) return
     for (const built of this.#deferred.values()) this.notify(built)
   }
 

@@ -158,6 +158,10 @@ export class ZoneProtocols {
     this.#transferredAt.delete(domain)
   }
 
+  startNotifying(): void {
+    this.#secondaries.startNotifying()
+  }
+
   round(): void {
     this.#follower.round()
     this.#secondaries.round()
