@@ -109,7 +109,7 @@ export const faultCodes = {
   ],
   'chain/mismatch': [
     'This folder belongs to another chain.',
-    'Choose the matching chain with --rpc, or use an empty data folder.',
+    'Use an endpoint of the matching chain, or an empty data folder.',
   ],
   'proof/invalid': [
     'The proof is not valid.',

@@ -29,7 +29,7 @@ const toleranceMs = 3_600_000
  * list, and only without any edge is the history read in parts. Faults of the chain.
  */
 export async function readCandidates(chain: Chain, delegated: readonly NameServer[]): Promise<Candidate[]> {
-  const atOnce = await agreed(chain, rpc => fromEvents(rpc, chain, { requestsMax: 1 })).catch(withoutFault)
+  const atOnce = await agreed(chain, rpc => fromEvents(rpc, chain, 1)).catch(withoutFault)
   const listed = atOnce ?? (await fromEdges(chain, delegated))
   return atOnce ?? (listed.length > 0 ? listed : await agreed(chain, rpc => fromEvents(rpc, chain)))
 }
@@ -39,8 +39,13 @@ function agreed<T>({ endpoints }: Chain, read: (rpc: Rpc) => Promise<T>): Promis
   return new Voting({ endpoints, now: realClock.now }).vote('the registered edges', read, JSON.stringify)
 }
 
-async function fromEvents(rpc: Rpc, { addresses }: Chain, limit = {}): Promise<Candidate[]> {
-  const logs = await logsSince(rpc, addresses, { address: addresses.contracts.EdgeRegistry.address }, limit)
+async function fromEvents(rpc: Rpc, { addresses }: Chain, requestsMax?: number): Promise<Candidate[]> {
+  const logs = await logsSince(
+    rpc,
+    addresses,
+    { address: addresses.contracts.EdgeRegistry.address },
+    requestsMax,
+  )
   const edges = registryOf(addresses, logs).edges()
   /** Block of each registration, oldest first. */
   const blocks: number[] = []

@@ -34,8 +34,9 @@ async function downloadRegistry(
   const { host, port } = reachedAt(edge.address, edge.httpPort)
   const client = createHttpClient({ connectionsMax: 1, idleConnectionMs: 1 })
   const url = `http://${host.includes(':') ? `[${host}]` : host}:${port}${edgeApi.registry.path}`
-  const { status, body } = await client.request(url, download)
-  if (status !== 200 || body === undefined) return undefined
+  const response = await client.request(url, download).catch(() => undefined)
+  if (response?.status !== 200 || response.body === undefined) return undefined
+  const { body } = response
   const registry = createRegistry(followedContracts(addresses))
   registry.restore(new Uint8Array(body.buffer, body.byteOffset, body.length), { isForeign: true })
   return registry

@@ -12,19 +12,24 @@ import { fromHex } from '../../base/bytes.ts'
 import { realClock } from '../../base/io/clock.ts'
 import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { createRegistryRoutes } from '../../daemon/http/registry-routes.ts'
+import { siteKeyName } from '../../dashboard/server/site-key-name.ts'
 import { callRoute } from '../../edge/testing-routes.ts'
 import { openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
 import { type Devchain, startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
 import { followChain } from '../../registry-contract/io/follow-chain.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { nameHistory } from '../../registry-contract/io/name-history.ts'
+import { readOpenTeams, teamsNaming } from '../../registry-contract/io/read-open-teams.ts'
 import { createReader } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { claimCall, claimOf, edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { grantsOn } from '../../registry-contract/io/wallet/powers.ts'
+import { createTeamCall, teamRegistryOf } from '../../registry-contract/io/wallet/team-transactions.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { createEdgeKey } from '../../registry-contract/names/testing-edge-keys.ts'
 import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
+import { teamsOf } from '../team/open-teams.ts'
+import type { OpenChain } from '../wallet/chain-access.ts'
 import { claimsBy, namesHeldBy } from './account-lists.ts'
 import { historyHelp, listClaims, listEdges } from './registry-from-edges.ts'
 
@@ -40,6 +45,7 @@ describe('lists on an old chain', () => {
   let honest: EdgeEndpoint
   let lying: EdgeEndpoint
   let requests = 0
+  const teams: string[] = []
 
   async function addEdge(number: number): Promise<void> {
     const key = createEdgeKey(number)
@@ -59,6 +65,12 @@ describe('lists on an old chain', () => {
     await (await chain.wallet(0)).send(claimCall(chain.addresses, claim))
   }
 
+  async function addTeam(): Promise<void> {
+    const [wallet, call] = [await chain.wallet(0), createTeamCall(chain.addresses, 'ada')]
+    teams.push(`0x${(await wallet.read(call)).slice(26)}`)
+    await wallet.send(call)
+  }
+
   async function listen(answer: (url: string) => Promise<unknown>): Promise<EdgeEndpoint> {
     const server = createServer(async ({ url = '' }, response) => {
       const body = await answer(url)
@@ -75,6 +87,8 @@ describe('lists on an old chain', () => {
     owner = (await chain.wallet(0)).address
     for (const label of ['early', 'given']) await addSite(label)
     for (const number of [1, 2]) await addEdge(number)
+    await addTeam()
+    const rights = await readOpenTeams({ rpc: chain.rpc, contract: teamRegistryOf(chain.addresses) }, teams)
     await chain.rpc.call('anvil_mine', [400])
     const file = join(chain.folder, 'registry.bin')
     const changeBlocks = openChangeBlocks(join(chain.folder, 'changes.bin'))
@@ -89,12 +103,14 @@ describe('lists on an old chain', () => {
     await follower.stop()
     await addSite('late')
     await addEdge(3)
+    await addTeam()
     await (await chain.registrar(0)).transfer('given', (await chain.wallet(1)).address)
     await (await chain.registrar(0)).renew('early', 1)
 
     const routes = createRegistryRoutes({
       registry: follower.registry,
       changeBlocks,
+      team: () => rights,
       now: realClock.now,
       file,
     })
@@ -103,6 +119,7 @@ describe('lists on an old chain', () => {
       if (url === edgeApi.registry.path) return readFile(file)
       if (url === edgeApi.edges.path) return edgeList()
       const [, , what, name = ''] = url.split('/')
+      if (what === 'accounts') return callRoute(routes, edgeApi.teams, { params: { account: name } })
       const route = what === 'names' ? edgeApi.nameChanges : edgeApi.domainClaims
       return callRoute(routes, route, { params: { label: name, domain: name } })
     })
@@ -162,6 +179,18 @@ describe('lists on an old chain', () => {
       })
     })
 
+  test('teams are listed, also by way of edges that lack this list', async () => {
+    for (const edges of [[honest], [lying]]) {
+      const found = await teamsOf(sourceWith('forgetful', edges), owner)
+      assert.deepEqual(
+        found.map(({ address }) => address),
+        teams,
+      )
+    }
+    const source = { rpc: chain.rpc, contract: teamRegistryOf(chain.addresses) }
+    assert.deepEqual(await teamsNaming(source, owner, 99), [], 'an edge may be ahead of the endpoint')
+  })
+
   test('without an edge, an endpoint that omits old events causes an error and no empty list', async () => {
     const source = sourceWith('forgetful', [])
     const lists = [listEdges(source), namesHeldBy(source, owner), listClaims(source, 'early.example')]
@@ -190,6 +219,12 @@ describe('lists on an old chain', () => {
       assert.match(`${source.warnings}`, limit === 'narrow' ? /^$/ : /^1 of the name's 2 changes are missing/)
       assert.deepEqual(await historyAt(source, 'unknown'), [])
     }
+  })
+
+  test('the key of an encrypted site is found without old events, and never guessed', async () => {
+    const source = sourceWith('forgetful') as unknown as OpenChain
+    assert.equal(await siteKeyName(source, 'early', owner), 'early.inxt')
+    await assert.rejects(siteKeyName(source, 'given', owner), /changes are missing/)
   })
 
   test('missing bills and holders of powers are named', async () => {

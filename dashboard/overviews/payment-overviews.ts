@@ -56,8 +56,8 @@ export class PaymentOverviews {
     const account = summarizeAccount(payer, await contracts.funds(payer), now)
     const reported = await this.#reported(contracts, now, payer)
     if (reported !== undefined) return { ...account, spending: useByDay(reported, now) }
-    const { bills, withheld } = await this.#bills(contracts.billFilter({ payer }))
-    return { ...account, spending: billsByDay(bills, now), withheld }
+    const { bills, missing } = await this.#bills(contracts.billFilter({ payer }))
+    return { ...account, spending: billsByDay(bills, now), withheld: privateUse, ...missing }
   }
 
   /** Fault `input/invalid` for an edge that is not registered. */
@@ -66,11 +66,12 @@ export class PaymentOverviews {
     const edge = (await this.#sources.registeredEdges()).find(one => one.addresses.includes(address))
     if (edge === undefined) throw new Fault('input/invalid', `This edge is not registered: ${address}.`)
     const entry = await contracts.entryOf(edge.peerKey, edge.owner)
-    const { bills, withheld } = await this.#bills(contracts.billFilter({ entry: entry.entry }))
+    const { bills, missing } = await this.#bills(contracts.billFilter({ entry: entry.entry }))
     const recent = bills.filter(({ end }) => end > now - shownS)
     return {
       peerKey: edge.peerKey,
       address,
+      ...missing,
       paidWei: `${total(bills, ({ received }) => received)}`,
       payments: bills
         .toReversed()
@@ -87,7 +88,7 @@ export class PaymentOverviews {
         days: billsByDay(bills, now),
         seen: { periods: 0, of: 0 },
         verified: { by: 0, of: 0 },
-        withheld,
+        withheld: privateUse,
       }),
     }
   }
@@ -115,9 +116,9 @@ export class PaymentOverviews {
   }
 
   async #bills(filter: object) {
-    const notes = [privateUse]
-    const bills = await this.#sources.bills(filter, text => notes.push(text))
-    return { bills, withheld: notes.join(' ') }
+    const missing: { missingBills?: string } = {}
+    const bills = await this.#sources.bills(filter, text => (missing.missingBills = text))
+    return { bills, missing }
   }
 
   async #vouchers(contracts: PaymentContracts): Promise<VoucherContract | undefined> {

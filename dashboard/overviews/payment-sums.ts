@@ -43,6 +43,8 @@ export interface AccountOverview {
   readonly spending: readonly UseOfDay[]
   /** Why `spending` has only the on-chain bills. */
   readonly withheld?: string
+  /** Why the sums may lack bills. */
+  readonly missingBills?: string
 }
 
 export interface AccountDetails {
@@ -73,6 +75,8 @@ export interface EarningsOverview extends Pick<EarningsDetails, 'dueSince' | 'mo
   readonly verified: { readonly by: number; readonly of: number }
   /** Why `days` and `monthWei` are based only on the on-chain bills. */
   readonly withheld?: string
+  /** Why the sums may lack bills. */
+  readonly missingBills?: string
   readonly payments: readonly { readonly start: number; readonly end: number; readonly wei: string }[]
 }
 

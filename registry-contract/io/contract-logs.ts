@@ -44,8 +44,9 @@ export async function logsSince(
   rpc: Rpc,
   addresses: Addresses,
   filter: object,
-  { from = addresses.deployedAtBlock, requestsMax = scanRequestsMax } = {},
+  requestsMax = scanRequestsMax,
 ): Promise<MinedLog[]> {
+  const from = addresses.deployedAtBlock
   if (isEdgeUrls(rpc.url)) {
     // The built-in chain takes any range, and refuses only too many logs.
     const answer = await rpc.request('eth_getLogs', [
@@ -54,14 +55,15 @@ export async function logsSince(
     if ('result' in answer) return parseLogs(answer.result, logsMax)
   }
   const [height, isComplete] = await Promise.all([heightAt(rpc), keepsHistory(rpc, addresses)])
-  if (isComplete) return logsBetween(rpc, filter, Math.min(from, height), height, requestsMax)
-  throw new Fault(
-    'chain/unreachable',
-    `${rpc.host} does not list old events, and no edge has supplied the list.`,
-    {
-      hint: archiveHint,
-    },
-  )
+  const unlisted = (what: string): Fault =>
+    new Fault('chain/unreachable', what, {
+      meaning: 'No edge has supplied this list, so it must come from all events since the deployment.',
+      hint: 'Check that this machine reaches an edge of the network, or use an endpoint that keeps all events.',
+    })
+  if (!isComplete) throw unlisted(`${rpc.host} does not list old events.`)
+  return logsBetween(rpc, filter, Math.min(from, height), height, requestsMax).catch(error => {
+    throw isFault(error, 'chain/unreachable') && !addresses.builtIn ? unlisted(error.message) : error
+  })
 }
 
 /** Returns the newest logs that a fixed number of requests yields, and whether they reach back to `from`. */

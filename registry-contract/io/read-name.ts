@@ -11,6 +11,9 @@ import { type Reader, zeroAddress } from './wallet/contract-reader.ts'
 
 const present = onFirstUse(() => new Interface(registryCalls))
 const first = onFirstUse(() => new Interface(firstRegistryCalls))
+const tenures = onFirstUse(
+  () => new Interface(['function tenure(bytes32 node) view returns (address, uint16)']),
+)
 
 /** Functions of the NameRegistry of this deployment. */
 export function registryInterface({ format }: Pick<Addresses, 'format'>): Interface {
@@ -40,4 +43,15 @@ export async function readName(
     contenthash: contenthash!,
     zonehash: zonehash!,
   }
+}
+
+/** Returns how many owners a name has had. The first deployment lacks this view. Faults of the chain. */
+export async function readTenure(
+  reader: Pick<Reader, 'read'>,
+  { contracts }: Addresses,
+  node: string,
+): Promise<number> {
+  return Number(
+    (await createViewCaller(reader)(contracts.NameRegistry.address, tenures(), 'tenure', node))[1],
+  )
 }

@@ -60,6 +60,7 @@ export function Earnings() {
             <Warnings
               texts={details?.dueSince && Date.now() - details.dueSince > collectMs ? [lateText] : []}
             />
+            {earnings.missingBills && <p class="notice">{earnings.missingBills}</p>}
             <Summary paidWei={earnings.paidWei} details={details} />
             {own.includes(earnings.address) && (
               <Claim key={address} edge={earnings.address} onRead={onRead} />

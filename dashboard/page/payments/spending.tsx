@@ -36,6 +36,7 @@ export function Spending() {
       {answer && (
         <div class="grid">
           <section class="wide stack" aria-label="Account">
+            {answer.missingBills && <p class="notice">{answer.missingBills}</p>}
             <Account account={answer} />
             {isOwn && <AccountForms account={answer} inxtWei={visitor!.inxtWei} onChange={reload} />}
           </section>
