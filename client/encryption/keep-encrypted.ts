@@ -18,7 +18,7 @@ import type { NetworkEdge } from '../network/network-profile.ts'
 import type { Imported } from '../publish/hash-folder.ts'
 import { cidOf, followsText } from '../publish/point-name.ts'
 import { localTree } from '../publish/read-local-folder.ts'
-import { siteHistory } from '../publish/version-history.ts'
+import { lastVersion } from '../publish/version-history.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { indexStartBytes, opensIndex } from './encrypt-site.ts'
 import { hasSiteKey, siteKeyFile } from './io/stored-site-key.ts'
@@ -40,9 +40,6 @@ export interface NextVersion {
 const markers = ['inxt-index', 'inxt-worker.js']
 const entries = new Set([...markers, 'inxt-files', 'index.html', '_redirects', '_headers', policyFile])
 
-/** `unpublish` adds an empty version. Several in a row are rare. */
-const versionsRead = 8
-
 /** Call this before any block is sent. Faults: publish/discloses, publish/locks-out, access/denied, chain/*. */
 export async function keepEncrypted(
   chain: OpenChain,
@@ -62,7 +59,7 @@ export async function keepEncrypted(
   const present = { cid: cidOf(contenthash), follows: followsText(contenthash) }
   const isSite = (version: { cid?: string | null | undefined; follows?: string | undefined }) =>
     version.cid ?? version.follows
-  const latest = isSite(present) ? present : (await siteHistory(chain, name, versionsRead)).find(isSite)
+  const latest = isSite(present) ? present : await lastVersion(chain, name, isSite)
   // A site that follows a source is public.
   if (latest?.follows !== undefined) return
   const last = latest?.cid
@@ -143,8 +140,7 @@ export async function becomesEncrypted(
   if (!(await isEncrypted(root, get))) return false
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
   if (followsText(contenthash) !== undefined) return true
-  const last =
-    cidOf(contenthash) ?? (await siteHistory(chain, name, versionsRead)).find(({ cid }) => cid)?.cid
+  const last = cidOf(contenthash) ?? (await lastVersion(chain, name))?.cid
   if (!last || last === formatCid(root)) return false
   const wasEncrypted = await isEncrypted(parseCid(last), stored.get)
   return wasEncrypted === undefined ? undefined : !wasEncrypted

@@ -1,6 +1,6 @@
 // One list of the keys of a team, and of the keys of single sites and domains.
 
-import { isFault } from '../../base/fault.ts'
+import { isFault, withoutFault } from '../../base/fault.ts'
 import { readName } from '../../registry-contract/io/read-name.ts'
 import { zeroAddress } from '../../registry-contract/io/wallet/contract-reader.ts'
 import { nameOf, stateOf } from '../../registry-contract/names/rights.ts'
@@ -121,7 +121,7 @@ async function siteKeys({ chain }: KeySession, { name: site }: OwnSite): Promise
     keys.push({ ...keyOf('deploy', madeBy, isValid), account: delegate, scopes, madeAt })
   }
   if (followsPins(contenthash)) {
-    const { by, at = null } = (await lastPublication(chain, site)) ?? {}
+    const { by, at = null } = (await lastPublication(chain, site).catch(withoutFault)) ?? {}
     const isValid = by === undefined || rights.refusal(by, 'pin') === undefined
     keys.push({ ...keyOf('pin', by, isValid), scopes: ['pin'], madeAt: at })
   }

@@ -88,6 +88,7 @@ export async function verifyReceipts({
   const { rpc, addresses } = chain
   const keys = new Set((await listEdges(chain)).map(({ peerKey }) => peerKey))
   const histories = new Map<string, Promise<SiteVersion[]>>()
+  const incomplete = new Set<string>()
   const problemOf = async (receipt: Receipt): Promise<string | undefined> => {
     const { chainId, host, root, block, peerKey } = receipt
     if (!isSigned(receipt)) return 'the signature is not that of the edge'
@@ -96,8 +97,14 @@ export async function verifyReceipts({
     if (!keys.has(peerKey)) return 'no registered edge has this key'
     if ((await blockHash(rpc, block.number)) !== block.hash) return 'the chain has another block there'
     const label = host.slice(0, -end.length)
-    if (!histories.has(label)) histories.set(label, siteHistory(chain, label, versionsMax))
+    if (!histories.has(label))
+      histories.set(
+        label,
+        siteHistory({ ...chain, onWarning: () => incomplete.add(label) }, label, versionsMax),
+      )
     const version = (await histories.get(label)!).find(version => version.block <= block.number)
+    if (version === undefined && incomplete.has(label))
+      return 'the endpoint lacks the history of the name at that block'
     return version?.cid === root ? undefined : 'the name pointed to another version at that block'
   }
   return await Promise.all(receipts.map(async receipt => ({ receipt, problem: await problemOf(receipt) })))

@@ -22,6 +22,7 @@ import {
   previousPosition,
   requireSite,
   type SitePreview,
+  unlistedVersion,
   versionsRead,
   versionWithId,
 } from './version-history.ts'
@@ -119,6 +120,8 @@ export async function rollback(
     throw new Fault('input/invalid', `the number of a version must be from 0 to 9999, not ${version}`)
   const name = await siteOf(request)
   await using chain = await openChainOf(request, network.edges)
+  const unlisted = typeof version === 'string' && (await unlistedVersion(chain, network.edges, name, version))
+  if (unlisted) return makeLive(unlisted)
   const { versions, previews } = await describeVersions(
     chain,
     network.edges,

@@ -1,7 +1,8 @@
 // The versions that a name has pointed to, from the events on chain.
 
-import { Fault } from '../../base/fault.ts'
+import { Fault, withoutFault } from '../../base/fault.ts'
 import { versionId } from '../../edge/sites/version-hosts.ts'
+import { archiveHint } from '../../registry-contract/io/contract-logs.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { readRights, requireAnyRight } from '../access/rights.ts'
@@ -43,6 +44,26 @@ export async function siteHistory(
       by: sender,
     }
   })
+}
+
+/** `unpublish` adds an empty version. Several in a row are rare. */
+const emptyVersionsMax = 8
+
+/** Returns the newest version with a CID, or a wanted one. Faults: chain/*, also if missing history could hide it. */
+export async function lastVersion(
+  chain: Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>,
+  label: string,
+  isWanted = (version: SiteVersion): unknown => version.cid,
+): Promise<SiteVersion | undefined> {
+  let missing: string | undefined
+  const versions = await siteHistory(
+    { ...chain, onWarning: text => (missing = text) },
+    label,
+    emptyVersionsMax,
+  )
+  const found = versions.find(isWanted)
+  if (found !== undefined || missing === undefined) return found
+  throw new Fault('chain/unreachable', missing, { hint: archiveHint })
 }
 
 export interface DescribedVersion extends SiteVersion, VersionSource {
@@ -146,6 +167,22 @@ export function versionWithId(versions: readonly SiteVersion[], id: string): str
   throw new Fault('input/invalid', `none of the last ${versionsRead} versions has the ID ${id}`, {
     hint: 'See all versions with `inxt history NAME`, and name one by its CID.',
   })
+}
+
+/** Returns the kept version with an ID if the history is incomplete, as the signed notes list it. Faults: chain/*. */
+export async function unlistedVersion(
+  chain: OpenChain,
+  edges: readonly NetworkEdge[],
+  label: string,
+  id: string,
+) {
+  if (chain.addresses.builtIn) return undefined
+  let isComplete = true
+  const onWarning = (): void => void (isComplete = false)
+  await siteHistory({ ...chain, onWarning }, label, 1).catch(error => withoutFault(error) ?? onWarning())
+  if (isComplete) return undefined
+  const { notes } = await readNotesWithPast(chain, edges, label)
+  return notes.find(note => !note.isPreview)?.versions.findLast(({ root }) => versionId(root) === id)?.root
 }
 
 /** Returns the version `steps` before the live one. Fault input/invalid. */

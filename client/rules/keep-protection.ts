@@ -18,7 +18,7 @@ import type { Ask, ConsentQuestion } from '../operations/question.ts'
 import type { Imported } from '../publish/hash-folder.ts'
 import { cidOf, type OwnedName } from '../publish/point-name.ts'
 import { localTree } from '../publish/read-local-folder.ts'
-import { siteHistory } from '../publish/version-history.ts'
+import { lastVersion } from '../publish/version-history.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 import { lostProtection, type Protection, protectionOfFile } from './lost-protection.ts'
 
@@ -38,9 +38,6 @@ interface VersionChange {
   /** Reads the blocks of stored versions, in place of `edges`. */
   readonly blocks?: { readonly get: GetBlock }
 }
-
-/** `unpublish` adds an empty version. Several in a row are rare. */
-const versionsRead = 8
 
 /** `details` says what would be lost. Fault rule/weakens. */
 export async function confirmWeakening(
@@ -64,9 +61,7 @@ export async function describeWeakening(
   { chain, edges, name: { label, contenthash, isNew }, next, blocks }: VersionChange,
 ): Promise<string[]> {
   if (isNew) return []
-  const last =
-    (await rootOf(edges, label, contenthash)) ??
-    (await siteHistory(chain, label, versionsRead)).find(({ cid }) => cid)?.cid
+  const last = (await rootOf(edges, label, contenthash)) ?? (await lastVersion(chain, label))?.cid
   using reader = readBlocksFrom(edges, chain)
   const stored = blocks ?? reader
   const [root, get] = 'blocks' in next ? [next.root, localTree(next).get] : [next, stored.get]

@@ -2,6 +2,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { entriesUpTo } from '../../base/cache-bound.ts'
+import { withoutFault } from '../../base/fault.ts'
 import { scopesOf } from '../../client/access/rights.ts'
 import { type ListSource, reportedClaims, reportedLabels } from '../../client/edges/account-lists.ts'
 import { listClaims } from '../../client/edges/registry-from-edges.ts'
@@ -203,7 +204,7 @@ export async function publicationTimes(
   const listed = await namesFromEvents(chain, sites)
   const times =
     listed?.map(({ contentAt }) => contentAt) ??
-    (await inBatches(sites, async site => (await siteHistory(chain, site, 1))[0]?.at))
+    (await inBatches(sites, async site => (await siteHistory(chain, site, 1).catch(withoutFault))?.[0]?.at))
   return Object.fromEntries(times.flatMap((at, i) => (at === undefined ? [] : [[sites[i]!, at]])))
 }
 

@@ -34,7 +34,7 @@ export interface HistoryHelp {
   /** Returns the newest blocks with events of the name, as far as an edge knows them. */
   readonly blocks: () => Promise<readonly number[]>
   /** Called if the oldest changes are left out. */
-  readonly onMissing?: ((fault: Fault) => void) | undefined
+  readonly onMissing?: ((fault: Fault, count: number) => void) | undefined
 }
 
 /** Edges never load ethers, so the call is encoded here. */
@@ -48,7 +48,7 @@ async function changeCount(rpc: Rpc, { format, contracts }: Addresses, node: str
   )
 }
 
-/** Returns the newest changes that have no gap between them. Fault `chain/unreachable` if there is none. */
+/** Returns the newest changes that have no gap between them. */
 async function readChanges(rpc: Rpc, addresses: Addresses, node: string, help: HistoryHelp | undefined) {
   const { address } = addresses.contracts.NameRegistry
   const filter = { address, topics: [null, node] }
@@ -72,11 +72,8 @@ async function readChanges(rpc: Rpc, addresses: Addresses, node: string, help: H
   for (let number = count; numbered.has(number); number--) changes.unshift(numbered.get(number)!)
   if (changes.length === count) return changes
   const what = `${count - changes.length} of the name's ${count} changes are missing from its history`
-  const fault = new Fault('chain/unreachable', `${what}: neither ${rpc.host} nor an edge lists them.`, {
-    hint: archiveHint,
-  })
-  if (changes.length === 0) throw fault
-  help.onMissing?.(fault)
+  const message = `${what}: neither ${rpc.host} nor an edge lists them.`
+  help.onMissing?.(new Fault('chain/unreachable', message, { hint: archiveHint }), count - changes.length)
   return changes
 }
 
@@ -162,14 +159,16 @@ export async function contenthashHistory(
 }
 
 async function contentChanges(rpc: Rpc, addresses: Addresses, node: string, help: HistoryHelp | undefined) {
-  let missing: Fault | undefined
-  const onMissing = (fault: Fault): void => void (missing = fault)
+  let missing: [Fault, number] | undefined
+  // The first change of a name is its registration.
+  const onMissing = (fault: Fault, count: number): void =>
+    void (missing = count > 1 ? [fault, count] : undefined)
   const changes = await readChanges(rpc, addresses, node, help && { ...help, onMissing })
   const registered = changes.findLastIndex(({ event }) => /^Name(Registered|Assigned)$/.test(event))
   const own = changes.slice(registered + 1).filter(change => change.event === 'ContenthashChanged')
   if (missing === undefined || registered >= 0) return own
-  if (own.length === 0) throw missing
-  help?.onMissing?.(missing)
+  if (own.length === 0) throw missing[0]
+  help?.onMissing?.(...missing)
   return own
 }
 

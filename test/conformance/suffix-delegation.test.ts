@@ -58,7 +58,10 @@ describe('the delegation follows the edges', { skip: missing }, () => {
   const addressOf = (n: number): string => `127.0.9.${n}`
   const hostOf = (n: number): string => `${serverHost(createEdgeKey(n).peerKey, suffix)}.`
   const inxt = (...words: string[]): Promise<Ran> =>
-    runInxt(['network', 'delegation', '--network', 'network.json', ...words], { cwd: folder, home: folder })
+    runInxt(['network', 'delegation', '--network', 'network.json', ...words], {
+      cwd: folder,
+      home: join(folder, 'home'),
+    })
   const update = (server: string, ...words: string[]): Promise<Ran> =>
     inxt('--update', server, '--tsig-file', 'inxt.key', ...words)
 

@@ -7,31 +7,32 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
-import { edgeApi, type RegisteredEdge } from '../../base/api/edge.ts'
-import { fromHex } from '../../base/bytes.ts'
-import { realClock } from '../../base/io/clock.ts'
-import type { EdgeEndpoint } from '../../base/io/edge-client.ts'
-import { createRegistryRoutes } from '../../daemon/http/registry-routes.ts'
-import { siteKeyName } from '../../dashboard/server/site-key-name.ts'
-import { callRoute } from '../../edge/testing-routes.ts'
-import { openChangeBlocks } from '../../registry-contract/io/change-blocks.ts'
-import { type Devchain, startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
-import { followChain } from '../../registry-contract/io/follow-chain.ts'
-import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
-import { nameHistory } from '../../registry-contract/io/name-history.ts'
-import { readOpenTeams, teamsNaming } from '../../registry-contract/io/read-open-teams.ts'
-import { createReader } from '../../registry-contract/io/wallet/contract-reader.ts'
-import { claimCall, claimOf, edgesOn } from '../../registry-contract/io/wallet/domain-claim-transactions.ts'
-import { grantsOn } from '../../registry-contract/io/wallet/powers.ts'
-import { createTeamCall, teamRegistryOf } from '../../registry-contract/io/wallet/team-transactions.ts'
-import { childNode } from '../../registry-contract/names/label.ts'
-import { createEdgeKey } from '../../registry-contract/names/testing-edge-keys.ts'
-import { billsOn } from '../../registry-contract/payments/io/payment-contract.ts'
-import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
-import { teamsOf } from '../team/open-teams.ts'
-import type { OpenChain } from '../wallet/chain-access.ts'
-import { claimsBy, namesHeldBy } from './account-lists.ts'
-import { historyHelp, listClaims, listEdges } from './registry-from-edges.ts'
+import { edgeApi, type RegisteredEdge } from '../base/api/edge.ts'
+import { fromHex } from '../base/bytes.ts'
+import { realClock } from '../base/io/clock.ts'
+import type { EdgeEndpoint } from '../base/io/edge-client.ts'
+import { claimsBy, namesHeldBy } from '../client/edges/account-lists.ts'
+import { historyHelp, listClaims, listEdges } from '../client/edges/registry-from-edges.ts'
+import { lastVersion } from '../client/publish/version-history.ts'
+import { teamsOf } from '../client/team/open-teams.ts'
+import type { OpenChain } from '../client/wallet/chain-access.ts'
+import { createRegistryRoutes } from '../daemon/http/registry-routes.ts'
+import { siteKeyName } from '../dashboard/server/site-key-name.ts'
+import { callRoute } from '../edge/testing-routes.ts'
+import { openChangeBlocks } from '../registry-contract/io/change-blocks.ts'
+import { type Devchain, startDevchain } from '../registry-contract/io/deployment/testing-chain.ts'
+import { followChain } from '../registry-contract/io/follow-chain.ts'
+import type { Rpc } from '../registry-contract/io/json-rpc.ts'
+import { nameHistory } from '../registry-contract/io/name-history.ts'
+import { readOpenTeams, teamsNaming } from '../registry-contract/io/read-open-teams.ts'
+import { createReader } from '../registry-contract/io/wallet/contract-reader.ts'
+import { claimCall, claimOf, edgesOn } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
+import { grantsOn } from '../registry-contract/io/wallet/powers.ts'
+import { createTeamCall, teamRegistryOf } from '../registry-contract/io/wallet/team-transactions.ts'
+import { childNode } from '../registry-contract/names/label.ts'
+import { createEdgeKey } from '../registry-contract/names/testing-edge-keys.ts'
+import { billsOn } from '../registry-contract/payments/io/payment-contract.ts'
+import { PaymentContracts } from '../registry-contract/payments/io/read-payments.ts'
 
 type Limit = 'narrow' | 'refusing' | 'forgetful'
 const limits: Limit[] = ['narrow', 'refusing', 'forgetful']
@@ -87,6 +88,9 @@ describe('lists on an old chain', () => {
     owner = (await chain.wallet(0)).address
     for (const label of ['early', 'given']) await addSite(label)
     for (const number of [1, 2]) await addEdge(number)
+    const other = await chain.registrar(2)
+    await other.register('paused')
+    await other.setContenthash('paused', `0xe30101701220${'aa'.repeat(32)}`)
     await addTeam()
     const rights = await readOpenTeams({ rpc: chain.rpc, contract: teamRegistryOf(chain.addresses) }, teams)
     await chain.rpc.call('anvil_mine', [400])
@@ -102,6 +106,7 @@ describe('lists on an old chain', () => {
     // The edge lags from here on.
     await follower.stop()
     await addSite('late')
+    await other.setContenthash('paused', '0x')
     await addEdge(3)
     await addTeam()
     await (await chain.registrar(0)).transfer('given', (await chain.wallet(1)).address)
@@ -219,6 +224,13 @@ describe('lists on an old chain', () => {
       assert.match(`${source.warnings}`, limit === 'narrow' ? /^$/ : /^1 of the name's 2 changes are missing/)
       assert.deepEqual(await historyAt(source, 'unknown'), [])
     }
+  })
+
+  test('missing history never passes for a site without an earlier version', async () => {
+    const source = sourceWith('forgetful')
+    assert.equal(await lastVersion(source, 'early'), undefined)
+    await assert.rejects(lastVersion(source, 'paused'), /changes are missing/)
+    assert.match(`${(await lastVersion(sourceWith('narrow'), 'paused'))?.cid}`, /^bafy/)
   })
 
   test('the key of an encrypted site is found without old events, and never guessed', async () => {
