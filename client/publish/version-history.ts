@@ -2,7 +2,7 @@
 
 import { Fault, withoutFault } from '../../base/fault.ts'
 import { versionId } from '../../edge/sites/version-hosts.ts'
-import { archiveHint } from '../../registry-contract/io/contract-logs.ts'
+import { missingHistory } from '../../registry-contract/io/contract-logs.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { readRights, requireAnyRight } from '../access/rights.ts'
@@ -63,7 +63,7 @@ export async function lastVersion(
   )
   const found = versions.find(isWanted)
   if (found !== undefined || missing === undefined) return found
-  throw new Fault('chain/unreachable', missing, { hint: archiveHint })
+  throw missingHistory(missing)
 }
 
 export interface DescribedVersion extends SiteVersion, VersionSource {

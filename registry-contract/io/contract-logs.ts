@@ -18,6 +18,12 @@ const recentRequestsMax = 5
 
 export const archiveHint = 'Use an endpoint that keeps all events, and lists many blocks at a time.'
 
+/** For history that neither an edge nor the endpoint has. */
+export function missingHistory(what: string): Fault {
+  const meaning = 'Edges keep only the present state, and the endpoint does not list these old events.'
+  return new Fault('chain/unreachable', what, { meaning, hint: archiveHint })
+}
+
 const heightAt = async (rpc: Rpc): Promise<number> =>
   parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
 

@@ -5,15 +5,15 @@
 
 import { keccak_256 } from '@noble/hashes/sha3.js'
 import { toHex, utf8 } from '../../base/bytes.ts'
-import { Fault } from '../../base/fault.ts'
+import type { Fault } from '../../base/fault.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { decodeEvent, type LabelEvent, type NameEvent } from '../names/decode-events.ts'
 import { type MinedLog, parseData, parseLogs, parseQuantity } from '../sync/parse-answers.ts'
 import {
-  archiveHint,
   logsBetween,
   logsMax,
   logsSince,
+  missingHistory,
   newestLogs,
   noLogs,
   recentLogs,
@@ -73,7 +73,7 @@ async function readChanges(rpc: Rpc, addresses: Addresses, node: string, help: H
   if (changes.length === count) return changes
   const what = `${count - changes.length} of the name's ${count} changes are missing from its history`
   const message = `${what}: neither ${rpc.host} nor an edge lists them.`
-  help.onMissing?.(new Fault('chain/unreachable', message, { hint: archiveHint }), count - changes.length)
+  help.onMissing?.(missingHistory(message), count - changes.length)
   return changes
 }
 
