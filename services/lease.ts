@@ -5,7 +5,8 @@
 // the renewal, so two leases never overlap while monotonic clocks run within a tenth of each other. Each election has a
 // higher epoch, by which members refuse a former holder. Only a member with the newest data can win.
 //
-// Members stand for election only while somebody wants a holder, so an unused lease costs no messages.
+// Members stand for election only while somebody wants a holder, so an unused lease costs no messages. A holder may also
+// pause its renewals. To the others, that is a long silence, after which one confirmed renewal restores the lease.
 
 import * as v from 'valibot'
 import type { Random } from '../base/random.ts'
@@ -22,7 +23,11 @@ export const leaseMessages = [
   v.object({ kind: v.literal('vote'), epoch, isGranted: v.boolean(), isTrial: v.boolean() }),
   v.object({ kind: v.literal('renew'), epoch, sentAt: v.number() }),
   v.object({ kind: v.literal('renewed'), epoch, sentAt: v.number() }),
-  v.object({ kind: v.literal('release'), epoch }),
+  v.object({
+    kind: v.literal('release'),
+    epoch,
+    successor: v.optional(v.pipe(v.string(), v.maxLength(100))),
+  }),
 ] as const
 export type LeaseMessage = Infer<(typeof leaseMessages)[number]>
 type Of<Kind> = Extract<LeaseMessage, { kind: Kind }>
@@ -98,15 +103,20 @@ export class Lease implements StateMachine<LeaseMessage, never> {
     return this.isElected && now < this.#heldUntil()
   }
 
-  /** Asks for an election, unless there is a holder. */
-  want(now: number): void {
-    if (now >= this.#wantedUntil) this.#standAt = Math.max(this.#standAt, now + this.#turnMs())
+  /** Asks for an election, unless there is a holder. A `favourite` stands at once, and the others give it time to win. */
+  want(now: number, favourite?: string): void {
+    if (now >= this.#wantedUntil) this.#standAt = Math.max(this.#standAt, now + this.#turnMs(favourite))
     this.#wantedUntil = now + wantedMs
   }
 
+  /** Stops the renewals until `resume`, and keeps the epoch. */
+  pause(): void {
+    this.#renewAt = Number.POSITIVE_INFINITY
+  }
+
   /**
-   * Continues an epoch that this member won before it restarted. It holds the lease again once a majority confirms,
-   * and a member that has voted in a later epoch does not.
+   * Continues an epoch that this member won before it paused or restarted. It holds the lease again once a majority
+   * confirms, and a member that has voted in a later epoch does not.
    */
   resume(now: number): void {
     this.#role = 'holder'
@@ -114,13 +124,15 @@ export class Lease implements StateMachine<LeaseMessage, never> {
     this.#electedAt = this.#renewAt = now
   }
 
-  /** Gives the lease up, and leaves the next election to the others for `abstainMs`. */
-  release(now: number, abstainMs: number): Effects {
+  /** Gives the lease up, and leaves the next election to the others for `abstainMs`. A `successor` stands first. */
+  release(now: number, abstainMs: number, successor?: string): Effects {
     const wasElected = this.isElected
     this.#role = 'member'
     this.#wantedUntil = 0
     this.#standAt = now + abstainMs
-    return wasElected ? this.#toOthers({ kind: 'release', epoch: this.epoch }) : []
+    return wasElected
+      ? this.#toOthers({ kind: 'release', epoch: this.epoch, ...(successor && { successor }) })
+      : []
   }
 
   /** Accepts the sender of a message as the holder. Returns false if its epoch is over. */
@@ -161,8 +173,9 @@ export class Lease implements StateMachine<LeaseMessage, never> {
       case 'release':
         if (message.epoch !== this.epoch || this.isElected) return []
         this.#promisedUntil = now
-        this.#standAt = now + this.#turnMs()
-        return []
+        this.#standAt = now + this.#turnMs(message.successor)
+        // No holder is left that a pre-vote could spare (Ongaro, §3.10).
+        return message.successor === this.#options.self ? this.#stand('candidate', now) : []
     }
   }
 
@@ -225,8 +238,10 @@ export class Lease implements StateMachine<LeaseMessage, never> {
     return reachedByMajority(members().map(confirmedAt)) + heldMs
   }
 
-  #turnMs(): number {
-    return turnMs * Math.max(0, this.#options.members().indexOf(this.#options.self))
+  #turnMs(favourite?: string): number {
+    const { self, members } = this.#options
+    if (favourite === self) return 0
+    return (favourite === undefined ? 0 : electionMs) + turnMs * Math.max(0, members().indexOf(self))
   }
 
   #toOthers(message: LeaseMessage): Effects {

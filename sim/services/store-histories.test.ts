@@ -82,10 +82,11 @@ test('an unused store outlives all of its first members, and a former member era
       world.kill(member)
     }
     await world.clock.wait(100_000)
-    world.start(first[0]!)
+    // The first member is the home edge, which would join again.
+    world.start(first[1]!)
     await world.clock.wait(100_000)
-    assert.equal(world.edges[first[0]!]!.logs.of(space).state, undefined)
-    assert.equal(await get(world, first[0]!), 'kept')
+    assert.equal(world.edges[first[1]!]!.logs.of(space).state, undefined)
+    assert.equal(await get(world, first[1]!), 'kept')
   }))
 
 test('a log is shortened by snapshots, and a member that lost its disk gets everything back', () =>

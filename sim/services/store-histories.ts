@@ -1,5 +1,6 @@
 // Records what concurrent clients of a store see while its edges are cut off, killed, without power, full or wrong
-// about the time. The disk of one edge is also rolled back.
+// about the time. The disk of one edge is also rolled back, the owner names other home edges, and clients pause until
+// the store sleeps.
 
 import { integerBelow, sample } from '../../base/random.ts'
 import { firstViolation, type Operation } from './linearizability.ts'
@@ -57,6 +58,7 @@ export async function simulateHistories({ seed, edges, seconds }: HistoryOptions
   const histories = new Map(keys.map((key): [string, Operation[]] => [key, []]))
   const counts = { confirmed: 0, failed: 0 }
   let isOver = false
+  let quietUntil = 0
   const operate = async (number: number, kind: 'get' | 'put' | 'delete', key: string): Promise<boolean> => {
     const startAt = clock.now()
     const written = kind === 'put' ? `${number} ${clock.now()}` : undefined
@@ -78,14 +80,21 @@ export async function simulateHistories({ seed, edges, seconds }: HistoryOptions
   const client = async (number: number): Promise<void> => {
     while (!isOver) {
       const kind = sample(random, ['get', 'get', 'get', 'get', 'put', 'put', 'put', 'delete'] as const, 1)[0]!
-      if (world.edges[number]!.stores !== undefined) await operate(number, kind, sample(random, keys, 1)[0]!)
+      if (world.edges[number]!.stores !== undefined && clock.now() >= quietUntil)
+        await operate(number, kind, sample(random, keys, 1)[0]!)
       await clock.wait(400 * random.next())
     }
   }
   const restored = integerBelow(random, edges)
   const backups: DiskImage[] = []
   const disturb = async (): Promise<void> => {
-    while (clock.now() < 1000 * seconds) {
+    for (let endAt = 1000 * seconds; clock.now() < endAt; ) {
+      if (random.next() < 0.5) void world.nameHome(integerBelow(random, edges), integerBelow(random, edges))
+      // The next faults strike a handover, or a store that sleeps or wakes.
+      const quietMs = random.next() < 0.25 ? 75_000 : 0
+      endAt += quietMs
+      quietUntil = clock.now() + quietMs
+      await clock.wait(quietMs > 0 ? quietMs - 3000 + 3200 * random.next() : 9000 * random.next())
       backups.push(world.edges[restored]!.image())
       const ends = sample(random, faults, 1 + integerBelow(random, 2)).map(fault =>
         fault(world, world.leader >= 0 && random.next() < 0.7 ? world.leader : integerBelow(random, edges)),

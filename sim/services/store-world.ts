@@ -116,7 +116,11 @@ export class StoreWorld {
   }
 
   get leader(): number {
-    return this.edges.findIndex(({ stores }) => stores?.local.leaderOf(space) !== undefined)
+    return this.leaderOf(space)
+  }
+
+  leaderOf(store: string): number {
+    return this.edges.findIndex(({ stores }) => stores?.local.leaderOf(store) !== undefined)
   }
 
   get members(): number[] {
@@ -153,11 +157,20 @@ export class StoreWorld {
     stores.prove()
   }
 
+  /** Resolves to whether the edge `number` has confirmed the owner's choice. */
+  nameHome(number: number, home: number): Promise<boolean> {
+    const naming = this.edges[number]!.stores?.nameHome(space, `${home}`).then(() => true)
+    return Promise.resolve(naming ?? false).catch(error => {
+      if (!isFault(error)) this.bugs.push(error)
+      return false
+    })
+  }
+
   /** Resolves to undefined if the request fails, or if its edge dies meanwhile. */
-  request(number: number, request: KeyRequest): Promise<KeyResult | undefined> {
+  request(number: number, request: KeyRequest, store = space): Promise<KeyResult | undefined> {
     return new Promise(resolve => {
       const cancel = this.clock.after(20_000, () => resolve(undefined))
-      const running = this.edges[number]!.stores?.run(space, request) ?? Promise.resolve(undefined)
+      const running = this.edges[number]!.stores?.run(store, request) ?? Promise.resolve(undefined)
       running
         .catch(error => void (isFault(error) || this.bugs.push(error)))
         .then(resolve)
@@ -239,11 +252,11 @@ export class StoreWorld {
       isClockRight: () => true,
       readEarlierKeys: async () => [],
       isReachable: async peer => this.hasStaleConnections || isReachable(Number(peer)),
-      send: (peer, _, id, message) => {
+      send: (peer, store, id, message) => {
         if (isRunning())
-          this.#deliver(number, Number(peer), ({ local }) => local.receive(self, space, id, message))
+          this.#deliver(number, Number(peer), ({ local }) => local.receive(self, store, id, message))
       },
-      ask: (peer, _, request) =>
+      ask: (peer, store, request) =>
         new Promise((resolve, reject) => {
           const cancel = clock.after(answerMs, () =>
             reject(new Fault('net/unreachable', 'no response in time')),
@@ -254,7 +267,7 @@ export class StoreWorld {
               if (this.edges[Number(peer)]!.stores !== stores) return
               this.#deliver(Number(peer), number, () => isRunning() && [cancel(), settle()])
             }
-            stores.local.answer(self, space, request).then(
+            stores.local.answer(self, store, request).then(
               result => reply(() => resolve(result)),
               error => reply(() => reject(error)),
             )

@@ -10,6 +10,8 @@ export interface Situation {
   readonly format: number
   /** Holds the edges that have just answered, with the format of their engine, in the order of their rank. */
   readonly answered: ReadonlyMap<string, number>
+  /** The home edge, if it is ready to lead. */
+  readonly home: string | undefined
   readonly admitted: readonly string[]
   /** Returns false for an edge that has a full disk or denies the site. */
   readonly stores: (peer: string) => boolean
@@ -26,10 +28,11 @@ export interface Step {
 }
 
 export function nextStep(situation: Situation): Step {
-  const { self, members, format, answered, admitted, stores, isGivenUp } = situation
+  const { self, members, format, answered, home, admitted, stores, isGivenUp } = situation
   const isAble = (peer: string): boolean =>
     format === embeddedFormat ? answered.get(peer) !== embeddedFormat : canRead(answered.get(peer)!, format)
-  const merit = (peer: string): number => 2 * Number(isAble(peer)) + Number(members.includes(peer))
+  const merit = (peer: string): number =>
+    peer === home ? 8 : 4 * Number(isAble(peer)) + 2 * Number(members.includes(peer)) + Number(peer === self)
   const wanted = [...answered.keys()]
     .filter(peer => admitted.includes(peer) && stores(peer))
     .sort((a, b) => merit(b) - merit(a))
@@ -37,7 +40,8 @@ export function nextStep(situation: Situation): Step {
   const unfit = members.filter(member => !wanted.includes(member))
   const leaving = unfit.filter(member => !admitted.includes(member) || isGivenUp(member))
   const seats = membersWanted - (members.length - leaving.length)
-  const add = wanted.filter(peer => !members.includes(peer)).slice(0, Math.max(0, seats))
+  // The home edge joins at once, and the member that it displaces leaves afterwards.
+  const add = wanted.filter(peer => !members.includes(peer)).filter((peer, i) => i < seats || peer === home)
   const mayLeave = (member: string): boolean => {
     const rest = members.filter(other => other !== member)
     const isSpare = members.length > membersWanted || (add.length === 0 && !admitted.includes(member))

@@ -47,7 +47,8 @@ export async function createStore(
   if (!isMajority(answering) || (!isForced && survey.mayHideStore(witnesses))) return 'refused'
   const id = nextId(context, newest?.id ?? (isForced ? nextId(context, undefined) : undefined))
   const replaces = [...new Map(survey.pointers.map(({ id }) => [id.nonce, id])).values()]
-  const claim = { kind: 'claim', pointer: { id, index: 0, members: [self] }, replaces } as const
+  const pointer = { id, index: 0, members: [self], home: survey.newHome(space) }
+  const claim = { kind: 'claim', pointer, replaces } as const
   onClaim()
   const replies = await Promise.all(answering.map(peer => ask(peer, space, claim).catch(withoutFault)))
   if (!isMajority(answering.filter((_, i) => replies[i]?.isGranted))) return 'refused'

@@ -1,5 +1,5 @@
 // The leader of a store during one epoch. It keeps three edges as members, tells the witnesses which these are, starts
-// the engine for the first client, and gives the lease up when nobody uses the store.
+// the engine for the first client, hands the store over to its home edge, and sleeps while nobody uses it.
 
 import { within } from '../../../base/concurrency/within.ts'
 import { isFault, withoutFault } from '../../../base/fault.ts'
@@ -7,10 +7,14 @@ import { commandsOfAll } from '../embedded/engine-commands.ts'
 import { isDatabaseSpace, isInternalSpace } from '../value-spaces.ts'
 import { appendSnapshot, type Leading, leaderChanged } from './append-entries.ts'
 import { nextStep } from './choose-members.ts'
+import { canRead } from './engine.ts'
+import { homeOf, withLaterHome } from './home-edge.ts'
+import type { HomeReturn } from './home-return.ts'
 import { abstainMs, type Effects, isWritten, type Replica } from './replica.ts'
 import { RunningEngine } from './running-engine.ts'
 import { membersWanted, pause, type StoreContext, witnessesMax } from './store-context.ts'
 import { compareIds, contentOf, type Entry, embeddedFormat, jsonBytes, type StoreLog } from './store-log.ts'
+import type { StoreReply } from './store-messages.ts'
 
 export interface LeaderOptions {
   readonly context: StoreContext
@@ -19,6 +23,7 @@ export interface LeaderOptions {
   readonly replica: Replica
   /** Format of this edge's engine. */
   readonly ownFormat: number
+  readonly homeReturn: HomeReturn
   /** Sends the effects, and then calls `update` or `close`. */
   readonly carryOut: (effects: Effects) => void
 }
@@ -32,10 +37,13 @@ const replaceMs = 30_000
 const catchUpMs = 3000
 const answerMs = 1500
 const pollMs = 20
+/** Time that a leader leaves to the home edge before it stands for election again. */
+const handOverMs = 1500
 
 export class Leader implements Leading {
   readonly log: StoreLog
   readonly epoch: number
+  readonly ownFormat: number
   openChange: Leading['openChange']
   #endChange = (): void => {}
   readonly #options: LeaderOptions
@@ -51,6 +59,8 @@ export class Leader implements Leading {
   #isPrepared: boolean
   #announced = ''
   #usedAt: number
+  #sleep: PromiseWithResolvers<void> | undefined
+  #isLeaving = false
   #hasEnded = false
 
   constructor(options: LeaderOptions) {
@@ -59,6 +69,7 @@ export class Leader implements Leading {
     this.#context = context
     this.#replica = replica
     this.log = log
+    this.ownFormat = ownFormat
     this.epoch = replica.lease.epoch
     this.#startIndex = log.last.index
     this.#usedAt = context.clock.now()
@@ -72,7 +83,20 @@ export class Leader implements Leading {
 
   /** Whether clients can be served now. */
   get isReady(): boolean {
+    if (this.isAsleep || this.#isLeaving) return false
     return this.#isPrepared && this.isConfirmed(this.#startIndex) && this.#isAdmitted()
+  }
+
+  get isAsleep(): boolean {
+    return this.#sleep !== undefined
+  }
+
+  /** Continues the epoch after a sleep. Clients are served once a majority has confirmed the next renewal. */
+  wake(): void {
+    this.#usedAt = this.#context.clock.now()
+    this.#replica.lease.resume(this.#usedAt)
+    this.#sleep?.resolve()
+    this.#sleep = undefined
   }
 
   append = (entries: readonly Omit<Entry, 'epoch'>[]): void => {
@@ -111,6 +135,7 @@ export class Leader implements Leading {
 
   close(): void {
     this.#hasEnded = true
+    this.#sleep?.resolve()
     this.#closeChange()
     this.#stopEngine()
     for (const { resolve } of this.#waiting) resolve(false)
@@ -189,9 +214,9 @@ export class Leader implements Leading {
     return isDatabaseSpace(space) || 2 * able.length > members.length
   }
 
-  #resign(pauseMs: number): void {
+  #resign(pauseMs: number, successor?: string): void {
     if (!this.#hasEnded)
-      this.#options.carryOut(this.#replica.lease.release(this.#context.clock.now(), pauseMs))
+      this.#options.carryOut(this.#replica.lease.release(this.#context.clock.now(), pauseMs, successor))
   }
 
   async #maintain(): Promise<void> {
@@ -211,16 +236,29 @@ export class Leader implements Leading {
         reviewed = layout
       }
       if (this.#running?.isInUse) this.#usedAt = clock.now()
-      if (clock.now() > this.#usedAt + idleMs && !this.#running?.compact()) return this.#resign(0)
-      await pause(clock, roundMs)
+      if (clock.now() > this.#usedAt + idleMs && !this.#running?.compact()) await this.#rest()
+      else await pause(clock, roundMs)
     }
+  }
+
+  async #rest(): Promise<void> {
+    if (!this.isConfirmed(this.log.last.index)) return this.#resign(0)
+    this.#stopEngine()
+    this.#replica.lease.pause()
+    this.#sleep = Promise.withResolvers()
+    await this.#sleep.promise
   }
 
   /** Changes the members as far as that is possible now. Returns whether nothing is left to do. */
   async #review(): Promise<boolean> {
     const { self, clock, edgesOf, stores } = this.#context
-    const { space } = this.#options
-    const answered = await this.#askEngines()
+    const { space, homeReturn } = this.#options
+    const replies = await this.#askEdges()
+    const answered = new Map([...replies].map(([peer, { engine }]) => [peer, engine!]))
+    this.#learnHome(replies)
+    const healthyHome = this.#healthyHome(replies)
+    const due = homeReturn.check(healthyHome, clock.now())
+    const home = due === 'now' ? healthyHome : undefined
     for (const former = this.#replica.members; await this.until(this.log.members!.index); ) {
       const { members } = this.#replica
       const { admitted } = edgesOf(space)
@@ -228,6 +266,7 @@ export class Leader implements Leading {
         self,
         members,
         answered,
+        home,
         admitted,
         format: this.log.snapshot!.format,
         stores: peer => stores(peer, space),
@@ -249,10 +288,46 @@ export class Leader implements Leading {
         const isEstablished = Boolean(this.log.pointer?.index) || this.log.state!.id.generation > 1
         if (isSafe || isEstablished) this.#prepare(answered, former)
         if (remove === self) this.#handOver()
-        return this.#isPrepared && add.length === 0 && remove === undefined
+        else if (home !== undefined && members.includes(home)) await this.#goHome(home)
+        return this.#isPrepared && add.length === 0 && remove === undefined && due === 'no'
       }
     }
     return true
+  }
+
+  /** The leader may have missed the owner's choice. */
+  #learnHome(replies: ReadonlyMap<string, StoreReply>): void {
+    const known = this.log.pointer
+    const merged =
+      known && [...replies.values()].reduce((own, { pointer }) => withLaterHome(own, pointer), known)
+    if (merged !== known) isWritten(() => this.log.setPointer(merged))
+  }
+
+  /** The other edge must agree that it is the home, or the two could hand the store back and forth. */
+  #healthyHome(replies: ReadonlyMap<string, StoreReply>): string | undefined {
+    const { space } = this.#options
+    const home = homeOf(this.#context, space)
+    if (home === undefined || home === this.#context.self) return undefined
+    const reply = replies.get(home)
+    if (reply?.home !== home || reply.diskError !== undefined) return undefined
+    return this.#context.stores(home, space) && canRead(reply.engine!, this.log.snapshot!.format)
+      ? home
+      : undefined
+  }
+
+  /** Running requests end here, and new ones wait for the home edge, so that none of them fails. */
+  async #goHome(home: string): Promise<void> {
+    const { clock, log } = this.#context
+    if ((await this.#firstCaughtUp([home], this.#replica.commit)) === undefined) return
+    this.#isLeaving = true
+    await this.#opening?.catch(withoutFault)
+    if (this.#running !== undefined) await this.#retireEngine()
+    this.#options.homeReturn.tried(home, clock.now())
+    if (await this.#firstCaughtUp([home], this.log.last.index)) {
+      log.info({ site: this.#options.space, home }, 'a store moves to its home edge')
+      this.#resign(handOverMs, home)
+    }
+    this.#isLeaving = false
   }
 
   #prepare(answered: ReadonlyMap<string, number>, former: readonly string[]): void {
@@ -263,30 +338,35 @@ export class Leader implements Leading {
     this.#options.carryOut([])
   }
 
-  async #askEngines(): Promise<Map<string, number>> {
+  /** Returns the replies of the edges that have tested their engine. */
+  async #askEdges(): Promise<Map<string, StoreReply>> {
     const { clock, edgesOf, ask } = this.#context
     const { space } = this.#options
-    const peers = [...new Set([...edgesOf(space).live.slice(0, witnessesMax), ...this.#replica.members])]
+    const home = homeOf(this.#context, space)
+    const live = edgesOf(space).live.filter((peer, i) => i < witnessesMax || peer === home)
+    const peers = [...new Set([...live, ...this.#replica.members])]
     const replies = await Promise.all(
       peers.map(peer =>
         within(clock, answerMs, ask(peer, space, { kind: 'find', wakes: false }).catch(withoutFault)),
       ),
     )
-    return new Map(
-      peers.flatMap((peer, i) => (replies[i]?.engine === undefined ? [] : [[peer, replies[i].engine]])),
-    )
+    return new Map(peers.flatMap((peer, i) => (replies[i]?.engine === undefined ? [] : [[peer, replies[i]]])))
   }
 
   /** Sends the log to future members. Returns one that has caught up, or undefined if that takes longer. */
-  async #catchUp(learners: readonly string[]): Promise<string | undefined> {
-    const { clock } = this.#context
+  #catchUp(learners: readonly string[]): Promise<string | undefined> {
     const { commit } = this.#replica
-    this.#options.carryOut(this.#replica.setLearners(learners, clock.now()))
+    this.#options.carryOut(this.#replica.setLearners(learners, this.#context.clock.now()))
+    return this.#firstCaughtUp(learners, commit)
+  }
+
+  async #firstCaughtUp(peers: readonly string[], index: number): Promise<string | undefined> {
+    const { clock } = this.#context
     for (
       const endAt = clock.now() + catchUpMs;
-      learners.length > 0 && clock.now() < endAt && !this.#hasEnded;
+      peers.length > 0 && clock.now() < endAt && !this.#hasEnded;
     ) {
-      const ready = learners.find(peer => this.#replica.hasCaughtUp(peer, commit))
+      const ready = peers.find(peer => this.#replica.hasCaughtUp(peer, index))
       if (ready !== undefined) return ready
       await pause(clock, pollMs)
     }
@@ -299,18 +379,22 @@ export class Leader implements Leading {
   }
 
   #announce(others: readonly string[]): void {
-    const { edgesOf, ask } = this.#context
+    const { self, edgesOf, ask } = this.#context
     const { space } = this.#options
     const { index, list: members } = this.log.members!
     const peers = new Set([...edgesOf(space).admitted.slice(0, witnessesMax), ...others])
-    const announced = `${members} ${[...peers].sort()} ${others.length}`
+    const announced = `${members} ${[...peers].sort()} ${others.length} ${this.log.pointer?.namedAt}`
     if (announced === this.#announced) return
     this.#announced = announced
     const { id } = this.log.state!
     const known = this.log.pointer
+    // A home that no longer serves the site is replaced, so that the site's stores stay together.
+    const isHomeless = known?.home !== undefined && !edgesOf(space).admitted.includes(known.home)
+    const home = isHomeless ? (homeOf(this.#context, space) ?? self) : known?.home
     // Each epoch repeats the members, and an edge waits for its disk when it saves a new pointer.
-    const isKnown = known?.index && compareIds(known.id, id) === 0 && `${known.members}` === `${members}`
-    const pointer = isKnown ? known : { id, index, members }
+    const isSame = `${known?.members}` === `${members}` && (known?.home === home || known?.index === index)
+    const isKnown = known?.index && compareIds(known.id, id) === 0 && isSame
+    const pointer = isKnown ? known : { ...known, id, index, members, home }
     if (!isKnown) isWritten(() => this.log.setPointer(pointer))
     for (const peer of peers) ask(peer, space, { kind: 'point', pointer }).catch(withoutFault)
   }
@@ -326,7 +410,9 @@ export class Leader implements Leading {
 }
 
 /** The members and the witnesses of a store need a review when this text changes. */
-export function layoutOf({ edgesOf, stores }: StoreContext, space: string): string {
-  const { admitted, live } = edgesOf(space)
-  return `${admitted.slice(0, witnessesMax)} ${live.filter(peer => stores(peer, space)).slice(0, witnessesMax)}`
+export function layoutOf(context: StoreContext, space: string): string {
+  const { admitted, live } = context.edgesOf(space)
+  const able = live.filter(peer => context.stores(peer, space))
+  const home = homeOf(context, space)
+  return `${admitted.slice(0, witnessesMax)} ${able.slice(0, witnessesMax)} ${able.find(peer => peer === home)}`
 }

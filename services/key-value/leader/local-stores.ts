@@ -6,6 +6,7 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { DamageFault } from '../../../base/io/damaged-files.ts'
 import { leaseMs } from '../../lease.ts'
 import { createStore, nextId } from './create-store.ts'
+import { homeOf, storesOfSite, withLaterHome } from './home-edge.ts'
 import { type Leader, layoutOf } from './leader.ts'
 import { LeaderlessReads } from './leaderless-reads.ts'
 import { isWritten } from './replica.ts'
@@ -93,6 +94,7 @@ export class LocalStores {
       case 'recover':
         return { isGranted: this.#recover(space, request.id) }
       default: {
+        if (this.#copies.get(space)?.needsRenewal) await this.#report(space, true)
         const leader = this.leaderOf(space)
         if (leader === undefined) return { result: await this.leaderless.run(space, request) }
         const starting = leader.engine().catch(error => {
@@ -122,12 +124,14 @@ export class LocalStores {
     })
   }
 
-  /** Keeps a pointer that a leader has announced, if it is newer. */
+  /** Keeps a pointer that a leader has announced, if it is newer, and the later of the two homes. */
   learn(space: string, pointer: Pointer | undefined): void {
     const log = this.#context.logs.of(space)
-    if (pointer === undefined || !isNewer(pointer, log.pointer)) return
-    isWritten(() => log.setPointer(pointer))
-    if (log.state !== undefined && compareIds(pointer.id, log.state.id) > 0) this.erase(space)
+    const known = log.pointer
+    const isLater = pointer !== undefined && isNewer(pointer, known)
+    const merged = isLater ? withLaterHome(pointer, known) : known && withLaterHome(known, pointer)
+    if (merged !== known) isWritten(() => log.setPointer(merged))
+    if (isLater && log.state !== undefined && compareIds(pointer.id, log.state.id) > 0) this.erase(space)
   }
 
   /** Erases copies that are no longer needed. Returns up to `countMax` stores whose edges have changed. */
@@ -182,7 +186,8 @@ export class LocalStores {
 
   async #report(space: string, wakes: boolean): Promise<StoreReply> {
     const engine = await within(this.#context.clock, selfTestWaitMs, this.#context.engines.format())
-    if (wakes && engine !== undefined) await this.#copyOf(space)?.want(electionWaitMs)
+    if (engine !== undefined) this.#copies.get(space)?.useFormat(engine)
+    if (wakes && engine !== undefined) await this.#wake(space, engine)
     const log = this.#context.logs.of(space)
     const { state, members, last: position } = log
     const own = this.#copies.get(space)
@@ -211,10 +216,20 @@ export class LocalStores {
       hasLostCopy,
       pointer: log.pointer,
       isFounding,
+      home: this.#context.isClockRight() ? homeOf(this.#context, space) : undefined,
       waitsFor,
       isFull: log.isFull,
       diskError: this.#context.diskError(),
     }
+  }
+
+  /** Also wakes the site's other stores that this edge led last, because a page often uses several. */
+  async #wake(space: string, format: number): Promise<void> {
+    const { self, logs } = this.#context
+    for (const other of storesOfSite(space))
+      if (other !== space && logs.of(other).state?.vote.candidate === self) this.#copyOf(other)?.want(format)
+    this.#copyOf(space)?.want(format)
+    await this.#copies.get(space)?.untilReady(electionWaitMs)
   }
 
   #grant(space: string, claim: Pointer, replaces: readonly StoreId[]): boolean {

@@ -8,6 +8,7 @@ import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
 import { DamageFault } from '../../../base/io/damaged-files.ts'
 import { isLargeRequest } from '../large-values.ts'
 import { describeSpace } from '../value-spaces.ts'
+import { homeOf, storesOfSite } from './home-edge.ts'
 import { isRead } from './leaderless-reads.ts'
 import { LocalStores } from './local-stores.ts'
 import { isWritten } from './replica.ts'
@@ -197,6 +198,37 @@ export class SiteStores {
     return survey.hasMajority(this.#context.edgesOf(space).admitted) ? false : undefined
   }
 
+  /** Returns the home edge of a site, and the edges that lead its stores now. It creates no store. */
+  async findHome(tenure: string): Promise<{ home: string | undefined; leaders: string[] }> {
+    const surveys = await Promise.all(storesOfSite(tenure).map(space => this.#survey(space, true)))
+    const leaders = new Set(surveys.flatMap(({ leader }) => leader?.peer ?? []))
+    return { home: homeOf(this.#context, tenure), leaders: [...leaders] }
+  }
+
+  /** Notes the owner's choice in the pointers of all stores. Their leaders then hand over. Fault net/unreachable. */
+  async nameHome(tenure: string, home: string): Promise<void> {
+    const { self, logs, clock, date, edgesOf, ask } = this.#context
+    await this.wake(tenure)
+    await this.findHome(tenure)
+    const pointers = storesOfSite(tenure).map(space => [space, logs.of(space).pointer] as const)
+    const namedAt = Math.max(Math.round(date()), ...pointers.map(([, one]) => (one?.namedAt ?? 0) + 1))
+    for (const [space, known] of pointers) {
+      if (!known?.index) continue
+      const peers = new Set([self, home, ...known.members, ...edgesOf(space).live.slice(0, witnessesMax)])
+      const point = { kind: 'point', pointer: { ...known, home, namedAt } } as const
+      await within(
+        clock,
+        checkMs,
+        Promise.all([...peers].map(peer => ask(peer, space, point).catch(withoutFault))),
+      )
+      const isStored = ({ replies }: Survey): boolean =>
+        2 * known.members.filter(peer => replies.get(peer)?.pointer?.namedAt === namedAt).length >
+        known.members.length
+      if (!isStored(await Survey.take(this.#context, space, known.members, isStored)))
+        throw this.#failure(space, `too few edges of ${describeSpace(space)} have stored the home edge`)
+    }
+  }
+
   /** Names the edges whose disks keep the store from accepting writes. It writes nothing. */
   async blockingDisks(space: string): Promise<string | undefined> {
     const { self, edgesOf } = this.#context
@@ -294,7 +326,8 @@ export class SiteStores {
   async #repair(space: string, survey: Survey): Promise<StoreReply> {
     const { edgesOf, stores, ask } = this.#context
     if (survey.isEmpty) {
-      const creator = edgesOf(space).live.find(peer => survey.replies.has(peer) && stores(peer, space))
+      const edges = [survey.newHome(space), ...edgesOf(space).live]
+      const creator = edges.find(peer => survey.replies.has(peer) && stores(peer, space))
       return creator === undefined ? {} : ask(creator, space, { kind: 'found' })
     }
     if (!survey.isBeyondRepair) return {}

@@ -3,6 +3,7 @@
 import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { canRead } from './engine.ts'
+import { HomeReturn } from './home-return.ts'
 import { Leader } from './leader.ts'
 import { proveCopy } from './prove-copy.ts'
 import { abstainMs, type Effects, Replica } from './replica.ts'
@@ -24,8 +25,9 @@ export class StoreCopy {
   readonly #space: string
   readonly #log: StoreLog
   readonly #replica: Replica
+  readonly #homeReturn = new HomeReturn()
   #leader: Leader | undefined
-  /** Set when this edge first needs a leader. */
+  /** Set when an edge first asks about the store. */
   #ownFormat: number | undefined
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
   #ready: PromiseWithResolvers<void> | undefined
@@ -37,18 +39,13 @@ export class StoreCopy {
 
   /** `isCreator` says that this edge has just created the store, and so needs no proof. */
   constructor(context: StoreContext, space: string, startedAt: number, isCreator = false) {
-    const { self, random, logs, stores, isClockRight } = context
+    const { self, random, logs } = context
     const log = logs.of(space)
-    const mayLead = (): boolean =>
-      this.#ownFormat !== undefined &&
-      canRead(this.#ownFormat, log.snapshot!.format) &&
-      isClockRight() &&
-      stores(self, space)
     this.#context = context
     this.#space = space
     this.#log = log
     this.#activeAt = context.clock.now()
-    this.#replica = new Replica({ self, log, random, startedAt, mayLead })
+    this.#replica = new Replica({ self, log, random, startedAt, mayLead: () => this.#mayLead() })
     if (isCreator) this.#replica.accept({ epoch: 0, position: log.last })
   }
 
@@ -59,7 +56,7 @@ export class StoreCopy {
 
   /** Returns when the last message arrived. */
   get activeAt(): number {
-    return this.#leader === undefined ? this.#activeAt : this.#context.clock.now()
+    return this.#leader === undefined || this.#leader.isAsleep ? this.#activeAt : this.#context.clock.now()
   }
 
   get isCurrent(): boolean {
@@ -74,8 +71,15 @@ export class StoreCopy {
     return this.#replica.lease.holds(this.#context.clock.now())
   }
 
+  /** Whether this edge is the leader, but can serve clients only after it has renewed its lease. */
+  get needsRenewal(): boolean {
+    return this.#leader !== undefined && (this.#leader.isAsleep || !this.holdsLease)
+  }
+
   receive(message: MemberMessage, from: string): void {
     this.#activeAt = this.#context.clock.now()
+    // A sleeping leader refuses its vote, so it must serve the member that wants an election.
+    if (message.kind === 'ask' && this.#leader?.isAsleep) this.want(this.#ownFormat!)
     if (this.isProven) this.#carryOut(this.#replica.receive(message, from, this.#activeAt))
     else {
       this.#early = [...this.#early.slice(1 - earlyMax), [message, from]]
@@ -95,24 +99,49 @@ export class StoreCopy {
     await this.#proving
   }
 
-  /** Starts an election if there is no leader. Resolves when this edge serves clients, or after `waitMs`. */
-  async want(waitMs: number): Promise<void> {
-    const { clock, engines } = this.#context
-    // An engine whose self-test failed may work by now.
-    if ((this.#ownFormat ?? embeddedFormat) === embeddedFormat) this.#ownFormat = await engines.format()
+  /** Takes the format of this edge's engine. An engine whose self-test failed may work by now. */
+  useFormat(format: number): void {
+    if ((this.#ownFormat ?? embeddedFormat) === embeddedFormat) this.#ownFormat = format
+  }
+
+  /** Wakes the leader if it is this edge, and otherwise starts an election if there is none. */
+  want(format: number): void {
+    const [{ clock, edgesOf }, { lease }] = [this.#context, this.#replica]
+    this.useFormat(format)
     if (this.#isClosed || this.leader !== undefined) return
     void this.prove()
-    this.#ready ??= Promise.withResolvers()
-    const { promise } = this.#ready
-    this.#replica.lease.want(clock.now())
+    if (this.#leader?.isAsleep) {
+      if (this.#mayLead() && this.#leader.ownFormat === this.#ownFormat) this.#leader.wake()
+      else this.#carryOut(lease.release(clock.now(), 0))
+    }
+    // The last leader goes first. It may only be asleep, and then needs no election.
+    const { candidate } = this.#log.state!.vote
+    const last = edgesOf(this.#space).live.find(peer => peer === candidate)
+    lease.want(clock.now(), last)
     this.#carryOut(this.#replica.wake(clock.now()))
-    await within(clock, waitMs, promise)
+  }
+
+  /** Resolves when this edge serves clients, or after `waitMs`. */
+  async untilReady(waitMs: number): Promise<void> {
+    if (this.#isClosed || this.leader !== undefined) return
+    this.#ready ??= Promise.withResolvers()
+    await within(this.#context.clock, waitMs, this.#ready.promise)
   }
 
   close(): void {
     this.#carryOut(this.#replica.lease.release(this.#context.clock.now(), 0))
     this.#isClosed = true
     this.#timer?.cancel()
+  }
+
+  #mayLead(): boolean {
+    const { self, stores, isClockRight } = this.#context
+    return (
+      this.#ownFormat !== undefined &&
+      canRead(this.#ownFormat, this.#log.snapshot!.format) &&
+      isClockRight() &&
+      stores(self, this.#space)
+    )
   }
 
   async #askForProof(): Promise<void> {
@@ -156,7 +185,8 @@ export class StoreCopy {
     }
     if (isElected && this.#leader === undefined) {
       const carryOut = (more: Effects): void => this.#carryOut(more)
-      this.#leader = new Leader({ context, space, log, replica, ownFormat: this.#ownFormat!, carryOut })
+      const [ownFormat, homeReturn] = [this.#ownFormat!, this.#homeReturn]
+      this.#leader = new Leader({ context, space, log, replica, ownFormat, homeReturn, carryOut })
     }
     this.#leader?.update()
     if (this.#ready !== undefined && this.leader !== undefined) {

@@ -25,7 +25,8 @@ const changesAtOnce = 200
 /** Format of the embedded store. Any other value is an engine's RDB version. */
 export const embeddedFormat = 0
 
-export const peerList = v.pipe(v.array(v.pipe(v.string(), v.maxLength(100))), v.minLength(1), v.maxLength(9))
+const peer = v.pipe(v.string(), v.maxLength(100))
+export const peerList = v.pipe(v.array(peer), v.minLength(1), v.maxLength(9))
 export const snapshotEntry = v.object({
   at: wholeNumber,
   from: wholeNumber,
@@ -39,7 +40,15 @@ export const storeId = v.object({ generation: wholeNumber, foundedAt: wholeNumbe
 export type StoreId = Infer<typeof storeId>
 
 /** A store's members as of a log index. With index 0, merely a list of edges to ask. */
-export const pointer = v.object({ id: storeId, index: wholeNumber, members: peerList })
+export const pointer = v.object({
+  id: storeId,
+  index: wholeNumber,
+  members: peerList,
+  /** Edge that should lead the store. Release 0.8.0 sets none. */
+  home: v.optional(peer),
+  /** When the owner named the home. The latest choice wins, whatever the index. */
+  namedAt: v.optional(wholeNumber),
+})
 export type Pointer = Infer<typeof pointer>
 
 /** Returns a positive number if the store `a` replaces the store `b`, and 0 for the same store. */

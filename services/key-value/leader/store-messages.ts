@@ -133,6 +133,8 @@ export const storeReply = v.object({
   /** Whether the edge may have lost its copy to file damage. */
   hasLostCopy: v.optional(v.boolean()),
   isFounding: v.optional(v.boolean()),
+  /** Edge that should lead the store, in the view of this one. Release 0.8.0 does not send it. */
+  home: v.optional(text),
   /** Format that the edge's engine writes. */
   engine: v.optional(wholeNumber),
   isGranted: v.optional(v.boolean()),

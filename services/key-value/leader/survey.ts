@@ -3,6 +3,7 @@
 import { within } from '../../../base/concurrency/within.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { isAtLeast } from '../../lease.ts'
+import { homeOf, homesIn } from './home-edge.ts'
 import { type MissingEngine, missingEngine } from './missing-engine.ts'
 import { type StoreContext, witnessesMax } from './store-context.ts'
 import { compareIds, isNewer, type Pointer } from './store-log.ts'
@@ -77,6 +78,14 @@ export class Survey {
 
   get newest(): Pointer | undefined {
     return newestOf(this.pointers)
+  }
+
+  /** Returns the home for a new store: that of the site, or else the first edge that wanted to create it. */
+  newHome(space: string): string {
+    const { self, edgesOf } = this.#context
+    const told = [...this.replies.values()].map(({ home }) => home)
+    const homes = [homeOf(this.#context, space), ...told, ...homesIn(this.pointers)]
+    return homes.find(peer => peer !== undefined && edgesOf(space).admitted.includes(peer)) ?? self
   }
 
   /** Whether the site certainly has no store: no edge has a copy, and every pointer leads nowhere. */
