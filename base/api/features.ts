@@ -9,6 +9,7 @@ export const features = {
     phrase: 'headers, restartWait and balance by address in _proxy.json',
   },
   'store-check': { release: '0.8.0', phrase: 'the check of stores' },
+  'home-edge': { release: '0.9.0', phrase: 'home edges' },
 } as const satisfies Record<string, FeatureRow>
 
 interface FeatureRow {

@@ -4,6 +4,15 @@ import { type Command, Option } from 'commander'
 import { example, granting } from './options.ts'
 import { siteArg } from './publish.ts'
 
+/** `inxt kv` and `inxt db` share this command, because all stores of a site have one home edge. */
+export function addHome(parent: Command): void {
+  example(granting(parent.command('home')), `inxt ${parent.name()} home mysite --edge 192.0.2.1`)
+    .description('show the edge that leads the stores, databases and buckets of a site, or name another')
+    .argument(...siteArg)
+    .option('--edge <address>', 'make this edge the home edge')
+    .action(async (name, options) => (await import('../commands/key-value/kv.ts')).kvHome(name, options))
+}
+
 export function addDatabases(program: Command): void {
   const db = program
     .command('db')
@@ -67,4 +76,6 @@ export function addDatabases(program: Command): void {
     )
     .option('--yes', 'restore without asking')
     .action(async (name, options) => (await load()).dbRestore(name, options))
+
+  addHome(db)
 }

@@ -3,7 +3,7 @@
 import type { Command } from 'commander'
 import { durationMs } from '../commands/discovery/parse-duration.ts'
 import { addBucket } from './bucket.ts'
-import { addDatabases } from './databases.ts'
+import { addDatabases, addHome } from './databases.ts'
 import {
   changeCopiesOption,
   example,
@@ -89,6 +89,8 @@ function addValues(program: Command): void {
     .argument(...keyArg)
     .argument(...siteArg)
     .action(async (key, name, options) => (await load()).kvDelete(key, name, options))
+
+  addHome(kv)
 }
 
 function addSecrets(program: Command): void {

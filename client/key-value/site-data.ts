@@ -10,12 +10,19 @@ import type { SqlValue } from '../../services/key-value/api/database-operations.
 import type { DatabaseAccess } from '../../services/key-value/api/database-requests.ts'
 import { listedKeysMax } from '../../services/key-value/api/values.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
+import { readFeatures, requireFeature } from '../edges/edge-features.ts'
 import { readBucketFolder } from '../functions/bucket-folder.ts'
 import { type ListedObjects, SiteBucket } from '../functions/site-bucket.ts'
 import { PrivateEdges } from '../io/private-edges.ts'
 import { labelOf, requireYes, type SignedRequest } from '../operations/signed-request.ts'
 import { openChainOf } from '../publish/publication-session.ts'
-import { type ListedValues, openValueAccess, SiteValues, type ValueAccess } from './site-values.ts'
+import {
+  type HomeEdge,
+  type ListedValues,
+  openValueAccess,
+  SiteValues,
+  type ValueAccess,
+} from './site-values.ts'
 import { remoteDatabases } from './sql/remote-databases.ts'
 import { SiteDatabase } from './sql/site-database.ts'
 import { readSql, writeSql } from './sql/sql-files.ts'
@@ -121,6 +128,18 @@ export function putValue(request: ValueRequest & { readonly value: Uint8Array })
 /** Deletes a value, if it exists. Fault access/denied. */
 export function deleteValue(request: ValueRequest): Promise<void> {
   return withValues(request, values => values.delete(request.key))
+}
+
+/** Returns the home edge of a site. With `edge`, names that one first. Faults: input/invalid, access/denied. */
+export function homeEdge(
+  request: Omit<ValueRequest, 'key'> & { readonly edge?: string | undefined },
+): Promise<HomeEdge> {
+  return withAccess(request, async access => {
+    const isAdmitted = ({ address }: { address: string }) =>
+      access.edges.some(edge => edge.address === address)
+    requireFeature(await readFeatures(request.network.edges.filter(isAdmitted)), 'home-edge')
+    return new SiteValues(access).home(request.edge)
+  })
 }
 
 /** Lists the databases of a site with their sizes. Fault access/denied. */

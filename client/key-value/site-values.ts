@@ -16,6 +16,7 @@ import { cidOf } from '../publish/point-name.ts'
 import type { OpenChain } from '../wallet/chain-access.ts'
 
 export type ListedValues = ResponseOf<typeof valuesApi.list>
+export type HomeEdge = ResponseOf<typeof valuesApi.home>
 
 const grantMs = 10 * 60_000
 const answerMs = 15_000
@@ -84,6 +85,10 @@ export class SiteValues {
 
   async delete(key: string): Promise<void> {
     await this.#ask(valuesApi.put, { key, value: null })
+  }
+
+  home(edge: string | undefined): Promise<HomeEdge> {
+    return this.#ask(valuesApi.home, { edge }, 2 * answerMs)
   }
 
   async #ask<R extends JsonRoute>(

@@ -8,6 +8,7 @@ import { CopySchedule, copyDelayMs } from './copy-schedule.ts'
 import type { Question } from './edge-messages.ts'
 import { formatIncomplete, parseIncomplete } from './former-edges.ts'
 import { removeFormerValues } from './former-values.ts'
+import { homeRoute } from './home-route.ts'
 import type { InternalKeys } from './internal-stores.ts'
 import { type AcceptClient, openRedis } from './io/open-redis-server.ts'
 import { openStores } from './io/open-stores.ts'
@@ -82,6 +83,7 @@ export async function openKeyValueService(
     routes: {
       ...shared.routes,
       ...stores.routes,
+      ...homeRoute(host, stores.homes),
       ...createValueRoutes(host, stores.keysOf),
       ...unsharedRoute(host, shared, logs),
     },

@@ -1,5 +1,8 @@
 // People make a mistake in a database, and undo it with a restore point. Rule 1 checks all rows of that database.
+// They also move the stores of a site to another home edge.
 
+import { setTimeout as delay } from 'node:timers/promises'
+import type { HomeEdge } from '../../client/key-value/site-values.ts'
 import { versionHost } from '../../client/publish/version-notes.ts'
 import type { RestorePoint } from '../../services/key-value/api/database-operations.ts'
 import { goLive, publish, writeRow } from './actions.ts'
@@ -18,7 +21,28 @@ const mistakes = [
 /** The last point that each site was restored to. Faults may have struck since. */
 const restoredPoints = new WeakMap<Site, string>()
 
+/** Covers the longest pause that a leader makes after a few recent handovers. */
+const moveMs = 180_000
+
 export const databaseActions: Steps = {
+  'move the home edge': {
+    weight: 3,
+    async run(soak) {
+      const [site, edge] = [soak.pick(soak.team.sitesOf('app')), soak.pick(soak.network.edges)]
+      if (site === undefined || edge === undefined) return impossible
+      const home = (flags = '') => soak.as<HomeEdge>(soak.memberFor(site), `kv home ${site.name}${flags}`)
+      const name = () => home(` --edge ${edge.address}`)
+      // During a fault, the move may fail or wait. The checks of the stored values still apply.
+      if (!soak.isBetweenFaults) return name()
+      await soak.insist(name)
+      for (const endAt = Date.now() + moveMs; Date.now() < endAt; await delay(1000)) {
+        await writeRow(soak, site, 'a')
+        const { leaders } = await soak.insist(home)
+        if (`${leaders}` === edge.address) return undefined
+      }
+      throw new Violation(3, `the stores of ${site.name} have not moved to ${edge.address}`)
+    },
+  },
   'undo a mistake in a database': {
     weight: 3,
     async run(soak) {

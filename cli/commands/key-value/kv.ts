@@ -4,9 +4,11 @@ import { buffer } from 'node:stream/consumers'
 import { fromUtf8, sizeText } from '../../../base/bytes.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { printableLines } from '../../../base/text/printable-text.ts'
+import { homeText } from '../../../client/key-value/home-text.ts'
 import {
   deleteValue,
   getValue,
+  homeEdge,
   type KeyRange,
   listValues,
   putValue,
@@ -39,6 +41,16 @@ export async function kvList(typed: string | undefined, options: ValueOptions & 
     keys.map(({ key, expiresAt }) => [key, expiresAt === undefined ? '' : timeText(expiresAt)]),
   )
   if (next !== undefined) line(`\n  More keys follow: --after ${JSON.stringify(next)}`)
+}
+
+export async function kvHome(
+  typed: string | undefined,
+  options: ValueOptions & { edge?: string },
+): Promise<void> {
+  const name = await siteLabel(typed)
+  const found = await homeEdge({ ...(await requestFor(options)), site: name, edge: options.edge })
+  if (options.json) printJson({ name, home: found.home ?? null, leaders: found.leaders })
+  else createTerminal().line(homeText(name, found))
 }
 
 export async function kvGet(key: string, typed: string | undefined, options: ValueOptions): Promise<void> {

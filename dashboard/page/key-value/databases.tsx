@@ -12,6 +12,7 @@ import { type SiteData, useDataChoice } from '../sites/data-choice.tsx'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { ActionSteps, useAction } from '../wallet/action.tsx'
 import { ReadCard, useOperation } from '../wallet/use-operation.tsx'
+import { HomeEdge } from './home-edge.tsx'
 
 type Rows = ResultOf<'database.query'>
 
@@ -88,6 +89,7 @@ export function Databases({ site }: SiteProps) {
           )}
         </ReadCard>
       </OnChange>
+      <HomeEdge name={site.name} />
     </>
   )
 }

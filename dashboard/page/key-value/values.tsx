@@ -10,6 +10,7 @@ import { Empty, Warnings } from '../controls/states.tsx'
 import { bytesText, timeText } from '../format-text.ts'
 import type { SiteProps } from '../sites/site-state.tsx'
 import { Read, useOperation } from '../wallet/use-operation.tsx'
+import { HomeEdge } from './home-edge.tsx'
 
 const pageSize = 50
 
@@ -67,6 +68,7 @@ export function Values({ site: { name } }: SiteProps) {
         note="Any Redis client can use the same store."
         tools={<Redis name={name} />}
       />
+      <HomeEdge name={name} />
     </>
   )
 }

@@ -7,7 +7,7 @@ import { deleteSecret, listSecrets, setSecrets } from '../../../client/functions
 import { controlApplication } from '../../../client/hosting/order-services.ts'
 import { readApplication } from '../../../client/hosting/read-application.ts'
 import { scaleApplication } from '../../../client/hosting/scale-application.ts'
-import { deleteValue, getValue, listValues, putValue } from '../../../client/key-value/site-data.ts'
+import { deleteValue, getValue, homeEdge, listValues, putValue } from '../../../client/key-value/site-data.ts'
 import { listedKeysMax } from '../../../services/key-value/api/values.ts'
 import { flag, operation, site, text, whole } from './operation.ts'
 
@@ -42,6 +42,14 @@ export const siteDataOperations = {
       limit: v.optional(whole(1, listedKeysMax)),
     },
     run: (input, { request }) => listValues({ ...input, ...request }),
+  }),
+  'home.get': operation({
+    input: { site },
+    run: (input, { request }) => homeEdge({ ...input, ...request }),
+  }),
+  'home.set': operation({
+    input: { site, edge: word },
+    run: (input, { request }) => homeEdge({ ...input, ...request }),
   }),
   'value.get': operation({
     input: { site, key: word },

@@ -54,6 +54,20 @@ export const valuesApi = defineRoutes({
     response: v.object({ value }),
     responseBytesMax: messageBytesMax,
   },
+  home: {
+    method: 'POST',
+    path: '/inxt/values/<name>/home',
+    summary:
+      'Returns the home edge of a site, which leads its stores, databases and buckets, or names another.',
+    caller: 'publisher',
+    action: 'values',
+    bytesMax: 1024,
+    body: v.object({ edge: about(v.optional(v.string()), 'The address of the new home edge.') }),
+    response: v.object({
+      home: about(v.optional(v.string()), 'An address. Absent before the first use of a store.'),
+      leaders: about(v.array(v.string()), 'The addresses of the edges that lead the stores now.'),
+    }),
+  },
   put: {
     method: 'POST',
     path: '/inxt/values/<name>/put',

@@ -13,6 +13,7 @@ import { signerOfText } from '../../../registry-contract/signed/signed-text.ts'
 import type { Host } from '../../host.ts'
 import { recoveryText, storeApi } from '../api/recovery.ts'
 import { inParts, recordOf } from '../embedded/value-records.ts'
+import type { Homes } from '../home-route.ts'
 import { createInternalKeys, type InternalKeys } from '../internal-stores.ts'
 import { withLargeValues } from '../large-values.ts'
 import { likelyLeaderOf } from '../leader/home-edge.ts'
@@ -38,6 +39,7 @@ import { openExchange } from './store-exchange.ts'
 
 export interface Stores {
   readonly routes: Routes
+  readonly homes: Homes
   readonly checked: CheckedStores
   readonly keysOf: (space: string) => KeyValues
   readonly internalKeysOf: (space: string) => InternalKeys
@@ -130,6 +132,7 @@ export async function openStores(host: Host, logs: StoreLogs, values: Replicated
   }
   return {
     routes: recoveryRoute(host, stores),
+    homes: stores,
     checked,
     keysOf,
     internalKeysOf: createInternalKeys((space, request) => stores.run(space, request), clock.now),
