@@ -177,6 +177,7 @@ async function live(
   await soak.check('some')
   for (const name of ['change a role', 'revoke a key', 'add a rule', 'add a rule', 'remove a rule'])
     await soak.act(name)
+  await soak.act('move the home edge')
   await publishApps(soak, sites)
   for (const name of hasRestores ? Object.keys(restoreActions) : []) await soak.act(name)
   await targets?.start(soak)
