@@ -5,7 +5,7 @@
 // the renewal, so two leases never overlap while monotonic clocks run within a tenth of each other. Each election has a
 // higher epoch, by which members refuse a former holder. Only a member with the newest data can win.
 //
-// Members stand for election only while somebody wants a holder, so an unused lease costs no messages. A holder may also
+// Members stand for election only while somebody wants a holder, so an unused lease costs no messages. A holder may
 // pause its renewals. To the others, that is a long silence, after which one confirmed renewal restores the lease.
 
 import * as v from 'valibot'
@@ -103,7 +103,7 @@ export class Lease implements StateMachine<LeaseMessage, never> {
     return this.isElected && now < this.#heldUntil()
   }
 
-  /** Asks for an election, unless there is a holder. A `favourite` stands at once, and the others give it time to win. */
+  /** Asks for an election, unless there is a holder. A `favourite` stands at once, and the others wait for it. */
   want(now: number, favourite?: string): void {
     if (now >= this.#wantedUntil) this.#standAt = Math.max(this.#standAt, now + this.#turnMs(favourite))
     this.#wantedUntil = now + wantedMs

@@ -1,4 +1,4 @@
-// Finds the home edge of a site, which leads its stores: the one that the owner names, or else that of its oldest store.
+// Finds the home edge of a site, which leads its stores: the one its owner names, or else that of its oldest store.
 
 import { internalKinds, spaceOf, tenureOfSpace } from '../value-spaces.ts'
 import type { StoreContext } from './store-context.ts'
