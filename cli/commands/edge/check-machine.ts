@@ -224,7 +224,9 @@ export class MachineCheck {
         withoutFault,
       ),
     ])
-    if (!hasHistory && (proof === undefined || settings['chain.snapshots'] === '')) {
+    // An edge that has a registry knows other edges from which to get missed blocks.
+    const knowsEdges = settings['chain.snapshots'] !== '' || (status?.chain.height ?? -1) >= 0
+    if (!hasHistory && (proof === undefined || !knowsEdges)) {
       const what = `${chain.rpc.host} has no events of block ${blockNumber}`
       const hint =
         'Use an endpoint that keeps all receipts, or one with eth_getProof and name edges in chain.snapshots.'
