@@ -1,7 +1,8 @@
 // `npm run test:long -- year`: an open network with the production contracts outlives its founder.
 //
 // After the first day, the founder only runs the timer of the delegation, and the publisher is offline. In a year of
-// chain time, all edges are replaced twice, half of them without `edge leave`, and one moves.
+// chain time, all edges are replaced twice, half of them without `edge leave`, and one moves. The chain grows by
+// 43,200 blocks a day, and everybody reads it through one of the free endpoints of endpoint-models.ts.
 
 import assert from 'node:assert/strict'
 import { after, before, describe, test } from 'node:test'
@@ -10,8 +11,10 @@ import type { RegisteredEdge } from '../../base/api/edge.ts'
 import { delegationIn } from '../e2e/domain-lab.ts'
 import { stopProcess, until } from '../harness/processes.ts'
 import { searchPath } from '../tools.ts'
+import { type Outcome, runCommands } from './commands.ts'
+import { chainAddress, endpointsPort, endpointUrl, modelNames, modelOf } from './endpoint-models.ts'
 import { addressOf, Operator } from './operator.ts'
-import { chainAddress, chainId, chainUrl, parentAddress, suffix, World, yearDays } from './world.ts'
+import { chainId, parentAddress, suffix, World, yearDays } from './world.ts'
 
 process.env['PATH'] = searchPath
 
@@ -44,7 +47,9 @@ const hosts = [`mysite.${suffix}`, 'example.com']
 describe('a year of an open network', () => {
   const stack = new AsyncDisposableStack()
   const running = new Map<number, Operator>()
+  const gone = new Map<number, Operator>()
   let world: World
+  let firstDay: Map<string, Outcome>
 
   async function join(number: number, network: string, settings?: readonly string[]): Promise<Operator> {
     const operator = stack.use(new Operator(world, number, settings))
@@ -69,10 +74,25 @@ describe('a year of an open network', () => {
   }
 
   async function runTimer(): Promise<void> {
-    await world.type(
-      'timer',
-      `network delegation --update ${parentAddress} --tsig-file timer.key --network ${profile}`,
+    const network = `--network ${profile} --rpc ${endpointUrl(modelOf(world.day / stepDays), 'timer')}`
+    await world.type('timer', `network delegation --update ${parentAddress} --tsig-file timer.key ${network}`)
+  }
+
+  /** Returns the outcome of every command behind every endpoint. */
+  async function runAllCommands(): Promise<Map<string, Outcome>> {
+    const [operator] = running.values()
+    const run = async (model: (typeof modelNames)[number]) =>
+      [...(await runCommands(world, model, operator!))].map(
+        ([command, outcome]) => [`${model}: ${command}`, outcome] as const,
+      )
+    return new Map((await Promise.all(modelNames.map(run))).flat())
+  }
+
+  function assertSucceeded(outcomes: ReadonlyMap<string, Outcome>): void {
+    const failures = [...outcomes].flatMap(([command, { failure }]) =>
+      failure === undefined ? [] : `${command}\n${failure}`,
     )
+    assert.ok(failures.length === 0, failures.join('\n'))
   }
 
   async function assertDelegationWorks(): Promise<void> {
@@ -91,12 +111,17 @@ describe('a year of an open network', () => {
     return edges.flatMap(({ addresses, isLapsed }) => (isLapsed ? addresses : [])).sort()
   }
 
-  /** The running edges get the time to renew their entries, which a jump of the chain leaves out. */
+  /**
+   * The running edges would have read each block in time, so the endpoints have no limits until they have renewed their
+   * entries. The last step keeps the limits, as if all edges had been off: two of them then depend on the third.
+   */
   async function passStep(): Promise<void> {
+    await world.setEndpointLimits(world.day + stepDays === yearDays)
     const block = await world.passDays(stepDays)
-    await until('the running edges renew their entries', 60_000, async () =>
+    await until('the running edges renew their entries', 120_000, async () =>
       (await world.countEdgeEvents(block)) >= running.size ? true : undefined,
     )
+    await world.setEndpointLimits(true)
     await runTimer()
     await visitorIsServed()
   }
@@ -106,6 +131,7 @@ describe('a year of an open network', () => {
     const operator = running.get(number)!
     if (kind === 'moves') return operator.move(movedAddress)
     running.delete(number)
+    gone.set(number, operator)
     if (kind === 'leaves') await operator.leave()
     await operator.switchOff()
   }
@@ -120,19 +146,42 @@ describe('a year of an open network', () => {
     const founder = await world.newWallet('founder')
     const accounts = ['holder', 'governor', 'treasury'].map(role => `--${role} ${founder}`).join(' ')
     const terms = `--preset production --suffix ${suffix} --supply 1000000 ${accounts}`
-    await world.type('founder', `network deploy --rpc ${chainUrl} ${terms} --out . --yes`)
+    const rpc = endpointUrl('base-narrow', 'public')
+    await world.type('founder', `network deploy --rpc ${rpc} ${terms} --out . --yes`)
     await world.type('founder', `shop --price 0.0001 --add 100000 --network ${profile} --yes`)
     await Promise.all([1, 2, 3].map(number => join(number, profile)))
     await runTimer()
     await assertDelegationWorks()
+    for (const operator of running.values())
+      await until(`${operator.name} has a certificate`, 120_000, () => operator.request('/', suffix))
+    // The resolver may remember for some seconds that the suffix did not exist.
+    assert.match(await until('the start page is reached', 60_000, () => world.visit(suffix)), /earns nothing/)
 
     await world.newWallet('publisher')
-    await world.type('publisher', `network add ${suffix} --name open`)
+    await world.type(
+      'publisher',
+      `network add ${suffix} --name open --rpc ${endpointUrl('sepolia', 'publisher')}`,
+    )
     await world.type('publisher', 'name register mysite --years 2 --network open --yes')
     await publish('publisher', 'mysite', 'first')
     const claimed = await world.type('publisher', 'domain claim example.com mysite --network open --yes')
     await world.delegateDomain(delegationIn(claimed))
     await visitorIsServed('first', hosts, 180_000)
+  })
+
+  test('on the first day, every command works behind every endpoint', async () => {
+    firstDay = await runAllCommands()
+    assertSucceeded(firstDay)
+  })
+
+  test('an empty wallet is a fault of the funds, and no failure for visitors', async () => {
+    const { name, wallet, files } = running.get(1)!
+    await world.giveEth(wallet, 0n)
+    const { code, stdout } = await world.try(name, `doctor ${files} --json`)
+    await world.giveEth(wallet)
+    assert.notEqual(code, 0)
+    assert.match(stdout, /the wallet has 0 ETH/)
+    assert.equal(JSON.parse(stdout).verdict.readers.state, 'ok')
   })
 
   for (const [i, event] of events.entries()) {
@@ -151,10 +200,31 @@ describe('a year of an open network', () => {
     for (const operator of running.values()) assert.deepEqual((await operator.status()).problems, [])
   })
 
+  test('on the last day, no command fails, or sends more than twice as many requests', async t => {
+    const lastDay = await runAllCommands()
+    const counts = [...lastDay].map(([command, { requests }]) => ({
+      command,
+      first: firstDay.get(command)!.requests,
+      last: requests,
+    }))
+    for (const { command, first, last } of counts) t.diagnostic(`${command}: ${first}, then ${last} requests`)
+    assertSucceeded(lastDay)
+    assert.deepEqual(
+      counts.filter(({ first, last }) => last > 2 * first),
+      [],
+    )
+  })
+
+  test('the publisher returns to other edges, and an operator who has left gets the stake', async () => {
+    assert.match(await world.type('publisher', 'sites --network open'), /mysite/)
+    assert.match(await world.type('publisher', 'domain list --network open'), /example\.com/)
+    await gone.get(4)!.leave()
+  })
+
   test('a stranger joins, another publishes, and an edge without an endpoint gets the new name', async () => {
-    const relayWords = [relayProgram, chainAddress, `${relayPort}`, chainAddress, '8545']
+    const relayWords = [relayProgram, chainAddress, `${relayPort}`, chainAddress, `${endpointsPort}`]
     const relay = await world.lab.namespace.start('relay', process.execPath, relayWords)
-    const edge = await join(newcomer, suffix, [`chain.rpc=http://${chainAddress}:${relayPort}`])
+    const edge = await join(newcomer, suffix, [`chain.rpc=${endpointUrl('mainnet', 'newcomer', relayPort)}`])
     await until('the new edge has read the draw', 60_000, async () => (await edge.hasDraw()) || undefined)
     await stopProcess(relay)
 

@@ -6,6 +6,7 @@ import type { EdgeStatus } from '../../base/api/edge.ts'
 import { authorityUrl } from '../e2e/https-lab.ts'
 import { startInxt } from '../harness/launcher.ts'
 import { outputOf, type Started, stopProcess } from '../harness/processes.ts'
+import { endpointUrl, modelOf } from './endpoint-models.ts'
 import type { World } from './world.ts'
 
 /** Each operator has a network of its own, as payments and the delegation expect. */
@@ -14,6 +15,7 @@ export const addressOf = (number: number): string => `${60 + number}.1.1.1`
 export class Operator implements AsyncDisposable {
   readonly name: string
   address: string
+  wallet = ''
   readonly #world: World
   readonly #settings: readonly string[]
   #edge: Started | undefined
@@ -27,6 +29,8 @@ export class Operator implements AsyncDisposable {
       `admin.port=${9480 + number}`,
       'chain.finalBlocks=2',
       `certificates.authority=${authorityUrl}`,
+      `chain.rpc=${endpointUrl(modelOf(number), this.name)}`,
+      'payments.prices=gb=0.01',
       ...settings,
     ]
   }
@@ -34,7 +38,8 @@ export class Operator implements AsyncDisposable {
   /** The two commands of the manual: `edge join`, and a transfer of ETH to the wallet that it prints. */
   async join(network: string): Promise<void> {
     const edge = this.#start([network, '--yes', '--buy-limit', '0.5'])
-    await this.#world.giveEth((await edge.printed(/wallet of this edge is (0x\w{40})/))[1]!)
+    this.wallet = (await edge.printed(/earns nothing.*wallet of this edge is (0x\w{40})/s))[1]!
+    await this.#world.giveEth(this.wallet)
     await edge.printed(/This server is an edge of/)
   }
 
@@ -45,12 +50,9 @@ export class Operator implements AsyncDisposable {
     await this.#start([]).printed(/This server is an edge of/)
   }
 
-  /** The edge leaves the registry, and runs on until `switchOff`. */
+  /** The edge leaves the registry, and runs on until `switchOff`. After the unbonding period, it returns the stake. */
   async leave(): Promise<void> {
-    await this.#world.type(
-      this.name,
-      `edge leave --data ${this.#data} --config ${this.#data}/edge.json --yes`,
-    )
+    await this.#world.type(this.name, `edge leave ${this.files} --yes`)
   }
 
   async switchOff(): Promise<void> {
@@ -78,6 +80,11 @@ export class Operator implements AsyncDisposable {
 
   [Symbol.asyncDispose](): Promise<void> {
     return this.switchOff()
+  }
+
+  /** Options with which a command finds this edge. */
+  get files(): string {
+    return `--data ${this.#data} --config ${this.#data}/edge.json`
   }
 
   get #data(): string {

@@ -6,21 +6,22 @@ import type { ChildProcess } from 'node:child_process'
 import { randomBytes } from 'node:crypto'
 import { readFile } from 'node:fs/promises'
 import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
 import { foundryBinary } from '../../registry-contract/io/deployment/foundry.ts'
 import { answers } from '../conformance/namespace.ts'
 import { DomainLab, resolverAddress } from '../e2e/domain-lab.ts'
 import { authorityAddress, authorityResolver, startHttps } from '../e2e/https-lab.ts'
 import { type Launch, runInxt } from '../harness/launcher.ts'
 import { outputOf, type Ran, stopProcess, until } from '../harness/processes.ts'
+import { chainAddress, endpointsPort, nodePort } from './endpoint-models.ts'
 
 export const suffix = 'inxt.founder.com'
 export const parentAddress = '52.1.1.1'
-export const chainAddress = '53.1.1.1'
-export const chainUrl = `http://${chainAddress}:8545`
 export const chainId = 20263
 export const yearDays = 364
 
 const dayS = 86_400
+const endpointsProgram = fileURLToPath(new URL('./endpoints.ts', import.meta.url))
 const founderZone = `founder NS ns.founder.com.\nns.founder A ${parentAddress}\n`
 
 export class World {
@@ -71,18 +72,25 @@ export class World {
     return address
   }
 
-  async giveEth(address: string): Promise<void> {
-    await this.#call('anvil_setBalance', [address, `0x${(10n ** 18n).toString(16)}`])
+  async giveEth(address: string, wei = 10n ** 18n): Promise<void> {
+    await this.#call('anvil_setBalance', [address, `0x${wei.toString(16)}`])
   }
 
   /** Returns the last block before the jump. The visitor's resolver forgets everything, as no TTL lasts for days. */
   async passDays(days: number): Promise<string> {
     const block = await this.#call('eth_blockNumber', [])
     this.#day += days
-    await this.#call('evm_increaseTime', [days * dayS])
-    await this.#call('evm_mine', [])
+    await this.#call('passDays', [days])
     await this.#restartResolver()
     return block as string
+  }
+
+  async setEndpointLimits(isOn: boolean): Promise<void> {
+    await this.#call('setLimits', [isOn])
+  }
+
+  async countRequests(url: string): Promise<number> {
+    return (await this.#call('countRequests', [url])) as number
   }
 
   async countEdgeEvents(afterBlock: string): Promise<number> {
@@ -113,16 +121,17 @@ export class World {
 
   async #call(method: string, params: readonly unknown[]): Promise<unknown> {
     const body = JSON.stringify({ jsonrpc: '2.0', id: 1, method, params })
-    const words = ['-fsS', '--noproxy', '*', '--json', body, chainUrl]
+    const words = ['-fsS', '--noproxy', '*', '--json', body, `http://${chainAddress}:${endpointsPort}/`]
     const { error, result } = JSON.parse(outputOf(await this.lab.namespace.run('curl', words), method))
     if (error !== undefined) throw new Error(`${method}: ${error.message}`)
     return result
   }
 
   async #startChain(): Promise<void> {
-    const words = `--silent --host ${chainAddress} --block-time 2 --mixed-mining --chain-id ${chainId}`
+    const words = `--silent --host ${chainAddress} --port ${nodePort} --block-time 2 --mixed-mining --chain-id ${chainId}`
     const start = ['--timestamp', `${this.#beganAt - yearDays * dayS}`]
     await this.lab.namespace.start('chain', foundryBinary('anvil'), [...words.split(' '), ...start])
+    await this.lab.namespace.start('endpoints', process.execPath, [endpointsProgram])
     await until('the chain answers', 60_000, () => this.#call('eth_chainId', []).then(() => true))
   }
 
