@@ -154,9 +154,13 @@ const image = v.pipe(
   }),
 )
 
+/** Another edge may undo more blocks than the reader: up to the maximum of `chain.undoBlocks`. */
+const foreignDepthMax = 100_000
+
 /** Returns the schema of the JSON part in the form of the present version. */
 function partsSchema({ depthMax, namesMax, edgesMax, claimsMax, isForeign }: Expected, isFirst: boolean) {
   const edge = isForeign ? foreignEdge : ownEdge
+  const journalMax = isForeign ? foreignDepthMax : depthMax
   const common = {
     suffixNode: v.unknown(),
     contracts: v.unknown(),
@@ -197,7 +201,7 @@ function partsSchema({ depthMax, namesMax, edgesMax, claimsMax, isForeign }: Exp
     ),
     sequences,
     gapBlock: v.optional(wholeNumber),
-    journal: v.object({ floor: v.nullable(block), entries: listOf(v.object({ block, undo }), depthMax) }),
+    journal: v.object({ floor: v.nullable(block), entries: listOf(v.object({ block, undo }), journalMax) }),
   })
 }
 
