@@ -12,7 +12,7 @@ import {
   models,
   nodePort,
 } from './endpoint-models.ts'
-import { OldChain, type Reply } from './old-chain.ts'
+import { blockS, OldChain, type Reply } from './old-chain.ts'
 
 interface Call {
   readonly id: unknown
@@ -28,11 +28,12 @@ const readsOfState = ['eth_call', 'eth_getProof', 'eth_getBalance', 'eth_getCode
 const chain = new OldChain(`http://${chainAddress}:${nodePort}`)
 /** Times of the accepted requests, by path. */
 const accepted = new Map<string, number[]>()
+const answering = new Set<Promise<Reply>>()
 let hasLimits = true
 let jump: Promise<void> | undefined
 
 const controls: Readonly<Record<string, (value: never) => unknown>> = {
-  passDays: (days: number) => (jump = chain.passDays(days)),
+  passDays: (days: number) => (jump = Promise.allSettled(answering).then(() => chain.passDays(days))),
   setLimits: (isOn: boolean) => (hasLimits = isOn),
   countRequests: (url: string) => accepted.get(new URL(url).pathname)?.length ?? 0,
 }
@@ -69,10 +70,18 @@ async function answer(path: string, call: Call): Promise<Reply> {
   await jump
   if (path === '/' && method in controls)
     return { result: (await controls[method]!(params[0] as never)) ?? null }
-  if (path === '/' || !hasLimits) return chain.answer(method, params)
-  if (!isAccepted(path)) return refusal('Too many requests.', 429)
-  return answerWithin(models[path.split('/')[1] as ModelName], call)
+  const isFree = path === '/' || !hasLimits
+  if (!isFree && !isAccepted(path)) return refusal('Too many requests.', 429)
+  const reply = isFree
+    ? chain.answer(method, params)
+    : answerWithin(models[path.split('/')[1] as ModelName], call)
+  answering.add(reply)
+  return reply.finally(() => answering.delete(reply))
 }
+
+// Anvil's own timer could mine a block in the middle of a jump. The node may not have started yet.
+const mine: Call = { id: 0, method: 'evm_mine', params: [] }
+setInterval(() => answer('/', mine).catch(() => {}), 1000 * blockS)
 
 createServer(async (request, response) => {
   try {

@@ -197,7 +197,11 @@ describe('a year of an open network', () => {
   test('after a year, only the abandoned entries have lapsed', async () => {
     assert.equal(world.day, yearDays)
     assert.deepEqual(await lapsedAddresses(), [1, 3, 5].map(addressOf))
-    for (const operator of running.values()) assert.deepEqual((await operator.status()).problems, [])
+    for (const operator of running.values())
+      await until(`${operator.name} recovers from the last step`, 60_000, async () => {
+        assert.deepEqual((await operator.status()).problems, [])
+        return true
+      })
   })
 
   test('on the last day, no command fails, or sends more than twice as many requests', async t => {

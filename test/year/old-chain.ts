@@ -14,7 +14,7 @@ export interface Reply {
 
 type Header = Readonly<Record<string, string>>
 
-const blockS = 86_400 / blocksPerDay
+export const blockS = 86_400 / blocksPerDay
 /** Edges follow the parents of the newest blocks. */
 const minedAfterGap = 130
 
@@ -43,7 +43,6 @@ export class OldChain {
 
   /** Nothing else may use the node meanwhile. */
   async passDays(days: number): Promise<void> {
-    await this.#call('evm_setIntervalMining', 0)
     const after = (await this.#call('eth_getBlockByNumber', 'latest', false)) as Header
     const end = Number(after['number']) + days * blocksPerDay - minedAfterGap
     const header = this.#emptyBlock(after, end)
@@ -64,8 +63,6 @@ export class OldChain {
     this.#gaps.push({ after, end })
     await this.#call('evm_setTime', Number(header['timestamp']))
     await this.#call('anvil_mine', minedAfterGap, blockS)
-    await this.#call('evm_setIntervalMining', blockS)
-    await this.#call('evm_setAutomine', true)
   }
 
   #gapAt(block: unknown) {

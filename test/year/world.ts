@@ -128,7 +128,7 @@ export class World {
   }
 
   async #startChain(): Promise<void> {
-    const words = `--silent --host ${chainAddress} --port ${nodePort} --block-time 2 --mixed-mining --chain-id ${chainId}`
+    const words = `--silent --host ${chainAddress} --port ${nodePort} --chain-id ${chainId}`
     const start = ['--timestamp', `${this.#beganAt - yearDays * dayS}`]
     await this.lab.namespace.start('chain', foundryBinary('anvil'), [...words.split(' '), ...start])
     await this.lab.namespace.start('endpoints', process.execPath, [endpointsProgram])
