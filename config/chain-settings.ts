@@ -35,7 +35,7 @@ export const chainSettings = {
     ...endpoints,
     expected: 'http or https URLs of edges, separated by commas, or empty',
     description:
-      'Edges from which an edge gets the registry at its first start, or if its endpoints lack the blocks that it missed.',
+      'Edges from which an edge gets the registry at its first start, or if its endpoints lack missed blocks.',
     advice:
       'Every entry is verified on the chain. Set at least three, because a single edge could omit names.',
   },

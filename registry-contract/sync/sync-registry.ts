@@ -183,7 +183,7 @@ export class RegistrySync {
     const target = await this.#prepare(latest)
     if (latest.number - this.#height() > depthMax && (await this.#mayOmit())) {
       if (await this.#skipAhead()) return false
-      const what = `Events after block ${this.#height()} may be missing: the endpoints omit old ones, and no edge has them.`
+      const what = `Events after block ${this.#height()} may be missing: endpoints omit them, and no edge is ahead.`
       onGap?.(new Fault('chain/unreachable', what, { hint: 'Set an endpoint with an archive in chain.rpc.' }))
     }
     return this.#readUpTo(target, latest)
