@@ -226,9 +226,10 @@ describe('a year of an open network', () => {
   })
 
   test('a stranger joins, another publishes, and an edge without an endpoint gets the new name', async () => {
+    // The draw needs the events of up to 7,296 blocks, which the model of the mainnet refuses.
     const relayWords = [relayProgram, chainAddress, `${relayPort}`, chainAddress, `${endpointsPort}`]
     const relay = await world.lab.namespace.start('relay', process.execPath, relayWords)
-    const edge = await join(newcomer, suffix, [`chain.rpc=${endpointUrl('mainnet', 'newcomer', relayPort)}`])
+    const edge = await join(newcomer, suffix, [`chain.rpc=${endpointUrl('sepolia', 'newcomer', relayPort)}`])
     await until('the new edge has read the draw', 60_000, async () => (await edge.hasDraw()) || undefined)
     await stopProcess(relay)
 
