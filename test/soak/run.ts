@@ -75,6 +75,7 @@ const firstActions = [
   'publish from the dashboard',
   'change a secret',
   'write a row',
+  'move the home edge',
   'change an object',
   'change a record',
   'remove an implied record',
@@ -177,7 +178,6 @@ async function live(
   await soak.check('some')
   for (const name of ['change a role', 'revoke a key', 'add a rule', 'add a rule', 'remove a rule'])
     await soak.act(name)
-  await soak.act('move the home edge')
   await publishApps(soak, sites)
   for (const name of hasRestores ? Object.keys(restoreActions) : []) await soak.act(name)
   await targets?.start(soak)
