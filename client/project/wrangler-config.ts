@@ -46,7 +46,6 @@ const schema = v.looseObject({
   secrets: v.optional(v.object({ required: texts })),
   images: v.optional(v.object({ binding: v.optional(v.string()) })),
   version_metadata: v.optional(v.object({ binding: v.string() })),
-  placement: v.optional(v.looseObject({ mode: v.optional(v.picklist(['off', 'smart', 'targeted'])) })),
   rules: v.optional(v.array(v.object({ type: v.string(), globs: v.array(v.string()) }))),
   no_bundle: v.optional(v.boolean()),
   find_additional_modules: v.optional(v.boolean()),
@@ -80,6 +79,7 @@ const inherited = new Set(
   no_bundle minify keep_names logfwdr logpush upload_source_maps placement assets observability access cache previews
   compliance_region site alias wasm_modules text_blobs data_blobs addresses env`.split(/\s+/),
 )
+const knownPlacement = v.looseObject({ mode: v.optional(v.picklist(['off', 'smart', 'targeted'])) })
 const sections = v.looseObject({
   vars: environment.vars,
   env: v.optional(v.record(v.string(), v.looseObject({}))),
@@ -175,6 +175,8 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
     draft.urlStyle = { trailingSlash: 'never', htmlExtension: 'never' }
   else if (handling !== undefined && handling !== 'auto-trailing-slash')
     draft.notes.push(`${file}: "html_handling" has no effect; /about shows about.html or about/index.html`)
+  if (!isEmpty(config['placement']) && !v.is(knownPlacement, config['placement']))
+    draft.notes.push(`${file}: "placement" has no effect; its "mode" must be "smart", "targeted" or "off"`)
   draft.notes.push(...flagNotes(config).map(note => `${file}: ${note}`))
   for (const [id, same] of Map.groupBy(config.kv_namespaces ?? [], ({ id }) => id))
     if (id && same.length > 1)
@@ -189,7 +191,8 @@ export function checkWrangler(draft: SiteDraft, config: Wrangler): void {
 
 /** Returns the content of `_functions.json`. */
 export function functionOptionsOf(config: Wrangler | undefined) {
-  const isPlaced = !isEmpty(config?.placement) && config?.placement?.mode !== 'off'
+  const placement = config?.['placement']
+  const isPlaced = !isEmpty(placement) && v.is(knownPlacement, placement) && placement.mode !== 'off'
   return {
     ...(isPlaced && { $schema: placementSchema }),
     compatibilityDate: config?.compatibility_date,

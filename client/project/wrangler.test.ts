@@ -65,8 +65,14 @@ test('every form of placement but "off" is marked in a key that release 0.8.0 ig
       [isPlaced ? 'inxt:placement' : undefined, undefined, isNoted],
     )
   }
-  const mistyped = async () => (await projectOf(t, worker({ placement: { mode: 'smrat' } }))).site()
-  await assert.rejects(mistyped, /placement\.mode/)
+})
+
+test('an unknown placement gets a note and no effect, because release 0.8.0 published it', async t => {
+  for (const placement of [{ mode: 'smrat' }, { mode: 1 }, 'smart', true]) {
+    const site = await (await projectOf(t, worker({ placement }))).site()
+    assert.equal(optionsOf(site).$schema, undefined)
+    assert.match(site.notes.join('\n'), /"placement" has no effect; its "mode" must be/)
+  }
 })
 
 test('a Worker that is private at Cloudflare gets a warning', async t => {
