@@ -4,6 +4,7 @@ import { mapConcurrently } from '../../base/concurrency/map-concurrently.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { counted } from '../../base/text/counted.ts'
+import { optionsFile, placementSchema } from '../../edge/sites/function-routes.ts'
 import { isPrivateNetwork } from '../../registry-contract/deployment/known-chains.ts'
 import { allSites, type GrantHolder, statisticsRoot } from '../../registry-contract/signed/upload-grant.ts'
 import type { UsageResponse } from '../../services/publish/api/publisher.ts'
@@ -317,7 +318,8 @@ function placementNotes(usage: Usage): string[] {
     return []
   return [
     'The functions spend most of their time waiting for a distant store. To run them at the edge that leads it, add ' +
-      '"placement": { "mode": "smart" } to the Wrangler file, and publish again.',
+      `"placement": { "mode": "smart" } to the Wrangler file, or "$schema": "${placementSchema}" to your own ` +
+      `${optionsFile}, and publish again.`,
   ]
 }
 

@@ -159,7 +159,8 @@ test('advises placement if functions mostly wait for a distant store, until the 
   for (const [usage, isAdvised] of cases) {
     const edges = [await openEdge(t, lying({ usage }))]
     const { notes } = await siteStatistics({ wallet: signing(owner), edges, name: 'mysite', days: 3, now })
-    assert.equal(notes.join().includes('"placement"'), isAdvised, JSON.stringify(usage))
+    for (const advice of ['"placement"', '"$schema": "inxt:placement"'])
+      assert.equal(notes.join().includes(advice), isAdvised, JSON.stringify(usage))
   }
 })
 
