@@ -14,7 +14,7 @@ export const keyedPaths = paths(`
   /inxt/domain-states /inxt/records /inxt/registry /inxt/names/<label>/changes /inxt/copies /inxt/copies/values
   /inxt/domains/<domain> /inxt/domains/<domain>/read /inxt/domains/<domain>/changes
   /inxt/domains/<domain>/excerpt /inxt/domains/<domain>/proof
-  /inxt/domains/<domain>/health /inxt/domains/<domain>/prepare /inxt/copies/zones`)
+  /inxt/domains/<domain>/health /inxt/domains/<domain>/prepare /inxt/copies/zones /inxt/accounts/<account>/teams`)
 
 /** Paths with the purpose of their grant. */
 export const administratorPaths: Readonly<Record<string, string>> = {
