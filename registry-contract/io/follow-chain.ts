@@ -187,7 +187,7 @@ function snapshotsOf({ rpc, addresses, edges, onWarning }: Settled): Snapshots |
   return {
     next: async (draft, further) =>
       edges.length + further.length > 0 ? (await open()).next(draft, further) : undefined,
-    isTrue: async (draft, latest) => (await open()).isTrue(draft, latest),
+    isTrue: async (draft, latest, known) => (await open()).isTrue(draft, latest, known),
   }
 }
 

@@ -2,9 +2,9 @@
 //
 // At endpoints that list the events of few blocks at a time, that would take days. Every name is compared with its
 // storage proof at the newest block, many in a request; edges and claims with what most endpoints read from the
-// contracts. So no other edge can invent or change an entry. It could leave names out: so there must be as many as most
-// of the edges report that were queried. A registry that fails is dropped, then the next edge is queried, and in the
-// end the history is read. That also happens if no endpoint offers proofs.
+// contracts. So no other edge can invent or change an entry. It could leave entries out: so it must have all that this
+// edge knows, and as many names as most of the queried edges report. A registry that fails is dropped, then the next
+// edge is queried, and in the end the history is read. That also happens if no endpoint offers proofs.
 
 import { Interface } from 'ethers/abi'
 import * as v from 'valibot'
@@ -16,6 +16,7 @@ import { parseJson } from '../../base/schema.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { claimCalls, edgeCalls } from '../deployment/contract-functions.ts'
 import { hashFlaw } from '../names/contenthash.ts'
+import type { ClaimEntry } from '../names/domain-claims.ts'
 import { ipText } from '../names/edge-address.ts'
 import { childNode } from '../names/label.ts'
 import type { NameEntry } from '../names/name-entry.ts'
@@ -92,10 +93,10 @@ export class EdgeSnapshots implements Snapshots {
     return undefined
   }
 
-  async isTrue(draft: Draft, latest: Header): Promise<boolean> {
+  async isTrue(draft: Draft, latest: Header, known: Registry): Promise<boolean> {
     const { onWarning } = this.#options
     try {
-      await this.#check(draft, latest)
+      await this.#check(draft, latest, known)
       this.#endPass()
       return true
     } catch (error) {
@@ -116,7 +117,7 @@ export class EdgeSnapshots implements Snapshots {
     this.#nextPassAt = Math.min(this.#nextPassAt, realClock.now() + passPauseMs)
   }
 
-  async #check(draft: Draft, latest: Header): Promise<void> {
+  async #check(draft: Draft, latest: Header, known: Registry): Promise<void> {
     const options = this.#options
     const header = await firstAnswer(options.endpoints, async endpoint => {
       const found = await requestHeader(endpoint, { hash: latest.hash })
@@ -125,6 +126,8 @@ export class EdgeSnapshots implements Snapshots {
     })
     const names = [...draft.names()]
     if (names.length !== draft.nameCount() || names.length < this.#namesMin) refuse('names are missing')
+    const labels = new Set(names.map(({ label }) => label))
+    for (const { label } of known.names()) if (!labels.has(label)) refuse(`${label} is missing`)
     while (this.#checkedNames < names.length) {
       const parts = Array.from({ length: together }, (_, i) => this.#checkedNames + i * namesPerProof)
       await Promise.all(
@@ -133,7 +136,7 @@ export class EdgeSnapshots implements Snapshots {
       this.#checkedNames += together * namesPerProof
       this.#failures = 0
     }
-    await checkEntries(options, draft, latest)
+    await checkEntries(options, draft, latest, known)
   }
 
   async #nameCountAt(url: string): Promise<number> {
@@ -193,7 +196,12 @@ async function checkNames(
   }
 }
 
-async function checkEntries(options: SnapshotOptions, draft: Registry, latest: Header): Promise<void> {
+async function checkEntries(
+  options: SnapshotOptions,
+  draft: Registry,
+  latest: Header,
+  known: Registry,
+): Promise<void> {
   const edgeViews = new Interface(edgeCalls)
   const claimViews = new Interface(claimCalls)
   const { EdgeRegistry, DomainClaims } = options.addresses.contracts
@@ -205,10 +213,10 @@ async function checkEntries(options: SnapshotOptions, draft: Registry, latest: H
         async rpc => `${await rpc.call('eth_call', [call, quantity(latest.number)])}`,
       ),
   })
-  const checkEdge = async (edge: EdgeEntry): Promise<void> => {
+  const isRegistered = async (edge: EdgeEntry): Promise<boolean> => {
     const [found] = await callView(EdgeRegistry.address, edgeViews, 'edge', edge.peerKey, edge.owner)
     const { endpoint } = found
-    const isSame =
+    return (
       found.operatorKey.toLowerCase() === edge.operatorKey &&
       found.stake === edge.stakeWei &&
       found.withdrawableAt === 0n &&
@@ -217,13 +225,25 @@ async function checkEntries(options: SnapshotOptions, draft: Registry, latest: H
       (['dnsPort', 'httpPort', 'httpsPort', 'overlayPort'] as const).every(
         port => Number(endpoint[port]) === edge[port],
       )
-    if (!isSame) refuse(`the edge ${edge.peerKey} has another entry`)
+    )
   }
+  const isClaimed = async ({ domain, owner, site }: ClaimEntry): Promise<boolean> =>
+    (await callView(DomainClaims.address, claimViews, 'siteOf', domain, owner))[0] === site
+  const keys = new Set(draft.edges().map(({ peerKey }) => peerKey))
+  const claims = new Set(draft.claims().map(({ domain, owner }) => domain + owner))
   const checks = [
-    ...draft.edges().map(edge => () => checkEdge(edge)),
-    ...draft.claims().map(({ domain, name, owner, site }) => async () => {
-      const [claimed] = await callView(DomainClaims.address, claimViews, 'siteOf', domain, owner)
-      if (claimed !== site) refuse(`${name} is not claimed by ${owner}`)
+    ...draft.edges().map(edge => async () => {
+      if (!(await isRegistered(edge))) refuse(`the edge ${edge.peerKey} has another entry`)
+    }),
+    ...known.edges().map(edge => async () => {
+      if (!keys.has(edge.peerKey) && (await isRegistered(edge))) refuse(`the edge ${edge.peerKey} is missing`)
+    }),
+    ...draft.claims().map(claim => async () => {
+      if (!(await isClaimed(claim))) refuse(`${claim.name} is not claimed by ${claim.owner}`)
+    }),
+    ...known.claims().map(claim => async () => {
+      if (!claims.has(claim.domain + claim.owner) && (await isClaimed(claim)))
+        refuse(`${claim.name} is missing`)
     }),
   ]
   for (let at = 0; at < checks.length; at += together)

@@ -59,10 +59,10 @@ export interface Snapshots {
   /** Fills `draft` with the registry of the next edge that offers one; undefined if no edge is left. */
   next(draft: Draft, further: readonly EdgeEntry[]): Promise<Draft | undefined>
   /**
-   * Returns whether `draft` agrees with the block `latest`. After a Fault of an endpoint, the next call continues where
-   * this one stopped.
+   * Returns whether `draft` agrees with the block `latest`, and has all of `known` that is still valid. After a Fault
+   * of an endpoint, the next call continues where this one stopped.
    */
-  isTrue(draft: Draft, latest: Header): Promise<boolean>
+  isTrue(draft: Draft, latest: Header, known: Registry): Promise<boolean>
 }
 
 export interface SyncProgress {
@@ -309,7 +309,7 @@ export class RegistrySync {
     const isTrue =
       !isWorse &&
       (draft !== this.#unchecked ||
-        (draft.nameCount() >= registry.nameCount() && (await snapshots!.isTrue(draft, latest))))
+        (draft.nameCount() >= registry.nameCount() && (await snapshots!.isTrue(draft, latest, registry))))
     this.#draft = this.#unchecked = undefined
     if (isTrue) this.#notify(registry, [draft.install()])
     return isTrue

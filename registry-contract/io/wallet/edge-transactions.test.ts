@@ -98,7 +98,7 @@ describe('operator', () => {
     const draft = follower.registry.draft()
     draft.restore(Buffer.concat([...follower.registry.checkpoint()]))
     const snapshots = new EdgeSnapshots({ endpoints: [rpc], addresses, edges: [] })
-    const isTrue = async () => snapshots.isTrue(draft, (await createChain(rpc).block('latest'))!)
+    const isTrue = async () => snapshots.isTrue(draft, (await createChain(rpc).block('latest'))!, draft)
     assert.equal(await isTrue(), true)
     await wallet.send(operator.calls.unbond(left.peerKey))
     assert.equal(await isTrue(), false)
