@@ -6,7 +6,7 @@
 import { existsSync } from 'node:fs'
 import { join } from 'node:path'
 import { toHex } from '../../base/bytes.ts'
-import { Fault, isFault, withoutFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 import { amountText } from '../../base/text/token-amount.ts'
 import { total } from '../../registry-contract/payments/bills.ts'
 import { PaymentContracts } from '../../registry-contract/payments/io/read-payments.ts'
@@ -120,12 +120,9 @@ async function readUnpaid(
   using database = await openLedgerFile(data)
   const ledger = new Ledger(database, time.periodS)
   ledger.importReports(peerKey)
-  // The ledger knows the owner, so a stopped edge needs no other one.
-  const owner = await registered().catch(error => {
-    if (ledger.owner === undefined) throw error
-    return withoutFault(error)
-  })
-  const edge = await entryOf(owner ?? ledger.owner)
+  // The ledger comes first, because another edge could list its own entry with this key, and so get the earnings.
+  const own = ledger.owner === undefined ? undefined : await contracts.entryOf(peerKey, ledger.owner)
+  const edge = own?.entry ? own : await entryOf(await registered())
   const all = await inBatches([...ledger.payers()], payer =>
     readDue({ ledger, contracts }, edge, payer, time, hasBonus),
   )
