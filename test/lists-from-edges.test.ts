@@ -1,6 +1,7 @@
 // Lists of an open network behind the endpoints that users get for free, with the routes of a real edge.
 
 import assert from 'node:assert/strict'
+import { Resolver } from 'node:dns/promises'
 import { once } from 'node:events'
 import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
@@ -11,20 +12,29 @@ import { edgeApi, type RegisteredEdge } from '../base/api/edge.ts'
 import { fromHex } from '../base/bytes.ts'
 import { realClock } from '../base/io/clock.ts'
 import type { EdgeEndpoint } from '../base/io/edge-client.ts'
+import { historyVariable } from '../base/io/environment-variables.ts'
+import { redirectPort80 } from '../base/io/testing-port-80.ts'
 import { claimsBy, namesHeldBy } from '../client/edges/account-lists.ts'
 import { historyHelp, listClaims, listEdges } from '../client/edges/registry-from-edges.ts'
+import { keepEncrypted } from '../client/encryption/keep-encrypted.ts'
+import type { NetworkEdge } from '../client/network/network-profile.ts'
 import { lastVersion } from '../client/publish/version-history.ts'
+import { readNotes } from '../client/publish/version-notes.ts'
+import { describeWeakening } from '../client/rules/keep-protection.ts'
 import { teamsOf } from '../client/team/open-teams.ts'
 import type { OpenChain } from '../client/wallet/chain-access.ts'
+import { parseCid } from '../content/dag/cid.ts'
 import { createRegistryRoutes } from '../daemon/http/registry-routes.ts'
 import { siteKeyName } from '../dashboard/server/site-key-name.ts'
 import { callRoute } from '../edge/testing-routes.ts'
+import { createChain } from '../registry-contract/io/chain-endpoint.ts'
 import { openChangeBlocks } from '../registry-contract/io/change-blocks.ts'
 import { type Devchain, startDevchain } from '../registry-contract/io/deployment/testing-chain.ts'
 import { followChain } from '../registry-contract/io/follow-chain.ts'
 import type { Rpc } from '../registry-contract/io/json-rpc.ts'
 import { nameHistory } from '../registry-contract/io/name-history.ts'
 import { readOpenTeams, teamsNaming } from '../registry-contract/io/read-open-teams.ts'
+import { EdgeSnapshots } from '../registry-contract/io/registry-from-edge.ts'
 import { createReader } from '../registry-contract/io/wallet/contract-reader.ts'
 import { claimCall, claimOf, edgesOn } from '../registry-contract/io/wallet/domain-claim-transactions.ts'
 import { grantsOn } from '../registry-contract/io/wallet/powers.ts'
@@ -184,6 +194,16 @@ describe('lists on an old chain', () => {
       })
     })
 
+  test("the addresses of the network's domain count as one edge", async t => {
+    t.mock.method(Resolver.prototype, 'resolve4', async () => ['127.0.0.2', '127.0.0.3'])
+    redirectPort80(t, { '127.0.0.2': lying.httpPort, '127.0.0.3': lying.httpPort })
+    const source = sourceWith('forgetful', [])
+    source.addresses.suffix = 'inxt.example.org'
+    assert.notEqual((await listEdges(source)).length, 0)
+    await assert.rejects(listEdges(source, 2), /does not list old events/)
+    assert.equal((await listEdges(sourceWith('forgetful'), 2)).length, 3)
+  })
+
   test('teams are listed, also by way of edges that lack this list', async () => {
     for (const edges of [[honest], [lying]]) {
       const found = await teamsOf(sourceWith('forgetful', edges), owner)
@@ -229,8 +249,23 @@ describe('lists on an old chain', () => {
   test('missing history never passes for a site without an earlier version', async () => {
     const source = sourceWith('forgetful')
     assert.equal(await lastVersion(source, 'early'), undefined)
-    await assert.rejects(lastVersion(source, 'paused'), /changes are missing/)
-    assert.match(`${(await lastVersion(sourceWith('narrow'), 'paused'))?.cid}`, /^bafy/)
+    assert.equal(await lastVersion(source, 'paused'), 'unknown')
+    assert.match(JSON.stringify(await lastVersion(sourceWith('narrow'), 'paused')), /"cid":"bafy/)
+  })
+
+  test('a site whose last version is unknown is published only with consent', async () => {
+    const source = sourceWith('forgetful') as unknown as OpenChain
+    const version = parseCid('bafkqaaa')
+    const next = { name: 'paused', version, publisher: undefined }
+    await assert.rejects(keepEncrypted(source, [], { ...next, makePublic: false }), {
+      code: 'publish/discloses',
+      hint: /--make-public/,
+    })
+    await keepEncrypted(source, [], { ...next, makePublic: true })
+    const name = { label: 'paused', contenthash: '0x', isNew: false }
+    const change = { chain: source, edges: [], name, next: version }
+    assert.match(`${await describeWeakening({}, change)}`, /may protect less/)
+    assert.deepEqual(await describeWeakening({ makePublic: true }, change), [])
   })
 
   test('the key of an encrypted site is found without old events, and never guessed', async () => {
@@ -252,6 +287,62 @@ describe('lists on an old chain', () => {
     await billsOn(source, filter)
     assert.match(`${source.warnings}`, /^Holders may be missing.*Older bills are missing/)
     await assert.rejects(billsOn({ ...source, onWarning: undefined }, filter), /Older bills are missing/)
+  })
+
+  test('INXT_HISTORY=full gives all bills and powers behind an endpoint that lists few blocks', async t => {
+    await chain.rpc.call('anvil_mine', [12 * depth])
+    const now = await (await chain.wallet(0)).now()
+    const source = sourceWith('narrow')
+    const filter = new PaymentContracts(source).billFilter({})
+    await billsOn(source, filter)
+    assert.match(`${source.warnings.splice(0)}`, /Older bills are missing.*INXT_HISTORY=full/)
+    process.env[historyVariable] = 'full'
+    t.after(() => delete process.env[historyVariable])
+    await billsOn(source, filter)
+    const grants = await grantsOn(source.rpc, source.addresses, now, source.onWarning)
+    assert.deepEqual(grants, await grantsOn(chain.rpc, chain.addresses, now))
+    assert.deepEqual(source.warnings, [])
+  })
+
+  test('a list of kept versions whose signer cannot be checked is ignored with a warning', async () => {
+    await chain.rpc.call('anvil_mine', [depth + 1])
+    const note = {
+      at: 1,
+      isPreview: false,
+      versions: [{ root: `b${'a'.repeat(58)}` }],
+      signature: `0x${'11'.repeat(64)}1b`,
+    }
+    const forging = await listen(async () => ({ notes: [note] }))
+    const source = sourceWith('forgetful', [])
+    assert.deepEqual(await readNotes(source as unknown as OpenChain, [forging as NetworkEdge], 'paused'), [])
+    assert.match(`${source.warnings}`, /list of kept versions of paused is ignored/)
+  })
+
+  test("another edge's registry is refused if it lacks what the reader knows", async () => {
+    const { rpc, addresses } = chain
+    const read = async () => {
+      const follower = await followChain({ rpc, addresses })
+      await follower.caughtUp(30_000)
+      await follower.stop()
+      return follower.registry
+    }
+    const claim = claimOf(addresses, 'second.example', owner, 'early')
+    const additions = [
+      () => addEdge(4),
+      async () => (await chain.wallet(0)).send(claimCall(addresses, claim)),
+      async () => (await chain.registrar(0)).register('newest'),
+    ]
+    let older = await read()
+    for (const add of additions) {
+      const draft = older.draft()
+      draft.restore(Buffer.concat([...older.checkpoint()]))
+      await add()
+      const [known, latest] = [await read(), (await createChain(rpc).block('latest'))!]
+      const snapshots = () => new EdgeSnapshots({ endpoints: [rpc], addresses, edges: [] })
+      assert.equal(await snapshots().isTrue(draft, latest, older), true)
+      assert.equal(await snapshots().isTrue(draft, latest, known), false)
+      older = known
+    }
   })
 
   test('the requests do not grow with the age of the chain', async () => {

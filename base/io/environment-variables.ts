@@ -10,6 +10,8 @@ export const networkVariable = 'INXT_NETWORK'
 export const passphraseVariable = 'INXT_PASSPHRASE'
 /** An API token (`inxt key new`), for commands without `--wallet`. It also names the network. */
 export const keyVariable = 'INXT_KEY'
+/** `full` lets a command in an open network send many requests for old events, such as bills. */
+export const historyVariable = 'INXT_HISTORY'
 /** `off` for a program without the add-ons of `native/`; the path of a build selects that one. */
 const nativeVariable = 'INXT_NATIVE'
 
@@ -22,6 +24,10 @@ export function fromEnvironment(
 /** 'off', the path of a build, or undefined for the installed add-ons. */
 export function wantedAddOn(): string | undefined {
   return process.env[nativeVariable]
+}
+
+export function wantsFullHistory(): boolean {
+  return process.env[historyVariable] === 'full'
 }
 
 /** The user's settings: wallet, networks, transactions, keys of zones. */

@@ -4,7 +4,9 @@ import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { test } from 'node:test'
 import { listedEdgesMax } from '../../base/api/edge.ts'
+import { redirectPort80 } from '../../base/io/testing-port-80.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
+import type { NameServer } from '../../registry-contract/names/name-servers.ts'
 import { readCandidates } from './read-candidates.ts'
 
 const word = (number: number): string => number.toString(16).padStart(64, '0')
@@ -23,14 +25,22 @@ function endpointWith(ipv4: string): Rpc {
   return { url: 'http://127.0.0.1:1', host: ipv4, call, request } as unknown as Rpc
 }
 
-/** Reads the candidates from one edge that lists `count` entries. */
-async function candidatesOf(count: number, endpoints: readonly Rpc[]) {
+/** Starts an edge that lists `count` entries. */
+async function startEdge(count: number, delayMs = 0) {
   const ports = { dnsPort: 53, httpPort: 80, httpsPort: 443, overlayPort: 4001 }
   const edges = Array.from({ length: count }, (_, i) => {
     return { peerKey: `0x${word(i + 1)}`, owner: account, operatorKey: account, addresses: [], ...ports }
   })
-  await using server = createServer((_, response) => response.end(JSON.stringify({ edges })))
+  const server = createServer((_, response) =>
+    setTimeout(() => response.end(JSON.stringify({ edges })), delayMs),
+  )
   await once(server.listen(0, '127.0.0.1'), 'listening')
+  return Object.assign(server, { port: (server.address() as AddressInfo).port })
+}
+
+/** Reads the candidates from one such edge, and from the name servers. */
+async function candidatesOf(count: number, endpoints: readonly Rpc[], delegated: readonly NameServer[] = []) {
+  await using edge = await startEdge(count)
   const chain = {
     endpoints,
     addresses: {
@@ -38,9 +48,9 @@ async function candidatesOf(count: number, endpoints: readonly Rpc[]) {
       deployedAtBlock: 0,
       contracts: { EdgeRegistry: { address: account, blockNumber: 0 } },
     },
-    edges: [{ address: '127.0.0.1', httpPort: (server.address() as AddressInfo).port }],
+    edges: [{ address: '127.0.0.1', httpPort: edge.port }],
   }
-  return await readCandidates(chain as unknown as Parameters<typeof readCandidates>[0], [])
+  return await readCandidates(chain as unknown as Parameters<typeof readCandidates>[0], delegated)
 }
 
 const honest = 'c0000201'
@@ -48,6 +58,20 @@ const honest = 'c0000201'
 test('many entries with low keys hide no other entry, and a list that was cut is not used', async () => {
   assert.equal((await candidatesOf(300, [endpointWith(honest)])).length, 300)
   await assert.rejects(candidatesOf(listedEdgesMax, [endpointWith(honest)]), /refused eth_getLogs/)
+})
+
+test('three quick name servers cannot hide what a slower one lists', async t => {
+  await using quick = await startEdge(1)
+  await using slow = await startEdge(2, 200)
+  const ports = {
+    '127.0.0.2': quick.port,
+    '127.0.0.3': quick.port,
+    '127.0.0.4': quick.port,
+    '127.0.0.5': slow.port,
+  }
+  redirectPort80(t, ports)
+  const delegated = Object.keys(ports).map((address, i) => ({ host: `${i}.ns.inxt`, addresses: [address] }))
+  assert.equal((await candidatesOf(1, [endpointWith(honest)], delegated)).length, 2)
 })
 
 test('the first of three endpoints cannot choose the addresses', async () => {

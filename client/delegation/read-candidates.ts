@@ -3,7 +3,7 @@
 import { listedEdgesMax } from '../../base/api/edge.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
-import { logsSince } from '../../registry-contract/io/contract-logs.ts'
+import { logsSince, requestsOr } from '../../registry-contract/io/contract-logs.ts'
 import type { Rpc } from '../../registry-contract/io/json-rpc.ts'
 import { blockTime } from '../../registry-contract/io/name-history.ts'
 import { readEdge, readEdgeCounter } from '../../registry-contract/io/read-edge.ts'
@@ -29,7 +29,7 @@ const toleranceMs = 3_600_000
  * list, and only without any edge is the history read in parts. Faults of the chain.
  */
 export async function readCandidates(chain: Chain, delegated: readonly NameServer[]): Promise<Candidate[]> {
-  const atOnce = await agreed(chain, rpc => fromEvents(rpc, chain, 1)).catch(withoutFault)
+  const atOnce = await agreed(chain, rpc => fromEvents(rpc, chain, requestsOr(1))).catch(withoutFault)
   const listed = atOnce ?? (await fromEdges(chain, delegated))
   return atOnce ?? (listed.length > 0 ? listed : await agreed(chain, rpc => fromEvents(rpc, chain)))
 }
@@ -86,8 +86,9 @@ async function fromEdges(chain: Chain, delegated: readonly NameServer[]): Promis
   if (!listsFromEdges(chain)) return []
   const servers = delegated.flatMap(({ addresses: [address] }) => (address ? { address, httpPort: 80 } : []))
   const others = chain.edges.filter(edge => !servers.some(({ address }) => address === edge.address))
-  // Asked apart, so that strangers cannot outnumber the name servers, and dead name servers do not hide the others.
-  const answers = await Promise.all([servers, others].map(edges => askEdgeLists({ addresses, edges })))
+  // Each name server is awaited, so that quicker edges cannot hide it, and so have it removed.
+  const groups = [...servers.map(server => [server]), others]
+  const answers = await Promise.all(groups.map(edges => askEdgeLists({ addresses, edges })))
   const lists = new Map(answers.flat().map(({ from, edges }) => [from.address, edges]))
   const { entries, usualLength } = mergeEdgeLists([...lists.values()])
   // Lists are sorted by key, so in one that was cut, new entries can have replaced all others.

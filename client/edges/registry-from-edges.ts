@@ -45,8 +45,11 @@ export async function listEdges(source: EdgeSource, listsMin = 1): Promise<reado
   const key = `${rpc.url} ${sequence} ${listsMin}`
   const earlier = kept.get(addresses)
   if (earlier?.key === key && Date.now() < earlier.until) return earlier.edges
-  const lists = (await askEdgeLists(source)).map(({ edges }) => edges)
-  const edges = lists.length < listsMin ? [] : await confirmEdges(source, lists)
+  const answers = await askEdgeLists(source)
+  // Whoever is on the path can forge the answers of all addresses of the network's domain.
+  const sources = new Set(answers.map(({ from }) => (source.edges.includes(from) ? from : 'other')))
+  const lists = answers.map(({ edges }) => edges)
+  const edges = sources.size < listsMin ? [] : await confirmEdges(source, lists)
   if (edges.length === 0) return await edgesOn(rpc, addresses)
   kept.set(addresses, { key, until: Date.now() + keptMs, edges })
   return edges
@@ -148,7 +151,7 @@ export function historyHelp(source: EdgeSource & Pick<OpenChain, 'onWarning'>, l
       )
       return [...new Set(lists.flatMap(({ blocks }) => blocks.slice(0, listedChangesMax)))]
     },
-    onMissing: ({ message }) => source.onWarning?.(message),
+    onMissing: ({ message, hint }) => source.onWarning?.(`${message} ${hint}`),
   }
 }
 

@@ -60,21 +60,23 @@ export async function keepEncrypted(
   const isSite = (version: { cid?: string | null | undefined; follows?: string | undefined }) =>
     version.cid ?? version.follows
   const latest = isSite(present) ? present : await lastVersion(chain, name, isSite)
+  const isUnknown = latest === 'unknown'
   // A site that follows a source is public.
-  if (latest?.follows !== undefined) return
-  const last = latest?.cid
+  if (!isUnknown && latest?.follows !== undefined) return
+  const last = isUnknown ? undefined : latest?.cid
   // The hash cache knows only versions that were published straight from a folder.
   if (last === formatCid(root) || (last && last === folder?.earlier?.root)) return
   const host = `${name}.${chain.addresses.suffix}`
   // Without any version, an encrypted preview from this machine counts.
-  const wasEncrypted = last ? await isEncrypted(parseCid(last), stored.get) : await hasSiteKey(host)
+  const hadKey = async () => (await hasSiteKey(host)) || (isUnknown ? undefined : false)
+  const wasEncrypted = last ? await isEncrypted(parseCid(last), stored.get) : await hadKey()
   // The edges of a team hide protected versions from a removed member or a revoked key.
   const refusal =
     rights.roster && publisher !== undefined ? rights.refusal(publisher, 'publish-previews') : undefined
   if (wasEncrypted === undefined && refusal !== undefined)
     throw deniedByTeam(refusal, rights.roster, publisher)
   if (wasEncrypted === false || (makePublic && wasEncrypted === undefined)) return
-  if (last && sameKey) await requireSameKey(host, sameKey, parseCid(last), stored.get)
+  if ((last || isUnknown) && sameKey) await requireSameKey(host, sameKey, last, stored.get)
   if (await isEncrypted(root, folder === undefined ? stored.get : localTree(folder).get)) return
   const encrypt = await howToEncrypt(host)
   if (makePublic) {
@@ -85,9 +87,10 @@ export async function keepEncrypted(
         `Or use the ${rights.roster ? 'key of such a member' : 'wallet of the owner'}.`,
     })
   }
+  const lack = isUnknown ? 'the endpoint does not list' : 'no edge has'
   const what = wasEncrypted
     ? `${name} is encrypted, and this version is not`
-    : `no edge has the last version of ${name}, so it may have been encrypted`
+    : `${lack} the last version of ${name}, so it may have been encrypted`
   const hint = wasEncrypted
     ? `To keep the site private, ${encrypt}. To open the site to everybody, add --make-public.`
     : `If everybody may read the site, add --make-public. Otherwise, ${encrypt}.`
@@ -108,8 +111,13 @@ async function howToEncrypt(host: string): Promise<string> {
 }
 
 /** If no edge has the last version, a key that existed before is taken to be its key. */
-async function requireSameKey(host: string, key: SiteKey, last: CID, get: GetBlock): Promise<void> {
-  const start = await readIndexStart(last, get).catch(withoutFault)
+async function requireSameKey(
+  host: string,
+  key: SiteKey,
+  last: string | null | undefined,
+  get: GetBlock,
+): Promise<void> {
+  const start = last ? await readIndexStart(parseCid(last), get).catch(withoutFault) : undefined
   const isNew = key.store !== undefined
   if (start === undefined ? !isNew : opensIndex(key, start)) return
   const given = key.isFromLink ? 'this link' : key.salt ? 'this passphrase' : 'the key on this machine'
@@ -140,7 +148,9 @@ export async function becomesEncrypted(
   if (!(await isEncrypted(root, get))) return false
   const { contenthash } = await readName(chain.reader, chain.addresses, name)
   if (followsText(contenthash) !== undefined) return true
-  const last = cidOf(contenthash) ?? (await lastVersion(chain, name))?.cid
+  const latest = cidOf(contenthash) ? { cid: cidOf(contenthash) } : await lastVersion(chain, name)
+  if (latest === 'unknown') return undefined
+  const last = latest?.cid
   if (!last || last === formatCid(root)) return false
   const wasEncrypted = await isEncrypted(parseCid(last), stored.get)
   return wasEncrypted === undefined ? undefined : !wasEncrypted

@@ -13,8 +13,7 @@ import { type Receipt, receiptApi, receiptText } from '../../services/publish/ap
 import { listEdges } from '../edges/registry-from-edges.ts'
 import type { Network, NetworkEdge } from '../network/network-profile.ts'
 import { openToRead } from '../network/open-to-read.ts'
-import type { SiteVersion } from './version-history.ts'
-import { siteHistory } from './version-history.ts'
+import { knownHistory } from './version-history.ts'
 
 export interface Receipts {
   readonly receipts: readonly Receipt[]
@@ -87,8 +86,7 @@ export async function verifyReceipts({
   await using chain = await openToRead(network)
   const { rpc, addresses } = chain
   const keys = new Set((await listEdges(chain)).map(({ peerKey }) => peerKey))
-  const histories = new Map<string, Promise<SiteVersion[]>>()
-  const incomplete = new Set<string>()
+  const histories = new Map<string, ReturnType<typeof knownHistory>>()
   const problemOf = async (receipt: Receipt): Promise<string | undefined> => {
     const { chainId, host, root, block, peerKey } = receipt
     if (!isSigned(receipt)) return 'the signature is not that of the edge'
@@ -97,13 +95,10 @@ export async function verifyReceipts({
     if (!keys.has(peerKey)) return 'no registered edge has this key'
     if ((await blockHash(rpc, block.number)) !== block.hash) return 'the chain has another block there'
     const label = host.slice(0, -end.length)
-    if (!histories.has(label))
-      histories.set(
-        label,
-        siteHistory({ ...chain, onWarning: () => incomplete.add(label) }, label, versionsMax),
-      )
-    const version = (await histories.get(label)!).find(version => version.block <= block.number)
-    if (version === undefined && incomplete.has(label))
+    if (!histories.has(label)) histories.set(label, knownHistory(chain, label, versionsMax))
+    const { versions, isComplete } = await histories.get(label)!
+    const version = versions.find(version => version.block <= block.number)
+    if (version === undefined && !isComplete)
       return 'the endpoint lacks the history of the name at that block'
     return version?.cid === root ? undefined : 'the name pointed to another version at that block'
   }

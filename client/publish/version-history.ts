@@ -1,8 +1,8 @@
 // The versions that a name has pointed to, from the events on chain.
 
-import { Fault, withoutFault } from '../../base/fault.ts'
+import { Fault } from '../../base/fault.ts'
 import { versionId } from '../../edge/sites/version-hosts.ts'
-import { missingHistory } from '../../registry-contract/io/contract-logs.ts'
+import { MissingHistory } from '../../registry-contract/io/contract-logs.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
 import { readRights, requireAnyRight } from '../access/rights.ts'
@@ -49,21 +49,30 @@ export async function siteHistory(
 /** `unpublish` adds an empty version. Several in a row are rare. */
 const emptyVersionsMax = 8
 
-/** Returns the newest version with a CID, or a wanted one. Faults: chain/*, also if missing history could hide it. */
+/** Returns the newest wanted version, or 'unknown' if missing history could hide it. Faults: chain/*. */
 export async function lastVersion(
   chain: Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>,
   label: string,
   isWanted = (version: SiteVersion): unknown => version.cid,
-): Promise<SiteVersion | undefined> {
-  let missing: string | undefined
-  const versions = await siteHistory(
-    { ...chain, onWarning: text => (missing = text) },
-    label,
-    emptyVersionsMax,
-  )
-  const found = versions.find(isWanted)
-  if (found !== undefined || missing === undefined) return found
-  throw missingHistory(missing)
+): Promise<SiteVersion | 'unknown' | undefined> {
+  const { versions, isComplete } = await knownHistory(chain, label, emptyVersionsMax)
+  return versions.find(isWanted) ?? (isComplete ? undefined : 'unknown')
+}
+
+/** As `siteHistory`, but missing changes cause neither a warning nor a Fault. */
+export async function knownHistory(
+  chain: Pick<OpenChain, 'rpc' | 'addresses' | 'edges'>,
+  label: string,
+  countMax: number,
+): Promise<{ versions: SiteVersion[]; isComplete: boolean }> {
+  let isComplete = true
+  try {
+    const versions = await siteHistory({ ...chain, onWarning: () => (isComplete = false) }, label, countMax)
+    return { versions, isComplete }
+  } catch (error) {
+    if (error instanceof MissingHistory) return { versions: [], isComplete: false }
+    throw error
+  }
 }
 
 export interface DescribedVersion extends SiteVersion, VersionSource {
@@ -176,11 +185,7 @@ export async function unlistedVersion(
   label: string,
   id: string,
 ) {
-  if (chain.addresses.builtIn) return undefined
-  let isComplete = true
-  const onWarning = (): void => void (isComplete = false)
-  await siteHistory({ ...chain, onWarning }, label, 1).catch(error => withoutFault(error) ?? onWarning())
-  if (isComplete) return undefined
+  if (chain.addresses.builtIn || (await knownHistory(chain, label, 1)).isComplete) return undefined
   const { notes } = await readNotesWithPast(chain, edges, label)
   return notes.find(note => !note.isPreview)?.versions.findLast(({ root }) => versionId(root) === id)?.root
 }

@@ -7,6 +7,7 @@ import { parseCid } from '../../content/dag/cid.ts'
 import type { GetBlock } from '../../content/dag/resolve-path.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import { networkIdOf } from '../../registry-contract/deployment/contract-addresses.ts'
+import { MissingHistory } from '../../registry-contract/io/contract-logs.ts'
 import { hasEverActed, may } from '../../registry-contract/names/rights.ts'
 import {
   keptVersionsMax,
@@ -148,12 +149,24 @@ async function signedNotes(
       ? may(team, by, 'publish-previews', target, Date.now())
       : hasEverActed(team, by, target, 'publish')
   // A deploy key that has been replaced may have published the live version.
-  const lastBy = signed.every(isOfPublisher) ? undefined : (await lastPublication(chain, name))?.by
+  const lastBy = signed.every(isOfPublisher) ? undefined : await liveSigner(chain, name)
   return signed
     .flatMap(one =>
       isOfPublisher(one) || (lastBy && one.by === lastBy && !one.note.isPreview) ? one.note : [],
     )
     .sort((a, b) => b.at - a.at)
+}
+
+/** Without the history, a list cannot be told from a forged one, which must not stop a publication. */
+async function liveSigner(chain: OpenChain, name: string): Promise<string | undefined> {
+  try {
+    return (await lastPublication(chain, name))?.by
+  } catch (error) {
+    if (!(error instanceof MissingHistory)) throw error
+    const why = `${chain.rpc.host} does not tell whether its signer has published the site`
+    chain.onWarning?.(`A list of kept versions of ${name} is ignored, because ${why}.`)
+    return undefined
+  }
 }
 
 export interface NextLiveVersion {

@@ -61,7 +61,13 @@ export async function describeWeakening(
   { chain, edges, name: { label, contenthash, isNew }, next, blocks }: VersionChange,
 ): Promise<string[]> {
   if (isNew) return []
-  const last = (await rootOf(edges, label, contenthash)) ?? (await lastVersion(chain, label))?.cid
+  const cid = await rootOf(edges, label, contenthash)
+  const latest = cid ? { cid } : await lastVersion(chain, label)
+  if (latest === 'unknown')
+    return makePublic
+      ? []
+      : [`This version may protect less, because the endpoint does not list the last version of ${label}.`]
+  const last = latest?.cid
   using reader = readBlocksFrom(edges, chain)
   const stored = blocks ?? reader
   const [root, get] = 'blocks' in next ? [next.root, localTree(next).get] : [next, stored.get]

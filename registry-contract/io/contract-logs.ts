@@ -2,6 +2,7 @@
 // or silently leave them out (docs/open-networks/endpoints.md).
 
 import { Fault, isFault } from '../../base/fault.ts'
+import { historyVariable, wantsFullHistory } from '../../base/io/environment-variables.ts'
 import { isEdgeUrls } from '../built-in/edge-urls.ts'
 import type { Addresses } from '../deployment/contract-addresses.ts'
 import { type MinedLog, parseLogs, parseQuantity } from '../sync/parse-answers.ts'
@@ -16,13 +17,18 @@ const scanRequestsMax = 1000
 const recentBlocks = 50
 const recentRequestsMax = 5
 
-export const archiveHint = 'Use an endpoint that keeps all events, and lists many blocks at a time.'
+export const archiveHint = `Use an endpoint that keeps all events, and set ${historyVariable}=full.`
 
-/** For history that neither an edge nor the endpoint has. */
-export function missingHistory(what: string): Fault {
-  const meaning = 'Edges keep only the present state, and the endpoint does not list these old events.'
-  return new Fault('chain/unreachable', what, { meaning, hint: archiveHint })
+/** History that neither an edge nor the endpoint has. */
+export class MissingHistory extends Fault {
+  constructor(what: string) {
+    const meaning = 'Edges keep only the present state, and the endpoint does not list these old events.'
+    super('chain/unreachable', what, { meaning, hint: archiveHint })
+  }
 }
+
+/** Returns the limit on requests for old events, which the user may have raised. */
+export const requestsOr = (usual: number): number => (wantsFullHistory() ? scanRequestsMax : usual)
 
 const heightAt = async (rpc: Rpc): Promise<number> =>
   parseQuantity(await rpc.call('eth_blockNumber', []), 'block number')
@@ -75,7 +81,7 @@ export async function logsSince(
 /** Returns the newest logs that a fixed number of requests yields, and whether they reach back to `from`. */
 export async function newestLogs(rpc: Rpc, filter: object, from: number, requestsMax: number) {
   const to = await heightAt(rpc)
-  return readNewest(rpc, { filter, from: Math.min(from, to), to, logsMax }, requestsMax)
+  return readNewest(rpc, { filter, from: Math.min(from, to), to, logsMax }, requestsOr(requestsMax))
 }
 
 /** Returns the logs that edges may not have read yet, as far as the endpoint lists them. `from` extends the look. */

@@ -13,7 +13,7 @@ import {
   logsBetween,
   logsMax,
   logsSince,
-  missingHistory,
+  MissingHistory,
   newestLogs,
   noLogs,
   recentLogs,
@@ -73,7 +73,7 @@ async function readChanges(rpc: Rpc, addresses: Addresses, node: string, help: H
   if (changes.length === count) return changes
   const what = `${count - changes.length} of the name's ${count} changes are missing from its history`
   const message = `${what}: neither ${rpc.host} nor an edge lists them.`
-  help.onMissing?.(missingHistory(message), count - changes.length)
+  help.onMissing?.(new MissingHistory(message), count - changes.length)
   return changes
 }
 

@@ -5,7 +5,7 @@ import { Fault } from '../../../base/fault.ts'
 import type { Addresses } from '../../deployment/contract-addresses.ts'
 import { accountCalls, edgePaymentCalls } from '../../deployment/contract-functions.ts'
 import { createViewCaller } from '../../io/contract-call.ts'
-import { archiveHint, keepsHistory, missingHistory, newestLogs } from '../../io/contract-logs.ts'
+import { archiveHint, keepsHistory, MissingHistory, newestLogs } from '../../io/contract-logs.ts'
 import type { Rpc } from '../../io/json-rpc.ts'
 import type { Reader } from '../../io/wallet/contract-reader.ts'
 import { type Prices, priceNames } from '../prices.ts'
@@ -98,7 +98,7 @@ async function paymentLogs({ rpc, addresses, onWarning }: Source, filter: object
   ])
   if (isComplete && hasOld) return logs
   const what = `Older bills are missing, because ${rpc.host} lists only the newest events.`
-  if (onWarning === undefined) throw missingHistory(what)
+  if (onWarning === undefined) throw new MissingHistory(what)
   onWarning(`${what} ${archiveHint}`)
   return logs
 }
