@@ -25,15 +25,16 @@ function endpointWith(ipv4: string): Rpc {
   return { url: 'http://127.0.0.1:1', host: ipv4, call, request } as unknown as Rpc
 }
 
-/** Starts an edge that lists `count` entries. */
-async function startEdge(count: number, delayMs = 0) {
+/** Starts an edge that lists `count` entries, once `isReady` resolves. */
+async function startEdge(count: number, isReady?: Promise<unknown>) {
   const ports = { dnsPort: 53, httpPort: 80, httpsPort: 443, overlayPort: 4001 }
   const edges = Array.from({ length: count }, (_, i) => {
     return { peerKey: `0x${word(i + 1)}`, owner: account, operatorKey: account, addresses: [], ...ports }
   })
-  const server = createServer((_, response) =>
-    setTimeout(() => response.end(JSON.stringify({ edges })), delayMs),
-  )
+  const server = createServer(async (_, response) => {
+    await isReady
+    response.end(JSON.stringify({ edges }))
+  })
   await once(server.listen(0, '127.0.0.1'), 'listening')
   return Object.assign(server, { port: (server.address() as AddressInfo).port })
 }
@@ -62,7 +63,12 @@ test('many entries with low keys hide no other entry, and a list that was cut is
 
 test('three quick name servers cannot hide what a slower one lists', async t => {
   await using quick = await startEdge(1)
-  await using slow = await startEdge(2, 200)
+  const threeDone = Promise.withResolvers<void>()
+  let answers = 0
+  quick.on('request', (_, response) =>
+    response.on('close', () => ++answers === 3 && setImmediate(threeDone.resolve)),
+  )
+  await using slow = await startEdge(2, threeDone.promise)
   const ports = {
     '127.0.0.2': quick.port,
     '127.0.0.3': quick.port,
