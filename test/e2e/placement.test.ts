@@ -130,6 +130,16 @@ describe('a Worker with placement', { skip: toolsMissing('bwrap') }, () => {
       assert.deepEqual([JSON.parse(`${body}`).version, headers['x-robots-tag']], ['preview', 'noindex'])
   })
 
+  test('can be placed by a _functions.json of its own', async () => {
+    const folder = join(shared.folder, 'own')
+    await writeFiles(folder, {
+      '_functions.json': { $schema: 'inxt:placement' },
+      '_worker.js': worker('own'),
+    })
+    await publishFolder({ folder, name: 'placed-by-hand', network: shared.network })
+    assert.notEqual(await oneProcessOf('placed-by-hand.inxt'), home)
+  })
+
   test('is counted once', async () => {
     const counts = async (): Promise<number[]> => {
       const [found] = await readStatistics({ network: shared.network, sites: ['placed'], days: 2 })
