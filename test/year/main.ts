@@ -126,6 +126,15 @@ describe('a year of an open network', () => {
     await visitorIsServed()
   }
 
+  /** Two weeks of the chain pass in a second, but edges need some real seconds to notice that one has gone. */
+  async function edgesDropTheGone(): Promise<void> {
+    for (const judge of running.values())
+      for (const { name, address } of gone.values())
+        await until(`${judge.name} drops ${name}`, 60_000, async () =>
+          (await world.vouchesFor(judge.address, address)) ? undefined : true,
+        )
+  }
+
   async function happen([kind, number]: Event): Promise<void> {
     if (kind === 'joins') return void (await join(number, suffix))
     const operator = running.get(number)!
@@ -189,6 +198,7 @@ describe('a year of an open network', () => {
       await passStep()
       await happen(event)
       t.diagnostic(`served after ${await visitorIsServed()} s, before the timer ran`)
+      await edgesDropTheGone()
       await passStep()
       await assertDelegationWorks()
     })

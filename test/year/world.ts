@@ -109,14 +109,25 @@ export class World {
 
   /** Returns the addresses of the suffix's name servers in the founder's zone. */
   async delegatedAddresses(): Promise<string[]> {
-    const glue = await this.lab.dig(parentAddress, '+norec', '+noall', '+additional', suffix, 'NS')
-    return [...glue.matchAll(/\sA\s+(\S+)/g)].map(([, address]) => address!).sort()
+    return [...(await this.#delegatedHosts()).keys()].sort()
+  }
+
+  /** Whether the edge at `judge` answers for the name server at `address`, which keeps it in the founder's zone. */
+  async vouchesFor(judge: string, address: string): Promise<boolean> {
+    const host = (await this.#delegatedHosts()).get(address)
+    return host !== undefined && (await this.lab.dig(judge, '+norec', '+short', host, 'A')).includes(address)
   }
 
   /** Requests the start page as a browser does: through the resolver, by HTTPS, and at each address in turn. */
   async visit(host: string): Promise<string> {
     const words = `-fsS --noproxy * --max-time 20 --cacert roots.pem https://${host}/`
     return outputOf(await this.lab.namespace.run('curl', words.split(' ')), `a visit to ${host}`)
+  }
+
+  /** Returns the names of the suffix's name servers, by address. */
+  async #delegatedHosts(): Promise<Map<string, string>> {
+    const glue = await this.lab.dig(parentAddress, '+norec', '+noall', '+additional', suffix, 'NS')
+    return new Map([...glue.matchAll(/^(\S+).*\sA\s+(\S+)/gm)].map(([, host, address]) => [address!, host!]))
   }
 
   async #call(method: string, params: readonly unknown[]): Promise<unknown> {
