@@ -2,6 +2,7 @@
 
 import { Fault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
+import { versionId } from '../../edge/sites/version-hosts.ts'
 import { readRights } from '../access/rights.ts'
 import { liveEdges } from '../edges/status.ts'
 import { listPreviews } from '../io/preview-list.ts'
@@ -22,7 +23,7 @@ import {
   previousPosition,
   requireSite,
   type SitePreview,
-  unlistedVersion,
+  unlistedVersions,
   versionsRead,
   versionWithId,
 } from './version-history.ts'
@@ -120,7 +121,10 @@ export async function rollback(
     throw new Fault('input/invalid', `the number of a version must be from 0 to 9999, not ${version}`)
   const name = await siteOf(request)
   await using chain = await openChainOf(request, network.edges)
-  const unlisted = typeof version === 'string' && (await unlistedVersion(chain, network.edges, name, version))
+  const kept = await unlistedVersions(chain, network.edges, name)
+  // In a part of the history, a rollback looks like a publication, so the next one would bring the mistake back.
+  if (kept && version === undefined) throw unknownPrevious(name, kept)
+  const unlisted = kept?.findLast(root => versionId(root) === version)
   if (unlisted) return makeLive(unlisted)
   const { versions, previews } = await describeVersions(
     chain,
@@ -142,4 +146,16 @@ export async function rollback(
         `If you distrust it, choose another from \`inxt history ${name}\`.`,
     )
   return { ...switched, first }
+}
+
+function unknownPrevious(name: string, kept: readonly string[]): Fault {
+  const ids = kept.length > 0 ? `. The site keeps these, newest first: ${kept.map(versionId).join(', ')}` : ''
+  return new Fault(
+    'input/invalid',
+    `the endpoint lacks some of the history of ${name}, so name the version`,
+    {
+      meaning: 'The previous version is therefore unknown.',
+      hint: `Run \`inxt rollback ${name} ID\` with the ID or the CID of a version${ids}.`,
+    },
+  )
 }

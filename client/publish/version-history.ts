@@ -5,6 +5,7 @@ import { versionId } from '../../edge/sites/version-hosts.ts'
 import { MissingHistory } from '../../registry-contract/io/contract-logs.ts'
 import { contentHistory } from '../../registry-contract/io/name-history.ts'
 import { childNode } from '../../registry-contract/names/label.ts'
+import { keptVersionsMax } from '../../registry-contract/signed/noted-versions.ts'
 import { readRights, requireAnyRight } from '../access/rights.ts'
 import { historyHelp } from '../edges/registry-from-edges.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
@@ -178,16 +179,17 @@ export function versionWithId(versions: readonly SiteVersion[], id: string): str
   })
 }
 
-/** Returns the kept version with an ID if the history is incomplete, as the signed notes list it. Faults: chain/*. */
-export async function unlistedVersion(
+/** Returns the CIDs of the kept versions, newest first, if the history may lack one of them. Faults: chain/*. */
+export async function unlistedVersions(
   chain: OpenChain,
   edges: readonly NetworkEdge[],
   label: string,
-  id: string,
-) {
-  if (chain.addresses.builtIn || (await knownHistory(chain, label, 1)).isComplete) return undefined
+): Promise<string[] | undefined> {
+  if (chain.addresses.builtIn) return undefined
+  const { versions, isComplete } = await knownHistory(chain, label, versionsRead)
+  if (isComplete || new Set(versions.map(({ cid }) => cid)).size > keptVersionsMax) return undefined
   const { notes } = await readNotesWithPast(chain, edges, label)
-  return notes.find(note => !note.isPreview)?.versions.findLast(({ root }) => versionId(root) === id)?.root
+  return notes.find(note => !note.isPreview)?.versions.map(({ root }) => root) ?? []
 }
 
 /** Returns the version `steps` before the live one. Fault input/invalid. */
