@@ -7,6 +7,7 @@ import { readFile } from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { join } from 'node:path'
+import { json } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { edgeApi, type RegisteredEdge } from '../base/api/edge.ts'
 import { fromHex } from '../base/bytes.ts'
@@ -18,6 +19,7 @@ import { claimsBy, namesHeldBy } from '../client/edges/account-lists.ts'
 import { historyHelp, listClaims, listEdges } from '../client/edges/registry-from-edges.ts'
 import { keepEncrypted } from '../client/encryption/keep-encrypted.ts'
 import type { NetworkEdge } from '../client/network/network-profile.ts'
+import { rollback } from '../client/publish/site-versions.ts'
 import { lastVersion } from '../client/publish/version-history.ts'
 import { readNotes } from '../client/publish/version-notes.ts'
 import { describeWeakening } from '../client/rules/keep-protection.ts'
@@ -43,6 +45,7 @@ import { childNode } from '../registry-contract/names/label.ts'
 import { createEdgeKey } from '../registry-contract/names/testing-edge-keys.ts'
 import { billsOn } from '../registry-contract/payments/io/payment-contract.ts'
 import { PaymentContracts } from '../registry-contract/payments/io/read-payments.ts'
+import { createRenewalSearch } from '../registry-contract/sync/find-renewals.ts'
 
 type Limit = 'narrow' | 'refusing' | 'forgetful'
 const limits: Limit[] = ['narrow', 'refusing', 'forgetful']
@@ -343,6 +346,45 @@ describe('lists on an old chain', () => {
       assert.equal(await snapshots().isTrue(draft, latest, known), false)
       older = known
     }
+  })
+
+  test('a rollback does not guess the previous version from a part of the history', async () => {
+    const registrar = await chain.registrar(0)
+    const publish = (byte: string) => registrar.setContenthash('late', `0xe30101701220${byte.repeat(32)}`)
+    await publish('aa')
+    await chain.rpc.call('anvil_mine', [depth + 1])
+    // The second is a rollback, which the next one must not undo.
+    for (const byte of ['bb', 'aa']) await publish(byte)
+    const { rpc, addresses } = sourceWith('forgetful')
+    const server = createServer(async (request, response) => {
+      const { id, method, params } = (await json(request)) as { id: number; method: string; params: [] }
+      response.end(JSON.stringify({ jsonrpc: '2.0', id, ...(await rpc.request(method, params)) }))
+    })
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    stack.defer(() => void server.close().closeAllConnections())
+    const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+    const files = { addressesFile: '', walletFile: join(chain.folder, 'none.json') }
+    const network = {
+      version: 1,
+      suffix: 'inxt',
+      rpc: url,
+      addresses,
+      edges: [],
+      chainPid: 0,
+      ...files,
+    } as const
+    await assert.rejects(rollback({ network, site: 'late' }), { hint: /inxt rollback late ID/ })
+  })
+
+  test('renewals are not searched at an endpoint that needs thousands of requests for that', async () => {
+    const { rpc, addresses } = sourceWith('narrow')
+    const registry = {
+      edges: () => [{ peerKey: createEdgeKey(1).peerKey, owner }],
+      head: () => ({ number: 100_000 }),
+    } as unknown as Parameters<typeof createRenewalSearch>[1]
+    requests = 0
+    await assert.rejects(createRenewalSearch(createChain(rpc), registry, addresses)(0), /60 blocks at a time/)
+    assert.equal(requests, 1)
   })
 
   test('the requests do not grow with the age of the chain', async () => {

@@ -48,8 +48,8 @@ export function createChain(rpc: Rpc): Chain {
       return parseHeader(await rpc.call('eth_getBlockByNumber', [wanted, false]))
     },
     logsOf: (blockHash, address) => logsOf({ blockHash, address, topics: followed }),
-    logsBetween: (from, to, address) =>
-      reader.read({ filter: { address, topics: followed }, from, to, logsMax }),
+    logsBetween: (from, to, address, requestsMax) =>
+      reader.read({ filter: { address, topics: followed }, from, to, logsMax, requestsMax }),
     async hasLogs(number, address) {
       const block = quantity(number)
       return (await logsOf({ fromBlock: block, toBlock: block, address })).length > 0

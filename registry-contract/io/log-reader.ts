@@ -15,7 +15,7 @@ export interface LogRange {
   readonly to: number
   readonly logsMax: number
   /** Request budget. Exceeding it throws `chain/unreachable`. */
-  readonly requestsMax?: number
+  readonly requestsMax?: number | undefined
 }
 
 export interface LogReader {

@@ -24,7 +24,13 @@ export interface Chain {
   block(number: number | 'latest'): Promise<Header | undefined>
   /** Returns the logs of exactly this block (EIP-234), even if it is no longer part of the chain. */
   logsOf(blockHash: string, addresses: readonly string[]): Promise<MinedLog[]>
-  logsBetween(from: number, to: number, addresses: readonly string[]): Promise<MinedLog[]>
+  /** Fails if the endpoint needs more than `requestsMax` requests for these blocks. */
+  logsBetween(
+    from: number,
+    to: number,
+    addresses: readonly string[],
+    requestsMax?: number,
+  ): Promise<MinedLog[]>
   /** Returns whether the contract has a log of any kind in this block. */
   hasLogs(block: number, address: string): Promise<boolean>
 }
@@ -196,8 +202,8 @@ export function createEndpointQuorum(options: QuorumOptions): EndpointQuorum {
     block: number => (number === 'latest' ? latest() : block(number)),
     logsOf: (hash, addresses) =>
       voting.vote(`the logs of block ${hash}`, chain => chain.logsOf(hash, addresses), JSON.stringify),
-    logsBetween(from, to, addresses) {
-      const send = (chain: Chain): Promise<MinedLog[]> => chain.logsBetween(from, to, addresses)
+    logsBetween(from, to, addresses, requestsMax) {
+      const send = (chain: Chain): Promise<MinedLog[]> => chain.logsBetween(from, to, addresses, requestsMax)
       return voting.vote(`the logs of blocks ${from} to ${to}`, send, JSON.stringify)
     },
     logsUpTo: (from, last, addresses) =>

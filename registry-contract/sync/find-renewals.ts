@@ -13,6 +13,8 @@ import type { MinedLog } from './parse-answers.ts'
 
 /** A day of Ethereum. A failed request repeats at most this range. */
 const stepBlocks = 7200
+/** At 10 blocks a request, 28 days of Base would take 120,000 requests of a free plan's quota. */
+const stepRequestsMax = 100
 
 /** Yields the entries that the logs renew, newest first. */
 function* renewalsIn(logs: readonly MinedLog[]): Iterable<[key: string, block: number]> {
@@ -46,7 +48,7 @@ export function createRenewalSearch(
       for (const key of wanted) registry.setRenewed(key, began.block)
     if (wanted.size === 0 || to < deployedAtBlock) return
     const from = Math.max(deployedAtBlock, to - stepBlocks + 1)
-    const logs = await chain.logsBetween(from, to, [contracts.EdgeRegistry.address])
+    const logs = await chain.logsBetween(from, to, [contracts.EdgeRegistry.address], stepRequestsMax)
     const isOld = (await minedAtOf(chain, from)) <= headMinedAt - lapseMs
     for (const [key, block] of renewalsIn(logs)) if (wanted.delete(key)) registry.setRenewed(key, block)
     to = from - 1
