@@ -6,7 +6,7 @@ import { eventually } from '../../base/io/eventually.ts'
 import { cidOf, formatCid, rawCodec } from '../../content/dag/cid.ts'
 import { type Devchain, startDevchain } from '../../registry-contract/io/deployment/testing-chain.ts'
 import { openChain } from '../wallet/chain-access.ts'
-import { type Account, contenthashOf, pointName } from './point-name.ts'
+import { type Account, contenthashOf, pointName, requireNotReplaced } from './point-name.ts'
 import { noPassphrase } from './publication-session.ts'
 
 const version = (number: number) => cidOf(rawCodec, Uint8Array.of(number))
@@ -45,6 +45,15 @@ describe('changes of a name that wait for a block', () => {
     await assert.rejects(pointName({ ...account, wallet: { ...account.wallet, send } }, name, version(2)), {
       code: 'publish/conflict',
       hint: `To restore their version: inxt rollback shop ${formatCid(version(1))}`,
+    })
+  })
+
+  test('a node that lacks the newest change shows no conflict, but a later change does', async () => {
+    const { sequence } = await pointName(account, await readSite(), version(5))
+    await requireNotReplaced(account, 'shop', version(6), sequence + 1)
+    await pointName(account, await readSite(), version(7))
+    await assert.rejects(requireNotReplaced(account, 'shop', version(5), sequence), {
+      code: 'publish/conflict',
     })
   })
 

@@ -310,6 +310,18 @@ export async function requirePointed(
   if (!roots.map(contenthashOf).includes(contenthash.toLowerCase())) throw conflict(label, contenthash)
 }
 
+/** Fault publish/conflict if `root` was replaced after the change `since`. A node that lags shows earlier changes. */
+export async function requireNotReplaced(
+  { chain }: Account,
+  label: string,
+  root: CID | string,
+  since: number,
+) {
+  const { contenthash, sequence } = await readName(chain.reader, chain.addresses, label)
+  if (sequence >= since && contenthash.toLowerCase() !== contenthashOf(root))
+    throw conflict(label, contenthash)
+}
+
 function conflict(label: string, contenthash: string): Fault {
   const now = cidOf(contenthash) ?? 'other content'
   return new Fault('publish/conflict', `${label} was pointed to ${now} during this publication`)

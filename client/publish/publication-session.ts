@@ -31,7 +31,7 @@ import {
   type OwnedName,
   ownName,
   pointName,
-  requirePointed,
+  requireNotReplaced,
 } from './point-name.ts'
 import { askForReceipt, collectReceipts, type Receipts } from './receipts.ts'
 import { siteUrls } from './site-urls.ts'
@@ -315,7 +315,7 @@ export class Session implements Delivery, AsyncDisposable {
     if ((kept.isContested || kept.droppedEarlier) && account.wallet.signsUnasked)
       await this.#keepVersions(name, { ...keeping, root })
     const host = `${label}.${network.suffix}`
-    const onWait = (): Promise<void> => requirePointed(account, label, cid)
+    const onWait = (): Promise<void> => requireNotReplaced(account, label, cid, pointed.sequence)
     const change = { name: label, what: root, isPrivate: account.chain.addresses.builtIn !== undefined }
     // The edges of a private network have the block by now, so their receipts come together with the answers of DNS.
     const early = new Map(
