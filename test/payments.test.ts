@@ -42,7 +42,7 @@ import { pricesToJson } from '../registry-contract/payments/prices.ts'
 import { checkReport } from '../registry-contract/payments/usage-report.ts'
 import { requireNotWithdrawn } from '../services/chain/io/withdrawal-mark.ts'
 import { paymentApi } from '../services/payments/api/payments.ts'
-import { ledgerFile } from '../services/payments/io/ledger.ts'
+import { ledgerFile, openLedgerFile } from '../services/payments/io/ledger.ts'
 import type { CopyParts } from '../services/payments/io/ledger-copies.ts'
 import { Economy, styles, timings } from '../sim/economy/attacks.ts'
 import { createDashboardClient } from './dashboard-client.ts'
@@ -719,6 +719,9 @@ describe('payments', () => {
     assert.equal((await inxt(...leave, '--discard-earnings')).stakeWei, '0')
     await network.chain.rpc.call('evm_revert', [snapshot])
     await deposit(empty, 10n * one)
+    // The ledger of an edge that has left within its first period names no owner.
+    using database = await openLedgerFile(edge.folder)
+    assert.equal(database.prepare("DELETE FROM state2 WHERE name = 'owner'").run().changes, 1)
     const { stakeWei, collectedWei } = await inxt(...leave)
     assert.deepEqual([stakeWei, collectedWei], ['0', `${2n * one}`])
     assert.throws(() => requireNotWithdrawn(edge.folder), { code: 'chain/edge-left' })

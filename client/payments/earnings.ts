@@ -25,6 +25,8 @@ import { inBatches } from './paid-edges.ts'
 export interface EarningsRequest extends SignedRequest {
   /** The data folder of the edge. */
   readonly data: string
+  /** The owner of the edge's entry. The ledger of an edge that has left within its first period names none. */
+  readonly owner?: string | undefined
   /** If false, the bills leave out bonuses. */
   readonly hasBonus?: boolean | undefined
   /** Receives what a claim cannot collect, before the cost is confirmed. */
@@ -95,7 +97,7 @@ function describeClaim({ dues, approvers }: Claim): Omit<Claim, 'prepare'> {
 
 async function readUnpaid(
   chain: OpenChain,
-  { data, hasBonus = true }: EarningsRequest,
+  { data, owner: given, hasBonus = true }: EarningsRequest,
 ): Promise<EdgeEarnings> {
   const peerKey = `0x${toHex((await identityIn(data)).publicKey)}`
   const contracts = new PaymentContracts(chain)
@@ -121,7 +123,8 @@ async function readUnpaid(
   const ledger = new Ledger(database, time.periodS)
   ledger.importReports(peerKey)
   // The ledger comes first, because another edge could list its own entry with this key, and so get the earnings.
-  const own = ledger.owner === undefined ? undefined : await contracts.entryOf(peerKey, ledger.owner)
+  const owner = given ?? ledger.owner
+  const own = owner === undefined ? undefined : await contracts.entryOf(peerKey, owner)
   const edge = own?.entry ? own : await entryOf(await registered())
   const all = await inBatches([...ledger.payers()], payer =>
     readDue({ ledger, contracts }, edge, payer, time, hasBonus),

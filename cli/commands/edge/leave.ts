@@ -93,7 +93,10 @@ export async function edgeLeave(options: LeaveOptions): Promise<void> {
   if (step === 'withdraw' && !options.discardEarnings) {
     const request = await chainRequestFor({ ...options, ...edgeAccount(data, settings) })
     const hasPrices = settings['payments.prices'] !== ''
-    collected = await collectLastEarnings({ ...request, data, openWallet: async () => wallet }, hasPrices)
+    collected = await collectLastEarnings(
+      { ...request, data, owner: before.owner, openWallet: async () => wallet },
+      hasPrices,
+    )
   }
   // The mark comes first, because with --print or after a timeout the transaction outlives this command.
   if (step === 'withdraw') await markWithdrawal(data)
