@@ -37,6 +37,7 @@ const events: readonly Event[] = [
   ['leaves', 6],
 ]
 const stepDays = 14
+const abandoned = [1, 3, 5]
 const newcomer = 10
 const movedAddress = addressOf(11)
 const relayProgram = fileURLToPath(new URL('../bed/chain-relay.ts', import.meta.url))
@@ -105,8 +106,7 @@ describe('a year of an open network', () => {
     )
   }
 
-  async function lapsedAddresses(): Promise<string[]> {
-    const [operator] = running.values()
+  async function lapsedAddresses([operator]: Iterable<Operator> = running.values()): Promise<string[]> {
     const edges: RegisteredEdge[] = JSON.parse(await operator!.request('/inxt/edges')).edges
     return edges.flatMap(({ addresses, isLapsed }) => (isLapsed ? addresses : [])).sort()
   }
@@ -206,7 +206,7 @@ describe('a year of an open network', () => {
 
   test('after a year, only the abandoned entries have lapsed', async () => {
     assert.equal(world.day, yearDays)
-    assert.deepEqual(await lapsedAddresses(), [1, 3, 5].map(addressOf))
+    assert.deepEqual(await lapsedAddresses(), abandoned.map(addressOf))
     for (const operator of running.values())
       await until(`${operator.name} recovers from the last step`, 60_000, async () => {
         assert.deepEqual((await operator.status()).problems, [])
@@ -236,18 +236,23 @@ describe('a year of an open network', () => {
   })
 
   test('a stranger joins, another publishes, and an edge without an endpoint gets the new name', async () => {
-    // The draw needs the events of up to 7,296 blocks, which the model of the mainnet refuses.
+    // The draw needs the events of a day. Without those of 28 days, the abandoned entries would count as attesters.
     const relayWords = [relayProgram, chainAddress, `${relayPort}`, chainAddress, `${endpointsPort}`]
     const relay = await world.lab.namespace.start('relay', process.execPath, relayWords)
-    const edge = await join(newcomer, suffix, [`chain.rpc=${endpointUrl('sepolia', 'newcomer', relayPort)}`])
+    const edge = await join(newcomer, suffix, [
+      `chain.rpc=${endpointUrl('base-wide', 'newcomer', relayPort)}`,
+    ])
     await until('the new edge has read the draw', 60_000, async () => (await edge.hasDraw()) || undefined)
+    await until('the new edge has found the lapsed entries', 400_000, async () =>
+      (await lapsedAddresses([edge])).length === abandoned.length ? true : undefined,
+    )
     await stopProcess(relay)
 
     await world.newWallet('stranger')
     await world.type('stranger', `network add ${suffix} --name open`)
     const output = await publish('stranger', 'fresh', 'second')
     assert.match(output, /Live/)
-    for (const number of [1, 3, 5]) assert.ok(!output.includes(addressOf(number)), output)
+    for (const number of abandoned) assert.ok(!output.includes(addressOf(number)), output)
     const host = `fresh.${suffix}`
     await visitorIsServed('second', [host])
     await until('the edge without an endpoint serves the name', 60_000, async () =>
