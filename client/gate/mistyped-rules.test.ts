@@ -24,20 +24,24 @@ async function judge(next: Files, live: Files): Promise<string> {
 test('a mistaken line stops a version only if it is not live', async () => {
   const staff = '{"path": "/staff/* ", "deny": "DE"}'
   for (const [file, live, next, line] of [
-    ['_headers', '/*\n  X-A: 1 # why', '/a\n  X-B: 2\n/*\r\n\tX-A: 1 # why', 4],
-    ['_redirects', '/old, /new, 301', '/a /\n/old, /new, 301', 2],
+    ['_headers', '/*\n  X-Robots-Tag: none # why', '/a\n  X-B: 2\n/*\r\n\tX-Robots-Tag: none # why', 4],
+    ['_redirects', '/old, /new, 301!', '/a /\n/old, /new, 301!', 2],
     ['_proxy.json', `{"access": [${staff}]}`, `{"access": [{"path": "/a", "deny": "AT"},\n${staff}]}`, 2],
     ['_routes.json', '{"include": ["/a "]}', '{"include": ["/b", "/a "]}', 1],
-    ['_edges', 'allow UK', 'prefer DE # not UK\nallow DE UK', 2],
+    ['_edges', 'allow UK', 'prefer DE # not UK\nallow UK', 2],
   ] as const) {
     assert.equal(await judge({ [file]: next }, { [file]: live }), `${file}:${line}: warns`)
     assert.equal(await judge({ [file]: next }, { [file]: '' }), `${file}:${line}: stops`)
   }
 })
 
+test('an unknown country only gets a warning while the site has edges', async () => {
+  assert.equal(await judge({ _edges: 'prefer UK\nallow DE EU' }, page), '_edges:1: warns,_edges:2: warns')
+})
+
 test('a live mistake excuses no other one', async () => {
-  const live = { _headers: '/*\n  X-A: 1 # why\n// privacy' }
-  const next = { _headers: `${live._headers}\n  X-B: 2` }
+  const live = { _headers: '/*\n  X-Robots-Tag: none # why\n// privacy' }
+  const next = { _headers: `${live._headers}\n  X-Frame-Options: DENY` }
   assert.equal(await judge(next, live), '_headers:2: warns,_headers:3: stops')
 })
 

@@ -4,11 +4,11 @@ import ignorePackage from 'ignore'
 import { fileText } from '../../base/bytes.ts'
 import { meantPatterns } from '../../content/ignore-mistake.ts'
 import type { MistypedPattern } from '../../content/io/excluded-files.ts'
-import { checkedFiles, findingText, seriousMistakes } from '../../edge/sites/file-mistakes.ts'
+import { checkedFiles, findingText, type Mistake, seriousMistakes } from '../../edge/sites/file-mistakes.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
 import type { VersionFiles } from '../../edge/sites/missing-pages.ts'
 import { isCountryCode } from '../../edge/sites/proxy-file.ts'
-import { type LineError, linesOf } from '../../edge/sites/redirects.ts'
+import { linesOf } from '../../edge/sites/redirects.ts'
 import { priceNames } from '../../registry-contract/payments/prices.ts'
 import { policyFile } from '../../resolver/selection/edge-policy.ts'
 import { type Flaw, hasFile } from './flaw.ts'
@@ -20,11 +20,12 @@ const lookupsMax = 100
 export async function findMistypedRules(read: VersionFiles['read']): Promise<Flaw[]> {
   const flaws: Flaw[] = []
   for (const file of [...checkedFiles, policyFile]) {
-    let inLive: Promise<ReadonlyMap<string, LineError>> | undefined
+    let inLive: Promise<ReadonlyMap<string, Mistake>> | undefined
     for (const [key, mistake] of mistakesOf(file, await read(file)))
       flaws.push({
         ...finding,
         what: findingText(file, mistake),
+        isWarning: mistake.isMinor === true,
         async isIn(live) {
           // A publication rewrites this file, so the live one does not show its mistakes.
           if (file === optionsFile) return hasFile(live, file)
@@ -48,19 +49,21 @@ export function findMistypedPatterns(mistakes: readonly MistypedPattern[], paths
 }
 
 /** The key of a mistake stays the same when other rules are added. JSON may have all its rules on one line. */
-function mistakesOf(file: string, bytes: Uint8Array = new Uint8Array()): Map<string, LineError> {
+function mistakesOf(file: string, bytes: Uint8Array = new Uint8Array()): Map<string, Mistake> {
   const text = fileText(bytes)
   const lines = linesOf(text)
   if (file === policyFile) return new Map(policyMistakes(lines).map(one => [one.what, one]))
-  const keyOf = ({ line, what }: LineError) =>
+  const keyOf = ({ line, what }: Mistake) =>
     file.endsWith('.json') ? what.replace(/^access\[\d+\]/, '') : lines[line - 1]!.trim()
   return new Map(seriousMistakes(file, text).map(one => [keyOf(one), one]))
 }
 
-function policyMistakes(lines: readonly string[]): LineError[] {
+function policyMistakes(lines: readonly string[]): Mistake[] {
   return lines.flatMap((line, i) => {
     const words = line.replace(/#.*/, '').split(/\s+/)
-    return words.flatMap(word => wordMistake(word) ?? []).map(what => ({ line: i + 1, what }))
+    // Without a real country, `allow` would take the site out of DNS.
+    const isMinor = words.includes('prefer') || words.some(isCountryCode)
+    return words.flatMap(word => wordMistake(word) ?? []).map(what => ({ line: i + 1, what, isMinor }))
   })
 }
 

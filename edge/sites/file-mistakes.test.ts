@@ -13,25 +13,21 @@ const access = (rule: object): string =>
   `{"access": [\n${JSON.stringify({ passwordSecret: 'STAFF', ...rule })}\n]}`
 
 const refused = [
-  ['_headers', '/*\n  X-A: 1\n  // privacy\n  X-B: 2', /:3: .*comment/],
-  ['_headers', '/*\n  X-A: 1\n/* privacy */\n  X-B: 2', /:3: .*comment/],
-  ['_headers', '/*:\n  X-A: 1', /:1: .*punctuation/],
-  ['_headers', '/a/*, /b/*\n  X-A: 1', /:1: /],
-  ['_headers', '/*.{js,css}\n  X-A: 1', /:1: .*wildcard/],
+  ['_headers', '/*\n  X-A: 1\n  // privacy\n  X-Robots-Tag: noindex', /:3: .*comment/],
+  ['_headers', '/*\n  X-A: 1\n/* privacy */\n  Referrer-Policy: no-referrer', /:3: .*comment/],
+  ['_headers', '/*:\n  X-A: 1\n  X-Frame-Options: DENY', /:1: .*punctuation/],
+  ['_headers', '/a/*, /b/*\n  Cache-Control: no-store', /:1: /],
+  ['_headers', '/*.{js,css}\n  ! Access-Control-Allow-Origin', /:1: .*wildcard/],
   ['_headers', '/* X-Frame-Options: DENY', /:1: .*space/],
   ['_headers', '/*\n  X-Frame-Options: DENY # why', /:2: the comment would be sent/],
   ['_headers', '/*\n  X-Frame-Options: DENY #why', /:2: the comment would be sent/],
   ['_headers', '/*\n  Content-Type: text/plain #why', /:2: the comment would be sent/],
-  ['_headers', '/*\n  Foo: bar # why', /:2: the comment would be sent/],
   ['_headers', '/*\n  X-Frame-Options: DENY\t// why', /:2: the comment would be sent/],
   ['_headers', '/*\n  X-Frame-Options: "DENY"', /:2: .*begin with "/],
   ['_headers', '/*\n  X-Frame-Options: DENY;', /:2: .*single word/],
   ['_headers', '/*\n  Content-Security-Policy: default-src ‘self’', /:2: .*typographic/],
-  ['_redirects', '/old, /new, 301', /:1: only spaces/],
-  ['_redirects', '/old; /new', /:1: only spaces/],
-  ['_redirects', '/old /new;', /:1: only spaces/],
-  ['_redirects', '/old /new\u200b', /:1: .*invisible/],
-  ['_redirects', '// /old', /:1: .*comment/],
+  ['_redirects', '/drafts/*, /login, 302!', /:1: only spaces/],
+  ['_redirects', '/admin; /404.html 404', /:1: only spaces/],
   ...[
     '/staff/* ',
     '/staff/*\u00a0',
@@ -47,11 +43,12 @@ const refused = [
   ['_proxy.json', access({ path: '/staff/*', except: '/*' }), /:2: .*never apply/],
   ['_proxy.json', access({ path: '/*', methods: 'ALL' }), /:2: .*does not exist/],
   ['_proxy.json', '{"cache": [\n{"path": "/me/* ", "bypass": true}]}', /:2: .*ends with a space/],
+  ['_proxy.json', '{"cache": [\n{"path": "/me/* ", "keyCookies": ["id"]}]}', /:2: .*ends with a space/],
   ['_routes.json', '{"include":\n["/admin/* "]}', /:2: .*ends with a space/],
   ['_functions.json', '{"secrets": ["A"],\n"secrets": ["B"]}', /:2: "secrets" appears twice/],
 ] as const
 
-test('a valid line that cannot do what was meant is named, and edges still read its file', () => {
+test('a valid line that loses protection or data is serious, and edges still read its file', () => {
   for (const [file, text, cause] of refused) {
     assert.match(
       seriousMistakes(file, text)
@@ -64,13 +61,23 @@ test('a valid line that cannot do what was meant is named, and edges still read 
   }
 })
 
-test('a harmless line without effect only gets a note', () => {
+test('a line that loses neither only gets a note', () => {
   for (const [file, text, line] of [
     ['_headers', '// pages\n/*\n  X-A: 1', 1],
     ['_headers', '/a\n/b\n  X-A: 1', 1],
     ['_redirects', '/a /b\n/a /c', 2],
     ['_proxy.json', access({ path: '/*', methods: 'PSOT' }), 0],
     ['_redirects', '/blog/:path* /news', 1],
+    ['_redirects', '/bugs https://code.example/issues?q=label:"bug"', 1],
+    ...[...',;:\u200b', '//'].map(end => ['_redirects', `/a https://b.example/c${end} 301!`, 1] as const),
+    ['_redirects', '/old, /new, 301', 1],
+    ['_redirects', '// /old', 1],
+    ['_headers', '/*\n  Foo: bar # why\n  X-Frame-Options: DENY', 2],
+    ['_headers', '/*.{js,css}\n  Cache-Control: max-age=60\n/*\n  X-Frame-Options: DENY', 1],
+    ['_headers', '/*\n  Access-Control-Allow-Origin: "*"', 2],
+    ['_headers', '/*\n  X-Frame-Options: DENY\n// more\n  X-B: 2', 3],
+    ['_proxy.json', access({ path: '/staff/*', except: '/staff/open ' }), 2],
+    ['_proxy.json', '{"cache": [\n{"path": "/a/* ", "lifetime": 60}]}', 2],
   ] as const)
     assert.deepEqual(
       mistakesIn(file, text).map(one => [one.line, one.isMinor]),

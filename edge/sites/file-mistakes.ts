@@ -11,7 +11,7 @@ import { parseProxyFile } from './proxy-file.ts'
 import { type LineError, linesOf } from './redirects.ts'
 
 export interface Mistake extends LineError {
-  /** The line has no effect, but protects nothing either, or may be meant. */
+  /** The line loses neither protection nor data, so it only gets a warning. */
   readonly isMinor?: boolean
 }
 
@@ -38,17 +38,28 @@ export function findingText(file: string, { line, what }: LineError): string {
 
 const otherComment = 'a comment begins with "#"'
 
+/** Fields that keep a page from being framed, sniffed, indexed, stored in a cache or read by other sites. */
+const protections = [
+  /(^|\s)(x-[\w-]+-options|x-robots-tag|strict-[\w-]+|[\w-]+-policy|clear-site-data|content-disposition)\s*:/i,
+  /(^|\s)([\w-]*cache-control\s*:.*\b(private|no-)|content-type\s*:\s*text\/plain|!\s*access-control)/i,
+]
+
+const protects = (line: string): boolean => protections.some(field => field.test(line))
+
 function* inHeaders(text: string): Generator<Mistake> {
   const lines = linesOf(text).flatMap((whole, i) => {
     const text = whole.trim()
     return /^(#|$)/.test(text) ? [] : { line: i + 1, text, isPath: !isField(text, /^\s/.test(whole)) }
   })
   for (const [i, { line, text, isPath }] of lines.entries()) {
-    const hasFields = lines[i + 1]?.isPath === false
+    let end = i + 1
+    while (isPath && lines[end]?.isPath === false) end++
+    const hasFields = end > i + 1
+    const isMinor = !lines.slice(i, end).some(one => protects(one.text))
     const what = isPath ? pathMistake(text.replace(/^https?:\/\/[^/]*/i, '')) : fieldMistake(text)
     if (isPath && /^\/\/|^\/\*.*\*\/$/.test(text) && (/\s/.test(text) || !hasFields))
-      yield { line, what: `this line is read as a path: ${otherComment}`, isMinor: !hasFields }
-    else if (what !== undefined) yield { line, what: isPath ? `the path ${what}` : what }
+      yield { line, what: `this line is read as a path: ${otherComment}`, isMinor: isMinor || !hasFields }
+    else if (what !== undefined) yield { line, what: isPath ? `the path ${what}` : what, isMinor }
     else if (isPath && !hasFields)
       yield {
         line,
@@ -87,16 +98,20 @@ function* inRedirects(text: string): Generator<Mistake> {
     const first = earlier.get(key)
     // A rule such as "/page, /page" repairs links that took in a punctuation mark.
     const isRepair = from.slice(0, -1).replace(/\/$/, '') === to.replace(/\/$/, '')
-    if (from === '//') yield { line, what: `this line is read as a rule: ${otherComment}` }
+    // Only a forced rule or an error status hides something, and it does so whatever its target is.
+    const isExposing = /[,;]$/.test(from) && !isRepair && /\s(4\d\d|\d{3}!)(\s|$)/.test(whole)
+    if (from === '//') yield { line, what: `this line is read as a rule: ${otherComment}`, isMinor: true }
     else if (/[,;]$/.test(to) || (/[,;]$/.test(from) && !isRepair))
       yield {
         line,
         what: 'only spaces separate the parts of a rule: write %2C for a comma, and %3B for a semicolon',
+        isMinor: !isExposing,
       }
     else if (/["“”:\\]$|\/\/$|[\u200b\u2060]/.test(to))
       yield {
         line,
-        what: 'the target has a stray mark or an invisible character: remove it, or percent-encode it',
+        what: 'the target may have a stray mark or an invisible character: remove it, or percent-encode it',
+        isMinor: true,
       }
     else if (what !== undefined && !isRepair) yield { line, what: `the path ${what}`, isMinor: true }
     else if (first !== undefined && first.to !== to)
@@ -113,27 +128,33 @@ function* inRedirects(text: string): Generator<Mistake> {
 function* inProxyFile(text: string): Generator<Mistake> {
   const { access = [], cache = [] } = parseProxyFile(text).settings ?? {}
   for (const [i, { path, except, methods, ...effects }] of access.entries()) {
-    const found = ruleMistake({ when: { paths: path, methods }, unless: { paths: except } })
+    // An exception that matches nothing leaves more protected.
+    yield* inPaths(text, except ?? [], true)
+    const unless = { paths: except?.filter(one => !pathMistake(one)) }
+    const found = ruleMistake({ when: { paths: path, methods }, unless })
     if (found) yield { line: lineOfString(text, found.text), what: `access[${i}]: ${found.what}` }
     for (const what of methodWarnings(methods))
       yield { line: 0, what: `access[${i}]: ${what}`, isMinor: true }
     if (effects.deny?.length === 0 && !(effects.allow ?? effects.rate ?? effects.passwordSecret))
       yield { line: 0, what: `access[${i}] denies nobody, because its list is empty`, isMinor: true }
   }
-  for (const { path } of cache) yield* inPaths(text, path)
+  for (const { path, bypass, bypassCookies, keyCookies, lifetime } of cache)
+    yield* inPaths(text, path, !(bypass || bypassCookies.length || keyCookies.length || lifetime === 0))
 }
 
 function* inRoutes(text: string): Generator<Mistake> {
   const { value, repeated } = readJson(text)
   const { include } = Object(value)
   yield* repeated
-  if (Array.isArray(include)) yield* inPaths(text, include.map(String))
+  // A function may be what guards these paths.
+  if (Array.isArray(include)) yield* inPaths(text, include.map(String), false)
 }
 
-function* inPaths(text: string, paths: readonly string[]): Generator<Mistake> {
+function* inPaths(text: string, paths: readonly string[], isMinor: boolean): Generator<Mistake> {
   for (const path of paths) {
     const what = pathMistake(path)
-    if (what) yield { line: lineOfString(text, path), what: `the path ${JSON.stringify(path)} ${what}` }
+    if (what)
+      yield { line: lineOfString(text, path), what: `the path ${JSON.stringify(path)} ${what}`, isMinor }
   }
 }
 

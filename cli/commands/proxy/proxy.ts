@@ -17,7 +17,7 @@ import { changeOrigin, proxySite, readOrigin } from '../../../client/proxy/site-
 import { hasAssetRule } from '../../../client/proxy/uncached-assets.ts'
 import { readAssetNote } from '../../../client/usage/site-statistics.ts'
 import { originAddress } from '../../../config/web-server.ts'
-import { findingText, seriousMistakes } from '../../../edge/sites/file-mistakes.ts'
+import { findingText, mistakesIn } from '../../../edge/sites/file-mistakes.ts'
 import { parseProxyFile, proxyFileName } from '../../../edge/sites/proxy-file.ts'
 import { printHealth } from '../../print-health.ts'
 import { readInput } from '../../standard-streams.ts'
@@ -104,8 +104,7 @@ export async function originSettings(typed: string | undefined, options: OriginO
     printHealth(createTerminal(process.stderr), health)
     const uncached = origins.length > 0 && !hasAssetRule(rules) && (await readAssetNote(request))
     if (uncached) printWarning(uncached)
-    for (const mistake of seriousMistakes(proxyFileName, rules))
-      printWarning(findingText(proxyFileName, mistake))
+    for (const mistake of mistakesIn(proxyFileName, rules)) printWarning(findingText(proxyFileName, mistake))
     return terminal.line(rules.trimEnd())
   }
   const rules =
