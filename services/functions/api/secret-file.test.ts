@@ -14,6 +14,8 @@ test('ordinary variants give the value that their writer meant', () => {
     ['A: x', 'x'],
     ['A=x #why', 'x'],
     ['A= # none', ''],
+    ['A=# fill in', ''],
+    ['A=#', ''],
     ['A="abc#123"', 'abc#123'],
     [String.raw`A="{\"id\":7}"`, '{"id":7}'],
     [String.raw`A="{\"key\":\"a\\nb\"}"`, String.raw`{"key":"a\nb"}`],
@@ -23,7 +25,6 @@ test('ordinary variants give the value that their writer meant', () => {
     ["A=it's", "it's"],
     [String.raw`A="C:\Users\ada"`, String.raw`C:\Users\ada`],
     [String.raw`A=C:\new`, String.raw`C:\new`],
-    [String.raw`A="pa\$s"`, 'pa$s'],
     ['A=$2b$10$abc', '$2b$10$abc'],
     ['A=host=db user=ada', 'host=db user=ada'],
     ['A=Server=db;UID=ada;PWD=x', 'Server=db;UID=ada;PWD=x'],
@@ -94,6 +95,19 @@ test('a doubtful line that loses nothing is read as Node.js reads it, with a war
   }
 })
 
+test('an escape that Node.js does not know gets a warning, which shows nothing of the value', () => {
+  for (const [written, A] of [
+    [String.raw`"CORP\robert"`, 'CORP\robert'],
+    [String.raw`"pa\$s"`, 'pa$s'],
+    [String.raw`"a\r\nb"`, 'a\r\nb'],
+  ])
+    assert.deepEqual(parseSecretFile(`A=${written}`, '.env'), {
+      values: { A },
+      errors: [],
+      warnings: ['.env:1: a backslash is read as an escape: to keep it, put the value in single quotes'],
+    })
+})
+
 test('a line with an error is read as Node.js reads it, for a server that is running', () => {
   assert.deepEqual(parseSecretFile('A=x#y\nB=1\nB=2', '.env').values, { A: 'x', B: '2' })
 })
@@ -101,12 +115,22 @@ test('a line with an error is read as Node.js reads it, for a server that is run
 test('every word of a file is in a name or a value, or its line is named', () => {
   const noise = fc.constantFrom('', '', '', ...'"\'`=:,; \t\u00a0“$', '\\"')
   const line = fc.tuple(noise, fc.constantFrom('=', '=', ': ', ' = '), noise, noise, noise)
+  let checked = 0
   const property = fc.property(fc.array(line, { minLength: 1, maxLength: 3 }), lines => {
     const text = lines.map(([a, sign, b, c, d], i) => `${a}KEY${i}${sign}${b}x${i}${c}y${i}${d}`).join('\n')
     const { values, errors, warnings } = parseSecretFile(text, '.env')
-    const [named] = [...errors, ...warnings]
-    if (named) return assert.match(named, /^\.env:\d+: /)
-    for (const i of lines.keys()) assert.match(values[`KEY${i}`] ?? '', new RegExp(`x${i}.*y${i}`, 's'))
+    // A file that looks like a table is refused as a whole.
+    if (errors[0]?.includes('CSV')) return
+    const isNamed = (i: number) => [...errors, ...warnings].some(one => one.startsWith(`.env:${i + 1}: `))
+    for (const i of lines.keys()) {
+      if (isNamed(i)) continue
+      // An open quote takes in later lines, and only its own line is named.
+      const opener = [...lines.keys()].find(j => isNamed(j) && values[`KEY${j}`]?.includes(`KEY${i}`))
+      if (opener !== undefined && errors.length > 0) continue
+      assert.match(values[`KEY${opener ?? i}`] ?? '', new RegExp(`x${i}.*y${i}`, 's'))
+      checked++
+    }
   })
   fc.assert(property, { seed: 1, numRuns: 3000 })
+  assert.ok(checked > 1000, `only ${checked} values were checked`)
 })

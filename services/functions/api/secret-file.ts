@@ -85,7 +85,7 @@ function readValue(
   { gap, quoted, pem, rest = '' }: Partial<Record<string, string>>,
   isName: (name: string) => boolean,
 ): Reading {
-  const written = quoted?.slice(1, -1) ?? pem ?? (gap + rest).split(/\s#/, 1)[0]!.trim()
+  const written = quoted?.slice(1, -1) ?? pem ?? (gap + rest).split(/\s#|^#(?!\S)/, 1)[0]!.trim()
   if (written.includes('\ufffd'))
     return { error: 'the value is not in UTF-8: save the file in this encoding' }
   if (/^[\u200b\u2060]|[\u200b\u2060]$/.test(written))
@@ -109,8 +109,12 @@ function unescaped(text: string): Reading {
   const used = new Set(Array.from(text.matchAll(/\\(.)/gs), ([, character]) => character!))
   const known = [...used].filter(character => character in escapes)
   if (known.length === 0) return { value: text }
-  if (known.length === used.size && (used.has('"') || !used.has('\\')))
-    return { value: text.replace(/\\(.)/gs, (_, character) => escapes[character]!) }
+  if (known.length === used.size && (used.has('"') || !used.has('\\'))) {
+    const value = text.replace(/\\(.)/gs, (_, character) => escapes[character]!)
+    // Node.js and release 0.7.0 keep these two, as in "CORP\robert".
+    if (!used.has('r') && !used.has('$')) return { value }
+    return { value, doubt: `a backslash is read as an escape: to keep it, ${useSingleQuotes}` }
+  }
   const doubt = `programs read these backslashes differently: ${useSingleQuotes}`
   return used.has('"') ? { error: doubt } : { value: text.replaceAll('\\n', '\n'), doubt }
 }
