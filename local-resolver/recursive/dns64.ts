@@ -37,7 +37,7 @@ export function translated(prefix: Uint8Array, ipv4: Uint8Array): Uint8Array {
 export function synthesized(prefix: Uint8Array, ipv4: Resolution): Resolution | undefined {
   const last = ipv4.answers.at(-1)
   const data = (last?.type === types.A ? last.data : []).flatMap(one =>
-    one.kind === 'address' && one.bytes[0] !== 127 && !isPrivateAddress(addressText(one.bytes))
+    one.kind === 'address' && ![0, 127].includes(one.bytes[0]!) && !isPrivateAddress(addressText(one.bytes))
       ? [{ kind: 'address' as const, bytes: translated(prefix, one.bytes) }]
       : [],
   )

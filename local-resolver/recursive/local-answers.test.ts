@@ -2,6 +2,7 @@ import assert from 'node:assert/strict'
 import { describe, test } from 'node:test'
 import { runToEnd } from '../../base/work-in-steps.ts'
 import { types } from '../../resolver/wire/codes.ts'
+import { reasons } from '../../resolver/wire/extended-dns-error.ts'
 import { isWithin, nameText, parseName, rootName } from '../../resolver/wire/name.ts'
 import { dataText } from '../../resolver/wire/presentation.ts'
 import { readMaster } from '../../resolver/zone/parse-zone-file.ts'
@@ -293,6 +294,11 @@ describe('local answers', () => {
     ['a public address passes', 'www.example', answered([192, 0, 2, 1]), '0 192.0.2.1'],
     ['a private address does not', 'www.example', answered([192, 168, 1, 1]), '0'],
     ['nor does loopback', 'www.example', answered([127, 0, 0, 1]), '0'],
+    ['nor does 0.0.0.0', 'www.example', answered([0, 0, 0, 0]), '0'],
+    ['nor the rest of its network', 'www.example', answered([0, 1, 2, 3]), '0'],
+    ['nor ::', 'www.example', answered(Array(16).fill(0)), '0'],
+    ['nor ::1', 'www.example', answered([...Array(15).fill(0), 1]), '0'],
+    ['nor ::ffff:0.0.0.0', 'www.example', answered([...Array(10).fill(0), 255, 255, 0, 0, 0, 0]), '0'],
     ['Plex may have one', '10-0-0-1.a.plex.direct', answered([10, 0, 0, 1]), '0 10.0.0.1'],
     ['so may any DNSBL', '9.2.0.192.list.example', answered([127, 0, 0, 2]), '0 127.0.0.2'],
     ['also one of domains', 'spam.example.list.example', answered([127, 0, 1, 2]), '0 127.0.1.2'],
@@ -301,16 +307,22 @@ describe('local answers', () => {
     ['a shorter name is no DNSBL', 'www.list.example', answered([127, 0, 0, 2]), '0'],
     ['except in a private domain', 'a.corp.example', answered([10, 0, 0, 1]), '0 10.0.0.1'],
     [
-      'an alias to a blocked name is blocked',
+      'an alias to a blocked name gets no address, not even 0.0.0.0',
       'www.example',
       answered([192, 0, 2, 1], 'Ads.example'),
-      '0 0.0.0.0',
+      '0',
     ],
   ]
   for (const [what, name, resolution, expected] of inspected) {
     test(`${what}: ${nameText(parseName(name))}`, () =>
       assert.equal(shown(local.inspect(parseName(name), resolution, '')), expected))
   }
+
+  test('the 0.0.0.0 of a filtering forwarder is removed, and its reason stays', () => {
+    const reason = { code: reasons.filtered, text: 'a server filters this name' }
+    const found = local.inspect(parseName('www.example'), { ...answered([0, 0, 0, 0]), reason }, '')
+    assert.deepEqual([shown(found), found.reason], ['0', reason])
+  })
 
   test('a DNSBL may give several verdicts, but no public address beside one', () => {
     const name = parseName('9.2.0.192.list.example')

@@ -6,7 +6,6 @@
 // An answer from elsewhere is blocked if one of its aliases is, and if a public name has a private address: a page
 // could reach devices in the local network through it (DNS rebinding).
 
-import { equalBytes } from '../../base/bytes.ts'
 import { addressText, parseIpv4, parseIpv6 } from '../../base/ip-address.ts'
 import { rcodes, types } from '../../resolver/wire/codes.ts'
 import { reasons } from '../../resolver/wire/extended-dns-error.ts'
@@ -136,7 +135,8 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
     isPrivate(name, client) || mayBePrivate(name) || isUnblocked(filter, name)
 
   /** Returns a blocked answer if the client may not have `resolution`. */
-  const objectionTo = (name: Name, { answers }: Resolution, filter: ClientFilter, client: string) => {
+  const objectionTo = (name: Name, resolution: Resolution, filter: ClientFilter, client: string) => {
+    const { answers, reason: given } = resolution
     let inner: Uint8Array | undefined
     for (const set of answers) {
       for (const data of set.data) {
@@ -147,18 +147,17 @@ export function createLocalAnswers(options: LocalAnswersOptions) {
       }
       const target = set.type === types.CNAME ? targetOf({ sets: [set] }) : undefined
       const decision = target ? ruleFor(filter, foldCase(target)) : undefined
-      // An exception for the name covers its aliases.
+      // An exception for the name covers its aliases. The answer has no address, because anybody can make such an
+      // alias, and would get 0.0.0.0 for a name of their own.
       if (target && decision?.isBlocked && ruleFor(filter, name) === undefined)
-        return blocked(name, answers.at(-1)!.type, decision, `, for its alias ${nameText(target)}`)
+        return blocked(name, types.CNAME, decision, `, for its alias ${nameText(target)}`)
     }
     const schedule = blockAllFor(filter, name, client)
     if (schedule && mayLeadHome(filter, name, client) && !answers.every(staysAtHome))
       return blocked(name, answers.at(-1)!.type, schedule)
     if (inner === undefined || mayLeadHome(filter, name, client)) return undefined
-    const reason = {
-      code: reasons.blocked,
-      text: `${nameText(name)} has the private address ${addressText(inner)}`,
-    }
+    const text = `${nameText(name)} has the private address ${addressText(inner)}`
+    const reason = given?.code === reasons.filtered ? given : { code: reasons.blocked, text }
     const source = 'protection of private addresses'
     return ownAnswer(name, rcodes.NOERROR, [], { ttlS: blockedTtlS, source, reason })
   }
@@ -351,14 +350,18 @@ export function bareName(name: Name, type: number): Resolution | undefined {
   return ownAnswer(name, rcodes.NXDOMAIN, [], { ttlS: localTtlS, source })
 }
 
-/** Private, link-local and loopback addresses count (RFC 1918, 3927, 4193 and 4291). */
+/** Private, link-local and loopback addresses count (RFC 1918, 3927, 4193, 4291). 0.0.0.0 and :: reach loopback too. */
 function isPrivateAddress(bytes: Uint8Array): boolean {
   const isMapped =
     bytes.length === 16 && bytes.subarray(0, 10).every(byte => byte === 0) && bytes[10] === 0xff
   const [a, b] = (isMapped ? bytes.subarray(12) : bytes) as unknown as [number, number]
   if (bytes.length === 4 || isMapped) {
     if (a === 172) return b >= 16 && b < 32
-    return a === 10 || a === 127 || (a === 192 && b === 168) || (a === 169 && b === 254)
+    return a === 0 || a === 10 || a === 127 || (a === 192 && b === 168) || (a === 169 && b === 254)
   }
-  return (a & 0xfe) === 0xfc || (a === 0xfe && (b & 0xc0) === 0x80) || equalBytes(bytes, loopback[1]!)
+  return (
+    (a & 0xfe) === 0xfc ||
+    (a === 0xfe && (b & 0xc0) === 0x80) ||
+    bytes.subarray(0, 12).every(byte => byte === 0)
+  )
 }
