@@ -2,7 +2,15 @@ import assert from 'node:assert/strict'
 import type { ChildProcess } from 'node:child_process'
 import { subscribe, unsubscribe } from 'node:diagnostics_channel'
 import { once } from 'node:events'
-import { mkdir, mkdtempDisposable, readdir, readFile, utimes, writeFile } from 'node:fs/promises'
+import {
+  mkdir,
+  mkdtempDisposable,
+  open as openFile,
+  readdir,
+  readFile,
+  utimes,
+  writeFile,
+} from 'node:fs/promises'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { tmpdir } from 'node:os'
@@ -95,6 +103,19 @@ test('a large list is compiled once, and again only if it or its compiled file h
   }
   using _ = await open([])
   assert.deepEqual(await compiledFiles(), [])
+})
+
+test('an outdated compiled file is not read beyond its key', async t => {
+  const { source, open, compiledFiles } = await setUp(t)
+  await writeFile(source.file, text)
+  ;(await open([source]))[Symbol.dispose]()
+  await writeFile(source.file, `${text}\n# edited`)
+  await using file = await openFile((await compiledFiles())[0]!)
+  const { size } = await file.stat()
+  const read = t.mock.method(Object.getPrototypeOf(file) as { read(...args: unknown[]): unknown }, 'read')
+  using lists = await open([source])
+  await assertInForce(lists, source)
+  assert.equal(read.mock.calls.filter(call => call.arguments[2] === size).length, 1)
 })
 
 test('a list is in force although nothing can be written', async t => {

@@ -14,7 +14,7 @@ import { envWithCompileCache } from '../../../base/io/compile-cache.ts'
 import type { Log } from '../../../base/io/log.ts'
 import { programVersion } from '../../../base/io/version.ts'
 import { runInSlices } from '../../../base/io/yield.ts'
-import { type CompiledList, compiledFormat, decodeList } from '../compiled-list.ts'
+import { type CompiledList, compiledFormat, decodeList, hasKey, prefixBytes } from '../compiled-list.ts'
 import { listLimits } from '../parse-block-lists.ts'
 import type { CompilerFault, CompilerJob, CompilerReply } from './list-compiler.ts'
 import type { ListFormat } from './parse-list.ts'
@@ -103,14 +103,16 @@ function keyOf({ kind, isDownloaded, version }: LargeList): string {
 }
 
 async function readCompiled(path: string, key: string): Promise<CompiledList | undefined> {
-  const buffer = await readBuffer(path).catch(() => undefined)
+  const buffer = await readBuffer(path, key).catch(() => undefined)
   return buffer && runInSlices(decodeList(buffer, key))
 }
 
-async function readBuffer(path: string): Promise<ArrayBuffer | undefined> {
+/** Leaves an outdated file unread, because the compiler is about to need the memory. */
+async function readBuffer(path: string, key: string): Promise<ArrayBuffer | undefined> {
   await using file = await open(path)
   const { size } = await file.stat()
-  if (size > fileBytesMax) return undefined
+  const { buffer: prefix } = await file.read(new Uint8Array(prefixBytes), 0, prefixBytes, 0)
+  if (size > fileBytesMax || !hasKey(prefix, key)) return undefined
   const bytes = new Uint8Array(size)
   await file.read(bytes, 0, size, 0)
   return bytes.buffer
@@ -136,6 +138,7 @@ async function runCompiler(job: CompilerJob, isBackground: boolean, signal: Abor
     })
     const [code, signalName] = await once(child, 'close')
     reason = `its process ended with ${signalName ?? `status ${code}`}`
+    if (signalName === 'SIGKILL') reason += ', probably for lack of memory'
   } catch (error) {
     reason = (error as Error).message
   }
