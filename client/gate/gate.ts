@@ -45,7 +45,7 @@ const kinds: Readonly<Record<Check, string>> = {
   'mistyped-rules': 'faulty',
   'older-commit': 'outdated',
 }
-const inWorkflow = 'To pass an option, start this workflow by hand, and put it in PUBLISH_OPTIONS.'
+const inWorkflow = 'To pass an option, start this workflow by hand, and put it in the input PUBLISH_OPTIONS.'
 
 /** Faults: publish/stopped, input/declined, and input/invalid for an unknown exception. */
 export async function passGate(findings: readonly Finding[], options: GateOptions): Promise<void> {

@@ -4,7 +4,7 @@ import { mkdtempDisposable } from 'node:fs/promises'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { test } from 'node:test'
-import { parse } from 'yaml'
+import { parse, parseAllDocuments } from 'yaml'
 import { writeWhole } from '../../base/io/file.ts'
 import { Project } from '../project/project.ts'
 import { type ProjectFile, withProductionBranch } from '../project/project-file.ts'
@@ -19,6 +19,10 @@ async function plan(service: string, files: Readonly<Record<string, string>>, fi
   const project = await Project.open(join(folder.path, 'site'))
   return await planWorkflow(service, project, { productionBranch: 'main', ...file }, 'shop')
 }
+
+/** Returns the header and the jobs. */
+const gitlabParts = async (files: Readonly<Record<string, string>>) =>
+  parseAllDocuments((await plan('gitlab', files)).text).map(part => part.toJS())
 
 const page = { 'site/index.html': '' }
 
@@ -96,12 +100,12 @@ test("a preview at GitLab starts no pipeline without the team's jobs", async () 
     ['test: { script: a } # before a merge request', false],
     ['test: { script: a, only: [merge_requests] }', true],
   ] as const) {
-    const file = parse((await plan('gitlab', { ...page, '.gitlab-ci.yml': pipeline })).text)
+    const [, file] = await gitlabParts({ ...page, '.gitlab-ci.yml': pipeline })
     const { stage, rules } = file['preview-shop']
     assert.deepEqual([file.workflow, stage], [undefined, '.post'])
     assert.equal(JSON.stringify(rules).includes('$CI_MERGE_REQUEST_IID'), hasRequestRule)
   }
-  assert.equal(parse((await plan('gitlab', page)).text).workflow.rules[0].if, '$CI_MERGE_REQUEST_IID')
+  assert.equal((await gitlabParts(page))[1].workflow.rules[0].if, '$CI_MERGE_REQUEST_IID')
 })
 
 test('a run that is started by hand passes its options to the command', async () => {
@@ -110,7 +114,16 @@ test('a run that is started by hand passes its options to the command', async ()
   assert.deepEqual(Object.keys(on.workflow_dispatch.inputs), ['PUBLISH_OPTIONS'])
   assert.equal(jobs.production.if, "github.ref == 'refs/heads/main'")
   assert.match(env.PUBLISH_OPTIONS, /inputs\.PUBLISH_OPTIONS/)
-  const { script } = parse((await plan('gitlab', page)).text)['publish-shop']
+  const [{ spec }, { 'publish-shop': job }] = await gitlabParts(page)
+  const { script, before_script, variables } = job
+  assert.equal(spec.inputs.PUBLISH_OPTIONS.default, '')
+  assert.deepEqual(variables.PUBLISH_OPTIONS, { value: '$[[ inputs.PUBLISH_OPTIONS ]]', expand: false })
+  const PUBLISH_OPTIONS = '--allow /* ;echo $(echo) $PATH'
+  const commands = ['inxt() { printf "%s " "$@"; }', before_script.at(-1), ...script].join('\n')
+  assert.equal(
+    execFileSync('/bin/sh', ['-c', commands], { env: { PUBLISH_OPTIONS }, encoding: 'utf8' }),
+    `publish --production --yes ${PUBLISH_OPTIONS} `,
+  )
   for (const command of [run, script[0]]) assert.match(command, /^inxt publish .* \$PUBLISH_OPTIONS$/)
 })
 

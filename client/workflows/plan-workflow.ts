@@ -78,6 +78,10 @@ export async function planWorkflow(
     return { path: join(repository, gitlabFile), text, steps, notes }
   const path = `.gitlab/inxt-${name}.yml`
   steps.push(`Add ${path} to "include" in ${gitlabFile}, which needs the stage "deploy".`)
+  steps.push(
+    `For emergencies, copy its header "spec" to ${gitlabFile}, and add this to the entry of "include":\n` +
+      'inputs: { PUBLISH_OPTIONS: "$[[ inputs.PUBLISH_OPTIONS ]]" }',
+  )
   notes.push(
     'a preview runs at the end of your own pipeline, for each push to a branch with an open merge request',
   )

@@ -28,6 +28,7 @@ const installInxt = [
 ]
 /** A run that is started by hand can pass the option that a check has printed. */
 const publishLive = 'inxt publish --production --yes $PUBLISH_OPTIONS'
+const optionsInput = { description: 'Options for inxt publish, such as --allow older-commit' }
 const publishPreview =
   'inxt publish --preview --yes --json > /tmp/preview.json || { grep -v inxt-preview= /tmp/preview.json; exit 1; }'
 const readLink = (visibility: string): string[] => [
@@ -77,11 +78,7 @@ export function githubWorkflow({ name, productionBranch, folder, image, install 
     on: {
       push: { branches: [productionBranch] },
       pull_request: {},
-      workflow_dispatch: {
-        inputs: {
-          PUBLISH_OPTIONS: { description: 'Options for inxt publish, such as --allow older-commit' },
-        },
-      },
+      workflow_dispatch: { inputs: { PUBLISH_OPTIONS: optionsInput } },
     },
     permissions: { contents: 'read' },
     concurrency: `inxt-${name}-${expression('github.ref')}`,
@@ -144,14 +141,21 @@ export function gitlabWorkflow(plan: WorkflowPlan, pipeline?: string): string {
     variables: { ...locale, GIT_SUBMODULE_STRATEGY: 'recursive', GIT_DEPTH: '0' },
     before_script: [...installInxt, ...(folder === '' ? [] : [`cd './${folder}'`]), ...install],
   }
-  return yamlText({
+  // GitLab.com forbids pipeline variables in new namespaces. Without a default, a push would start no pipeline.
+  const header = yamlText({ spec: { inputs: { PUBLISH_OPTIONS: { ...optionsInput, default: '' } } } })
+  const jobs = yamlText({
     // Jobs that the team adds later then run in the same pipeline as the preview.
     ...(!isIncluded && {
       workflow: { rules: [{ if: '$CI_MERGE_REQUEST_IID' }, onProduction, { if: '$CI_COMMIT_TAG' }] },
     }),
     [`publish-${name}`]: {
       ...runner,
-      variables: { ...runner.variables, PUBLISH_OPTIONS: '' },
+      // In the script, the input would be code. Neither GitLab nor the shell may expand it.
+      variables: {
+        ...runner.variables,
+        PUBLISH_OPTIONS: { value: '$[[ inputs.PUBLISH_OPTIONS ]]', expand: false },
+      },
+      before_script: [...runner.before_script, 'set -f'],
       rules: [onProduction],
       resource_group: `inxt-${name}`,
       environment: { name: 'production' },
@@ -177,6 +181,7 @@ export function gitlabWorkflow(plan: WorkflowPlan, pipeline?: string): string {
       artifacts: { reports: { dotenv: '.inxt-preview' } },
     },
   })
+  return `${header}---\n${jobs}`
 }
 
 /** Other characters have a meaning in the shell, or in the patterns and expressions of a CI service. */

@@ -10,7 +10,7 @@ import { join } from 'node:path'
 import { json } from 'node:stream/consumers'
 import { after, before, describe, test } from 'node:test'
 import { type Browser, chromium } from 'playwright-core'
-import { parse } from 'yaml'
+import { parseAllDocuments } from 'yaml'
 import { inxtPath, outputOf, type Ran, ran } from '../harness/processes.ts'
 import { toolsMissing } from '../tools.ts'
 import { startTeamNetwork } from './team-network.ts'
@@ -57,7 +57,10 @@ describe('branches and their previews', { skip: toolsMissing('bwrap', 'curl', 'c
   }
   const succeed = async (script: string, variables?: Variables) =>
     outputOf(await run(script, variables), script)
-  const workflow = async (path: string) => parse(await readFile(join(project, path), 'utf8'))
+  const workflow = async (path: string) =>
+    parseAllDocuments(await readFile(join(project, path), 'utf8'))
+      .at(-1)!
+      .toJS()
   const curl = (url: string, options = '') =>
     succeed(`curl -s ${options} --connect-to ::${address}: '${url}'`)
   const statusOf = (url: string) => curl(url, "-o /dev/null -w '%{http_code}'")
