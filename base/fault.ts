@@ -81,23 +81,17 @@ export const faultCodes = {
     'The functions of the site have used up their share of the edge, or wait for another edge.',
     'Try again in a few seconds. docs/reference/functions.md lists the limits.',
   ],
-  'function/unavailable': [
-    'This edge does not run functions.',
-    'Read the reason above, or use another edge.',
-  ],
+  'function/unavailable': ['This edge does not run functions.', 'Use another edge.'],
   'app/failed': [
     'The application cannot run on this machine.',
-    'Read the reason above. `inxt app logs NAME` shows what the application printed.',
+    '`inxt app logs NAME` shows what the application printed.',
   ],
-  'certificate/refused': [
-    'No certificate was issued for this name.',
-    'Read the reason above. The edge tries again later.',
-  ],
+  'certificate/refused': ['No certificate was issued for this name.', 'The edge tries again later.'],
   'chain/unreachable': [
     'Without the chain, names can be neither looked up nor changed.',
     'Check that the endpoint is running and that its address is correct. `inxt status` shows which one is used.',
   ],
-  'chain/reverted': ['The contract rejected the transaction.', 'Read the reason above. Nothing was changed.'],
+  'chain/reverted': ['The contract rejected the transaction.', 'Nothing was changed.'],
   'chain/edge-left': [
     'DNS does not list an edge that has left the registry.',
     'Stop the edge, or register it again.',
@@ -155,18 +149,15 @@ export const faultCodes = {
     'Another wallet with the same key cancelled or replaced the transaction.',
     'Check the recent transactions of the account. If this one is still missing, run the same command again.',
   ],
-  'input/invalid': [
-    'The cause is in the arguments, or in what they name.',
-    'Add --help to the command to see its options.',
-  ],
+  'input/invalid': ['The input is not valid.', 'Add --help to the command to see its options.'],
   'input/declined': ['The action was not confirmed.', 'Answer y, or run the command with --yes.'],
   'access/denied': [
     'The edge did not accept the permission for this request.',
-    'Read the reason above. Use the wallet of an owner or a member, or a key that may do this.',
+    'Use the wallet of an owner or a member, or a key that may do this.',
   ],
   'payment/refused': [
     'An edge or the payment contract refused the request.',
-    'Read the reason above. `inxt earnings show` and `inxt account show` list the current state.',
+    '`inxt earnings show` and `inxt account show` list the current state.',
   ],
   'rule/weakens': [
     'The site would be less protected, so nothing was changed.',
@@ -180,13 +171,10 @@ export const faultCodes = {
     'The change is in effect at the edges that confirmed it. The others fetch it when they reach one of those.',
     'Repair or remove the edges named above. Run the command again to confirm the change.',
   ],
-  'secret/refused': [
-    'The edge did not store the secret.',
-    'Read the reason above, then set the secret again.',
-  ],
+  'secret/refused': ['The edge did not store the secret.', 'Fix the cause, then set the secret again.'],
   'service/refused': [
     'The edge did not accept the registration of the service.',
-    'Read the reason above. Register with the wallet that owns the name.',
+    'Register with the wallet that owns the name.',
   ],
   'publish/refused': ['The edge did not accept the publication.', 'Read the reason above.'],
   'publish/discloses': [
@@ -336,6 +324,18 @@ export function unlessFault<T>(action: () => T, code?: FaultCode): T | undefined
 /** Detects bugs in this code, in production too. Never catch the error to ignore it. */
 export function assert(condition: unknown, message: string): asserts condition {
   if (!condition) throw new Error(`assertion failed: ${message}`)
+}
+
+/** Texts that fill a field of a JSON error, but add nothing to the message above them. */
+const fillers = [
+  faultCodes['input/invalid'][0],
+  ...faultCodes['config/invalid'],
+  faultCodes['publish/refused'][1],
+  ...responseTexts['input/invalid']!,
+]
+
+export function withoutFillers(text: string): string {
+  return fillers.reduce((rest: string, filler = '') => rest.replace(filler, ''), text).trim()
 }
 
 export function isStandardMeaning(text: string): boolean {

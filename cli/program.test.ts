@@ -141,3 +141,15 @@ test('`inxt resolver` names its commands for an unknown one', async () => {
   for (const [words, expected] of rows)
     await assert.rejects(program.parseAsync(['resolver', ...words.split(' ')], { from: 'user' }), expected)
 })
+
+test('an unknown command gets a guess only if it looks like a typo', async () => {
+  const hintFor = (words: string) =>
+    program.parseAsync(words.split(' '), { from: 'user' }).catch(({ hint }) => hint)
+  for (const word of ['stop', 'login', 'ls', 'delete', 'del', 'whoami', 'secret get'])
+    assert.equal(await hintFor(word), '`inxt help all` lists the commands.', word)
+  const typos =
+    'pubish:publish histroy:history lgos:logs logd:logs log:logs docter:doctor dashbaod:dashboard Rule:rule'
+  for (const [word, name] of typos.split(' ').map(pair => pair.split(':')))
+    assert.equal(await hintFor(word!), `Did you mean ${name}?`)
+  assert.equal(await hintFor('secret improt'), 'Did you mean import?')
+})

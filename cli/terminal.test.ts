@@ -56,3 +56,11 @@ test('text from others is printed as text, on a terminal and elsewhere', () => {
     assert.match(rest, /edge\\x1b\]0;title\\x07\\x1b\[2J\\u202e\\nerror: none/)
   }
 })
+
+test('an error is printed without the lines that say nothing', () => {
+  let output = ''
+  const stream = Object.assign(new Writable(), { write: (text: string) => (output += text) })
+  for (const code of ['config/invalid', 'input/invalid'] as const)
+    printFault(new Fault(code, 'the cause'), stream as unknown as NodeJS.WriteStream)
+  assert.equal(output, 'error: the cause\nerror: the cause\nAdd --help to the command to see its options.\n')
+})

@@ -1,10 +1,10 @@
-// Output for people: steps with their duration, tables, and errors of three lines.
+// Output for people: steps with their duration, tables, and errors of up to three lines.
 //
 // On a terminal, a running step has a spinner and its title may change. Elsewhere (a pipe, CI) each step is one line,
 // printed when the step ends, so that logs stay readable. Colours follow NO_COLOR and the stream.
 
 import { stripVTControlCharacters, styleText } from 'node:util'
-import { Fault } from '../base/fault.ts'
+import { Fault, withoutFillers } from '../base/fault.ts'
 import { printableJson, printableLines, printableText } from '../base/text/printable-text.ts'
 import { durationText } from '../client/operations/duration-text.ts'
 import { createSteps, noteIn, type OnProgress, type Steps } from '../client/operations/progress.ts'
@@ -134,11 +134,13 @@ export function faultLines(error: unknown): string[] {
 }
 
 export function printFault(error: unknown, stream: NodeJS.WriteStream = process.stderr): void {
-  const [what, meaning, hint] = faultLines(error).map(printableLines)
+  const [what, ...advice] = faultLines(error).map(printableLines)
+  const [meaning, hint] = advice.map(withoutFillers)
   const paint = (style: Style, text: string): string => styleText(style, text, { stream })
   clearStatusLine()
   printFailedSteps(true)
-  stream.write(`${paint('red', 'error')}: ${what}\n${meaning}\n${paint('cyan', hint!)}\n`)
+  const lines = [`${paint('red', 'error')}: ${what}`, meaning, hint && paint('cyan', hint)]
+  stream.write(`${lines.filter(Boolean).join('\n')}\n`)
 }
 
 /** Prints to standard error, so that the output of `--json` stays valid. */

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { after, test } from 'node:test'
 import type { Command } from 'commander'
-import { faultCodes } from '../base/fault.ts'
+import { faultCodes, withoutFillers } from '../base/fault.ts'
 import { program } from '../cli/program.ts'
 import { exitCodes } from '../cli/report-error.ts'
 import { startCommandProcess } from './e2e/command-process.ts'
@@ -36,7 +36,8 @@ async function errorOf(
   assert.match(stdout, /^\{\n {2}"error"/, where)
   const { code, message, meaning, hint } = JSON.parse(stdout).error
   assert.ok(Object.hasOwn(faultCodes, code), where)
-  assert.ok(stderr.endsWith(`error: ${message}\n${meaning}\n${hint}\n`), where)
+  const lines = [`error: ${message}`, withoutFillers(meaning), withoutFillers(hint)].filter(Boolean)
+  assert.ok(meaning && hint && stderr.endsWith(`${lines.join('\n')}\n`), where)
   return { code, exitCode: exitCode! }
 }
 

@@ -9,6 +9,8 @@ import { printFailedSteps } from '../failed-steps.ts'
 import { isRunnable, shortHelp } from './help.ts'
 import { groupItems } from './options.ts'
 
+const keyRows = 'qwertyuiop asdfghjkl zxcvbnm'
+
 /** Defaults that are false or empty are not worth a mention. */
 function optionDescription({ description, defaultValue }: Option): string {
   const isShown =
@@ -32,7 +34,22 @@ function throwUsageError(text: string, typed: readonly string[]): never {
     throw new Fault('input/invalid', "unknown command 'start'", {
       hint: '`inxt devnet` starts a network on this machine, as `npm start` does.',
     })
-  throw new Fault('input/invalid', withoutKeys(what))
+  const [, word, guesses = ''] =
+    /^unknown command '(.*)'(?: \(Did you mean (?:one of )?(.*)\?\))?$/.exec(what) ?? []
+  if (word === undefined) throw new Fault('input/invalid', withoutKeys(what))
+  const close = guesses.split(', ').filter(name => name !== '' && isTypoOf(name, word))
+  throw new Fault('input/invalid', withoutKeys(`unknown command '${word}'`), {
+    hint: close.length > 0 ? `Did you mean ${close.join(' or ')}?` : '`inxt help all` lists the commands.',
+  })
+}
+
+/** Narrows Commander's guesses, which allow three edits. In a short name, even one other letter makes another word. */
+function isTypoOf(name: string, word: string): boolean {
+  const extra = [...name].reduce((rest, letter) => rest.replace(letter, ''), word.toLowerCase())
+  const missing = [...word.toLowerCase()].reduce((rest, letter) => rest.replace(letter, ''), name)
+  const isReplaced = extra.length === 1 && missing.length === 1
+  const isNextKey = isReplaced && (keyRows.includes(extra + missing) || keyRows.includes(missing + extra))
+  return isNextKey || extra.length + missing.length <= 0.4 * name.length
 }
 
 class Program extends Command {

@@ -244,7 +244,7 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
     assert.equal(again.root, second.root)
   })
 
-  test('publish: bad input gives three lines and exit code 1', async () => {
+  test('publish: bad input gives a short error and exit code 1', async () => {
     const { data, folder } = shared
     const rows: [args: string[], says: RegExp][] = [
       [['publish', join(folder, 'missing'), 'site', '--data', data], /missing/],
@@ -256,7 +256,7 @@ describe('the main path', { skip: toolsMissing('dig', 'curl') }, () => {
       const { code, stderr } = await inxt(args)
       assert.equal(code, 1, stderr)
       assert.match(stderr, says)
-      assert.equal(stderr.trim().split('\n').length, 3, stderr)
+      assert.match(stderr, /^error: .+\n(.+\n){1,2}$/)
     }
   })
 

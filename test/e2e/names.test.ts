@@ -59,13 +59,13 @@ describe('names', () => {
     return outputOf(await inxt([...args, '--data', data]))
   }
 
-  /** Expects three lines of error. */
+  /** Expects an error of two or three lines. */
   async function fails(args: readonly string[], says: RegExp, exitCode = 1): Promise<void> {
     const { code, stderr } = await inxt(args)
     assert.equal(code, exitCode, `${args.join(' ')}: ${stderr}`)
     assert.match(stderr, says)
     const error = stderr.slice(stderr.indexOf('error: '))
-    assert.equal(error.trim().split('\n').length, 3, stderr)
+    assert.match(error, /^error: .+\n(.+\n){1,2}$/, stderr)
     assert(!stderr.includes(secret))
   }
 

@@ -10,8 +10,8 @@ export function errorsPage(): string {
   )
   return `# Errors
 
-A command that fails prints three lines to standard error: what happened, what it means, and what to try. With
-\`--json\`, every command also prints the error to standard output:
+A command that fails prints to standard error what happened, what it means, and what to try. It omits a line that would
+add nothing. With \`--json\`, every command also prints the error to standard output, always with these fields:
 
 \`\`\`json
 { "error": { "code": "name/taken", "message": "…", "meaning": "…", "hint": "…" } }
