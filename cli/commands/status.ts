@@ -111,7 +111,7 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
   const statuses = reports.map(({ status }) => status)
   const head = ['edge', 'address', 'state', 'sees', 'block', 'names', 'sites', 'blocks', 'path', 'references']
   terminal.table(
-    [...head, 'keys', 'frames/s', 'memory', 'up'],
+    [...head, 'keys', 'messages/s', 'memory', 'up'],
     reports.map(({ edge, status }) => {
       const id = [`${edge.number}`, edge.address]
       if (status === undefined)
@@ -159,9 +159,9 @@ function printEdges(terminal: Terminal, reports: readonly EdgeReport[]): void {
 function printMembers(terminal: Terminal, edge: NetworkEdge, status: EdgeStatus): void {
   const error = `${Math.round(100 * status.coordinate.error)} %`
   const cluster = status.coordinate.cluster === '' ? '' : `, cluster ${status.coordinate.cluster}`
-  terminal.line(`\n  members as edge ${edge.number} sees them (error of its coordinate: ${error}${cluster}):`)
+  terminal.line(`\n  members as edge ${edge.number} sees them (RTT prediction error: ${error}${cluster}):`)
   if (status.stretch > 1) {
-    const what = `This edge has missed answers, so its timeouts are ${status.stretch} times the usual.`
+    const what = `This edge has missed gossip replies, so its timeouts are ${status.stretch} times the usual.`
     terminal.line(terminal.paint('yellow', `  ${what}`))
   }
   terminal.line()

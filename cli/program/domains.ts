@@ -29,7 +29,7 @@ const edgesOption = [
 ] as const
 const fromOption = [
   '--from <address>',
-  'name server of the current provider (default: those at the parent)',
+  'name server of the current provider (default: those of the delegation)',
 ] as const
 
 const asOwner = (command: Command): Command => withWallet(onChain(command)).argument(...domainArg)
@@ -64,12 +64,12 @@ function importing(command: Command, proxiedWays: readonly string[]): Command {
     .addOption(
       new Option(
         '--proxied <way>',
-        `what hosts behind Cloudflare's proxy show: ${site}their server, directly or through the edges`,
+        `target of hosts that Cloudflare proxies: ${site}their server, directly or through the edges`,
       ).choices(proxiedWays),
     )
     .option(
       '--ca <file>',
-      'for --proxied origin: certificates in PEM format to trust instead of the public authorities',
+      'for --proxied origin: certificates in PEM format to trust instead of the public CAs',
     )
     .option(...yesOption)
     .option('--unsigned', 'do not let the edges sign the zone', false)
@@ -182,11 +182,8 @@ function writing(command: Command): Command {
   return naming(command)
     .argument('<data...>', 'data as in a zone file; put text in quotes')
     .option('--ttl <seconds>', 'TTL in seconds (default: 300, or 30 with the next options)', wholeNumber)
-    .option('--weight <number>', 'share of the answers that return this server', wholeNumber)
-    .option(
-      '--check <check>',
-      'leave the server out while this fails: tcp:PORT, "https:/health status=200", …',
-    )
+    .option('--weight <number>', 'weight of this server in DNS answers', wholeNumber)
+    .option('--check <check>', 'health check of the server: tcp:PORT, "https:/health status=200", …')
     .option('--backup', 'return this server only while all others fail', false)
     .option('--near <edge>', 'address of the edge nearest to the server; clients get the nearest server')
     .option('--family <version>', 'limit an ALIAS to the addresses of IPv4 or IPv6: 4 or 6', addressFamily)

@@ -26,9 +26,9 @@ export function addPartners(program: Command): void {
       '<invitation>',
       'the invitation, a file that contains it, or a partner whose domains should change',
     )
-    .option(...repeatable('--domain <name>', 'domain for the partner (default: all, or the present ones)'))
+    .option(...repeatable('--domain <name>', 'domain for the partner (default: all, or its current ones)'))
     .option('--all-domains', 'all domains, including those that you add later')
-    .option('--webhook <url>', 'URL that the partner notifies when all your servers are down; it can read it')
+    .option('--webhook <url>', 'URL that the partner calls if all your servers are down; it sees this URL')
     .option(...yes)
     .action(async (invitation, options) => (await commands()).partnerAdd(invitation, options))
 

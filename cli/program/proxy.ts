@@ -36,11 +36,11 @@ export function addProxy(program: Command): void {
     .optionsGroup(withOrigin)
     .option(
       '--host <host>',
-      'Host that the origin receives: "origin" for its own, or a name (default: the visitor’s)',
+      'Host header for the origin: "origin" for its own, or a name (default: the visitor’s)',
     )
     .option('--tls-name <name>', 'name in the certificate of the origin (default: the host of its URL)')
-    .option('--ca <file>', 'certificates in PEM format to trust instead of the public authorities')
-    .option('--http2', 'speak HTTP/2 to the origin; gRPC always does')
+    .option('--ca <file>', 'certificates in PEM format to trust instead of the public CAs')
+    .option('--http2', 'use HTTP/2 to the origin; gRPC always does')
     .option('--fallback <url>', 'failover server, used while those before it are down (repeatable)', collect)
     .option('--check <check>', 'health check of these servers, such as "http:/health status=200", or none')
     .option('--health-path <path>', 'the same as --check http:PATH')
@@ -56,13 +56,13 @@ export function addProxy(program: Command): void {
     .option('--rules <file>', 'new _proxy.json; - is standard input')
     .option(
       '--cache-assets <lifetime>',
-      'add a cache rule for public pictures, styles, scripts and fonts, such as 1h',
+      'add a cache rule for public images, styles, scripts and fonts, such as 1h',
     )
     .option('--error-page <file>', 'HTML page for visitors while the origin fails; "" removes it')
     .optionsGroup('Options:')
     .option(
       '--concurrency <requests>',
-      'requests that each edge sends to the origin at once, or "automatic" as for a new site',
+      'maximum concurrent requests from each edge to the origin, or "automatic" as for a new site',
       concurrencyOf,
     )
     .option(...skipTrialOption)

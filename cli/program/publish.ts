@@ -100,7 +100,7 @@ export function addPublishing(program: Command): void {
     .option(...repeatable('--public-value <name>', 'this value of .env may be in public files'))
 
   example(selecting(publishing(publish)), 'inxt publish ./site mysite')
-    .description('publish a folder as a site, or as a preview that only its own address shows')
+    .description('publish a folder as a site, or as a preview with its own URL')
     .argument(
       '[folder]',
       'folder, CAR file or ipfs://CID (default: the folder in inxt.json, after its build)',

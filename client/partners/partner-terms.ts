@@ -7,13 +7,13 @@ import type { Partner, PartnerCopy } from '../../services/partners/api.ts'
 export const usualQuota = { diskBytes: 5 * 2 ** 30, trafficBytes: 100 * 2 ** 30 } as const
 
 export const rulesNotice =
-  'The host can read the blocks and redirects of the mirrored sites, with their addresses.'
+  'The partner can read the block and redirect rules of the mirrored sites, with their addresses.'
 
 export const allDomainsNotice =
-  'The host also gets every domain that the team adds later, with all its records.'
+  'The partner also gets every domain that the team adds later, with all its records.'
 
 export const partnerTrust = [
-  'The host gets the DNS records of the chosen domains, and their public static sites. It gets no secret or key.',
+  'The partner gets the DNS records of the chosen domains, and their public static sites. It gets no secret or key.',
   'It also keeps encrypted backups of the network, which it cannot read.',
   rulesNotice,
   'Like any CDN, it sees the requests that it answers, and could alter those pages. It could also alter the answers ' +

@@ -202,7 +202,7 @@ export function readRecoveryKey(request: RecoveryKeyRequest): Promise<RecoveryKe
     )
   return read(false).catch(async error => {
     if (!isFault(error, 'input/declined')) throw error
-    await requireConsent(request, [error.message], 'Give up these backups for good?')
+    await requireConsent(request, [error.message], 'Give up these backups permanently?')
     return await read(true)
   })
 }
@@ -228,7 +228,7 @@ export function removePartner(request: PartnerRequest): Promise<PartnerState> {
     // Anything else is unknown, which the edge reports, or has been removed already.
     if (found?.state === 'invited') await requireConsent(request, [], `Revoke the invitation ${partner}?`)
     else if (found !== undefined) {
-      const details = ['The host deletes the copies and the backups, and stops answering for the domains.']
+      const details = ['The partner deletes the copies and backups, and stops answering for the domains.']
       await requireConsent(request, details, `End the partnership ${partner}?`)
     }
     return await ask((edge, signed) => callEdge(edge, partnerApi.remove, { ...signed, body: { partner } }))
@@ -265,8 +265,8 @@ export function takeFromPartner(request: TakeRequest): Promise<TakenCopy[]> {
     }
     if (!request.discard) details.push(lostRulesWarning)
     const question = request.discard
-      ? 'Overwrite these copies for good?'
-      : 'Replace what this network has by them?'
+      ? 'Overwrite these copies permanently?'
+      : 'Replace the data of this network with these copies?'
     await requireConsent(request, details, question)
     const taken: TakenCopy[] = []
     // Records may name a site that the backup lacks, so sites come first.

@@ -302,7 +302,7 @@ export class HeldCopies {
     )
     const requireRoom = ({ bytes, newBytes }: Progress): void => {
       if (Math.max(store.pinnedShare(), (pinnedBytes + newBytes) / store.bytesMax()) > share.fetchedBelow)
-        throw new Fault('store/full', 'the disk of the host has no room for it')
+        throw new Fault('store/full', 'the disk of the partner has no room for it')
       if (this.bytes + otherBytes + bytes > diskBytes()) throw this.#overQuota()
     }
     const admit = (progress: Progress): void => {
@@ -316,7 +316,7 @@ export class HeldCopies {
       this.#trash.add(root)
       onChange('sites')
     }
-    if (this.#isDenied(name, root)) throw new Fault('content/denied', 'it is on the deny list of the host')
+    if (this.#isDenied(name, root)) throw new Fault('content/denied', 'it is on the deny list of the partner')
     if (attempt.reached !== undefined) requireRoom(attempt.reached)
     return copyVersion(store, {
       root: parseCid(root),

@@ -178,7 +178,7 @@ export class Mirrors {
     // A numeric last label could make a host that is the address of an edge.
     const isTaken =
       !/\.[a-z][^.]*$/.test(domain) || [...own, ...ofOthers].some(other => overlap(domain, other))
-    return isTaken ? 'the host serves this name, or one above or below it' : undefined
+    return isTaken ? 'the partner serves this name, or one above or below it' : undefined
   }
 
   /** A partnership that a damaged table lacks has not ended. */

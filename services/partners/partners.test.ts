@@ -786,7 +786,7 @@ test('a host that denies a domain refuses its sites, and still answers for its z
   host.store.denied.add(domain)
   await world.pass(80)
   assert.equal(host.store.blocks.size, 0)
-  assert.match(`${owner.problems}`, /blog is not current .* deny list of the host/)
+  assert.match(`${owner.problems}`, /blog is not current .* deny list of the partner/)
   assert.deepEqual(
     (await host.listed('host'))!.copies.map(({ name, state }) => `${name} ${state}`),
     [`${domain} current`, 'blog refused', 'shop refused'],
@@ -886,7 +886,7 @@ describe('the host keeps control', () => {
       'example.net',
     ]
     for (const name of [...taken, domain, blog, 'info', host.address, '2.2']) {
-      assert.match((await offer(name)).zones[0]!.refusal!, /the host serves this name/, name)
+      assert.match((await offer(name)).zones[0]!.refusal!, /the partner serves this name/, name)
       await assert.rejects(putZone(name), { code: 'access/denied' })
     }
     await offer('free.example')

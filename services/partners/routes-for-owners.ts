@@ -96,7 +96,7 @@ export function routesForOwners(sources: Sources): Routes {
 function requirePermitted(wire: PartnerWire, edges: readonly PartnerEdge[]): void {
   if (edges.some(({ address }) => wire.permits(address))) return
   const addresses = edges.map(({ address }) => address).join(', ')
-  throw new Fault('access/denied', `the host may not contact the edges of the owner: ${addresses}`, {
+  throw new Fault('access/denied', `the partner may not contact the edges of the owner: ${addresses}`, {
     meaning: 'These addresses are private, or in the subnet of its server.',
     hint: 'Its team can add them to origin.privateNetworks on every edge.',
   })

@@ -61,7 +61,7 @@ async function sourceOf(
   if (found?.isFile()) return { domains: [{ file: typed }] }
   if (found?.isDirectory()) {
     if (isPath || /[/\\]/.test(typed)) return { folder: typed }
-    printWarning(`${typed} is taken for a domain. For the folder of that name, write ./${typed}`)
+    printWarning(`${typed} is treated as a domain. For the folder of that name, write ./${typed}`)
   }
   if (!isPath && !/\.(txt|json|ya?ml)$|\..+\.zone$/i.test(typed)) return { domains: [{ domain: typed }] }
   throw new Fault('input/invalid', `there is no file or folder ${typed}`, {
@@ -101,7 +101,7 @@ function printSummary({ line }: Terminal, { domains, site }: AddedDomains, isDry
       const copy =
         steps.isDelegated || parent
           ? ''
-          : ` Copy those of its present name servers with \`inxt domain import ${domain}\`.`
+          : ` Copy those of its current name servers with \`inxt domain import ${domain}\`.`
       line(`\n  The zone is empty. \`inxt domain dns add\` adds records.${copy}`)
     }
 }

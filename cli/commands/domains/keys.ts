@@ -36,7 +36,7 @@ export async function keyAdd(domain: string, name: string, options: KeyOptions):
   const terminal = resultTerminal(options)
   printResult(result, options, { ...key, file, tsig })
   terminal.line(`\n  ${file} holds the key. It may change ${scopeText(key)}.`)
-  terminal.line(`  Commands take it as --key ${file}, and need no wallet then.`)
+  terminal.line(`  With --key ${file}, commands need no wallet.`)
   const server = key.isKnownToEdges
     ? "any of the network's own name servers"
     : `\`inxt domain dns bridge ${result.domain}\``

@@ -95,7 +95,7 @@ function earlySteps(moving: Moving, suffix: string): string[][] {
     steps.push(['at the current provider', ...recordsOf('DNSKEY', signing.dnskey)])
   if (signing !== undefined && (signing.hasOtherProvider || signing.security === 'bogus')) {
     const place = parent ? `the current provider of ${parent}` : 'the registrar'
-    steps.push([`at ${place}, beside the present DS record`, ...recordsOf('DS', signing.ds)])
+    steps.push([`at ${place}, alongside the existing DS record`, ...recordsOf('DS', signing.ds)])
     if (parent === undefined)
       steps.push(['or instead, if the registrar takes a key', ...recordsOf('DNSKEY', signing.parentDnskey)])
   }

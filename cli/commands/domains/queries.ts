@@ -91,7 +91,7 @@ function printLists(terminal: Terminal, found: DomainQueries): void {
     found.responseCodes.map(({ value, queries }) => [value, numberText(queries)]),
   )
   table(
-    ['most asked name', 'queries'],
+    ['most queried name', 'queries'],
     found.names.slice(0, rowsShown).map(({ name, queries }) => [name, numberText(queries)]),
   )
   table(

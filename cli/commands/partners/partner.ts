@@ -118,7 +118,7 @@ function printKey({ partner, recoveryKey }: RecoveryKey): void {
   line(`\n  This recovery key opens your daily backups at ${partner}, with all secrets of the network:\n`)
   line(`    ${paint('cyan', recoveryKey)}\n`)
   line('  Store it away from your servers, and never give it to the partner.')
-  line('  One server makes the backups. They lack what only others hold, and the volumes of applications.')
+  line('  One server makes the backups. They lack application volumes, and data held only by other servers.')
   line('  Check that the first backup has arrived: inxt partner list')
   line(`  To recover on an empty server: sudo inxt edge restore --partner ${partner}\n`)
 }

@@ -88,7 +88,7 @@ async function showPastRequests(request: SiteRequest, options: LogOptions): Prom
   if (options.json) return printJson(past)
   past.requests.forEach(printer<RequestLogLine>(options, line => ['', requestText(line)]))
   const terminal = createTerminal()
-  if (past.total === 0) terminal.line(`The log of ${past.site} has no such request.`)
+  if (past.total === 0) terminal.line(`The log of ${past.site} has no matching request.`)
   else if (id !== undefined) return
   else {
     const flags = (['network', 'data'] as const).flatMap(flag =>

@@ -144,7 +144,7 @@ export async function resolverStatus(options: ControlOptions): Promise<void> {
   if (upstreams.length > 0) {
     terminal.line()
     const rows = upstreams.map(({ server, ms, failures }) => [labelOf(server), time(ms), `${failures}`])
-    terminal.table(['server', 'response', 'time-outs'], rows)
+    terminal.table(['server', 'response', 'timeouts'], rows)
   }
   terminal.line()
 }

@@ -1,4 +1,4 @@
-// `inxt why`: which edges DNS names for a client, and why not others.
+// `inxt why`: which edges DNS returns for a client, and why not others.
 
 import type { WhyResponse } from '../../../base/api/edge.ts'
 import { placeOfCountry } from '../../../base/geography/countries.ts'
@@ -33,17 +33,17 @@ export async function why(typed: string, options: WhyOptions): Promise<void> {
 const largeCountryKm = 1000
 
 const sources: Readonly<Record<string, string>> = {
-  map: 'The operator of the edge assigned this network to certain edges.',
-  measurements: 'Edges measured the round trips of visitors in this area, and estimate the others.',
-  geography: 'No edge has measured this area yet, so the distances on the globe decide.',
+  map: 'The client map of this edge assigns this subnet to specific edges.',
+  measurements: 'Edges are ranked by round-trip time from this area, measured or else estimated.',
+  geography: 'No edge has measured this area yet, so edges are ranked by geographic distance.',
   'distance from this edge':
-    'These clients or the edges have no known place, so the distances from this edge decide.',
+    'The location of the clients or the edges is unknown, so edges are ranked by distance from this edge.',
 } as const
 
 function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void {
   const { name, client, area, source, addresses, candidates } = answer
   const where = area === undefined || area === client ? client : `${client} (${area})`
-  terminal.line(`\n  Edge ${edge.number} (${edge.address}) answers clients in ${where} that ask for ${name}:`)
+  terminal.line(`\n  Edge ${edge.number} (${edge.address}) answers queries for ${name} from ${where} with:`)
   terminal.line(`  ${addresses.length === 0 ? terminal.paint('yellow', 'no address') : addresses.join(', ')}`)
   terminal.line(`\n  ${sources[source] ?? source}\n`)
   const hasEvidence = candidates.some(({ reputation }) => reputation.evidence.length > 0)
@@ -66,10 +66,10 @@ function print(terminal: Terminal, edge: NetworkEdge, answer: WhyResponse): void
     )
   if ((placeOfCountry(client)?.radiusKm ?? 0) > largeCountryKm)
     terminal.line(
-      `\n  With a database of cities, other regions of ${client} may get other edges. Ask with --client.`,
+      `\n  With a city-level database, other regions of ${client} may get other edges. Try --client.`,
     )
   if (answer.namesFrom === 'records')
-    terminal.line('  This answer uses names from the P-Grid, with block headers that other edges attest.')
+    terminal.line('  This answer uses names from the P-Grid, with block headers signed by other edges.')
   terminal.line()
 }
 

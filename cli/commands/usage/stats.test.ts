@@ -213,8 +213,8 @@ test('shows the edges of each country with shares and round trips, also beside a
     '                     127.0.0.1  10 %   232 ms',
     '  DE       40        127.0.0.1  75 %   1 ms',
     '                     127.0.0.1  25 %   not measured',
-    '  Round trips are those of the last weeks, over all sites.',
-    '  An edge counts a country after five addresses on a day.',
+    '  Round-trip times cover recent weeks and all sites.',
+    '  An edge lists a country once it has seen five IP addresses from it in a day.',
   ])
   assert.match(printed(1), /232 ms\n.* --details lists all 2 countries/)
 })

@@ -83,7 +83,7 @@ function printVisitors(terminal: Terminal, days: readonly DayStatistics[]): void
         .join(', '),
     ]),
   )
-  const method = 'Visitors are estimated from address and browser. Bots are known by their User-Agent.'
+  const method = 'Visitors are estimated from IP address and browser. Bots are detected by User-Agent.'
   terminal.line(`  ${terminal.paint('dim', method)}\n`)
 }
 
@@ -149,10 +149,10 @@ export function printCountries(
       ),
   )
   const more = countries.length > countMax ? ` --details lists all ${countries.length} countries.` : ''
+  terminal.line(`  ${terminal.paint('dim', `Round-trip times cover recent weeks and all sites.${more}`)}`)
   terminal.line(
-    `  ${terminal.paint('dim', `Round trips are those of the last weeks, over all sites.${more}`)}`,
+    `  ${terminal.paint('dim', 'An edge lists a country once it has seen five IP addresses from it in a day.')}`,
   )
-  terminal.line(`  ${terminal.paint('dim', 'An edge counts a country after five addresses on a day.')}`)
 }
 
 const columns = ['requests', 'sent', 'from cache', 'functions', 'blocked', 'errors', '5xx']

@@ -155,7 +155,7 @@ export class StoredBackups {
       throw new Fault('store/full', `${size}, and the quota has room for ${sizeText(roomBytes)}`, { hint })
     // A backup may take half of the free space, because the host's own data come first.
     if (2 * bytes > offset + (await spareBytes(dirname(this.#folder))))
-      throw new Fault('store/full', `${size}, and the host needs its disk for itself`, { hint })
+      throw new Fault('store/full', `${size}, and the partner is short of disk space`, { hint })
   }
 
   /** Always keeps the newest backup. The one before it and the last of each earlier day stay if they fit. */
