@@ -1,5 +1,5 @@
-// `node test/installation/prepare.ts [--earlier] [--old-format]`: builds the releases for the servers of this folder,
-// unless they are there. Each option adds the archive of that release of releases.ts.
+// `node test/installation/prepare.ts [--last] [--earlier] [--old-format]`: builds the releases for the servers of this
+// folder, unless they are there. Each option adds the archive of that release of releases.ts.
 
 import { execFileSync } from 'node:child_process'
 import { mkdtempDisposableSync, renameSync, rmSync } from 'node:fs'
@@ -14,6 +14,8 @@ import {
   dropHandshakes,
   earlier,
   earlierFolder,
+  lastRelease,
+  lastReleaseFolder,
   next,
   oldFormat,
   oldFormatFolder,
@@ -56,5 +58,6 @@ function bundleEarlier(commit: string, folder: string) {
   })
 }
 
+if (process.argv.includes('--last')) await bundleEarlier(lastRelease.commit, lastReleaseFolder)
 if (process.argv.includes('--earlier')) await bundleEarlier(earlier.commit, earlierFolder)
 if (process.argv.includes('--old-format')) await bundleEarlier(oldFormat.commit, oldFormatFolder)
