@@ -246,7 +246,7 @@ const live = `/etc/letsencrypt/live/${later}`
 const laterSite = `server { listen 443 ssl; server_name ${later}; return 200 "later $remote_addr";
   ssl_certificate ${live}/fullchain.pem; ssl_certificate_key ${live}/privkey.pem; }`
 await run(behindNginx, `echo '${laterSite}' >/etc/nginx/sites-enabled/later`)
-for (const line of await guide('After a new site of nginx')) await run(behindNginx, line)
+for (const line of await guide('Add a site to nginx')) await run(behindNginx, line)
 await prints(laptop, `${curl} https://${later}/`, `later ${laptop.address}`)
 
 // A shield alone would pass on only the requests that fill a cache.

@@ -88,7 +88,7 @@ async function follow(page: string, section: string): Promise<Ran> {
 }
 
 test('the machine is listed as in the guide', async () => {
-  await follow('operating/hosting.md', 'Check the offer')
+  await follow('operating/hosting.md', 'Check the capacity')
 })
 
 test('deploy names its choices and limits, and refuses to lose what a service writes', async () => {
