@@ -184,8 +184,7 @@ describe('one careless operator of three', { skip: openNetworkMissing() }, () =>
       }
       return edges.map(edge => edge.requests)
     }
-    // `inxt publish` has requested the start page at one edge.
-    assert.deepEqual((await requests()).sort(), [0, 0, 1])
+    assert.deepEqual(await requests(), [0, 0, 0])
   })
 
   for (const certificate of ['', 'trusted'])

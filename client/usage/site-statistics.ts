@@ -20,6 +20,7 @@ import { type CountryTraffic, trafficByCountry } from './country-traffic.ts'
 import { collectFigures, requireDays } from './edge-figures.ts'
 
 export interface Traffic {
+  /** Requests except INXT's own checks. */
   readonly requests: number
   /** Response body bytes. */
   readonly bytes: number
@@ -263,8 +264,8 @@ function trafficOf(usage: Usage): Traffic {
   const sums = sumsOf(usage, '')
   const sum = (unit: string): number => sums.get(unit) ?? 0
   return {
-    requests: sum('requests'),
-    bytes: sum('bytes'),
+    requests: Math.max(0, sum('requests') - sum('checks')),
+    bytes: Math.max(0, sum('bytes') - sum('check-bytes')),
     cacheHits: sum('cache-hits'),
     functions: sum('functions'),
     blocked: sum('blocked'),

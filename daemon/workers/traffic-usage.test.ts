@@ -89,6 +89,22 @@ test('requests before a sale count for the seller, although they are reported af
   assert.deepEqual([...paths], ['/of-the-buyer'])
 })
 
+test('checks are billed but are no traffic, and a flood that poses as checks is traffic', async t => {
+  const { table, reports, paths, answers, onResponse, collect } = await counting(t)
+  await table.pending('mysite')
+  async function sumsAfter(count: number, method: string) {
+    const request = { method, target: '/', fields: [['User-Agent', 'inxt-smoke-test'] as const] }
+    for (let i = 0; i < count; i++) onResponse('mysite.inxt', sized(200, 7), 7, '192.0.2.1', '/', request)
+    await collect()
+    return Object.fromEntries(reports.splice(0).map(({ unit, amount }) => [unit, amount]))
+  }
+  const billed = { requests: 5, classified: 5, bytes: 35 }
+  assert.deepEqual(await sumsAfter(5, 'GET'), { ...billed, checks: 5, 'check-bytes': 35 })
+  assert.deepEqual([[...paths], answers], [[], []])
+  assert.deepEqual(await sumsAfter(5, 'POST'), { ...billed, 'cache-hits': 5 })
+  assert.partialDeepStrictEqual(await sumsAfter(1000, 'GET'), { requests: 1000, bytes: 7000, checks: 50 })
+})
+
 test('blocked requests are neither hits nor errors, and do not hide a failing site', async t => {
   const { reports, answers, onResponse, collect } = await counting(t)
   const respond = (response: IngressResponse, trace = {}) =>

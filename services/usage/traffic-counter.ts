@@ -31,6 +31,9 @@ export const waitBoundsMs = [1, 5, 25, 50, 100, 250, 500, 1000, 2500, 10_000]
 export const noSums = () => ({
   requests: 0,
   bytes: 0,
+  /** INXT's own checks, which are in no other sum. */
+  checks: 0,
+  checkBytes: 0,
   hits: 0,
   uncachedAssets: 0,
   functions: 0,
@@ -92,6 +95,8 @@ interface HostCounts {
 /** Visitors choose hosts, paths and addresses, so more than these are reported early. */
 const hostsMax = 5000
 const detailsMax = 50_000
+/** Anybody can pose as a check, so those of a host beyond this many in one report count as traffic. */
+const checksMax = 50
 
 export class TrafficCounter {
   readonly #options: TrafficCounterOptions
@@ -105,11 +110,16 @@ export class TrafficCounter {
   readonly count: OnResponse = (host, response, bytes, client, path, request, trace) => {
     const counts = path === probePath ? undefined : this.#countsOf(host)
     if (counts === undefined) return
+    const { sums, details } = counts
+    if (sums.checks < checksMax && isCheck(request)) {
+      sums.checks++
+      sums.checkBytes += bytes
+      return
+    }
     const { fields } = response
     const departure = trace?.departure
     const hasHung = departure === 'failed'
     const status = hasHung ? hungStatus : departure ? leftStatus : (trace?.failedStatus ?? response.status)
-    const { sums, details } = counts
     sums.requests++
     sums.bytes += bytes
     if (trace?.waitedMs !== undefined) countWait(sums, trace.waitedMs)
@@ -162,7 +172,7 @@ export class TrafficCounter {
     let detailed = Math.ceil(this.#hosts.size * detailedShare)
     for (const counts of this.#hosts.values()) {
       if (detailed-- > 0) this.#finish(counts)
-      else if (counts.sums.requests > 0) {
+      else if (counts.sums.requests + counts.sums.checks > 0) {
         this.#options.send({ ...counts.payer, host: counts.host, sums: counts.sums, details: undefined })
         counts.sums = noSums()
       }
@@ -235,6 +245,11 @@ function isRefusal({ status, failure }: IngressResponse, trace: RequestTrace | u
 function isPage({ status, sizeBytes, fields }: IngressResponse): boolean {
   if (status !== 200) return status === 304
   return sizeBytes !== undefined || !fieldValue(fields, 'content-type')?.startsWith('text/event-stream')
+}
+
+function isCheck(request: Parameters<OnResponse>[5]): boolean {
+  if (request?.method !== 'GET' && request?.method !== 'HEAD') return false
+  return isOwnAgent(fieldValue(request.fields, 'user-agent') ?? '')
 }
 
 /** Our own requests must not keep a page on the list of smoke tests. */

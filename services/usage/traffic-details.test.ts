@@ -106,7 +106,7 @@ test('a page is public once three anonymous clients have got it with status 200'
       ['seen mysite/', 6],
     ],
   )
-  assert.equal(sums['path /own'], 12)
+  assert.equal(sums['path /own'], undefined)
 })
 
 test('a scan adds few rows, and does not hide a page that becomes popular after it', () => {

@@ -53,9 +53,12 @@ export function storeTraffic(sinks: TrafficSinks): (report: TrafficReport) => vo
     const formerTenure = tenure === sinks.tenureOf(site) ? undefined : tenure
     const { requests, bytes, hits, uncachedAssets, functions, blocked, errors, serverErrors } = sums
     const amounts = {
-      requests,
-      classified: requests,
-      bytes,
+      // Bills use `requests` and `bytes`, so posing as a check saves nothing.
+      requests: requests + sums.checks,
+      classified: requests + sums.checks,
+      bytes: bytes + sums.checkBytes,
+      checks: sums.checks,
+      'check-bytes': sums.checkBytes,
       'cache-hits': hits,
       'uncached-assets': uncachedAssets,
       functions,

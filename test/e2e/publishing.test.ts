@@ -103,7 +103,9 @@ describe('publishing', { skip: toolsMissing('curl') }, () => {
           headers: { 'user-agent': agent!, referer: referer! },
         })
     const { days, referrers, notes } = await json<SiteStatistics>('inxt stats visited --days 2')
-    const sum = (key: 'visitors' | 'pageViews' | 'botViews'): number => days[0]![key] + days[1]![key]
+    const sum = (key: 'requests' | 'visitors' | 'pageViews' | 'botViews'): number =>
+      days[0]![key] + days[1]![key]
+    assert.equal(sum('requests'), 3 * edges.length)
     assert.deepEqual([sum('pageViews'), sum('botViews')], [2 * edges.length, edges.length])
     assert.equal(sum('visitors'), days.filter(({ pageViews }) => pageViews > 0).length)
     assert.deepEqual([referrers, notes], [[{ host: 'news.example', pageViews: edges.length }], []])

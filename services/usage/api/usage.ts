@@ -14,6 +14,8 @@ export const usageUnits = {
   traffic: {
     requests: 'responses of the site, errors included',
     bytes: 'bytes of bodies that were sent to visitors',
+    checks: 'those of `requests` that have the User-Agent of a check of INXT; statistics leave them out',
+    'check-bytes': 'their part of `bytes`',
     'cache-hits': 'responses that needed no other edge and no origin, except blocked ones',
     'uncached-assets': 'pictures, styles, scripts and fonts that came from an origin without a lifetime',
     functions: 'responses that functions of the site made',
