@@ -65,8 +65,16 @@ async function usesSources() {
   if (process.env.INXT_BUILT === undefined) {
     const { isBuildCurrent } = await import('./current-build.mjs')
     process.env.INXT_BUILT = isBuildCurrent() ? 'on' : 'off'
+    if (process.env.INXT_BUILT === 'off' && ['devnet', 'dashboard'].includes(process.argv[2])) buildPages()
   }
   return process.env.INXT_BUILT !== 'on'
+}
+
+/** A browser cannot run the sources, and the pages of an outdated build may not fit them. */
+function buildPages() {
+  const script = fileURLToPath(new URL('../deploy/bundle-pages.ts', import.meta.url))
+  if (require('node:child_process').spawnSync(process.execPath, [script]).status !== 0)
+    console.error('warning: the dashboard page may be outdated, because its build failed. Run `npm install`.')
 }
 
 function handOver() {

@@ -9,16 +9,16 @@ import { execFileSync } from 'node:child_process'
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join } from 'node:path'
-import { build } from 'esbuild'
 import { commitOf } from '../base/io/version.ts'
 import { forgetBuild, isBuildCurrent, recordBuild } from '../cli/current-build.mjs'
 import { compileContracts } from '../registry-contract/io/deployment/compile.ts'
+import { bundlePages } from './bundle-pages.ts'
 import { bundleProgram } from './bundle-program.ts'
 import { bundledPackages, licenceTexts } from './bundled-packages.ts'
 import { packageSbom } from './sbom.ts'
 
 const startedAt = Date.now()
-// Test inputs: dashboard/page client/encryption/io examples/sites native deploy/tsconfig.json
+// Test inputs: examples/sites native deploy/tsconfig.json
 const root = join(import.meta.dirname, '..')
 // The first `npx inxt` in a checkout links the checkout into npm's cache, and npm then calls `prepare` again.
 if (process.env['npm_command'] === 'exec' && isBuildCurrent()) process.exit()
@@ -26,40 +26,7 @@ const dist = join(root, 'dist')
 
 const program = await bundleProgram()
 
-const forBrowsers = {
-  absWorkingDir: root,
-  loader: { '.html': 'copy', '.svg': 'copy', '.webmanifest': 'copy' },
-  bundle: true,
-  minify: true,
-  target: 'es2024',
-  metafile: true,
-  write: false,
-  logLevel: 'warning',
-} as const
-const page = await build({
-  ...forBrowsers,
-  entryPoints: [
-    'main.tsx',
-    'main.css',
-    'offline.ts',
-    'index.html',
-    'icon.svg',
-    'app.webmanifest',
-    'resolver/main.tsx',
-    'resolver/index.html',
-  ].map(name => `dashboard/page/${name}`),
-  outdir: join(dist, 'dashboard'),
-  format: 'esm',
-})
-const encryption = 'client/encryption/io'
-const reader = await build({
-  ...forBrowsers,
-  entryPoints: ['reader-page.ts', 'reader-worker.ts', 'reader-page.html'].map(
-    name => `${encryption}/${name}`,
-  ),
-  outdir: join(dist, encryption),
-  format: 'iife',
-})
+const { page, reader } = await bundlePages()
 const output = [...page.outputFiles, ...reader.outputFiles]
 const files = new Map<string, Uint8Array | string>(output.map(({ path, contents }) => [path, contents]))
 const add = (path: string, content: Uint8Array | string): void => void files.set(join(dist, path), content)
