@@ -6,8 +6,13 @@ import { join } from 'node:path'
 import { isFault } from '../../base/fault.ts'
 import { thisPlatform } from '../../base/io/platform.ts'
 import type { Network } from '../../client/network/network-profile.ts'
+import { importFor } from '../../client/publish/hash-and-upload.ts'
+import { cidOf } from '../../client/publish/point-name.ts'
+import { openChainOf } from '../../client/publish/publication-session.ts'
 import { publishFolder } from '../../client/publish/publish.ts'
+import { formatCid } from '../../content/dag/cid.ts'
 import { devnetSite } from '../../dashboard/server/devnet-api.ts'
+import { readName } from '../../registry-contract/io/read-name.ts'
 import { openSandbox, openSandboxIfPossible } from '../../services/functions/io/sandbox.ts'
 import type { Terminal } from '../terminal.ts'
 import { printNote } from '../terminal.ts'
@@ -29,20 +34,28 @@ export async function createStarter(folder: string): Promise<void> {
   await writeFile(join(folder, 'index.html'), starterPage)
 }
 
-/** Faults of a publication. */
+/** Never replaces a version of the user's. An example that cannot be published gets a note. */
 export async function publishExamples(network: Network, terminal: Terminal, all: boolean): Promise<void> {
-  const publish = (name: string): Promise<unknown> =>
-    terminal.step(`http://${name}.localhost:${network.localhostPort}/ is published`, () =>
-      publishFolder({
-        folder: join(sitesFolder, name),
-        name,
-        network,
-        hidden: false,
-        deadlineMs: stalledMs,
-        // The package may be in a repository that git refuses, or that is in the middle of a merge.
-        flaws: [],
-      }),
-    )
+  const publish = async (name: string): Promise<void> => {
+    const url = `http://${name}.localhost:${network.localhostPort}/`
+    const folder = join(sitesFolder, name)
+    // The package may be in a repository that git refuses, or that is in the middle of a merge.
+    const request = { folder, name, network, hidden: false, deadlineMs: stalledMs, flaws: [] }
+    try {
+      await terminal.step(`${url} is published`, async rename => {
+        const { imported } = await importFor(request)
+        await using chain = await openChainOf(request, network.edges)
+        const { contenthash } = await readName(chain.reader, chain.addresses, name)
+        // The same version is published again, because the edges that store it may be absent from this start.
+        if (contenthash === '0x' || cidOf(contenthash) === formatCid(imported.root))
+          await publishFolder({ ...request, imported })
+        else rename(`${url} keeps its version`)
+      })
+    } catch (error) {
+      if (!isFault(error)) throw error
+      printNote(terminal, `the example ${name} is not published: ${error.message}. ${error.hint}`)
+    }
+  }
   await publish(devnetSite)
   if (!all) return
   try {

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict'
 import { once } from 'node:events'
 import { readdir, readFile, rm, writeFile } from 'node:fs/promises'
 import { createServer } from 'node:net'
-import { join } from 'node:path'
+import { dirname, join } from 'node:path'
 import { after, before, describe, test } from 'node:test'
 import { isDeepStrictEqual } from 'node:util'
 import { proofsAt } from '../../services/names/name-records.ts'
@@ -77,6 +77,9 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
         async () => (await proofsAt(edges[0]!, 'name/inxt/welcome'))[0],
       )
 
+      assert.match(second.output(), /welcome\.localhost:\d+\/ is published/)
+      await publish(join(place.folder, '.inxt'), dirname(page), 'welcome')
+
       const again = await inxt(['devnet', ...place.flags])
       assert.equal(again.code, 1)
       assert.match(again.stderr, /in use by process/)
@@ -90,7 +93,7 @@ describe('restart', { skip: toolsMissing('dig', 'curl') }, () => {
     })
     const third = await startDevnet(place)
     const [edge] = (await third.network()).edges
-    assert.equal((await fetchSite(edge!, 'welcome.inxt', '/')).status, 200)
+    assert.equal(`${(await fetchSite(edge!, 'welcome.inxt', '/')).body}`, 'edited')
 
     process.kill((await third.network()).chainPid, 'SIGKILL')
     await until('the chain is started again', 60_000, async () =>
