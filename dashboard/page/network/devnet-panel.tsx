@@ -26,7 +26,7 @@ function useMechanism(): [Mechanism, (mechanism: Mechanism) => void] {
   return [Object.hasOwn(experimentTexts, chosen) ? (chosen as Mechanism) : 'gossip', choose]
 }
 
-export function DevnetPanel({ map }: { readonly map: ComponentChildren }) {
+export function DevnetPanel({ map }: { readonly map: (named: Visit['named']) => ComponentChildren }) {
   const [round, reload] = useRound()
   const { answer: devnet, problem } = useAnswer<DevnetOverview>('/devnet', '', round, repeatMs)
   const [mechanism, setMechanism] = useMechanism()
@@ -61,7 +61,7 @@ export function DevnetPanel({ map }: { readonly map: ComponentChildren }) {
         >
           <DevnetEdges devnet={devnet} watched={experimentTexts[mechanism].columns} act={act} />
         </Card>
-        {map}
+        {map(devnet.visits.at(-1)!.named)}
       </div>
       <Visitor {...devnet} />
     </>

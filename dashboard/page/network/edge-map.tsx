@@ -1,7 +1,6 @@
 // The map: a circle for each edge, larger with its requests. A click shows the round trips of one edge.
 
 import { useRef } from 'preact/hooks'
-import type { WhyResponse } from '../../../base/api/edge.ts'
 import { type EdgeOverview, isUp } from '../../overviews/edge-summaries.ts'
 import { msText } from '../format-text.ts'
 import { layOut, type Point, spreadOver } from './map-layout.ts'
@@ -12,7 +11,8 @@ interface EdgeMapProps {
   readonly rates: Rates
   readonly selected: string | undefined
   readonly select: (address: string | undefined) => void
-  readonly answer: WhyResponse | undefined
+  /** Addresses in a DNS answer. */
+  readonly named: readonly string[] | undefined
   /** In the units of the drawing, which is scaled to its card. */
   readonly width: number
 }
@@ -24,7 +24,7 @@ const gap = 38
 /** With more edges, lines between all of them would hide the circles. */
 const linkedMax = 16
 
-export function EdgeMap({ edges, rates, selected, select, answer, width }: EdgeMapProps) {
+export function EdgeMap({ edges, rates, selected, select, named, width }: EdgeMapProps) {
   const height = Math.max(heightMin, width / 2)
   const points = useRef<readonly Point[]>([])
   const rttOf = (from: number, to: number): number | undefined =>
@@ -33,7 +33,7 @@ export function EdgeMap({ edges, rates, selected, select, answer, width }: EdgeM
   points.current = layOut(edges.length, rttOf, points.current)
   const size = [width - 2 * margin, height - 2 * margin] as const
   const at = spreadOver(size, points.current, gap).map(([x, y]) => ({ x: margin + x, y: margin + y }))
-  const chosen = new Set(answer?.addresses)
+  const chosen = new Set(named)
   const from = edges.findIndex(({ address }) => address === selected)
   const links = edges.flatMap((_, i) =>
     edges.flatMap((_, k) => {

@@ -21,26 +21,27 @@ export function NetworkPage() {
   const dns = useDnsAnswer(isDevnet ? devnetSite : `${suffix}.`)
   const rates = history.at(-1)?.rates ?? {}
   const note = isSite && 'This page is a site of the network, and reads public data only.'
-  const map = edges.length > 1 && (
-    <Card class="map" title="Map" note="Distances are predicted round trips.">
-      <EdgeMap
-        edges={edges}
-        rates={rates}
-        selected={selected}
-        select={select}
-        answer={dns.answer}
-        width={isDevnet ? 380 : 600}
-      />
-    </Card>
-  )
+  const map = (named: readonly string[] | undefined) =>
+    edges.length > 1 && (
+      <Card class="map" title="Map" note="Distances are predicted round trips.">
+        <EdgeMap
+          edges={edges}
+          rates={rates}
+          selected={selected}
+          select={select}
+          named={named}
+          width={isDevnet ? 380 : 600}
+        />
+      </Card>
+    )
   return (
     <>
       <Heading title={`Network ${suffixText(suffix)}`} note={note} />
       <div class="grid">
         {isDevnet ? <DevnetPanel map={map} /> : <EdgeHealth rates={rates} selected={selected} />}
-        {!isDevnet && map}
+        {!isDevnet && map(dns.answer?.addresses)}
         <Card
-          class={map && !isDevnet ? '' : 'wide'}
+          class={edges.length > 1 && !isDevnet ? '' : 'wide'}
           title="Which edges does a client get?"
           note={
             isDevnet &&
