@@ -18,9 +18,9 @@ const deadlineMs = 300_000
 /** The experiment, its mechanism, and the event that must report the failure. */
 const cases: readonly [ExperimentName, Mechanism, RegExp][] = [
   ['coordinates', 'coordinates', /DNS still prefers edge \d as much as the near edges/],
-  ['reputation', 'exclusion', /DNS still names edge \d/],
   ['holder', 'nearest holder', /fetched \d+ of \d+ versions from the nearest holder/],
   ['names', 'names', /does not serve the new version/],
+  ['reputation', 'exclusion', /DNS still names edge \d/],
 ]
 
 /** A blind choice among three holders passes one run in 18, and all of three runs in one case of 6,000. */

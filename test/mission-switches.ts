@@ -12,7 +12,8 @@ const replacements = {
   'nearest holder': [
     'services/content/find-providers.ts',
     'providerOf',
-    'edge => real(edge, 100 * Math.random())',
+    // Large enough to outweigh the speed that the edge has measured for each holder.
+    'edge => real(edge, 2000 * Math.random())',
   ],
   reputation: ['services/reputation/edge-scores.ts', 'shareOf', '() => 1'],
   exclusion: [

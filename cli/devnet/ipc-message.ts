@@ -16,13 +16,11 @@ export interface GossipDelay {
 
 export type InjectedFault =
   | ({ readonly kind: 'delay' } & GossipDelay)
-  /** The edge also compares holders by their distance alone. */
-  | ({ readonly kind: 'far-holders' } & GossipDelay)
   | { readonly kind: 'wrong-blocks' }
   | { readonly kind: 'no-chain'; readonly rpc: string }
 
 /** What the devnet sends to faults/preload.js. An edge has one injected fault at most. */
-export type Order = { readonly inject: InjectedFault | null } | { readonly pardon: string }
+export type Order = { readonly inject: InjectedFault | null }
 
 /** Sent by an edge without the chain: the edge at the address `attester` has named the hash of a block. */
 export interface Attestation {

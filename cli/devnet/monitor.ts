@@ -1,6 +1,6 @@
 // Follows a running devnet for its page and its terminal.
 //
-// Visits are real traffic, which edges count and bill. So they are made only while a page is open, or while the network
+// Visits are real traffic, which edges log and bill. So they are made only while a page is open, or while the network
 // reacts to an exit, a start or an experiment.
 
 import { EventEmitter, once } from 'node:events'

@@ -25,6 +25,7 @@ export interface EdgeView {
         readonly chain: Pick<EdgeStatus['chain'], 'height' | 'healthy' | 'namesFrom'>
         readonly grid: { readonly path: string }
         readonly serving: readonly string[]
+        readonly isExcluded?: boolean | undefined
       }
     | undefined
   /** Whether it stores the version of the site that was visited last. */

@@ -37,6 +37,11 @@ function waitThrough(rounds: EdgeView['status'][][], more: Partial<MembershipWai
 
 const all = status([1, 2, 3])
 
+test('does not wait for DNS to name an edge that the others exclude', async () => {
+  const honest = status([1, 2], [1, 2, 3])!
+  await assert.doesNotReject(waitThrough([[honest, honest, { ...honest, isExcluded: true }]]))
+})
+
 test('waits as long as edges make progress, even if they never all agree at once', async () => {
   await assert.doesNotReject(
     waitThrough([

@@ -110,10 +110,6 @@ export class ProviderStats {
     this.#entryOf(id).outUntil = now + this.#options.banMs
   }
 
-  forgetWrongData(id: string): void {
-    this.#entryOf(id).outUntil = 0
-  }
-
   /** The provider interrupted a stream, which `requested` does not count. */
   interrupted(id: string, now: number): void {
     this.#entryOf(id).behindUntil = now + backOffMs

@@ -24,8 +24,11 @@ export interface DevnetEdge {
   readonly score: number | undefined
 }
 
-/** The experiment `gossip` is to kill an edge, which has its own routes and works on several edges at once. */
-export const experimentNames = ['coordinates', 'reputation', 'holder', 'names'] as const
+/**
+ * The experiment `gossip` is to kill an edge, which has its own routes and works on several edges at once. `reputation`
+ * is last, because it takes a second edge out of DNS, and `holder` and `names` need four of the five.
+ */
+export const experimentNames = ['coordinates', 'holder', 'names', 'reputation'] as const
 export type ExperimentName = (typeof experimentNames)[number]
 
 /** An experiment applies to one edge at a time, until it is undone. */

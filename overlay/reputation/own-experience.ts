@@ -39,10 +39,6 @@ export class LocalEvidence {
     if (this.#peers.size > peersMax) this.#peers.delete(this.#peers.keys().next().value!)
   }
 
-  forgetWrongData(peer: PeerId): void {
-    this.#peers.get(peer)?.counts.delete('wrong-data')
-  }
-
   peers(): PeerId[] {
     return [...this.#peers.keys()]
   }

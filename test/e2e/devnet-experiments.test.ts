@@ -1,4 +1,4 @@
-// Chromium runs the five experiments of a devnet's page, and undoes them.
+// Chromium runs the five experiments of a devnet's page in the README's order, and only then undoes them.
 //
 // The devnet is not the shared one: its P-Grid splits, and its edges become slow and dishonest.
 
@@ -51,7 +51,6 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
 
   /** Returns the number of the edge. */
   async function begin(title: string, label: RegExp): Promise<number> {
-    await allServe(await devnet.network())
     await button(title).click()
     // The devnet refuses if an edge has left DNS since the page was drawn, as happens on a busy machine.
     return until(`${title} begins`, deadlineMs, async () => {
@@ -70,7 +69,8 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
     for (const event of events) assert.match(await timeline(), event)
   }
 
-  async function undo(label: string, nextLabel: RegExp, event: RegExp): Promise<void> {
+  async function undo(title: string, label: RegExp, nextLabel: RegExp, event: RegExp): Promise<void> {
+    await button(title).click()
     await button(label).click()
     await expectObserved(nextLabel, event)
     assert.deepEqual(errors, [])
@@ -82,52 +82,64 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
     })
   })
 
+  test('gossip: DNS drops a killed edge', async () => {
+    await allServe(await devnet.network())
+    const edge = await begin('Gossip', /^Kill edge/)
+    for (const event of [`gossip declares edge ${edge} dead`, `DNS no longer names edge ${edge}`])
+      await card.getByText(event).waitFor()
+    await expectCell('Gossip', edge, text => text === 'dead')
+    await inspectWithPhone(page, 'experiment-gossip')
+  })
+
   test('coordinates: DNS prefers the others to an edge that has moved far away', async () => {
-    const label = /^Move .* far away$/
-    const edge = await begin('Coordinates', label)
+    const edge = await begin('Coordinates', /^Move .* far away$/)
     const back = `Move edge ${edge} back`
     await expectObserved(back, /coordinates predict a round trip of \d+ ms/, /prefers the near edges/)
     await expectCell('Round trip', edge, text => Number.parseFloat(text) >= 40)
     await inspectWithPhone(page, 'experiment-coordinates')
-    await undo(back, label, /first again/)
   })
 
-  test('nearest holder: an edge fetches a site from the nearest edge that has it', async () => {
-    const label = /^Ask .* for a new site$/
-    const back = `Move edge ${await begin('Nearest holder', label)} back`
+  test('the map marks the edges that DNS has named for the visitor', async () => {
+    for (let look = 0; look < 5; look++) {
+      await page.waitForResponse(/\/devnet\??$/)
+      // One call reads both, because the answers rotate.
+      const texts = await page.locator('.map .chosen text, .card:has(.visits)').allTextContents()
+      const named = /DNS named the edges\s*([\d, ]+)/.exec(texts.pop()!)![1]!
+      assert.deepEqual(texts.sort(), named.match(/\d/g))
+    }
+  })
+
+  test('nearest holder: an edge fetches a site from the nearest edge that has it', async t => {
+    const back = `Move edge ${await begin('Nearest holder', /^Ask .* for a new site$/)} back`
     await expectObserved(back, /comes from edge \d/, /from the nearest holder/)
+    t.diagnostic(await timeline())
     await inspectWithPhone(page, 'experiment-holder')
-    await undo(back, label, /short round trips again/)
   })
 
   test('names: an edge without the chain serves a new version', async () => {
-    const label = /^Cut .* off the chain$/
-    const back = `Reconnect edge ${await begin('Names', label)}`
+    const back = `Reconnect edge ${await begin('Names', /^Cut .* off the chain$/)}`
     await expectObserved(back, /partition of edges? \d/, /attest the state/, /serves the new version/)
     await inspectWithPhone(page, 'experiment-names')
-    await undo(back, label, /reads names from the chain again/)
   })
 
   test('reputation: DNS drops an edge that sends wrong bytes', async () => {
-    const label = /^Make .* lie$/
-    const edge = await begin('Reputation', label)
+    const edge = await begin('Reputation', /^Make .* lie$/)
     const back = `Make edge ${edge} honest`
     await expectObserved(back, /its hash is wrong/, /reputation of edge \d falls/, /drops edge \d/)
     await expectCell('Reputation', edge, text => Number.parseFloat(text) < 0.5)
     await expectCell('Process', edge, text => text === 'lying')
     await expectCell('DNS', edge, text => text === 'dropped')
     await inspectWithPhone(page, 'experiment-reputation')
-    await undo(back, label, /DNS names edge \d again/)
   })
 
-  test('gossip: DNS drops a killed edge, and names it again after its start', async () => {
-    const edge = await begin('Gossip', /^Kill edge/)
-    for (const event of [`gossip declares edge ${edge} dead`, `DNS no longer names edge ${edge}`])
-      await card.getByText(event).waitFor()
-    await expectCell('Gossip', edge, text => text === 'dead')
-    await inspectWithPhone(page, 'experiment-gossip')
-    await button(`Start edge ${edge}`).click()
-    await card.getByText(`DNS names edge ${edge} again`).waitFor()
+  test('each experiment can be undone', async () => {
+    await undo('Reputation', /^Make .* honest$/, /^Make .* lie$/, /exclude edge \d until ten minutes/)
+    await undo('Names', /^Reconnect/, /^Cut .* off the chain$/, /reads names from the chain again/)
+    await undo('Nearest holder', /^Move .* back$/, /^Ask .* for a new site$/, /short round trips again/)
+    await undo('Coordinates', /^Move .* back$/, /^Move .* far away$/, /first again/)
+    await button('Gossip').click()
+    await button(/^Start edge/).click()
+    await card.getByText(/DNS names edge \d again/).waitFor()
     assert.deepEqual(errors, [])
   })
 })

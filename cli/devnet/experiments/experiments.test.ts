@@ -31,7 +31,6 @@ function open(count: number, { stopped = [0], begin = async (_: Trial): Promise<
       await begin(trial)
     },
     undo: async ({ name }) => void log.push(`undo ${name}`),
-    cleanUp: async ({ name }) => void log.push(`clean up ${name}`),
   }
   const processes: Pick<EdgeProcesses, 'stateOf' | 'send'> = {
     stateOf: number => (stopped.includes(number) ? 'stopped' : 'running'),
@@ -52,11 +51,21 @@ function open(count: number, { stopped = [0], begin = async (_: Trial): Promise<
 test('says why too few edges are an obstacle', () => {
   for (const [{ experiments, views }, obstacle] of [
     [open(2), 'it needs three, so start the devnet with `--edges 3` or more'],
-    [open(3, { stopped: [1] }), 'it needs three, so 3 edges must be in DNS, not 2'],
+    [open(3, { stopped: [1] }), 'it needs three, so 3 edges must be in DNS, not 2: start edge 1'],
   ] as const) {
     assert.equal(experiments.describe('names', views).obstacle, obstacle)
     assert.throws(() => experiments.begin('names', undefined, views), { message: obstacle })
   }
+})
+
+test('an obstacle names the experiment to undo, and then says to wait', () => {
+  const { experiments, views } = open(3)
+  experiments.begin('reputation', 3, views)
+  const serving = views.slice(0, 2).map(({ address }) => address)
+  const later = views.map(view => ({ ...view, status: { ...view.status!, serving } }))
+  assert.match(experiments.describe('names', later).obstacle, /not 2: undo the experiment on edge 3$/)
+  experiments.undo('reputation')
+  assert.match(experiments.describe('names', later).obstacle, /not 2: wait for edge 3/)
 })
 
 test('reports a cause before its effect, even if the effect is observed first', async () => {
@@ -87,17 +96,17 @@ test('ignores repeated actions, and gives each experiment an edge of its own', a
   assert.deepEqual([experiments.isWaiting, experiments.describe('names', views).outcome], [false, 'shown'])
 })
 
-test('cleans up when the edge exits, and when the devnet stops', async () => {
+test('ends when the edge exits, and when the devnet stops', async () => {
   const { experiments, views, log } = open(3, { begin: ({ signal }) => once(signal, 'abort') })
   experiments.begin('names', 1, views)
   experiments.begin('holder', 2, views)
   log.length = 0
   experiments.exited(3)
   experiments.exited(1)
-  assert.deepEqual(log.splice(0), ['the experiment on edge 1 has ended with its process', 'clean up edge 1'])
+  assert.deepEqual(log.splice(0), ['the experiment on edge 1 has ended with its process'])
   assert.equal(experiments.describe('names', views).edge, undefined)
   await experiments[Symbol.asyncDispose]()
-  assert.deepEqual([log, experiments.isWaiting], [['repair edge 2', 'clean up edge 2'], false])
+  assert.deepEqual([log, experiments.isWaiting], [['repair edge 2'], false])
 })
 
 test('reports the fault of a publication, and can still be undone', async () => {

@@ -15,7 +15,7 @@ import { faultLines } from '../../terminal.ts'
 import { type EdgeView, listsInDns } from '../observe.ts'
 import { type Experiment, MissedResult, type Surroundings, Trial } from './trial.ts'
 
-type Phase = 'begin' | 'undo' | 'cleanUp'
+type Phase = 'begin' | 'undo' | 'abandon'
 
 /** The latest trial of an experiment. */
 interface Run {
@@ -27,8 +27,8 @@ interface Run {
   ended?: Promise<void> | undefined
 }
 
-/** Edges publish their reports every 4 s. */
-const cleanUpMsMax = 15_000
+/** How long the devnet's stop waits for the publication of a trial. */
+const abandonMsMax = 15_000
 
 export class Experiments implements AsyncDisposable {
   readonly #all: Readonly<Record<ExperimentName, Experiment>>
@@ -88,7 +88,7 @@ export class Experiments implements AsyncDisposable {
       if (run.edge !== edge || !isUnfinished(run)) continue
       const text = `the experiment on edge ${edge} has ended with its process`
       this.#report({ at: realClock.now(), experiment: name, text, tone: 'plain' })
-      this.#run(name, 'cleanUp', run)
+      this.#run(name, 'abandon', run)
     }
   }
 
@@ -106,21 +106,33 @@ export class Experiments implements AsyncDisposable {
       return refused(`${needs}, so start the devnet with \`--edges ${needed}\` or more`)
     const running = views.filter(({ number, status }) => status && processes.stateOf(number) === 'running')
     const serving = running.filter(({ address }) => running.every(view => listsInDns(view, address)))
-    if (serving.length < needed)
-      return refused(`${needs}, so ${needed} edges must be in DNS, not ${serving.length}`)
+    if (serving.length < needed) {
+      const remedies = views.filter(view => !serving.includes(view)).map(view => this.#remedyFor(view))
+      return refused(
+        `${needs}, so ${needed} edges must be in DNS, not ${serving.length}: ${remedies.join('; ')}`,
+      )
+    }
     // The others still know of the last experiment on an edge, and may be slower to react to another one.
     const wasUsed = (edge: number): number => Number([...this.#runs.values()].some(run => run.edge === edge))
     const candidates = serving
       .filter(view => !isInUse(view.number) && isSuitable(view))
       .map(({ number }) => number)
       .sort((a, b) => wasUsed(a) - wasUsed(b) || b - a)
-    return candidates.length > 0 ? { candidates, obstacle: '' } : refused('no suitable edge is free')
+    if (candidates.length > 0) return { candidates, obstacle: '' }
+    return refused('no suitable edge is free; undo another experiment, or start all edges')
+  }
+
+  /** Says how an edge gets back into DNS. */
+  #remedyFor({ number }: EdgeView): string {
+    if (this.#devnet.processes.stateOf(number) === 'stopped') return `start edge ${number}`
+    if (this.#devnet.isInUse(number)) return `undo the experiment on edge ${number}`
+    return `wait for edge ${number}, which takes ten minutes if it has lied`
   }
 
   #run(name: ExperimentName, phase: Phase, { edge, peer }: Pick<Run, 'edge' | 'peer'>): void {
     const before = this.#runs.get(name)
     before?.stop.abort()
-    const hasResult = phase !== 'cleanUp'
+    const hasResult = phase !== 'abandon'
     const run: Run = { edge, peer, phase, stop: new AbortController(), outcome: undefined }
     this.#runs.set(name, run)
     const settle = (outcome: Run['outcome']): void => {
@@ -137,7 +149,7 @@ export class Experiments implements AsyncDisposable {
     const perform = async (): Promise<void> => {
       try {
         settle('waiting')
-        await this.#all[name][phase]?.(trial)
+        if (hasResult) await this.#all[name][phase](trial)
         settle('shown')
       } catch (error) {
         settle('missed')
@@ -157,10 +169,10 @@ export class Experiments implements AsyncDisposable {
     for (const [name, run] of this.#runs) {
       if (!isUnfinished(run)) continue
       this.#devnet.processes.send(run.edge, { inject: null })
-      this.#run(name, 'cleanUp', run)
+      this.#run(name, 'abandon', run)
     }
     const runs = [...this.#runs.values()]
-    await within(realClock, cleanUpMsMax, Promise.all(runs.map(({ ended }) => ended)))
+    await within(realClock, abandonMsMax, Promise.all(runs.map(({ ended }) => ended)))
     for (const { stop } of runs) stop.abort()
   }
 }

@@ -1,7 +1,6 @@
 // Visits new versions of a site at an edge that does not store them, to see from which holder it fetches the blocks.
 //
-// On one machine all holders are equally near, so the edge moves away from all others but one. It also ignores
-// their load and speed meanwhile (faults/compare-distances.ts).
+// On one machine all holders are equally near, so the edge moves away from all others but one.
 
 import { rendezvous } from '../../../base/rendezvous-hash.ts'
 import { gridKeyOf } from '../../../overlay/pgrid/key.ts'
@@ -17,7 +16,7 @@ const label = 'experiment-holder'
 const copies = 3
 /**
  * A lookup can miss the newest record of the near holder. So the visits continue until the near holder or the far
- * ones lead by this many. A blind choice among three holders would pass in one case of 18.
+ * ones lead by this many. A random choice among three holders would pass in one case of 18.
  */
 const leads = { near: 4, far: 3 }
 const versionsMax = 15
@@ -33,8 +32,8 @@ export const holder: Experiment = {
     const free = others.filter(({ number }) => !trial.devnet.isInUse(number))
     const neighbour = free.find(keepsHolderRecords) ?? free[0] ?? others[0]!
     const { address: except, number } = neighbour
-    trial.order({ inject: { kind: 'far-holders', delayMs: farMs, port: edge.overlayPort, except } })
-    trial.say(`${name} moves ${farMs} ms away from all edges but edge ${number}`)
+    trial.order({ inject: { kind: 'delay', delayMs: farMs, port: edge.overlayPort, except } })
+    trial.say(`${name} moves away: its gossip takes ${farMs} ms longer to all edges but edge ${number}`)
     await trial.expect(
       `${name} has not measured its new distances`,
       ({ own, others }) =>

@@ -3,7 +3,7 @@
 import { auditorsMax } from '../../../overlay/reputation/audit-rounds.ts'
 import { neutralScore } from '../../../overlay/reputation/combine-reports.ts'
 import { candidateIn, type EdgeView, listsInDns, scoreOf } from '../observe.ts'
-import { type Experiment, edgesText, type Trial } from './trial.ts'
+import { type Experiment, edgesText } from './trial.ts'
 
 export const reputation: Experiment = {
   edgesMin: () => 3,
@@ -47,17 +47,12 @@ export const reputation: Experiment = {
   async undo(trial) {
     const { name, edge } = trial
     trial.announce(`${name} sends the right bytes again`, 'plain')
-    await pardon(trial)
-    await trial.expect(
-      `not all edges name ${name} in DNS; \`inxt why\` gives the reason`,
-      ({ own, others }) =>
-        [own, ...others].every(view => listsInDns(view, edge.address)) && `DNS names ${name} again`,
-      'good',
-    )
+    const { others } = await trial.look()
+    if (others.some(view => isExcluded(view, edge.address)))
+      trial.say(
+        `the others exclude ${name} until ten minutes after its last wrong block, as in a real network`,
+      )
   },
-
-  // Reports are stored in the P-Grid, and would exclude the edge after a restart too.
-  cleanUp: pardon,
 }
 
 function hasProof(view: EdgeView, address: string): boolean {
@@ -66,18 +61,4 @@ function hasProof(view: EdgeView, address: string): boolean {
 
 function isExcluded(view: EdgeView, address: string): boolean {
   return candidateIn(view, address)?.reputation.excluded ?? false
-}
-
-function pardon(trial: Trial): Promise<void> {
-  const { name, edge, peer } = trial
-  const hasForgotten = (view: EdgeView): boolean =>
-    view.candidates !== undefined && !hasProof(view, edge.address) && !isExcluded(view, edge.address)
-  return trial.expect(`some edges still exclude ${name}`, ({ others }) => {
-    // Repeated, because a wrong block may still be on its way.
-    for (const other of others) trial.order({ pardon: peer }, other)
-    return (
-      others.every(hasForgotten) &&
-      `the devnet has made the others forget; in a real network, that takes ten minutes`
-    )
-  })
 }

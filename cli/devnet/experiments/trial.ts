@@ -17,8 +17,6 @@ export interface Experiment {
   begin(trial: Trial): Promise<void>
   /** The injected fault has ended before. */
   undo(trial: Trial): Promise<void>
-  /** Removes what would outlast the edge's process or the devnet. Runs when either ends before `undo` has. */
-  cleanUp?(trial: Trial): Promise<void>
 }
 
 export interface Surroundings {
@@ -75,9 +73,9 @@ export class Trial {
     this.signal = options.signal
   }
 
-  order(order: Order, { number }: { readonly number: number } = this.edge): void {
+  order(order: Order): void {
     this.signal.throwIfAborted()
-    this.devnet.processes.send(number, order)
+    this.devnet.processes.send(this.edge.number, order)
   }
 
   /** Reports the action from which the following events are measured. */

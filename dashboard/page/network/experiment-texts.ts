@@ -48,7 +48,9 @@ export const experimentTexts: Readonly<Record<Mechanism, ExperimentText>> = {
       'by requesting blocks, and share the results as a reputation from 0 to 1.',
     begin: edge => `Make ${edge} lie`,
     undo: edge => `Make ${edge} honest`,
-    watch: 'Watch the others reject its wrong bytes, DNS drop it, and its reputation fall.',
+    watch:
+      'Watch the others reject its wrong bytes, DNS drop it, and its reputation fall. They exclude it for ten ' +
+      'minutes, even if it becomes honest.',
     condition: 'lying',
     columns: ['DNS', 'Reputation'],
   },
