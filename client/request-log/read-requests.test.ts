@@ -34,6 +34,14 @@ test('the answers of edges are added up, and every gap is named', () => {
   assert.throws(() => mergeRequests('shop', [failed], 2), failed.answer)
 })
 
+test('a log that is older than the site is complete', () => {
+  const answers = [1000, 3000].map(beginsAt => ({
+    address: `${beginsAt}`,
+    answer: answerWith([], { beginsAt }),
+  }))
+  assert.match(mergeRequests('shop', answers, 1, 2000).notes.join('\n'), /^The log at 3000 .*$/)
+})
+
 test('edges and smoke tests are listed without a suggested rule', () => {
   const ranking = (...values: string[]) => values.map(value => ({ value, count: 1 }))
   const clients = ranking('203.0.113.1', '203.0.113.10')

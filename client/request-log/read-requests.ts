@@ -1,7 +1,7 @@
 // Searches the past requests of a site at all its edges, and says what is missing.
 
 import * as v from 'valibot'
-import { type Fault, isFault } from '../../base/fault.ts'
+import { type Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import { isOwnAgent } from '../../base/pages/own-requests.ts'
 import { parse, wholeNumber } from '../../base/schema.ts'
@@ -14,6 +14,8 @@ import {
 } from '../../services/request-log/api.ts'
 import { renewedGrant } from '../edges/edge-logs.ts'
 import type { SiteRequest } from '../operations/site-request.ts'
+import { openChainOf } from '../publish/publication-session.ts'
+import { knownHistory } from '../publish/version-history.ts'
 import { type RequestLogLine, withLog } from './site-logs.ts'
 import { suggestRule, type TopKind } from './suggest-rule.ts'
 
@@ -76,6 +78,7 @@ const querySchema = v.pipe(
 
 const topLength = 10
 const timeoutMs = 30_000
+const versionsMax = 20
 
 /** Returns past requests with their top clients, user agents and paths. Faults: input/invalid, and as `readLogs`. */
 export async function readRequests(request: SiteRequest & RequestQuery): Promise<PastRequests> {
@@ -92,8 +95,18 @@ export async function readRequests(request: SiteRequest & RequestQuery): Promise
       )
       return { address: edge.address, answer }
     })
-    return mergeRequests(name, await Promise.all(answers), terms.limit)
+    const received = await Promise.all(answers)
+    const beginsLate = received.some(answer => stateOf(answer).beginsAt !== undefined)
+    const publishedAt = beginsLate ? await firstPublishedAt(request, name).catch(withoutFault) : undefined
+    return mergeRequests(name, received, terms.limit, publishedAt)
   })
+}
+
+/** Returns undefined unless the whole history of the site is short and known. */
+async function firstPublishedAt(request: SiteRequest, name: string): Promise<number | undefined> {
+  await using chain = await openChainOf(request, request.network.edges)
+  const { versions, isComplete } = await knownHistory(chain, name, versionsMax)
+  return isComplete && versions.length < versionsMax ? versions.at(-1)?.at : undefined
 }
 
 interface EdgeAnswer {
@@ -101,8 +114,13 @@ interface EdgeAnswer {
   readonly answer: RequestLogResponse | Fault
 }
 
-/** Throws the Fault of an edge if none has answered. */
-export function mergeRequests(site: string, answers: readonly EdgeAnswer[], limit: number): PastRequests {
+/** A log from before `publishedAt` is complete. Throws the Fault of an edge if none has answered. */
+export function mergeRequests(
+  site: string,
+  answers: readonly EdgeAnswer[],
+  limit: number,
+  publishedAt = 0,
+): PastRequests {
   const received = answers.flatMap(({ address, answer }) => (isFault(answer) ? [] : { address, ...answer }))
   if (received.length === 0 && answers.length > 0) throw answers[0]!.answer
   const lines = received.flatMap(({ address, requests }) =>
@@ -110,7 +128,9 @@ export function mergeRequests(site: string, answers: readonly EdgeAnswer[], limi
   )
   const summaries = received.flatMap(({ summary }) => summary ?? [])
   const isSampled = summaries.some(summary => summary.isSampled)
-  const edges = answers.map(stateOf)
+  const edges = answers
+    .map(stateOf)
+    .map(edge => ((edge.beginsAt ?? publishedAt) < publishedAt ? { ...edge, beginsAt: undefined } : edge))
   const top = (kind: TopKind) => topOf(site, kind, summaries, edges)
   return {
     site,
