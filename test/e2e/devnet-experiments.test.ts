@@ -103,7 +103,7 @@ describe('the experiments of a devnet', { skip: toolsMissing('chromium') }, () =
     for (let look = 0; look < 5; look++) {
       await page.waitForResponse(/\/devnet\??$/)
       // One call reads both, because the answers rotate.
-      const texts = await page.locator('.map .chosen text, .card:has(.visits)').allTextContents()
+      const texts = await page.locator('.map .chosen text, section:has(> .visits)').allTextContents()
       const named = /DNS named the edges\s*([\d, ]+)/.exec(texts.pop()!)![1]!
       assert.deepEqual(texts.sort(), named.match(/\d/g))
     }
