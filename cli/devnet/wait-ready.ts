@@ -30,7 +30,7 @@ export async function awaitMembership(wait: MembershipWait): Promise<void> {
     signal.throwIfAborted()
     const exited = members.find(({ number }) => hasExited(number))
     if (exited !== undefined) throw failure(exited, `edge ${exited.number} has exited`)
-    // The stored reports on an edge that has lied in an experiment outlast a restart.
+    // The stored reports on an edge that has lied in an experiment can outlast a restart.
     const excluded = members.filter((_, i) => statuses[i]?.isExcluded)
     const left = missing.filter(
       ({ i, other }) => !statuses[i]?.serving.includes(other.address) && !excluded.includes(other),

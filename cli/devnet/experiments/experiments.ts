@@ -126,7 +126,7 @@ export class Experiments implements AsyncDisposable {
   #remedyFor({ number }: EdgeView): string {
     if (this.#devnet.processes.stateOf(number) === 'stopped') return `start edge ${number}`
     if (this.#devnet.isInUse(number)) return `undo the experiment on edge ${number}`
-    return `wait for edge ${number}, which takes ten minutes if it has lied`
+    return `wait for edge ${number} (ten minutes if it has lied), or restart the devnet`
   }
 
   #run(name: ExperimentName, phase: Phase, { edge, peer }: Pick<Run, 'edge' | 'peer'>): void {
