@@ -3,9 +3,8 @@
 // An edge sends a statement that is new to it to a few others. It also compares its table with one other edge at
 // intervals, and with every edge that appears. Every receiver checks each statement itself, and skips what it refuses.
 
-import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import { entriesUpTo } from '../base/cache-bound.ts'
+import { boundedCache } from '../base/cache-bound.ts'
 import { within } from '../base/concurrency/within.ts'
 import { isFault, withoutFault } from '../base/fault.ts'
 import type { Clock } from '../base/io/clock.ts'
@@ -112,7 +111,7 @@ const checks = { perS: 100, burst: 4000, clientsMax: 10_000 }
 
 export class StatementExchange {
   readonly #options: ExchangeOptions
-  readonly #refused = new LRUCache<string, { until: number; pauseMs: number }>(entriesUpTo(100_000))
+  readonly #refused = boundedCache<string, { until: number; pauseMs: number }>(100_000)
   readonly #limiter = new RateLimiter(checks)
   readonly #pause = createYield(2, 1)
   /** Members that this edge has synced with since they appeared. */

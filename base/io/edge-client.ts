@@ -7,7 +7,7 @@ import { LRUCache } from 'lru-cache'
 import type { RegisteredEdge } from '../api/edge.ts'
 import { type JsonRoute, readResponse } from '../api/response.ts'
 import { type ResponseOf, type Target, targetOf } from '../api/route.ts'
-import { entriesUpTo } from '../cache-bound.ts'
+import { boundedCache } from '../cache-bound.ts'
 import { Fault, isFault } from '../fault.ts'
 import type { InferInput, Schema } from '../schema.ts'
 import { delay } from './clock.ts'
@@ -125,7 +125,7 @@ async function send(edge: EdgeEndpoint, request: EdgeRequest): Promise<{ status:
 }
 
 /** Edges that have consented to plain HTTP. TLS is tried again soon, because their proxy may be repaired. */
-const earlierEdges = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 10_000 })
+const earlierEdges = boundedCache<string, true>(10_000, { ttl: 10_000 })
 const isEarlier = new Error('the edge has no pinned TLS')
 const dialMs = 10_000
 const sharedConnections = new LRUCache<string, MultiplexedConnection>({ max: 256 })

@@ -9,8 +9,7 @@ import * as https from 'node:https'
 import { connect, isIP, type Socket } from 'node:net'
 import { unescape as percentDecode } from 'node:querystring'
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from 'node:tls'
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../cache-bound.ts'
+import { boundedCache } from '../cache-bound.ts'
 import { isInNetworks, parseIpNetwork } from '../ip-address.ts'
 import { listenAddressText } from './listen.ts'
 import { http } from './node-http.ts'
@@ -22,14 +21,11 @@ let isIgnored = false
 /** Head start of the proxy, and timeout of a direct attempt. Both fit into the 5 s that most calls have. */
 const attemptMs = 1500
 /** Hosts and ports that were recently reached only without the proxy. */
-const bypassed = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 60_000 })
+const bypassed = boundedCache<string, true>(10_000, { ttl: 60_000 })
 /** The result of `troubleOf` for the first recent tunnel to each host. */
-const firstTroubles = new LRUCache<string, Promise<string | undefined>>({
-  ...entriesUpTo(10_000),
-  ttl: 60_000,
-})
+const firstTroubles = boundedCache<string, Promise<string | undefined>>(10_000, { ttl: 60_000 })
 /** Host names by address, where the proxy has passed only the name. */
-const passedNames = new LRUCache<string, string>(entriesUpTo(10_000))
+const passedNames = boundedCache<string, string>(10_000)
 
 /** For an edge, its child processes, its set-up and its checks: other edges must see the server's own address. */
 export function ignoreProxy(): void {

@@ -3,6 +3,8 @@
 // A client that uses more networks than are kept finds full buckets, but then has only the burst of each. A limit on
 // all clients together must stand beside this one.
 
+import type { LRUCache } from 'lru-cache'
+import { boundedCache } from '../cache-bound.ts'
 import { TokenBucket } from './token-bucket.ts'
 
 export interface RateLimiterOptions {
@@ -14,37 +16,31 @@ export interface RateLimiterOptions {
 
 export class RateLimiter {
   #options: RateLimiterOptions
-  /** Least recently used first. */
-  readonly #buckets = new Map<string, TokenBucket>()
-  /** Requests often come in a row from one client, and the order then needs no change. */
-  #latest: string | undefined
+  readonly #buckets: LRUCache<string, TokenBucket>
 
   constructor(options: RateLimiterOptions) {
     this.#options = options
+    this.#buckets = boundedCache(options.clientsMax)
   }
 
   /** Changes the rate. Every client starts with a full bucket again. */
   setRate(perS: number, burst: number): void {
     this.#options = { ...this.#options, perS, burst }
     this.#buckets.clear()
-    this.#latest = undefined
   }
 
   /** Returns whether `client` is allowed one more event. `now` is in ms. */
   take(client: string, now: number): boolean {
-    const { perS, burst, clientsMax } = this.#options
-    const bucket = this.#buckets.get(client) ?? new TokenBucket(perS, now, burst)
-    if (client !== this.#latest) {
-      this.#buckets.delete(client)
+    let bucket = this.#buckets.get(client)
+    if (bucket === undefined) {
+      bucket = new TokenBucket(this.#options.perS, now, this.#options.burst)
       this.#buckets.set(client, bucket)
-      this.#latest = client
-      if (this.#buckets.size > clientsMax) this.#buckets.delete(this.#buckets.keys().next().value!)
     }
     return bucket.take(now)
   }
 
   /** Counts the last event of `client` `times` more. */
   charge(client: string, times: number): void {
-    this.#buckets.get(client)?.charge(times)
+    this.#buckets.peek(client)?.charge(times)
   }
 }

@@ -1,9 +1,8 @@
 // Asks the name server of an edge. Where this machine cannot use port 53, the edge's API gives the same answer.
 
-import { LRUCache } from 'lru-cache'
 import { transportApi } from '../../base/api/transport.ts'
 import { fromHex } from '../../base/bytes.ts'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { isFault, withoutFault } from '../../base/fault.ts'
 import { callEdge, type EdgeEndpoint } from '../../base/io/edge-client.ts'
 import { proxyFor } from '../../base/io/https-proxy.ts'
@@ -15,7 +14,7 @@ import { domainApi } from '../../services/domains/api/domains.ts'
 import { askInTurn } from '../edges/ask-in-turn.ts'
 
 /** Addresses whose DNS port recently timed out. */
-const silent = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 60_000 })
+const silent = boundedCache<string, true>(10_000, { ttl: 60_000 })
 
 /** Throws a Fault if neither way gives an answer. */
 export function queryEdge(

@@ -1,8 +1,7 @@
 // The checks of the deny list that a request passes. They need no registry, so workers make them too.
 
-import { LRUCache } from 'lru-cache'
 import { CID } from 'multiformats/cid'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { formatCid, parseCid } from '../dag/cid.ts'
 import { DenyList } from './deny-list.ts'
 import { SitesByRoot } from './sites-by-root.ts'
@@ -24,7 +23,7 @@ const pathOf = (segments: readonly string[]): string =>
 
 export abstract class DenyChecks {
   #list = new DenyList()
-  readonly #verdicts = new LRUCache<string, boolean>(entriesUpTo(verdictsMax))
+  readonly #verdicts = boundedCache<string, boolean>(verdictsMax)
   readonly #rules = new Map<string, PathRules>()
   readonly #sitesWithPaths = new SitesByRoot()
 

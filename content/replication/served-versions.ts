@@ -7,8 +7,7 @@
 // return after an unpublish, a transfer, an expiry, a rollback or a reorganisation of the chain. `inxt publish` clears
 // the name before it replaces a plain version by an encrypted one, which ends the candidates in the same way.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
 
@@ -59,7 +58,7 @@ const retryMsMax = { stale: 4000, other: 30_000 }
 
 export class ServedVersions {
   readonly #options: ServedVersionsOptions
-  readonly #histories = new LRUCache<string, VersionHistory>(entriesUpTo(sitesMax))
+  readonly #histories = boundedCache<string, VersionHistory>(sitesMax)
   /** The promise of a label resolves when it is known whether its new version can be fetched. */
   readonly #decisions = new Map<string, Promise<void>>()
   /** The labels of each root that no provider delivers. */

@@ -1,7 +1,6 @@
 // The sites of an account, one page at a time. Events give all its names, and only the shown ones are read in full.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { scopesOf } from '../../client/access/rights.ts'
 import { type ListSource, reportedClaims, reportedLabels } from '../../client/edges/account-lists.ts'
@@ -49,7 +48,7 @@ interface Holder {
 const topicOf = (account: string): string => `0x${account.slice(2).padStart(64, '0')}`
 
 /** A node is the hash of its label, so an entry is never outdated. */
-const labels = new LRUCache<string, string>(entriesUpTo(20_000))
+const labels = boundedCache<string, string>(20_000)
 
 /** Methods throw the Faults of the chain. */
 export class AccountSites {

@@ -10,7 +10,7 @@
 import { randomBytes } from 'node:crypto'
 import { getAddress } from 'ethers/address'
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import type { OpenWallet } from '../../client/wallet/chain-access.ts'
 import { requireAddress } from '../../client/wallet/parse-address.ts'
@@ -90,7 +90,7 @@ export interface Watch extends Disposable {
 export class SignIn {
   readonly #readMembers: () => Promise<Members>
   #known: { readonly at: number; readonly members: Members } | undefined
-  readonly #prompts = new LRUCache<string, Prompt>(entriesUpTo(promptsMax))
+  readonly #prompts = boundedCache<string, Prompt>(promptsMax)
   /** A visitor's unlocked key is dropped from memory when the session expires. */
   readonly #visitors = new LRUCache<string, Visitor>({
     max: visitorsMax,

@@ -1,7 +1,6 @@
 // Finds the sites whose requests have stopped. That is all an edge sees of a proxy that fails for one site.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 
 /** Requests are counted every ten seconds. */
 const quietMs = 12_000
@@ -9,9 +8,7 @@ const sitesMax = 4096
 
 export class QuietSites {
   readonly #now: () => number
-  readonly #sites = new LRUCache<string, { readonly requests: number; readonly at: number }>({
-    ...entriesUpTo(sitesMax),
-  })
+  readonly #sites = boundedCache<string, { readonly requests: number; readonly at: number }>(sitesMax)
 
   constructor(now: () => number) {
     this.#now = now

@@ -5,7 +5,7 @@
 
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 import { TokenBucket } from '../../base/limits/token-bucket.ts'
@@ -21,7 +21,7 @@ export class ContractOwners {
   readonly #callView: CallView
   readonly #now: () => number
   readonly #accepted = new LRUCache<string, true>({ max: 1000, ttl: acceptedMs })
-  readonly #withoutCode = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: withoutCodeMs })
+  readonly #withoutCode = boundedCache<string, true>(10_000, { ttl: withoutCodeMs })
   readonly #clients = new RateLimiter({ perS: checksPerS.client, burst: burst.client, clientsMax: 1000 })
   readonly #all: TokenBucket
 

@@ -1,8 +1,7 @@
 // When this edge last accepted each key, for `inxt key list`.
 
-import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { wholeNumber } from '../../base/schema.ts'
 import type { Roster } from '../../registry-contract/names/roster.ts'
 
@@ -13,7 +12,7 @@ type Use = v.InferOutput<typeof savedUse>
 const usesMax = 5000
 
 export class KeyUses {
-  readonly #uses = new LRUCache<string, Use>(entriesUpTo(usesMax))
+  readonly #uses = boundedCache<string, Use>(usesMax)
   readonly #date: () => number
   /** Whether a key was used since the last `save`. */
   isChanged = false

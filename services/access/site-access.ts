@@ -7,7 +7,7 @@
 import { hash } from 'node:crypto'
 import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { Fault, isFault, unknownNameMeaning } from '../../base/fault.ts'
 import type { TextRecords } from '../../registry-contract/io/text-records.ts'
@@ -78,8 +78,7 @@ export class SiteAccess {
   readonly contractOwners?: ContractOwners | undefined
   readonly expiring = new ExpiringCredentials()
   readonly #options: SiteAccessOptions
-  readonly #rules = new LRUCache<string, Rule>({
-    ...entriesUpTo(rulesMax),
+  readonly #rules = boundedCache<string, Rule>(rulesMax, {
     dispose(rule) {
       rule.text = undefined
     },

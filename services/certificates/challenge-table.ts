@@ -1,7 +1,6 @@
 // The values of running DNS-01 challenges (RFC 8555 §8.4). Orders write them (dns-challenges.ts), and zones read them.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import type { Name } from '../../resolver/wire/name.ts'
 
 /** Upper bound on the duration of an order. */
@@ -13,9 +12,7 @@ const namesMax = 10_000
 export class ChallengeTable {
   readonly #now: () => number
   /** Challenge values by the record's parent name, then by order. */
-  readonly #pending = new LRUCache<Name, Map<string, { value: string; endsAt: number }>>(
-    entriesUpTo(namesMax),
-  )
+  readonly #pending = boundedCache<Name, Map<string, { value: string; endsAt: number }>>(namesMax)
 
   constructor(now: () => number) {
     this.#now = now

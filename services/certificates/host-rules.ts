@@ -2,8 +2,7 @@
 //
 // Hosts are in lower case, without a final dot. A wildcard such as `*.ipfs.<suffix>` counts as a host.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { parentHost } from '../../base/text/wildcard-names.ts'
 import { createEdgeAuthorization, type EdgeAddress } from '../../resolver/zone/admitted-edges.ts'
 import type { Zone } from '../../resolver/zone/zone.ts'
@@ -30,10 +29,7 @@ const expectedMs = 180_000
 const expectedMax = 10_000
 
 export class HostRules {
-  readonly #expected = new LRUCache<string, (edge: EdgeAddress) => boolean>({
-    ...entriesUpTo(expectedMax),
-    ttl: expectedMs,
-  })
+  readonly #expected = boundedCache<string, (edge: EdgeAddress) => boolean>(expectedMax, { ttl: expectedMs })
   readonly #options: HostRulesOptions
   readonly #isNamedInDns: (host: string, edge: EdgeAddress) => boolean
 

@@ -1,7 +1,6 @@
 // Reads the signed records of services: what a record says, and who admitted its publisher.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
 import {
   decodeRegistration,
@@ -20,7 +19,7 @@ export interface RegisteredInstance extends Instance {
 }
 
 /** A machine sends the same admission with all of its services, and the check takes about a millisecond. */
-const signers = new LRUCache<string, string>(entriesUpTo(5000))
+const signers = boundedCache<string, string>(5000)
 
 /** Returns the account that admitted the publisher, or undefined for an invalid signature. */
 function signerOf(site: string, publisher: string, admission: Admission): string | undefined {

@@ -6,7 +6,7 @@
 
 import { LRUCache } from 'lru-cache'
 import { fromUtf8, utf8 } from '../../base/bytes.ts'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { createSingleFlight } from '../../base/concurrency/single-flight.ts'
 import { within } from '../../base/concurrency/within.ts'
@@ -57,7 +57,7 @@ export function createSecretCheck(
   sites: Pick<Host['sites'], 'ownerOf' | 'hasEverActed'>,
   network: string,
 ): Check {
-  const signers = new LRUCache<string, string>(entriesUpTo(checkedMax))
+  const signers = boundedCache<string, string>(checkedMax)
   return (label, secret) => {
     if ((secret.network ?? network) !== network) return false
     if (sites.ownerOf(label) === undefined) return undefined

@@ -5,7 +5,7 @@
 
 import { domainToASCII } from 'node:url'
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { within } from '../../base/concurrency/within.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import type { Clock } from '../../base/io/clock.ts'
@@ -54,7 +54,7 @@ const ttlMsMin = 2000
 export class GatewayNames {
   readonly #options: NamesOptions
   /** Anybody can invent names, so those without a site cannot push the others out. */
-  readonly #sites = new LRUCache<string, NameAnswer>(entriesUpTo(namesMax))
+  readonly #sites = boundedCache<string, NameAnswer>(namesMax)
   readonly #failures = new LRUCache<string, NameAnswer>({ max: namesMax / 10 })
   readonly #running = new Map<string, Promise<NameAnswer>>()
 

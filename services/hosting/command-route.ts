@@ -1,7 +1,6 @@
 // POST /inxt/apps/<name>/commands: runs a command in a container of this machine.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Routes } from '../../edge/dependencies.ts'
 import { requireValid, serve } from '../../edge/serve-route.ts'
@@ -18,7 +17,7 @@ export interface CommandRouteOptions {
 const usedMax = 10_000
 
 export function commandRoute({ self, publishers, execute }: CommandRouteOptions): Routes {
-  const used = new LRUCache<string, true>(entriesUpTo(usedMax))
+  const used = boundedCache<string, true>(usedMax)
   return serve(hostingApi.command, publishers, async ({ params, body, caller }) => {
     const { grant } = caller
     // A signature has several forms, so it cannot identify the grant.

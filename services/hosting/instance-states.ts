@@ -4,7 +4,7 @@
 // needs a running one. Both ask only while they need to know.
 
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { callEdge } from '../../base/io/edge-client.ts'
 import type { Host, Peer } from '../host.ts'
@@ -45,7 +45,7 @@ export function createInstanceStates(
 ): InstanceStates {
   const apps = new LRUCache<string, Known>({ max: appsMax })
   // An edge that shuts down leaves the membership but serves for a while. It counts as gone once it misses a poll.
-  const gone = new LRUCache<string, true>(entriesUpTo(goneMax))
+  const gone = boundedCache<string, true>(goneMax)
   const liveEdge = (peer: string): Peer | undefined => {
     const member = peers.members().find(edge => edge.peer === peer)
     if (member !== undefined) gone.delete(peer)

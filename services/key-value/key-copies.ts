@@ -3,8 +3,7 @@
 // A copy lasts for a second at any edge. A member of the store finds every write in its log, so its copies last until
 // their key changes. It then reads the key again before anybody asks, and meanwhile answers with the former value.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { createSieve } from '../../base/sieve-cache.ts'
 import type { Position } from '../lease.ts'
@@ -54,7 +53,7 @@ const refreshed = { keysMax: 20, valueBytesMax: 64 * 1024 }
 export class KeyCopies {
   readonly #options: KeyCopiesOptions
   readonly #copies = createSieve<Copy>({ bytesMax, bytesOf: ({ result }) => result?.bytes ?? 0 })
-  readonly #cursors = new LRUCache<string, Cursor>(entriesUpTo(storesMax))
+  readonly #cursors = boundedCache<string, Cursor>(storesMax)
 
   constructor(options: KeyCopiesOptions) {
     this.#options = options

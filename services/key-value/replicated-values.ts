@@ -6,8 +6,7 @@
 // and a write goes above the versions that the replicas have, whatever the clocks said. If none answers, this edge
 // takes their place until they have returned or have been replaced, except for the keys of private code.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { createKeyedMutex } from '../../base/concurrency/keyed-mutex.ts'
 import { Fault, isFault, withoutFault } from '../../base/fault.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
@@ -96,12 +95,10 @@ export class ReplicatedValues {
   readonly #silentUntil = new Map<string, number>()
   /** Replicas that have received all of a site's values from this edge. */
   readonly #copiedTo = new Map<string, Set<string>>()
-  readonly #replicas = new LRUCache<
+  readonly #replicas = boundedCache<
     string,
     { readonly replicas: readonly string[]; readonly untilAt: number }
-  >({
-    ...entriesUpTo(sitesMax),
-  })
+  >(sitesMax)
   /** Holds the site and the replica of each running copy. */
   readonly #copying = new Set<string>()
   #lastVersion = 0

@@ -1,7 +1,6 @@
 // The edges of each site in the order of their rank. Ranking takes a hash for each edge, so the result is kept.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { rendezvous } from '../../base/rendezvous-hash.ts'
 import type { Host } from '../host.ts'
 import type { SiteEdges } from './leader/store-context.ts'
@@ -12,9 +11,9 @@ const validMs = 1000
 const sitesMax = 10_000
 
 export function createSiteEdges({ sites, peers, tenures, clock }: Host): (space: string) => SiteEdges {
-  const known = new LRUCache<string, SiteEdges & { readonly ids: string; untilAt: number; version: number }>({
-    ...entriesUpTo(sitesMax),
-  })
+  const known = boundedCache<string, SiteEdges & { readonly ids: string; untilAt: number; version: number }>(
+    sitesMax,
+  )
   let version = 0
   peers.onChange(() => version++)
   sites.onZoneReplaced(() => version++)

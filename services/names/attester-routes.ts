@@ -1,8 +1,7 @@
 // Answers as an attester (services/names/api/attester.ts), and only from this edge's own endpoints: a relayed answer
 // would count twice.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { realClock } from '../../base/io/clock.ts'
 import { createClientLimits } from '../../base/limits/client-limits.ts'
@@ -38,7 +37,7 @@ export function attesterRoutes(parts: Parts): Routes {
   const { chain, overlay, digests, ownDigests, proofs, publisher, uncited } = parts
   const { registry } = chain.follower
   const limits = createClientLimits(realClock.now)
-  const checked = new LRUCache<string, number>({ ...entriesUpTo(10_000), ttl: recheckMs })
+  const checked = boundedCache<string, number>(10_000, { ttl: recheckMs })
   const aboutName = async ({ key = '', block }: Question, client: string) => {
     const name = parseNameKey(chain.addresses.suffix, key)
     if (name === undefined) return {}

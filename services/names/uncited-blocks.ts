@@ -4,15 +4,14 @@
 // key, until it has accepted the new one. Attesters that insisted on finding the new record would wait for that edge,
 // and the edge for them.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { publishersPerName } from './io/publish-names.ts'
 
 /** Limits the requests to endpoints that a burst of changes allows. */
 const namesMax = 256
 
 export class UncitedBlocks {
-  readonly #blocks = new LRUCache<string, Set<number>>(entriesUpTo(namesMax))
+  readonly #blocks = boundedCache<string, Set<number>>(namesMax)
 
   changed(labels: readonly string[]): void {
     for (const label of labels.slice(-namesMax)) this.#blocks.set(label, new Set())

@@ -1,9 +1,8 @@
 // Decides what a partner should hold now: the zones of the chosen domains, and those of their sites that are static.
 
 import { hash } from 'node:crypto'
-import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import { parseCid } from '../../content/dag/cid.ts'
 import type { SiteRule } from '../../edge/rules/site-rule.ts'
@@ -98,9 +97,9 @@ export class Planner {
   readonly #store: CopyStore
   readonly #partnerships: Partnerships
   /** By root and revision of the denied paths. Empty for a static version. */
-  readonly #obstacles = new LRUCache<string, string>(entriesUpTo(10_000))
+  readonly #obstacles = boundedCache<string, string>(10_000)
   readonly #reading = new Map<string, Promise<unknown>>()
-  readonly #failedAt = new LRUCache<string, number>(entriesUpTo(1000))
+  readonly #failedAt = boundedCache<string, number>(1000)
   /** Sites whose last known version was static. */
   readonly #wereStatic = new Set<string>()
   readonly #withdrawnUntil = new Map<string, number>()

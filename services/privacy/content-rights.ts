@@ -5,7 +5,7 @@
 
 import { LRUCache } from 'lru-cache'
 import type { CID } from 'multiformats/cid'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { inSlice } from '../../base/io/yield.ts'
 import { dagPbCodec, formatCid, inlineBytes, parseCid } from '../../content/dag/cid.ts'
@@ -67,10 +67,7 @@ const sizeStep = 256
 export class ContentRights {
   readonly #options: ContentRightsOptions
   /** Checked versions by user and root, with the user's sites at that time. Losing one of them ends the entry. */
-  readonly #confirmed = new LRUCache<string, readonly string[]>({
-    ...entriesUpTo(confirmedMax),
-    ttl: grantLifeMsMax,
-  })
+  readonly #confirmed = boundedCache<string, readonly string[]>(confirmedMax, { ttl: grantLifeMsMax })
   /** Blocks that a user has sent or may reuse, by user and root, and those of former versions by site. */
   readonly #blocks: LRUCache<string, Set<string>>
 

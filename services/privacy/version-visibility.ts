@@ -4,10 +4,9 @@
 // or in the live version or the rules of its site needs protection. Zones are public too. In a network that requires
 // keys, zones and applications are not: any key with a right to their site reads them.
 
-import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
 import { fromUtf8 } from '../../base/bytes.ts'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
 import { keepLastKey, parseJsonText } from '../../base/text/json-with-comments.ts'
 import { optionsFile } from '../../edge/sites/function-routes.ts'
@@ -54,8 +53,8 @@ export function convertedAt(roster: Roster | undefined): number {
 
 export class VersionVisibility {
   readonly #sources: VersionSources
-  readonly #protections = new LRUCache<string, Promise<boolean>>(entriesUpTo(rootsMax))
-  readonly #applications = new LRUCache<string, boolean>(entriesUpTo(rootsMax))
+  readonly #protections = boundedCache<string, Promise<boolean>>(rootsMax)
+  readonly #applications = boundedCache<string, boolean>(rootsMax)
   #index: { uses: Map<string, VersionUse[]>; zones: ReadonlySet<string> } | undefined
 
   constructor(sources: VersionSources) {

@@ -6,8 +6,7 @@
 // A version runs with secrets, so rights are checked at each request. A preview counts while its signer may make one.
 // An earlier version counts only if the chain shows that an account which is still trusted made it live.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { branchLabel, versionLabel } from '../../edge/sites/version-hosts.ts'
 import type { VersionNote } from '../../registry-contract/signed/noted-versions.ts'
@@ -45,7 +44,7 @@ const earlierMax = 3
 export class KeptVersions {
   readonly #options: KeptVersionsOptions
   /** A size stays known after its version is released, so that the version is not fetched again and again. */
-  readonly #sizes = new LRUCache<string, number>(entriesUpTo(50_000))
+  readonly #sizes = boundedCache<string, number>(50_000)
 
   constructor(options: KeptVersionsOptions) {
     this.#options = options

@@ -2,9 +2,8 @@
 //
 // The answers are read ahead and saved, so that earlier versions work after a start without the chain.
 
-import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 
 /** Senders, keyed by label and root. */
@@ -38,8 +37,8 @@ const retryMs = 10_000
 
 export class LiveHistory {
   readonly #options: LiveHistoryOptions
-  readonly #senders = new LRUCache<string, readonly string[]>(entriesUpTo(versionsMax))
-  readonly #readings = new LRUCache<string, Reading>(entriesUpTo(versionsMax))
+  readonly #senders = boundedCache<string, readonly string[]>(versionsMax)
+  readonly #readings = boundedCache<string, Reading>(versionsMax)
 
   constructor(options: LiveHistoryOptions) {
     this.#options = options

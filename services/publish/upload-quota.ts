@@ -6,8 +6,7 @@
 // blocks that changed. Rejected: a token bucket, because a client that renews a root now and then would get more and
 // more; and a limit on versions, which small ones do not need.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 
 export interface UploadQuotaOptions {
@@ -53,7 +52,7 @@ interface RootUse {
 type Roots = Map<string, RootUse>
 
 export function createUploadQuota({ siteBytesMax, uploadTtlMs }: UploadQuotaOptions): UploadQuota {
-  const names = new LRUCache<string, Roots>(entriesUpTo(namesMax))
+  const names = boundedCache<string, Roots>(namesMax)
   const nameBytesMax = sitesMax * siteBytesMax
 
   const rootsOf = (name: string, now: number): Roots => {

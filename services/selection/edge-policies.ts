@@ -2,8 +2,7 @@
 //
 // DNS never waits: until the file of a new version is read, that of the previous one counts, and at first none.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { isFault } from '../../base/fault.ts'
 import type { Content } from '../../edge/dependencies.ts'
 import {
@@ -39,7 +38,7 @@ export function createSitePolicies(
   { log }: Pick<EdgeContext, 'log'>,
   content: Pick<Content, 'resolve' | 'read'>,
 ): SitePolicies {
-  const sites = new LRUCache<string, KnownPolicy>(entriesUpTo(sitesMax))
+  const sites = boundedCache<string, KnownPolicy>(sitesMax)
   const reading = new Set<string>()
   const actions: ((label: string, isReplaced: boolean) => void)[] = []
   const read = async (root: string): Promise<EdgePolicy | undefined> => {

@@ -1,7 +1,6 @@
 // The traffic of sites in Prometheus's text format. prom-client's histogram cannot take counts that are summed already.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../base/cache-bound.ts'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { noSums, type TrafficReport, waitBoundsMs } from './traffic-counter.ts'
 
 type Sums = TrafficReport['sums']
@@ -22,7 +21,7 @@ const counters = [
 
 export class TrafficMetrics {
   readonly #total = noSums()
-  readonly #sites = new LRUCache<string, Sums>({ ...entriesUpTo(countedMax), memoMethod: noSums })
+  readonly #sites = boundedCache<string, Sums>(countedMax, { memoMethod: noSums })
 
   add({ site, sums }: Pick<TrafficReport, 'site' | 'sums'>): void {
     for (const kept of [this.#total, this.#sites.memo(site)]) {

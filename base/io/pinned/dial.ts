@@ -5,9 +5,8 @@
 import type { KeyObject } from 'node:crypto'
 import type { Socket } from 'node:net'
 import type { TLSSocket } from 'node:tls'
-import { LRUCache } from 'lru-cache'
 import { transportApi } from '../../api/transport.ts'
-import { entriesUpTo } from '../../cache-bound.ts'
+import { boundedCache } from '../../cache-bound.ts'
 import { UpgradeRefused, upgrade } from '../http-upgrade.ts'
 import {
   openTcp,
@@ -51,7 +50,7 @@ type Attempt<T> = (signal: AbortSignal) => Promise<T>
 
 /** The head start of each attempt, as in RFC 8305. A port that has worked before gets a longer one. */
 const headStartMs = { unknown: 300, known: 3000 }
-const workingPorts = new LRUCache<string, number>(entriesUpTo(10_000))
+const workingPorts = boundedCache<string, number>(10_000)
 
 export function edgeOrigin({ address, httpPort }: EdgeAddress): string {
   return `http://${listenAddressText({ address, port: httpPort })}`

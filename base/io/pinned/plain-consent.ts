@@ -4,10 +4,9 @@
 // refuse the one below. An edge of an open network has no such route, and is asked over libp2p.
 
 import { randomUUID, verify } from 'node:crypto'
-import { LRUCache } from 'lru-cache'
 import { chainApi } from '../../api/chain.ts'
 import { readResponse } from '../../api/response.ts'
-import { entriesUpTo } from '../../cache-bound.ts'
+import { boundedCache } from '../../cache-bound.ts'
 import { createSingleFlight } from '../../concurrency/single-flight.ts'
 import { publicKeyFrom } from '../../ed25519.ts'
 import { createHttpClient } from '../http-client.ts'
@@ -19,7 +18,7 @@ export const plainQuestion = 'plain-http'
 type AskOverlay = (peerKey: string, at: { host: string; port: number }) => Promise<boolean>
 
 const client = createHttpClient({ connectionsMax: 8, idleConnectionMs: 1 })
-const consents = new LRUCache<string, true>({ ...entriesUpTo(10_000), ttl: 300_000 })
+const consents = boundedCache<string, true>(10_000, { ttl: 300_000 })
 const overlayQuestions = createSingleFlight<void>()
 let askOverlay: AskOverlay = async () => false
 

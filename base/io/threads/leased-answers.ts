@@ -1,8 +1,8 @@
 // A thread's cache of answers from the main thread. Each answer is a lease (Gray and Cheriton, SOSP 1989): it expires,
 // and the main thread can revoke all of them at once through a counter in shared memory, without a message.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../cache-bound.ts'
+import type { LRUCache } from 'lru-cache'
+import { boundedCache } from '../../cache-bound.ts'
 import { createSingleFlight } from '../../concurrency/single-flight.ts'
 
 export interface Leased<Value> {
@@ -43,7 +43,7 @@ export class LeasedAnswers<Value> {
 
   constructor(options: Options<Value>) {
     this.#options = options
-    this.#entries = new LRUCache(entriesUpTo(options.entriesMax))
+    this.#entries = boundedCache(options.entriesMax)
   }
 
   /** Returns synchronously while the lease lasts. Reads the signal only otherwise. */

@@ -7,8 +7,7 @@
 // faucet needs no list of accounts. `inxt wallet fund` is the client.
 
 import { Interface } from 'ethers/abi'
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../../base/cache-bound.ts'
+import { boundedCache } from '../../../base/cache-bound.ts'
 import { Fault, isFault } from '../../../base/fault.ts'
 import { openLog } from '../../../base/io/log.ts'
 import { shutdownSignal } from '../../../base/io/shutdown-signal.ts'
@@ -88,7 +87,7 @@ async function give(chain: OpenChain, wallet: Wallet, to: string, gift: Gift): P
 }
 
 export function createFaucet(gift: Gift, send: (recipient: string) => Promise<string[]>): Handler {
-  const requests = new LRUCache<string, number[]>(entriesUpTo(clientsMax))
+  const requests = boundedCache<string, number[]>(clientsMax)
   const requireFew = (client: string, now: number): void => {
     const recent = (requests.get(client) ?? []).filter(at => now - at < dayMs)
     if (recent.length >= requestsPerDay)

@@ -6,7 +6,7 @@
 import { X509Certificate } from 'node:crypto'
 import { BroadcastChannel } from 'node:worker_threads'
 import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../../base/cache-bound.ts'
+import { boundedCache } from '../../../base/cache-bound.ts'
 import { type Clock, realClock } from '../../../base/io/clock.ts'
 import { type Link, topic } from '../../../base/io/threads/link.ts'
 import type { ThreadGroup } from '../../../base/io/threads/thread-group.ts'
@@ -59,7 +59,7 @@ export class ThreadCertificates implements Certificates {
   readonly #server: number
   readonly #clock: Clock
   readonly #pace: ReturnType<typeof createPacer>
-  readonly #byName = new LRUCache<string, { readonly chain: string; checkAt: number }>(entriesUpTo(namesMax))
+  readonly #byName = boundedCache<string, { readonly chain: string; checkAt: number }>(namesMax)
   /** The names of a wildcard get one object, because TLS contexts are cached by it. */
   readonly #byChain = new LRUCache<string, Held>({ max: certificatesMax })
   readonly #withdrawals = new BroadcastChannel(withdrawals)

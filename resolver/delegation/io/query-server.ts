@@ -6,8 +6,7 @@
 // probe, but cannot win it against a server that answers.
 
 import { randomBytes } from 'node:crypto'
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../../base/cache-bound.ts'
+import { boundedCache } from '../../../base/cache-bound.ts'
 import { realClock } from '../../../base/io/clock.ts'
 import { rcodes, types } from '../../wire/codes.ts'
 import { type Message, rcodeOf } from '../../wire/message.ts'
@@ -57,11 +56,7 @@ const jitterMs = 100
 export class ServerClient {
   readonly #options: ServerClientOptions
   readonly #sockets = new QuerySockets()
-  readonly #known = new LRUCache<string, KnownServer>({
-    ...entriesUpTo(serversMax),
-    ttl: rememberedMs,
-    ttlResolution: 1000,
-  })
+  readonly #known = boundedCache<string, KnownServer>(serversMax, { ttl: rememberedMs, ttlResolution: 1000 })
   #isClosed = false
 
   constructor(options: ServerClientOptions) {

@@ -3,9 +3,8 @@
 // The request travels over plain HTTP. The answer is sealed for the edge that asks, and both are signed with the time
 // of the request.
 
-import { LRUCache } from 'lru-cache'
 import { utf8 } from '../../../base/bytes.ts'
-import { entriesUpTo } from '../../../base/cache-bound.ts'
+import { boundedCache } from '../../../base/cache-bound.ts'
 import { isJustSigned } from '../../../base/signed-texts.ts'
 import type { Overlay } from '../../../overlay/overlay.ts'
 import { type PeerId, publicKeyOf } from '../../../overlay/peer-id.ts'
@@ -31,7 +30,7 @@ const verify = createVerify()
 export class EarlierCertificateRoute {
   readonly #options: EarlierRouteOptions
   /** Anybody who sees a request could repeat it, and so use up the quota of its sender. */
-  readonly #answered = new LRUCache<string, true>(entriesUpTo(10_000))
+  readonly #answered = boundedCache<string, true>(10_000)
 
   constructor(options: EarlierRouteOptions) {
     this.#options = options

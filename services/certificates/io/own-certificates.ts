@@ -5,9 +5,8 @@
 
 import { hash } from 'node:crypto'
 import { join } from 'node:path'
-import { LRUCache } from 'lru-cache'
 import { utf8 } from '../../../base/bytes.ts'
-import { entriesUpTo } from '../../../base/cache-bound.ts'
+import { boundedCache } from '../../../base/cache-bound.ts'
 import { andThen } from '../../../base/concurrency/maybe-promise.ts'
 import { unlessFault } from '../../../base/fault.ts'
 import { realClock } from '../../../base/io/clock.ts'
@@ -89,7 +88,7 @@ class OrderedCertificates implements OwnCertificates {
   readonly #options: OwnOptions
   /** Holds the challenge of each running order, by host. */
   readonly #challenges = new Map<string, Challenge>()
-  readonly #accepted = new LRUCache<string, true>({ ...entriesUpTo(100_000), ttl: acceptedMs })
+  readonly #accepted = boundedCache<string, true>(100_000, { ttl: acceptedMs })
   #manager!: CertificateManager
 
   constructor(options: OwnOptions) {

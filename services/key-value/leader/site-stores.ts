@@ -1,7 +1,6 @@
 // Finds the leader of a site's store for the clients of this edge, and sends it the requests of functions.
 
-import { LRUCache } from 'lru-cache'
-import { entriesUpTo } from '../../../base/cache-bound.ts'
+import { boundedCache } from '../../../base/cache-bound.ts'
 import { createSingleFlight } from '../../../base/concurrency/single-flight.ts'
 import { within } from '../../../base/concurrency/within.ts'
 import { Fault, isFault, withoutFault } from '../../../base/fault.ts'
@@ -45,7 +44,7 @@ type Known = { readonly untilAt: number; readonly outcome: Location | Fault }
 export class SiteStores {
   readonly local: LocalStores
   readonly #context: StoreContext
-  readonly #known = new LRUCache<string, Known>(entriesUpTo(sitesMax))
+  readonly #known = boundedCache<string, Known>(sitesMax)
   readonly #searches = createSingleFlight<Known>()
   readonly #repliedAt = new WeakMap<Location, number>()
   readonly #pings = createSingleFlight<StoreReply>()

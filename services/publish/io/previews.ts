@@ -5,9 +5,8 @@
 // to upload for the name. A name has a few at a time: the next one replaces the oldest.
 
 import { join } from 'node:path'
-import { LRUCache } from 'lru-cache'
 import * as v from 'valibot'
-import { entriesUpTo } from '../../../base/cache-bound.ts'
+import { boundedCache } from '../../../base/cache-bound.ts'
 import { withoutFault } from '../../../base/fault.ts'
 import { openStateFile } from '../../../base/io/state-file.ts'
 import { formatCid, parseCid } from '../../../content/dag/cid.ts'
@@ -46,7 +45,7 @@ export function createPreviews(
   now: () => number,
   mayPublish = (_by: string, _name: string) => true,
 ): PreviewList {
-  const names = new LRUCache<string, readonly Preview[]>(entriesUpTo(namesMax))
+  const names = boundedCache<string, readonly Preview[]>(namesMax)
   const current = (previews: readonly Preview[], date = now()): readonly Preview[] =>
     previews.filter(
       ({ name, expiresAt, by }) => expiresAt > date && (by === undefined || mayPublish(by, name)),
