@@ -1,7 +1,5 @@
 // Finds the addresses that belong to one device.
 
-import type { Statistics } from './recursive/statistics.ts'
-
 /**
  * Returns the addresses of each device, in their given order. A MAC address does not count if several of its IPv4
  * addresses were in use at the same time: Wi-Fi repeaters and hosts of virtual machines use their own one for all
@@ -10,7 +8,7 @@ import type { Statistics } from './recursive/statistics.ts'
 export function groupDevices(
   addresses: readonly string[],
   hardwareOf: (address: string) => string | undefined,
-  seen: Statistics['clients'],
+  seen: ReadonlyMap<string, { readonly firstAt: number; readonly lastAt: number }>,
 ): { addresses: string[]; hardware: string }[] {
   const isShared = (own: readonly string[]): boolean =>
     own

@@ -5,6 +5,7 @@
 
 import { type KeyObject, verify } from 'node:crypto'
 import { toHex } from '../base/bytes.ts'
+import { boundedCache } from '../base/cache-bound.ts'
 import { publicKeyFrom } from '../base/ed25519.ts'
 
 export const signatureBytes = 64
@@ -14,14 +15,11 @@ export type Sign = (bytes: Uint8Array) => Uint8Array
 export type Verify = (publicKey: Uint8Array, bytes: Uint8Array, signature: Uint8Array) => boolean
 
 export function createVerify(keysMax = 1024): Verify {
-  const keys = new Map<string, KeyObject>()
+  const keys = boundedCache<string, KeyObject>(keysMax)
   const keyObject = (raw: Uint8Array): KeyObject => {
     const name = toHex(raw)
-    const kept = keys.get(name)
-    if (kept) keys.delete(name)
-    const key = kept ?? publicKeyFrom(raw)
+    const key = keys.get(name) ?? publicKeyFrom(raw)
     keys.set(name, key)
-    if (keys.size > keysMax) keys.delete(keys.keys().next().value!)
     return key
   }
   return (publicKey, bytes, signature) => {

@@ -5,6 +5,7 @@
 
 import { existsSync, linkSync, renameSync, rmSync } from 'node:fs'
 import { relative, resolve, sep } from 'node:path'
+import { boundedCache } from '../cache-bound.ts'
 import { Fault, withoutFault } from '../fault.ts'
 import { realClock } from './clock.ts'
 import { type Damage, markNameOf, marksIn, readMarks, removeMark, writeMark } from './damage-marks.ts'
@@ -72,7 +73,7 @@ export class DamagedFiles {
   #marks = new Map<string, Damage>()
   /** Marks that could not be written to disk yet. */
   readonly #unsaved = new Map<string, Damage>()
-  readonly #repairedAt = new Map<string, number>()
+  readonly #repairedAt = boundedCache<string, number>(repairedMax)
   readonly #watched = new Map<string, Watched>()
 
   /** `hasPeers` tells whether other edges may have a copy of the data. */
@@ -122,9 +123,9 @@ export class DamagedFiles {
 
   /** Returns the files that were rebuilt or repaired in the last day. */
   repaired(): string[] {
-    return [...this.#repairedAt].flatMap(([file, at]) =>
-      realClock.now() < at + dayMs && !this.has(file) ? file : [],
-    )
+    return [...this.#repairedAt]
+      .reverse()
+      .flatMap(([file, at]) => (realClock.now() < at + dayMs && !this.has(file) ? file : []))
   }
 
   /** Marks a file or a part of it as lost, and leaves the file in place. */
@@ -200,7 +201,6 @@ export class DamagedFiles {
   }
 
   noteRepaired(path: string): void {
-    if (this.#repairedAt.size >= repairedMax) this.#repairedAt.delete(this.#repairedAt.keys().next().value!)
     this.#repairedAt.set(this.#nameOf(path), realClock.now())
   }
 

@@ -8,6 +8,7 @@
 // expected queue). So the nearest provider is queried first, and a file of many blocks is spread over several providers
 // in proportion to their rates. Providers that are still fetching the site come last.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { LatencyQuantiles } from './latency-quantiles.ts'
 import type { Provider } from './provider-lookup.ts'
 
@@ -37,7 +38,7 @@ const hedgeMsMin = 10
 
 export class ProviderStats {
   readonly #options: ProviderStatsOptions
-  readonly #entries = new Map<string, Entry>()
+  readonly #entries = boundedCache<string, Entry>(providersMax)
 
   constructor(options: ProviderStatsOptions) {
     this.#options = options
@@ -45,20 +46,20 @@ export class ProviderStats {
 
   /** Sorts providers for a request of this size, best first. Banned ones are left out; ones in back-off come last. */
   order(providers: readonly Provider[], now: number, bytes = blockBytes): readonly Provider[] {
-    const usable = providers.filter(({ id }) => (this.#entries.get(id)?.outUntil ?? 0) <= now)
+    const usable = providers.filter(({ id }) => (this.#entries.peek(id)?.outUntil ?? 0) <= now)
     const costs = new Map(usable.map(provider => [provider, this.#costOf(provider, now, bytes)]))
     return usable.sort((a, b) => costs.get(a)! - costs.get(b)!)
   }
 
   /** Whether a provider is neither banned nor in back-off. */
   isUsable(id: string, now: number): boolean {
-    const { outUntil, behindUntil } = this.#entries.get(id) ?? unknown
+    const { outUntil, behindUntil } = this.#entries.peek(id) ?? unknown
     return Math.max(outUntil, behindUntil) <= now
   }
 
   /** Returns the time after which an answer is later than 95 % of this provider's answers. */
   hedgeMs(id: string): number {
-    const own = this.#entries.get(id)?.times.quantile(0.95) ?? this.#options.hedgeMs
+    const own = this.#entries.peek(id)?.times.quantile(0.95) ?? this.#options.hedgeMs
     return Math.min(hedgeFactorMax * this.#options.hedgeMs, Math.max(hedgeMsMin, own))
   }
 
@@ -117,7 +118,7 @@ export class ProviderStats {
 
   /** Whether to request many blocks at once: false for a while after `batchFailed`. */
   allowsBatches(id: string, now: number): boolean {
-    return (this.#entries.get(id) ?? unknown).singleUntil <= now
+    return (this.#entries.peek(id) ?? unknown).singleUntil <= now
   }
 
   /** The provider may have a version without batches. Single blocks are requested as before. */
@@ -131,16 +132,14 @@ export class ProviderStats {
   }
 
   #entryOf(id: string): Entry {
-    const entry = this.#entries.get(id) ?? new Entry()
-    this.#entries.delete(id)
+    const entry = this.#entries.peek(id) ?? new Entry()
     this.#entries.set(id, entry)
-    if (this.#entries.size > providersMax) this.#entries.delete(this.#entries.keys().next().value!)
     return entry
   }
 
   /** Returns the expected time to delivery. Penalties separate the groups. */
   #costOf({ id, rttMs = 0, trust = 1, isComplete }: Provider, now: number, bytes: number): number {
-    const entry = this.#entries.get(id) ?? unknown
+    const entry = this.#entries.peek(id) ?? unknown
     const ms = (rttMs + entry.queueMs(now, bytes)) / Math.max(trustMin, trust)
     return ms + (isComplete === false ? 1e9 : 0) + (entry.behindUntil > now ? 1e12 : 0)
   }

@@ -1,5 +1,6 @@
 // A worker's snapshot of hosts and sites. Only the first request for a registered name asks the main thread.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import type { Epoch } from '../../base/io/threads/leased-answers.ts'
 import type { Link } from '../../base/io/threads/link.ts'
@@ -23,7 +24,7 @@ export class HostTable {
   readonly #names: NameFilter
   readonly #records = new Map<string, SiteRecord>()
   /** Records that only the requests in progress still use. */
-  readonly #evicted = new Map<string, SiteRecord>()
+  readonly #evicted = boundedCache<string, SiteRecord>(evictedMax)
   readonly #domains = new Map<string, DomainSites>()
   readonly #waiting = new Map<string, PromiseWithResolvers<void>>()
   #nextChange = Promise.withResolvers<void>()
@@ -67,7 +68,7 @@ export class HostTable {
   }
 
   recordOf(label: string): SiteRecord | undefined {
-    return this.#records.get(label) ?? this.#evicted.get(label)
+    return this.#records.get(label) ?? this.#evicted.peek(label)
   }
 
   /** Returns a promise if `find` must not be called yet. */
@@ -133,6 +134,5 @@ export class HostTable {
   #evict(label: string): void {
     this.#evicted.set(label, this.#records.get(label)!)
     this.#records.delete(label)
-    if (this.#evicted.size > evictedMax) this.#evicted.delete(this.#evicted.keys().next().value!)
   }
 }

@@ -64,7 +64,7 @@ export class Devices implements Disposable {
   async list(): Promise<Device[]> {
     const { history, settings } = this.#parts
     const logged = (await history.queries()?.top('client', settings.logDays + 1)) ?? []
-    const seen = history.statistics.clients
+    const seen = new Map([...history.statistics.clients].reverse())
     const lastAt = (address: string): number => seen.get(address)?.lastAt ?? 0
     const addresses = [...new Set([...seen.keys(), ...logged.slice(0, 1000).map(({ name }) => name)])]
     await this.#refresh(addresses)

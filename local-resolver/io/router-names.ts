@@ -6,6 +6,7 @@
 
 import { readFile } from 'node:fs/promises'
 import { networkInterfaces } from 'node:os'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { withoutFault } from '../../base/fault.ts'
 import type { ListenAddress } from '../../base/io/listen.ts'
 import {
@@ -41,7 +42,7 @@ export interface RouterNamesOptions {
 
 export class RouterNames {
   readonly #options: RouterNamesOptions
-  readonly #known = new Map<string, { readonly name: string; readonly endsAt: number }>()
+  readonly #known = boundedCache<string, { readonly name: string; readonly endsAt: number }>(addressesMax)
   #round: Promise<void> | undefined
   #isClosed = false
 
@@ -50,7 +51,7 @@ export class RouterNames {
   }
 
   nameOf(address: string): string | undefined {
-    return this.#known.get(address)?.name || undefined
+    return this.#known.peek(address)?.name || undefined
   }
 
   /** Looks up the addresses that are new or due, one at a time. A call during a round only waits for that round. */
@@ -68,14 +69,14 @@ export class RouterNames {
 
   async #lookUpAll(addresses: readonly string[]): Promise<void> {
     const { now } = this.#options
-    const due = addresses.filter(one => isPrivateAddress(one) && (this.#known.get(one)?.endsAt ?? 0) <= now())
+    const due = addresses.filter(
+      one => isPrivateAddress(one) && (this.#known.peek(one)?.endsAt ?? 0) <= now(),
+    )
     for (const address of due.slice(0, lookUpsPerRound)) {
       if (this.#isClosed) return
       const found = await this.#lookUp(address)
-      const name = found ?? this.#known.get(address)?.name ?? ''
-      this.#known.delete(address)
+      const name = found ?? this.#known.peek(address)?.name ?? ''
       this.#known.set(address, { name, endsAt: now() + (found ? keptMs.name : keptMs.none) })
-      if (this.#known.size > addressesMax) this.#known.delete(this.#known.keys().next().value!)
     }
   }
 

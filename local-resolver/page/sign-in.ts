@@ -2,6 +2,7 @@
 
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto'
 import { promisify } from 'node:util'
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault } from '../../base/fault.ts'
 import { RateLimiter } from '../../base/limits/rate-limiter.ts'
 
@@ -18,7 +19,7 @@ const sessionsMax = 100
 
 export class PageSignIn {
   /** Changing the password invalidates all sessions. */
-  readonly #sessions = new Map<string, { readonly hash: string; readonly endsAt: number }>()
+  readonly #sessions = boundedCache<string, { readonly hash: string; readonly endsAt: number }>(sessionsMax)
   readonly #triesOfClient = new RateLimiter({ perS: 0.1, burst: 5, clientsMax: 1000 })
   readonly #triesOfAll = new RateLimiter({ perS: 1, burst: 20, clientsMax: 1 })
 
@@ -37,12 +38,11 @@ export class PageSignIn {
       throw new Fault('access/denied', 'The password is wrong.', { hint: 'Type it again.' })
     const token = randomBytes(32).toString('base64url')
     this.#sessions.set(token, { hash, endsAt: now + sessionMs })
-    if (this.#sessions.size > sessionsMax) this.#sessions.delete(this.#sessions.keys().next().value!)
     return token
   }
 
   isSignedIn(token: string, hash: string, now: number): boolean {
-    const session = this.#sessions.get(token)
+    const session = this.#sessions.peek(token)
     return session !== undefined && session.hash === hash && session.endsAt > now
   }
 

@@ -3,6 +3,7 @@
 // Each step of a chain of aliases is an entry of its own. Clients that ask the same question share one look-up, which
 // goes on when they have left. When servers do not answer, an expired entry is used for a while (RFC 8767).
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { within } from '../../base/concurrency/within.ts'
 import type { Clock } from '../../base/io/clock.ts'
 import { createTimeoutQueue, type StartTimeout } from '../../base/limits/timeout-queue.ts'
@@ -111,7 +112,7 @@ export class Recursor {
   readonly #denials = new DenialCache()
   readonly #shares: LookUpShares
   readonly #flights = new Map<string, Promise<StoredAnswer | Reason>>()
-  readonly #failures = new Map<string, { readonly reason: Reason; readonly endsAt: number }>()
+  readonly #failures = boundedCache<string, { readonly reason: Reason; readonly endsAt: number }>(failuresMax)
   /** Cutoff before which bogus answers are ignored. */
   #bogusUntil = Number.NEGATIVE_INFINITY
 
@@ -225,7 +226,7 @@ export class Recursor {
 
   #share(name: Name, type: number, client: string): Promise<StoredAnswer | Reason> {
     const key = `${type} ${name}`
-    const before = this.#failures.size === 0 ? undefined : this.#failures.get(key)
+    const before = this.#failures.size === 0 ? undefined : this.#failures.peek(key)
     if (before !== undefined && before.endsAt > this.#clock.now()) return Promise.resolve(before.reason)
     const shared = this.#flights.get(key)
     if (shared !== undefined) return shared
@@ -250,7 +251,6 @@ export class Recursor {
       const reason = 'code' in result ? result : this.#keep(name, type, result)
       if (reason === undefined) return
       this.#failures.set(key, { reason, endsAt: this.#clock.now() + 1000 * failureS })
-      if (this.#failures.size > failuresMax) this.#failures.delete(this.#failures.keys().next().value!)
     }
     // Until it is stored, the answer is found here.
     this.#flights.set(key, flight)

@@ -1,6 +1,7 @@
 // Counts what the resolver did, for its page and `inxt resolver status`. Names of queries are only kept where the user
 // needs them: blocked ones, and the log if it is switched on.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { type Name, nameText } from '../../resolver/wire/name.ts'
 import type { ResolverStatus } from '../api/status.ts'
 import { CountsOverTime, type SavedCounts } from './counts-over-time.ts'
@@ -21,11 +22,11 @@ export class Statistics {
   readonly overTime: CountsOverTime
   readonly results: Record<QueryResult, number> = { blocked: 0, failed: 0, cached: 0, resolved: 0 }
   /** First and last query, by client address. Only at the level `clients`: a time identifies a logged query. */
-  readonly clients = new Map<string, { readonly firstAt: number; lastAt: number }>()
+  readonly clients = boundedCache<string, { readonly firstAt: number; lastAt: number }>(clientsMax)
   /** Queries that the log has missed while it was on. */
   unlogged = 0
   readonly #log: (entry: LogEntry) => boolean
-  readonly #blocked = new Map<Name, { list: string; count: number }>()
+  readonly #blocked = boundedCache<Name, { list: string; count: number }>(blockedMax)
   #level: LogLevel = 'off'
   #latest: LogEntry[] = []
   #stale = 0
@@ -61,7 +62,10 @@ export class Statistics {
   /** The newest query comes first. */
   read(now: number): ResolverStatus['statistics'] {
     const { blocked, failed, cached, resolved } = this.results
-    const top = [...this.#blocked].sort((a, b) => b[1].count - a[1].count).slice(0, blockedShown)
+    const top = [...this.#blocked]
+      .reverse()
+      .sort((a, b) => b[1].count - a[1].count)
+      .slice(0, blockedShown)
     return {
       queries: blocked + failed + cached + resolved,
       cached,
@@ -77,18 +81,15 @@ export class Statistics {
 
   /** Keeps the names that were blocked last. */
   #countBlocked({ name, blockedBy }: Outcome): void {
-    const known = this.#blocked.get(name) ?? { list: blockedBy, count: 0 }
+    const known = this.#blocked.peek(name) ?? { list: blockedBy, count: 0 }
     known.count++
-    this.#blocked.delete(name)
     this.#blocked.set(name, known)
-    if (this.#blocked.size > blockedMax) this.#blocked.delete(this.#blocked.keys().next().value!)
   }
 
   #noteClient(client: string, at: number): void {
-    const known = this.clients.get(client)
+    const known = this.clients.peek(client)
     if (known !== undefined) known.lastAt = at
     else this.clients.set(client, { firstAt: at, lastAt: at })
-    if (this.clients.size > clientsMax) this.clients.delete(this.clients.keys().next().value!)
   }
 
   #mayLog(at: number): boolean {

@@ -4,6 +4,7 @@
 // The signer of the DS answer names the parent, so no other zone cut needs to be known. Negative trust anchors (RFC
 // 7646) make a zone insecure whose keys are broken.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { isSupported } from '../../resolver/dnssec/algorithms.ts'
 import {
   dsBytes,
@@ -63,7 +64,7 @@ const unchecked: Trust = { kind: 'insecure' }
 export class TrustChain {
   readonly #options: TrustOptions
   readonly #anchorZones: readonly Name[]
-  readonly #kept = new Map<Name, { trust: Trust | Promise<Trust>; endsAt: number }>()
+  readonly #kept = boundedCache<Name, { trust: Trust | Promise<Trust>; endsAt: number }>(zonesMax)
 
   constructor(options: TrustOptions) {
     this.#options = options
@@ -90,13 +91,12 @@ export class TrustChain {
     // These names need no query, and would fill the cache.
     if (this.isUnchecked(name)) return unchecked
     const { now } = this.#options
-    const known = this.#kept.get(name)
+    const known = this.#kept.peek(name)
     if (known !== undefined && known.endsAt > now()) return known.trust
     this.#kept.delete(name)
     const finding = this.#find(name, steps)
     const entry = { endsAt: Number.POSITIVE_INFINITY, trust: finding as Trust | Promise<Trust> }
     this.#kept.set(name, entry)
-    if (this.#kept.size > zonesMax) this.#kept.delete(this.#kept.keys().next().value!)
     const finish = (ttlS: number): void => {
       // One name with too many labels must not make the zones above it look broken.
       entry.endsAt = steps.left < 0 ? 0 : now() + 1000 * ttlS
@@ -112,7 +112,7 @@ export class TrustChain {
   }
 
   forgetBroken(): void {
-    for (const [zone, { trust }] of this.#kept) if (kindOf(trust) === 'bogus') this.#kept.delete(zone)
+    for (const [zone, { trust }] of [...this.#kept]) if (kindOf(trust) === 'bogus') this.#kept.delete(zone)
   }
 
   clear(): void {
@@ -149,7 +149,7 @@ export class TrustChain {
   /** Everything below an insecure zone is insecure, unless an anchor is between. */
   async #insecureZoneAbove(name: Name): Promise<Found | undefined> {
     for (let zone = parentOf(name); !this.#anchorZones.includes(zone); zone = parentOf(zone)) {
-      const entry = this.#kept.get(zone)
+      const entry = this.#kept.peek(zone)
       // A top-level domain is nearly always signed, so waiting for it would only delay the question.
       if (parentOf(zone) !== rootName) await entry?.trust
       const leftMs = entry && kindOf(entry.trust) === 'insecure' ? entry.endsAt - this.#options.now() : 0

@@ -5,6 +5,8 @@
 // `halfLifeMs`; a score of `limit` bans the sender for `banMs`. New identities are free, so this is not a
 // punishment: it saves the signature checks, about 0.1 ms each, that a peer could cause over one connection.
 
+import type { LRUCache } from 'lru-cache'
+import { boundedCache } from '../../base/cache-bound.ts'
 import type { PeerId } from '../peer-id.ts'
 
 export type ScoreOptions = {
@@ -20,24 +22,23 @@ type Entry = { score: number; at: number; bannedUntil: number }
 
 export class MisbehaviourScores {
   readonly #options: Required<ScoreOptions>
-  readonly #peers = new Map<PeerId, Entry>()
+  readonly #peers: LRUCache<PeerId, Entry>
 
   constructor(options: ScoreOptions = {}) {
     this.#options = { limit: 8, halfLifeMs: 600_000, banMs: 600_000, peersMax: 4096, ...options }
+    this.#peers = boundedCache(this.#options.peersMax)
   }
 
   penalise(peer: PeerId, now: number): void {
-    const { limit, halfLifeMs, banMs, peersMax } = this.#options
-    const known = this.#peers.get(peer) ?? { score: 0, at: now, bannedUntil: 0 }
+    const { limit, halfLifeMs, banMs } = this.#options
+    const known = this.#peers.peek(peer) ?? { score: 0, at: now, bannedUntil: 0 }
     const score = known.score * 2 ** -((now - known.at) / halfLifeMs) + 1
     const bannedUntil = score > limit - 0.5 ? now + banMs : known.bannedUntil
-    this.#peers.delete(peer)
     this.#peers.set(peer, { score, at: now, bannedUntil })
-    if (this.#peers.size > peersMax) this.#peers.delete(this.#peers.keys().next().value!)
   }
 
   isBanned(peer: PeerId, now: number): boolean {
-    return (this.#peers.get(peer)?.bannedUntil ?? 0) > now
+    return (this.#peers.peek(peer)?.bannedUntil ?? 0) > now
   }
 
   bannedCount(now: number): number {

@@ -6,6 +6,8 @@
 // their senders are soon banned. The partition store uses `resultOf` and stores only valid records.
 
 import { createHash } from 'node:crypto'
+import type { LRUCache } from 'lru-cache'
+import { boundedCache } from '../../base/cache-bound.ts'
 import type { Meter } from '../../base/meter.ts'
 import type { PeerId } from '../peer-id.ts'
 import type { Verify } from '../signature.ts'
@@ -60,10 +62,11 @@ const blameless: ReadonlySet<Reason> = new Set<Reason>(['expired', 'too-long', '
 
 export class RecordValidator {
   readonly #options: ValidationOptions
-  readonly #remembered = new Map<string, Attribution>()
+  readonly #remembered: LRUCache<string, Attribution>
 
   constructor(options: ValidationOptions) {
     this.#options = options
+    this.#remembered = boundedCache(options.rememberedMax ?? 16_384)
   }
 
   /** Returns a promise only if a proof must be checked. */
@@ -76,7 +79,7 @@ export class RecordValidator {
     const violation = violationOf(space, record)
     if (violation) return bad(violation)
     const name = createHash('sha256').update(encodeRecord(record)).digest('base64')
-    const known = this.#remembered.get(name)
+    const known = this.#remembered.peek(name)
     if (known) return this.#good(name, known)
     const { verify, checkProof, isKnownPublisher } = this.#options
     if (!hasGoodSignature(record, verify)) return bad('forged')
@@ -99,10 +102,7 @@ export class RecordValidator {
   }
 
   #good(name: string, attribution: Attribution): ValidationResult {
-    this.#remembered.delete(name)
     this.#remembered.set(name, attribution)
-    if (this.#remembered.size > (this.#options.rememberedMax ?? 16_384))
-      this.#remembered.delete(this.#remembered.keys().next().value!)
     return { kind: 'good', attribution }
   }
 }

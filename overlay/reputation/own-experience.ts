@@ -4,6 +4,7 @@
 // evidence loses weight, so a peer can recover. A wrong answer is proved by a hash and weighs as much as a hundred
 // requests without an answer, which may have many causes. A refusal is honest and counts for nothing.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import type { PeerId } from '../peer-id.ts'
 import type { PeerReport } from '../records/value-formats.ts'
 
@@ -29,22 +30,20 @@ const peersMax = 4096
 const faultPeersMin = 3
 
 export class LocalEvidence {
-  readonly #peers = new Map<PeerId, Entry>()
+  readonly #peers = boundedCache<PeerId, Entry>(peersMax)
 
   add(peer: PeerId, kind: EvidenceKind, now: number): void {
-    const entry = this.#peers.get(peer) ?? { counts: new Map() }
+    const entry = this.#peers.peek(peer) ?? { counts: new Map() }
     entry.counts.set(kind, { amount: amountOf(entry, kind, now) + 1, at: now })
-    this.#peers.delete(peer)
     this.#peers.set(peer, entry)
-    if (this.#peers.size > peersMax) this.#peers.delete(this.#peers.keys().next().value!)
   }
 
   peers(): PeerId[] {
-    return [...this.#peers.keys()]
+    return [...this.#peers.rkeys()]
   }
 
   of(peer: PeerId, now: number): Evidence[] {
-    const entry = this.#peers.get(peer)
+    const entry = this.#peers.peek(peer)
     return [...(entry?.counts ?? [])].map(([kind, { at }]) => {
       return { kind, count: Math.ceil(amountOf(entry!, kind, now)), at }
     })
@@ -52,7 +51,7 @@ export class LocalEvidence {
 
   /** Returns what this edge publishes about the peer. */
   reportOf(peer: PeerId, now: number): Omit<PeerReport, 'closedPorts'> {
-    const entry = this.#peers.get(peer)
+    const entry = this.#peers.peek(peer)
     const amount = (kind: EvidenceKind): number => (entry ? amountOf(entry, kind, now) : 0)
     const wrong = this.hasSentWrongData(peer, now) ? Math.ceil(amount('wrong-data')) : 0
     return { verified: amount('verified-data'), unanswered: amount('no-answer'), wrong }
@@ -60,7 +59,7 @@ export class LocalEvidence {
 
   /** Returns false if most peers seem to have sent wrong data. */
   hasSentWrongData(peer: PeerId, now: number): boolean {
-    return this.#isRecentlyWrong(this.#peers.get(peer), now) && !this.#isOwnFault(now)
+    return this.#isRecentlyWrong(this.#peers.peek(peer), now) && !this.#isOwnFault(now)
   }
 
   #isOwnFault(now: number): boolean {

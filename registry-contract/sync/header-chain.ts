@@ -5,12 +5,12 @@
 // are reached by following the parents back. The number of steps is limited; an older proof has to be created again.
 // EIP-2935 stores 8,191 hashes in a contract, which one proof could show at once, but not every chain has it.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import {
   type HeaderEndpoint,
   type HeaderSource,
   type HeaderWarning,
-  keepLast,
   requestHeader,
   type TrustedHeader,
 } from './header-sources.ts'
@@ -30,7 +30,7 @@ const stepsDefault = 256
 
 export function createHeaderChain(options: AncestryOptions): HeaderSource {
   const stepsMax = options.stepsMax ?? stepsDefault
-  const kept = new Map<number, TrustedHeader>()
+  const kept = boundedCache<number, TrustedHeader>(2 * stepsMax)
   let newest: TrustedHeader | undefined
 
   const byHash = async (hash: string): Promise<TrustedHeader> => {
@@ -48,7 +48,7 @@ export function createHeaderChain(options: AncestryOptions): HeaderSource {
   }
 
   const keep = (header: TrustedHeader): TrustedHeader => {
-    keepLast(kept, header.number, header, 2 * stepsMax)
+    kept.set(header.number, header)
     return header
   }
 
@@ -61,7 +61,7 @@ export function createHeaderChain(options: AncestryOptions): HeaderSource {
   /** Returns the nearest known header at or after `number`, at which the walk starts. */
   const nearest = (number: number, from: TrustedHeader): TrustedHeader => {
     for (let n = number + 1; n < from.number; n++) {
-      const header = kept.get(n)
+      const header = kept.peek(n)
       if (header) return header
     }
     return from
@@ -70,7 +70,7 @@ export function createHeaderChain(options: AncestryOptions): HeaderSource {
   return {
     newest: refresh,
     async at(number, now) {
-      const known = kept.get(number)
+      const known = kept.peek(number)
       if (known) return known
       const from = newest && number <= newest.number ? newest : await refresh(now)
       if (number > from.number || number < from.number - stepsMax || number < 0) return undefined

@@ -9,6 +9,7 @@
 // of Ethereum's validators and trusts no endpoint. Both return final blocks only, so an answer never changes and is
 // cached.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault, isFault } from '../../base/fault.ts'
 import { type BlockHeader, encodeHeader, readHeader } from '../proofs/block-header.ts'
 
@@ -80,17 +81,6 @@ export async function requestHeader(
   return header
 }
 
-/** Stores an entry and drops the oldest ones above the limit. */
-export function keepLast<Value>(
-  kept: Map<number, Value>,
-  number: number,
-  value: Value,
-  countMax: number,
-): void {
-  kept.set(number, value)
-  if (kept.size > countMax) kept.delete(kept.keys().next().value!)
-}
-
 interface Answer {
   readonly host: string
   readonly header: TrustedHeader | undefined
@@ -104,7 +94,7 @@ const groupsOf = (answers: readonly Answer[]): Answer[][] => [
 export function createQuorumHeaders(options: QuorumOptions): HeaderSource {
   const { endpoints, depth = depthDefault, tag = 'latest', onWarning: warn = () => {} } = options
   const { quorum = Math.floor(endpoints.length / 2) + 1 } = options
-  const kept = new Map<number, TrustedHeader>()
+  const kept = boundedCache<number, TrustedHeader>(keptMax)
   let finalNumber = -1
 
   /** Leaves out the endpoints that fail, and warns of them. */
@@ -141,7 +131,7 @@ export function createQuorumHeaders(options: QuorumOptions): HeaderSource {
       if (header.number < number)
         warn(host, `It lags: its ${tag} block is ${header.number}, not ${height}.`, 'lagging')
     const agreed = groupsOf(heads).find(group => group.length >= quorum)?.[0]?.header
-    if (agreed?.number === number) keepLast(kept, number, agreed, keptMax)
+    if (agreed?.number === number) kept.set(number, agreed)
     if (number < 0)
       throw new Fault(
         'chain/unreachable',
@@ -151,7 +141,7 @@ export function createQuorumHeaders(options: QuorumOptions): HeaderSource {
   }
 
   const at = async (number: number): Promise<TrustedHeader> => {
-    const known = kept.get(number)
+    const known = kept.peek(number)
     if (known) return known
     const answers = await requestAll(number)
     const groups = groupsOf(answers)
@@ -166,7 +156,7 @@ export function createQuorumHeaders(options: QuorumOptions): HeaderSource {
     for (const { host } of answers.filter(answer => !winners.includes(answer)))
       warn(host, `It returns another block ${number} than ${winners.length} others.`)
     const header = winners[0]!.header!
-    keepLast(kept, number, header, keptMax)
+    kept.set(number, header)
     return header
   }
 

@@ -4,6 +4,7 @@
 // A zone cut is stored under its own name and came from its parent, so false data affects only the zone of its author.
 // The least recently used entries are evicted; those that every look-up uses, such as `com`, stay.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { types } from '../wire/codes.ts'
 import type { Name } from '../wire/name.ts'
 import { parentOf, rootName } from '../wire/name.ts'
@@ -36,17 +37,17 @@ const plainMs = 600_000
 
 /** `now` returns ms. */
 export function createDelegationCache(root: Cut, countMax: number, now: () => number): DelegationCache {
-  const kept = new Map<Name, { readonly cut: Cut; readonly endsAt: number }>()
-  const plain = new Map<Name, number>()
-  const hosts = new Map<string, { readonly addresses: readonly string[]; readonly endsAt: number }>()
+  const kept = boundedCache<Name, { readonly cut: Cut; readonly endsAt: number }>(countMax)
+  const plain = boundedCache<Name, number>(countMax)
+  const hosts = boundedCache<string, { readonly addresses: readonly string[]; readonly endsAt: number }>(
+    countMax,
+  )
   const closest = (name: Name): Cut => {
     for (let at = name; at !== rootName; at = parentOf(at)) {
       const found = kept.get(at)
       if (found === undefined) continue
+      if (found.endsAt > now()) return found.cut
       kept.delete(at)
-      if (found.endsAt <= now()) continue
-      kept.set(at, found)
-      return found.cut
     }
     return root
   }
@@ -54,28 +55,23 @@ export function createDelegationCache(root: Cut, countMax: number, now: () => nu
     closest,
     closestAbove: name => closest(parentOf(name)),
     add(cut) {
-      kept.delete(cut.name)
       kept.set(cut.name, { cut, endsAt: now() + 1000 * Math.min(cut.ttlS, keptMaxS) })
-      if (kept.size > countMax) kept.delete(kept.keys().next().value!)
     },
     remove(cut) {
       kept.delete(cut.name)
       for (const { name } of cut.hosts)
         for (const type of [types.A, types.AAAA]) hosts.delete(`${type} ${name}`)
     },
-    isPlain: name => (plain.get(name) ?? 0) > now(),
+    isPlain: name => (plain.peek(name) ?? 0) > now(),
     addPlain(name) {
-      plain.delete(name)
       plain.set(name, now() + plainMs)
-      if (plain.size > countMax) plain.delete(plain.keys().next().value!)
     },
     addressesOf(host, type) {
-      const found = hosts.size === 0 ? undefined : hosts.get(`${type} ${host}`)
+      const found = hosts.size === 0 ? undefined : hosts.peek(`${type} ${host}`)
       return found !== undefined && found.endsAt > now() ? found.addresses : undefined
     },
     addAddresses(host, type, addresses, ttlS) {
       hosts.set(`${type} ${host}`, { addresses, endsAt: now() + 1000 * Math.min(ttlS, keptMaxS) })
-      if (hosts.size > countMax) hosts.delete(hosts.keys().next().value!)
     },
     glueOf(host) {
       for (let cut = closest(host); cut !== root; cut = closest(parentOf(cut.name))) {

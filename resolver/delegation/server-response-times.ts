@@ -4,6 +4,8 @@
 // to be as far away as the last ones, and as unreachable as the last ones of its address family. So the resolver adapts
 // to a satellite link, and to a network without IPv4 or IPv6.
 
+import { boundedCache } from '../../base/cache-bound.ts'
+
 export interface ServerTime {
   readonly server: string
   /** Null if the server has never answered. */
@@ -30,7 +32,7 @@ const doublingsMax = 6
 const serversMax = 5000
 
 export class ServerTimes {
-  readonly #entries = new Map<string, Entry>()
+  readonly #entries = boundedCache<string, Entry>(serversMax)
   /** The failures since the last answer, for IPv4 and IPv6. */
   readonly #familyFailures: [number, number] = [0, 0]
   /** The smoothed time of all servers. */
@@ -45,7 +47,7 @@ export class ServerTimes {
 
   /** Lower values are better. */
   rank(server: string): number {
-    const { smoothedMs, failures = 0 } = this.#entries.get(server) ?? {}
+    const { smoothedMs, failures = 0 } = this.#entries.peek(server) ?? {}
     if (smoothedMs !== undefined)
       return Math.floor((1 + smoothedMs / bandMs) * 2 ** Math.min(failures, doublingsMax))
     return 2 * 2 ** Math.min(failures + this.#familyFailures[familyOf(server)], doublingsMax)
@@ -53,7 +55,7 @@ export class ServerTimes {
 
   /** Returns after what time an answer is overdue. */
   timeoutMs(server: string): number {
-    const { smoothedMs, deviationMs = 0 } = this.#entries.get(server) ?? {}
+    const { smoothedMs, deviationMs = 0 } = this.#entries.peek(server) ?? {}
     const wantedMs =
       smoothedMs === undefined
         ? Math.max(firstTimeoutMs, 1.5 * (this.#linkMs ?? 0))
@@ -67,11 +69,10 @@ export class ServerTimes {
 
   /** `tookMs` is undefined if the answer is overdue. A late answer is reported too. */
   report(server: string, tookMs: number | undefined): void {
-    let entry = this.#entries.get(server)
+    let entry = this.#entries.peek(server)
     if (entry === undefined) {
       entry = { smoothedMs: undefined, deviationMs: 0, failures: 0, turn: 0, answerCount: 0, failureCount: 0 }
       this.#entries.set(server, entry)
-      if (this.#entries.size > serversMax) this.#entries.delete(this.#entries.keys().next().value!)
     }
     entry.turn = ++this.#turn
     if (tookMs === undefined) {
@@ -99,7 +100,7 @@ export class ServerTimes {
 
   /** Returns the smoothed time of a server, and its counts in this network. */
   totalsOf(server: string): { ms: number | undefined; answers: number; failures: number } {
-    const { smoothedMs, answerCount = 0, failureCount = 0 } = this.#entries.get(server) ?? {}
+    const { smoothedMs, answerCount = 0, failureCount = 0 } = this.#entries.peek(server) ?? {}
     return { ms: smoothedMs, answers: answerCount, failures: failureCount }
   }
 

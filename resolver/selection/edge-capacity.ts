@@ -3,6 +3,7 @@
 // Traffic is measured in edges named per second in DNS answers. An edge's capacity is not known in advance: it
 // is the present traffic, divided by the present load. An edge with little load has no limit and no price.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { EdgePrice, type Price } from './load-price.ts'
 
 /** Load that an edge reports to its peers. */
@@ -32,7 +33,7 @@ export function spareShare(load: number): number {
 
 export class Capacity {
   readonly #reportLifeMs: number
-  readonly #reports = new Map<string, { readonly traffic: number; readonly at: number }>()
+  readonly #reports = boundedCache<string, { readonly traffic: number; readonly at: number }>(reportersMax)
   #load = 0
   /** Estimated traffic at the target load; 0 before the first estimate. */
   #max = 0
@@ -46,9 +47,7 @@ export class Capacity {
   /** Notes that an edge sends this traffic here, and knows edges with this penalty. */
   report(from: string, traffic: number, penaltyMs: number, now: number): void {
     if (!(traffic >= 0) || !Number.isFinite(traffic)) return
-    this.#reports.delete(from)
     this.#reports.set(from, { traffic, at: now })
-    if (this.#reports.size > reportersMax) this.#reports.delete(this.#reports.keys().next().value!)
     if (penaltyMs > 0) this.#price?.adopt(penaltyMs)
   }
 
@@ -77,7 +76,7 @@ export class Capacity {
 
   #traffic(now: number): number {
     let sum = 0
-    for (const [from, { traffic, at }] of this.#reports) {
+    for (const [from, { traffic, at }] of [...this.#reports].reverse()) {
       if (now - at > this.#reportLifeMs) this.#reports.delete(from)
       else sum += traffic
     }

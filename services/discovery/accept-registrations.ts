@@ -1,6 +1,7 @@
 // Checks the signed records about services that machines and other edges send, applies them, and passes on what is new.
 // Each is a registration or its withdrawal, by a key that the owner of the site admitted.
 
+import { boundedCache } from '../../base/cache-bound.ts'
 import { Fault, unknownNameMeaning, unlessFault } from '../../base/fault.ts'
 import { hasGoodSignature, type SignedRecord } from '../../overlay/records/record.ts'
 import { createVerify } from '../../overlay/signature.ts'
@@ -37,7 +38,7 @@ const expiryMsMax = 2 * 24 * 3_600_000 + 300_000
 export function createAcceptance(options: AcceptanceOptions): Acceptance {
   const { table, ownerOf, mayRegister, send, date } = options
   const verify = createVerify()
-  const unowned = new Map<string, SignedRecord>()
+  const unowned = boundedCache<string, SignedRecord>(unownedMax)
   const requireOwner = (entry: RegisteredInstance, isForwarded: boolean): void => {
     if (mayRegister(entry.signer, entry.site)) return
     const owner = ownerOf(entry.site)
@@ -51,7 +52,6 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
     }
     // Machines retry, but other edges do not, so a forwarded record waits for its name.
     if (isForwarded) unowned.set(entry.key, entry.record)
-    if (unowned.size > unownedMax) unowned.delete(unowned.keys().next().value!)
     throw new Fault('name/invalid', `the name ${entry.site} is not registered`, {
       meaning: unknownNameMeaning,
       hint: 'If it was registered just now, the edge sees it with the next block: try again.',
@@ -88,7 +88,7 @@ export function createAcceptance(options: AcceptanceOptions): Acceptance {
       return unlessFault(() => apply(record, true)) ?? false
     },
     namesChanged() {
-      for (const [key, record] of unowned) {
+      for (const [key, record] of [...unowned].reverse()) {
         const entry = registrationEntry(record)
         if (entry === undefined || ownerOf(entry.site) === undefined) continue
         unowned.delete(key)

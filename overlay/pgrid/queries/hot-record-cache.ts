@@ -3,55 +3,28 @@
 //
 // Both caches are limited in keys and bytes and evict the least recently read entry, so unused records go
 // first, whoever sent them. A cached record can be lost at any time, because the responsible nodes still have
-// it; the cache is therefore never written to disk. `lru-cache` is not used, because it allocates 125 kB per
-// instance in advance, and a simulation has thousands of peers.
+// it; the cache is therefore never written to disk.
 
+import { LRUCache } from 'lru-cache'
 import { recordBytes, type SignedRecord } from '../../records/record.ts'
 import { type DateOf, oneClock } from '../../records/wall-clock.ts'
 
-type Entry = { readonly records: readonly SignedRecord[]; readonly expiresAt: number; readonly bytes: number }
-type Bounds = { keysMax: number; bytesMax: number }
+type Entry = { readonly records: readonly SignedRecord[]; readonly expiresAt: number }
+type Entries = LRUCache<string, Entry>
 
-/** A map that evicts the least recently read entry. */
-class Recent {
-  readonly #bounds: Bounds
-  readonly #entries = new Map<string, Entry>()
-  #bytes = 0
+function createEntries(keysMax: number, bytesMax: number): Entries {
+  // Each key counts at least its share of the bytes, which limits the number of keys too.
+  const bytesMin = Math.ceil(bytesMax / keysMax)
+  return new LRUCache({ maxSize: bytesMax, sizeCalculation: entry => Math.max(bytesMin, bytesOf(entry)) })
+}
 
-  constructor(bounds: Bounds) {
-    this.#bounds = bounds
-  }
+const bytesOf = ({ records }: Entry): number => records.reduce((sum, record) => sum + recordBytes(record), 0)
 
-  get size(): number {
-    return this.#entries.size
-  }
-
-  get bytes(): number {
-    return this.#bytes
-  }
-
-  get(key: string, now: number): Entry | undefined {
-    const entry = this.#entries.get(key)
-    if (!entry) return undefined
-    this.#entries.delete(key)
-    if (entry.expiresAt > now) this.#entries.set(key, entry)
-    else this.#bytes -= entry.bytes
-    return this.#entries.get(key)
-  }
-
-  set(key: string, records: readonly SignedRecord[], expiresAt: number): void {
-    const bytes = records.reduce((sum, record) => sum + recordBytes(record), 0)
-    this.delete(key)
-    this.#entries.set(key, { records, expiresAt, bytes })
-    this.#bytes += bytes
-    while (this.#entries.size > this.#bounds.keysMax || this.#bytes > this.#bounds.bytesMax)
-      this.delete(this.#entries.keys().next().value!)
-  }
-
-  delete(key: string): void {
-    this.#bytes -= this.#entries.get(key)?.bytes ?? 0
-    this.#entries.delete(key)
-  }
+function unexpired(entries: Entries, key: string, now: number): Entry | undefined {
+  const entry = entries.get(key)
+  if (entry === undefined || entry.expiresAt > now) return entry
+  entries.delete(key)
+  return undefined
 }
 
 export type CacheOptions = {
@@ -62,8 +35,8 @@ export type CacheOptions = {
 }
 
 export class HotRecordCache {
-  readonly #popular: Recent
-  readonly #forwarded: Recent
+  readonly #popular: Entries
+  readonly #forwarded: Entries
   readonly #forwardedTtlMs: number
   readonly #dateOf: DateOf
 
@@ -72,36 +45,37 @@ export class HotRecordCache {
     dateOf: DateOf = oneClock,
   ) {
     this.#dateOf = dateOf
-    this.#popular = new Recent({ keysMax: popularKeysMax, bytesMax: cacheBytesMax })
-    this.#forwarded = new Recent({ keysMax: forwardedKeysMax, bytesMax: cacheBytesMax })
+    this.#popular = createEntries(popularKeysMax, cacheBytesMax)
+    this.#forwarded = createEntries(forwardedKeysMax, cacheBytesMax)
     this.#forwardedTtlMs = forwardedTtlMs
   }
 
   /** Returns the number of popular keys, and the bytes of both caches. */
   usage(): { keys: number; bytes: number } {
-    return { keys: this.#popular.size, bytes: this.#popular.bytes + this.#forwarded.bytes }
+    const entries = [...this.#popular.values(), ...this.#forwarded.values()]
+    return { keys: this.#popular.size, bytes: entries.reduce((sum, entry) => sum + bytesOf(entry), 0) }
   }
 
   get(key: string, now: number): readonly SignedRecord[] {
-    const entry = this.#popular.get(key, now) ?? this.#forwarded.get(key, now)
+    const entry = unexpired(this.#popular, key, now) ?? unexpired(this.#forwarded, key, now)
     const date = this.#dateOf(now)
     return entry?.records.filter(({ expiresAt }) => expiresAt > date) ?? []
   }
 
   /** Replaces an older copy and a forwarded answer. An older record never replaces a newer one. */
   addPopular(key: string, records: readonly SignedRecord[], expiresAt: number, now: number): void {
-    const known = this.#popular.get(key, now)?.records ?? []
+    const known = unexpired(this.#popular, key, now)?.records ?? []
     const newer = (record: SignedRecord): SignedRecord =>
       known.find(({ publisher, sequence }) => publisher === record.publisher && sequence > record.sequence) ??
       record
     this.#forwarded.delete(key)
-    this.#popular.set(key, records.map(newer), expiresAt)
+    this.#popular.set(key, { records: records.map(newer), expiresAt })
   }
 
   /** Caches an answer that this peer forwarded. */
   addForwarded(key: string, records: readonly SignedRecord[], now: number): void {
-    if (this.#popular.get(key, now) === undefined)
-      this.#forwarded.set(key, records, now + this.#forwardedTtlMs)
+    if (unexpired(this.#popular, key, now) === undefined)
+      this.#forwarded.set(key, { records, expiresAt: now + this.#forwardedTtlMs })
   }
 
   /** Drops a cached answer because a newer record is on its way to the responsible node. */

@@ -2,6 +2,7 @@
 // faster than it reads has to wait, so that its commands and replies take a bounded amount of memory.
 
 import { type Duplex, duplexPair } from 'node:stream'
+import { boundedCache } from '../../../base/cache-bound.ts'
 import type { FairShare } from '../../../base/limits/fair-share.ts'
 import { CommandReader } from '../redis-command-reader.ts'
 import { type Reply, writeReply } from '../redis-protocol.ts'
@@ -125,14 +126,13 @@ class Output {
 
 /** Cursors are numbers for clients, and keys for the store. The oldest are forgotten. */
 function rememberCursors(): Pick<SessionOptions, 'cursorOf' | 'afterOf'> {
-  const keys = new Map<string, string>()
+  const keys = boundedCache<string, string>(cursorsMax)
   let next = 0
   return {
     cursorOf(after) {
       keys.set(`${++next}`, after)
-      if (keys.size > cursorsMax) keys.delete(keys.keys().next().value!)
       return next
     },
-    afterOf: cursor => keys.get(cursor),
+    afterOf: cursor => keys.peek(cursor),
   }
 }
