@@ -1,29 +1,19 @@
 // Changes single values in the text of a settings file. Comments, nesting, former names and the order stay as they are.
 
 import stripJsonComments from 'strip-json-comments'
+import { type JsonKey, keysOf } from '../base/text/json-with-comments.ts'
 import type { SettingName, Settings } from './all-settings.ts'
 import { renamedSettings } from './earlier-releases/renamed-settings.ts'
 
-type Span = readonly [start: number, end: number]
-
-const tokens = /"(?:[^"\\]|\\.)*"|[{}[\]:,]|[^\s"{}[\]:,]+/g
+const pathOf = ({ parent, name }: JsonKey): string => (parent ? `${pathOf(parent)}.${name}` : name)
 
 /** Returns where the value of each setting stands, under its present name. `text` is a valid settings file. */
-export function valueSpans(text: string): ReadonlyMap<string, Span> {
-  const spans = new Map<string, Span>()
-  const parents: string[] = []
-  let key = ''
-  let isValue = false
-  // Comments become white space of the same length.
-  for (const { 0: token, index } of stripJsonComments(text).matchAll(tokens)) {
-    if (token === '{') parents.push(key)
-    else if (token === '}') parents.pop()
-    else if (isValue) {
-      const path = parents.slice(1).concat(key).join('.')
-      const name = (renamedSettings as Record<string, string>)[path] ?? path
-      spans.set(name, [index, index + token.length])
-    } else if (token.startsWith('"')) key = JSON.parse(token)
-    isValue = token === ':'
+export function valueSpans(text: string): ReadonlyMap<string, JsonKey['span']> {
+  const spans = new Map<string, JsonKey['span']>()
+  for (const key of keysOf(text)) {
+    const path = pathOf(key)
+    if (text[key.span[0]] !== '{')
+      spans.set((renamedSettings as Record<string, string>)[path] ?? path, key.span)
   }
   return spans
 }

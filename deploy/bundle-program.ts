@@ -105,6 +105,8 @@ async function bundle(
     plugins,
     preserveEntrySignatures: 'allow-extension',
     platform: 'node',
+    // The package's main file is UMD, whose `require` calls a bundler cannot follow.
+    resolve: { alias: { 'jsonc-parser': 'jsonc-parser/lib/esm/main.js' } },
     // The paths of tsconfig.json lead to declarations.
     tsconfig: false,
     transform: { target: 'node24' },

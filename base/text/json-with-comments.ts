@@ -1,5 +1,6 @@
 // JSON that a person writes: comments and trailing commas are allowed, as in the settings of many editors.
 
+import { createScanner, visit } from 'jsonc-parser'
 import stripJsonComments from 'strip-json-comments'
 import { csvNote, looksLikeCsv } from './csv.ts'
 
@@ -7,6 +8,22 @@ export interface RepeatedKey {
   readonly line: number
   readonly what: string
 }
+
+export interface JsonKey {
+  readonly name: string
+  readonly line: number
+  /** Key of the enclosing object; undefined in the outermost one. */
+  readonly parent: JsonKey | undefined
+  /** Position of the value, or of its opening bracket. */
+  readonly span: readonly [start: number, end: number]
+  /** Whether the same object has had this key before. */
+  readonly isRepeated: boolean
+}
+
+const lineBreak = /\r\n?|\n/
+
+const plainJson = (text: string): string =>
+  stripJsonComments(text.replace(/^\ufeff/, ''), { trailingCommas: true })
 
 /** For a text that is in use already, or that belongs to another program. */
 export function keepLastKey(): void {}
@@ -20,20 +37,27 @@ function refuse({ line, what }: RepeatedKey): never {
  * `onRepeated` is given: then its last value counts.
  */
 export function parseJsonText(text: string, onRepeated: (key: RepeatedKey) => void = refuse): unknown {
-  const plain = stripJsonComments(text.replace(/^\ufeff/, ''), { trailingCommas: true })
+  const plain = plainJson(text)
   let value: unknown
   try {
     value = JSON.parse(plain)
   } catch (error) {
-    const line = lineOfJsonError(plain)
+    const line = lineOfJsonError(text)
     throw new SyntaxError(`line ${line}: ${causeOf(error as SyntaxError, plain, line)}`)
   }
-  if (onRepeated !== keepLastKey) for (const key of repeatedKeys(plain)) onRepeated(key)
+  if (onRepeated === keepLastKey) return value
+  // The key "//" is a common substitute for a comment.
+  for (const { name, line, isRepeated } of keysOf(plain))
+    if (isRepeated && name !== '//')
+      onRepeated({
+        line,
+        what: `${JSON.stringify(name.slice(0, 60))} appears twice in one object, so the first is lost`,
+      })
   return value
 }
 
 function causeOf({ message }: SyntaxError, text: string, line: number): string {
-  const outsideStrings = (text.split('\n')[line - 1] ?? '').replace(/"(?:[^"\\]|\\.)*"/g, '')
+  const outsideStrings = (text.split(lineBreak)[line - 1] ?? '').replace(/"(?:[^"\\]|\\.)*"/g, '')
   if (text.trim() === '') return 'the text is empty'
   if (!/^\s*[[{]/.test(text) && looksLikeCsv(text)) return csvNote
   if (/['“”„‘’]/.test(outsideStrings)) return 'strings need straight double quotes'
@@ -44,65 +68,40 @@ function causeOf({ message }: SyntaxError, text: string, line: number): string {
     : message.replace(/( in JSON)? at position .*/, '')
 }
 
-function* repeatedKeys(text: string): Generator<RepeatedKey> {
-  const open: Set<string>[] = []
-  let line = 1
-  for (const [token, literal, colon] of text.matchAll(/("(?:[^"\\]|\\.)*")(?=(\s*:)?)|[{}\n]/g)) {
-    if (token === '\n') line++
-    else if (token === '{') open.push(new Set())
-    else if (token === '}') open.pop()
-    // The key "//" is a common substitute for a comment.
-    else if (colon !== undefined && literal !== '"//"') {
-      const key: string = JSON.parse(literal!)
-      if (open.at(-1)!.has(key))
-        yield {
-          line,
-          what: `${JSON.stringify(key.slice(0, 60))} appears twice in one object, so the first is lost`,
-        }
-      open.at(-1)!.add(key)
-    }
+/** Yields the keys of a valid text in order. Uses the scanner, because the parser's recursion limits the depth. */
+export function* keysOf(text: string): Generator<JsonKey> {
+  const scanner = createScanner(text, true)
+  const next = (): string | undefined => {
+    scanner.scan()
+    return text[scanner.getTokenOffset()]
   }
-}
-
-/** Returns the lines on which each key of the outermost object of a valid text stands. */
-export function linesOfKeys(text: string): Map<string, number[]> {
-  const lines = new Map<string, number[]>()
-  let line = 1
-  let depth = 0
-  for (const [token, literal, colon] of stripJsonComments(text).matchAll(
-    /("(?:[^"\\]|\\.)*")(?=(\s*:)?)|[{}\n]/g,
-  )) {
-    if (token === '\n') line++
-    else if (token === '{') depth++
-    else if (token === '}') depth--
-    else if (colon !== undefined && depth === 1) {
-      const key: string = JSON.parse(literal!)
-      if (!lines.has(key)) lines.set(key, [])
-      lines.get(key)!.push(line)
-    }
+  const open: { readonly parent: JsonKey | undefined; readonly names: Set<string> }[] = []
+  let key: JsonKey | undefined
+  for (let first = next(); first !== undefined; ) {
+    if (first === '{') open.push({ parent: key, names: new Set() })
+    else if (first === '}') key = open.pop()!.parent
+    const [name, line] = [scanner.getTokenValue(), scanner.getTokenStartLine() + 1]
+    first = next()
+    if (first !== ':') continue
+    first = next()
+    const { parent, names } = open.at(-1)!
+    const span = [scanner.getTokenOffset(), scanner.getPosition()] as const
+    key = { name, line, parent, span, isRepeated: names.has(name) }
+    names.add(name)
+    yield key
   }
-  return lines
 }
 
 /** Returns the line at which an invalid text goes wrong. V8 names it only for some errors, and may quote a secret. */
 export function lineOfJsonError(text: string): number {
-  const lines = stripJsonComments(text, { trailingCommas: true }).trimEnd().split('\n')
-  let [first, last] = [1, lines.length]
-  while (first < last) {
-    const middle = Math.floor((first + last) / 2)
-    if (beginsJson(`${lines.slice(0, middle).join('\n')}\n`)) first = middle + 1
-    else last = middle
-  }
-  return first
-}
-
-function beginsJson(text: string): boolean {
+  const plain = plainJson(text)
+  let first: number | undefined
   try {
-    JSON.parse(text)
-    return true
+    visit(plain, { onError: (_code, _offset, _length, line) => void (first ??= line) })
   } catch (error) {
-    const { message } = error as SyntaxError
-    const position = / at position (\d+) \(line \d+ column \d+\)$/.exec(message)?.[1]
-    return message === 'Unexpected end of JSON input' || Number(position) >= text.length
+    // Thousands of levels overflow the stack.
+    if (!(error instanceof RangeError)) throw error
   }
+  // A text that ends too early goes wrong in its last line that is not blank.
+  return Math.min((first ?? 0) + 1, plain.trimEnd().split(lineBreak).length)
 }

@@ -3,7 +3,7 @@
 import { Fault } from '../../../base/fault.ts'
 import { fileLimits, readTextFile } from '../../../base/io/file.ts'
 import { parseSecretJson } from '../../../base/io/secret-json.ts'
-import { linesOfKeys } from '../../../base/text/json-with-comments.ts'
+import { keysOf } from '../../../base/text/json-with-comments.ts'
 import { isLabel } from '../../../registry-contract/names/label.ts'
 
 export interface ServerAddress {
@@ -26,11 +26,14 @@ const isAddress = (value: unknown): value is string =>
 export async function readServersFile(file: string): Promise<ServersFile> {
   const text = await readTextFile(file, fileLimits.json)
   const entries = Object.entries(parseSecretJson(text, file))
-  const linesOf = linesOfKeys(text)
+  const keys = Map.groupBy(
+    [...keysOf(text)].filter(key => key.parent === undefined),
+    key => key.name,
+  )
   const servers = new Map<string, ServerAddress | undefined>()
   const problems: string[] = []
   for (const [site, value] of entries) {
-    const lines = linesOf.get(site)!
+    const lines = keys.get(site)!.map(key => key.line)
     const place = `${file}:${lines.at(-1)}`
     // A key that is no name could be a URL with its password.
     const entry = isLabel(site) ? `the server of ${site}` : 'the server'
