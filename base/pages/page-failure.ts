@@ -20,6 +20,9 @@ export const redirectStatuses: readonly number[] = [301, 302, 303, 307, 308]
 /** Marks the 503 of a maintenance rule. */
 export const maintenanceField = 'x-inxt-maintenance'
 
+/** Carries the code of the Fault behind an error page of the edge. */
+export const errorCodeField = 'x-inxt-error'
+
 /** A refusal, a missing page and a maintenance page are the choice of the site. */
 export const isServerError = (status: number, isMaintenance: boolean): boolean =>
   status >= 500 && !isMaintenance

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict'
 import { test } from 'node:test'
-import { Fault, type FaultCode } from '../../base/fault.ts'
+import type { FaultCode } from '../../base/fault.ts'
 import type { NetworkEdge } from '../network/network-profile.ts'
 import { answerOf } from '../smoke-test/request-page.ts'
 import { checkPages } from './visit-host.ts'
@@ -22,11 +22,15 @@ test('an edge is blamed for a page only if another one serves it', () => {
     assert.match(hintsFor(...statuses), /^(Check the origin[^.]*\. `inxt logs SITE` shows its errors\.)+$/)
 })
 
+test('an edge of release 0.8.0 reports lost files in the text of its page', () => {
+  const body = Buffer.from('<dd>the cause</dd><dd>No reachable provider has this content.</dd>')
+  assert.equal(answerOf({ failure: 'server-error', status: 502, headers: {}, body }).lacksFiles, true)
+})
+
 test('lost files are not blamed on an origin', () => {
   const hintFor = (code: FaultCode): string => {
-    const [, meaning] = new Fault(code, 'the cause').responseLines()
-    const body = Buffer.from(`<dd>the cause</dd><dd>${meaning}</dd>`)
-    const page = answerOf({ failure: 'server-error', status: 502, headers: {}, body })
+    const headers = { 'x-inxt-error': code }
+    const page = answerOf({ failure: 'server-error', status: 502, headers, body: Buffer.from('any wording') })
     const visit = { host: 'shop.cdn.test', edge: { address: '192.0.2.1' } as NetworkEdge, page }
     return checkPages([visit], () => true)[0]!.hint
   }

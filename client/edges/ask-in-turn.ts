@@ -1,8 +1,8 @@
 // Sends a request to one edge after the other, until one answers.
 
-import { isEdgeFailure } from '../../base/api/response.ts'
+import { isEdgeFailure, SentFault } from '../../base/api/response.ts'
 import { inTurn } from '../../base/concurrency/in-turn.ts'
-import { Fault, faultCodes, isFault } from '../../base/fault.ts'
+import { Fault, isFault } from '../../base/fault.ts'
 
 /**
  * Tries the edges in order. By default a refusal counts as an answer. If all fail, throws the error of the last edge
@@ -17,6 +17,6 @@ export function askInTurn<Edge, Answer>(
   return inTurn(edges, ask, { isPassedOver, nobody, saysLittle: isSilence })
 }
 
-/** An edge that cannot reach other edges answers with this code too, but overrides the default `meaning`. */
+/** An edge that cannot reach other edges answers with this code too. */
 const isSilence = (error: unknown): boolean =>
-  isFault(error, 'net/unreachable') && error.meaning === faultCodes['net/unreachable'][0]
+  isFault(error, 'net/unreachable') && !(error instanceof SentFault)

@@ -2,7 +2,6 @@
 
 import type { Duplex } from 'node:stream'
 import { protocolPhrases } from '../../base/api/protocol-phrases.ts'
-import { faultCodes } from '../../base/fault.ts'
 import { keepAliveClock } from '../../base/io/clock.ts'
 import { type EdgeEndpoint, requestEdge } from '../../base/io/edge-client.ts'
 import { createHttpClient, type HttpRequestOptions } from '../../base/io/http-client.ts'
@@ -10,6 +9,7 @@ import { openTcp, startTls } from '../../base/io/https-proxy.ts'
 import { visitedAt } from '../../base/io/own-edge.ts'
 import { receivePage } from '../../base/io/page-response.ts'
 import {
+  errorCodeField,
   isServerError,
   maintenanceField,
   type PageFailure,
@@ -53,6 +53,8 @@ export interface PageOptions {
 /** An edge needs up to `origin.connectMs` to report a silent origin. */
 export const pageMs = 15_000
 const defaultConnectMs = 10_000
+/** Edges of release 0.8.0 send no error code with this page. */
+const earlierMissingText = '<dd>No reachable provider has this content.</dd>'
 const entities: Record<string, string> = {
   '&amp;': '&',
   '&ndash;': '–',
@@ -135,8 +137,9 @@ export function answerOf({ failure, status, headers, body, error }: PageVisit, t
   const location = headerOf(headers, 'location')
   const about =
     location ?? cause ?? part(/<title[^>]{0,200}>([^<]{1,100})</i) ?? headerOf(headers, 'content-type')
-  const [missingMeaning] = faultCodes['content/missing']
-  const lacksFiles = status === 502 && `${body}`.includes(`<dd>${missingMeaning}</dd>`)
+  const code = headerOf(headers, errorCodeField)
+  const lacksFiles =
+    status === 502 && (code ? code === 'content/missing' : `${body}`.includes(earlierMissingText))
   return {
     status,
     about: (about ?? '').replace(/&#?\w+;/g, entity => entities[entity] ?? entity),

@@ -52,11 +52,11 @@ const timeoutCodes: readonly FaultCode[] = ['net/unreachable', 'chain/unreachabl
 
 export function faultPage(fault: Fault): IngressResponse {
   const [what, meaning, hint] = fault.responseLines()
+  const fields: Field[] = [['X-Inxt-Error', fault.code]]
   if (fault.code === 'content/denied')
-    return errorPage({ status: 451, title: 'This edge refuses the content', what, meaning, hint })
+    return errorPage({ status: 451, title: 'This edge refuses the content', what, meaning, hint }, fields)
   const late = timeoutCodes.includes(fault.code)
   const title = late ? 'The content did not arrive in time' : 'The content is not available at the moment'
-  const retry: Field[] =
-    late || fault.code === 'content/missing' ? [['Retry-After', String(retryAfterS)]] : []
-  return errorPage({ status: late ? 504 : 502, title, what, meaning, hint }, retry)
+  if (late || fault.code === 'content/missing') fields.push(['Retry-After', String(retryAfterS)])
+  return errorPage({ status: late ? 504 : 502, title, what, meaning, hint }, fields)
 }
