@@ -9,7 +9,9 @@ export interface BrowserLoad {
   readonly servername: string
   readonly requests: readonly (readonly [host: string, path: string])[]
   /** Whether a URL is requested with the ETag of its last response. */
-  readonly revalidates: boolean
+  readonly revalidates?: boolean
+  /** Set to act as a load balancer at this address, whose clients take turns. */
+  readonly balancer?: { readonly address: string; readonly clientCount: number }
   readonly seconds: number
 }
 
@@ -33,6 +35,10 @@ const browserFields = {
 const tags = new Map<string, string>()
 let sent = 0
 
+/** Returns an address of 100.64.0.0/10 (RFC 6598). */
+const clientAddress = (index: number): string =>
+  `100.${64 + (index >> 16)}.${(index >> 8) & 255}.${index & 255}`
+
 async function send(session: ClientHttp2Session, visitor: number, load: BrowserLoad): Promise<void> {
   const [host, path] = load.requests[sent++ % load.requests.length]!
   const tag = load.revalidates ? tags.get(host + path) : undefined
@@ -43,6 +49,7 @@ async function send(session: ClientHttp2Session, visitor: number, load: BrowserL
     referer: `https://${host}/page-${sent >> 8}`,
     cookie: [`_ga=GA1.1.${visitor}73912.1766000000`, `session=${visitor}f3a9c1e07b2d4865a1c3`, 'consent=1'],
     ...(tag !== undefined && { 'if-none-match': tag }),
+    ...(load.balancer && { 'x-forwarded-for': clientAddress(sent % load.balancer.clientCount) }),
   })
   const [[fields]] = await Promise.all([once(stream, 'response'), once(stream.resume(), 'end')])
   const { ':status': status, etag } = fields as IncomingHttpHeaders
@@ -56,7 +63,11 @@ process.on('message', async (load: BrowserLoad) => {
   const before = sent
   const endsAt = performance.now() + 1000 * load.seconds
   const visitors = Array.from({ length: connections }, async (_, visitor) => {
-    const session = connect(load.origin, { servername: load.servername, rejectUnauthorized: false })
+    const session = connect(load.origin, {
+      servername: load.servername,
+      rejectUnauthorized: false,
+      ...(load.balancer && { localAddress: load.balancer.address }),
+    })
     await Promise.all(
       Array.from({ length: streams }, async () => {
         while (performance.now() < endsAt) await send(session, visitor, load)

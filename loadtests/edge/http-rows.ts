@@ -10,7 +10,7 @@ import { seededRandom, shuffle } from '../../base/random.ts'
 import { stopProcess } from '../../test/harness/processes.ts'
 import type { BrowserLoad } from './browser-client.ts'
 import { originOf, startPeers, type Target } from './http-peers.ts'
-import { type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
+import { balancerAddress, type MeasuredNetwork, ports, siteCount } from './measured-network.ts'
 import type { Contender, Row } from './row.ts'
 import { writeGigabyte, writeImages, writeTexts, zipfSequence } from './site-files.ts'
 import { measuredRules } from './site-rules.ts'
@@ -74,9 +74,27 @@ export class HttpRows {
         this.#browser(
           at,
           (await texts()).map(path => [this.#host('texts'), path]),
-          true,
+          { revalidates: true },
         ),
       ),
+      {
+        name: 'clients',
+        traffic: '`browser` from 200,000 client addresses behind a load balancer, beside 100 addresses',
+        peer: 'itself',
+        prepare: async () => {
+          const urls = (await texts()).map(path => [this.#host('texts'), path] as const)
+          const contender = (clientCount: number): Contender => ({
+            pid: this.#network.pid,
+            drive: this.#browser(this.#network, urls, {
+              balancer: { address: balancerAddress, clientCount },
+            }),
+          })
+          const edge = contender(200_000)
+          // The rounds begin with a full rate limiter.
+          for (let answers = 0; answers < 200_000; ) answers += await edge.drive(2)
+          return { edge, peer: contender(100) }
+        },
+      },
       this.#row('sites', '1,000 sites of 20 files, as a browser', async at =>
         this.#browser(at, await this.#manySites()),
       ),
@@ -265,7 +283,11 @@ export class HttpRows {
     }
   }
 
-  #browser(at: Target, urls: BrowserLoad['requests'], revalidates = false): Drive {
+  #browser(
+    at: Target,
+    urls: BrowserLoad['requests'],
+    options: Pick<BrowserLoad, 'revalidates' | 'balancer'> = {},
+  ): Drive {
     const program = ['-c', '1', process.execPath, join(import.meta.dirname, 'browser-client.ts')]
     const client = spawn('taskset', program, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] })
     this.#network.stack.defer(async () => void (await stopProcess(client)))
@@ -274,7 +296,7 @@ export class HttpRows {
       const requests = zipfSequence(this.#random, urls, 50_000)
       const origin = `https://${at.address}:${ports.https}`
       const servername = urls[0]![0].split(':')[0]!
-      client.send({ origin, servername, requests, revalidates, seconds } satisfies BrowserLoad)
+      client.send({ origin, servername, requests, seconds, ...options } satisfies BrowserLoad)
       const [answers] = await Promise.race([once(client, 'message'), ended])
       if (answers === 0) throw new Error(`${at.address} gave a wrong response`)
       return answers as number

@@ -22,10 +22,14 @@ export const devnetFlags = (number: number): string[] => [
   ...Object.entries({ ...ports, chain: chainPortOf(number) }).map(([name, port]) => `--${name}-port=${port}`),
 ]
 
+/** The edge takes the client's address from requests that come from this one. */
+export const balancerAddress = '127.0.0.2'
+
 /** All load comes from one address, and the origin is on this machine. */
 const settings = [
   'http.requestsPerClientPerS=1000000',
   'http.handshakesPerClientPerS=100000',
+  `http.trustedProxies=${balancerAddress}/32`,
   'dns.rrl.responsesPerS=0',
   'functions.requestsMax=1000',
   'functions.processorMs=30000',
